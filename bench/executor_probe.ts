@@ -1,7 +1,7 @@
 /**
- * Probe: how many no-op attempts a second go through sandboxed workers, and what they cost the node's thread.
+ * Probe: how many no-op attempts a second go through sandboxes, and what they cost the node's thread.
  *
- *     deno run -A bench/executor_probe.ts [seconds] [in flight] [workers]
+ *     deno run -A bench/executor_probe.ts [seconds] [in flight] [sandboxes]
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { createExecutor } from "../executor/executor.ts";
 import type { AttemptKey, AttemptOutcome } from "../actors/job/attempt/attempt.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 
-const [seconds = 5, inFlight = 100, workers = 2] = Deno.args.map(Number);
+const [seconds = 5, inFlight = 100, sandboxes = 2] = Deno.args.map(Number);
 const dir = await Deno.makeTempDir({ prefix: "orrery-probe-" });
 await Deno.writeTextFile(`${dir}/probe.ts`, `export default { name: "probe", run() {} };\n`);
 
@@ -26,8 +26,8 @@ const executor = createExecutor(
     handlersDir: dir,
     permissionsCap: null,
     inlineAllowed: [],
-    workers,
-    dedicatedWorkers: 32,
+    sandboxes,
+    dedicatedSandboxes: 32,
     heapMiB: 512,
     commandAllow: [],
     httpAllowPrivate: false,

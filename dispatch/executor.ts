@@ -5,14 +5,14 @@
  * (step, checkpoint) resolves when it is. The caller decides what an outcome means.
  *
  * Invariants:
- *   executor.E1. Every order that was accepted ends in exactly one outcome, even when its worker, host or handler dies.
+ *   executor.E1. Every order that was accepted ends in exactly one outcome, even when its sandbox, host or handler dies.
  *   executor.E2. A handler is never called before `notBeforeMs`, and never after an abort that came before its call.
  *   executor.E3. An attempt affects no other: one that is stopped ends alone; neighbours of a spinning, leaking or
  *       crashing handler end as `interrupted` or `lost` and are not blamed.
  *   executor.E4. Outcomes and reports are bounded: results ≤ `RESULT_CHARS_MAX`, error texts and log lines are cut.
  * @module
  */
-import type { AttemptOrder, StartingJob, WorkerNeed } from "../actors/job/attempt/attempt.ts";
+import type { AttemptOrder, SandboxNeed, StartingJob } from "../actors/job/attempt/attempt.ts";
 import type { HandlerRetry, HandlerSchedule } from "../handler/define.ts";
 
 /** A loaded handler, as the node sees it. */
@@ -52,26 +52,26 @@ export interface HandlersStatus {
   readonly loading: readonly string[];
 }
 
-/** The workers of sandboxed handlers, for which jobs may have to wait although they have a slot. */
-export interface SandboxWorkers {
+/** The sandboxes of handlers, for which jobs may have to wait although they have a slot. */
+export interface Sandboxes {
   /**
-   * Asks for a worker. True: one is held until the job's order comes, or it needs none. False: the job should wait in
+   * Asks for a sandbox. True: one is held until the job's order comes, or it needs none. False: the job should wait in
    * its queue. A promise: one may come within a moment; ask again when it resolves.
    */
   claim(job: StartingJob): boolean | Promise<void>;
-  /** Such a job is due in a few seconds: starts its worker. `several`: others are too, and may run beside it. */
-  expect(need: WorkerNeed, options: { readonly several: boolean }): void;
-  /** Holds the worker that has become free for waiting jobs like this one, if any, for it. */
+  /** Such a job is due in a few seconds: starts its sandbox. `several`: others are too, and may run beside it. */
+  expect(need: SandboxNeed, options: { readonly several: boolean }): void;
+  /** Holds the sandbox that has become free for waiting jobs like this one, if any, for it. */
   recall(job: StartingJob): void;
-  /** Gives up the worker that is held for a job which has not been ordered. */
+  /** Gives up the sandbox that is held for a job which has not been ordered. */
   release(jobId: string): void;
-  /** Why such waiting jobs have no worker, for users; null: the next one may be woken. */
-  shortageOf(need: WorkerNeed): string | null;
+  /** Why such waiting jobs have no sandbox, for users; null: the next one may be woken. */
+  shortageOf(need: SandboxNeed): string | null;
 }
 
 export interface Executor {
-  /** Absent: no attempt has to wait for a worker. */
-  readonly workers?: SandboxWorkers | undefined;
+  /** Absent: no attempt has to wait for a sandbox. */
+  readonly sandboxes?: Sandboxes | undefined;
   /** Accepts an order; its outcome goes to the receiver of the executor's reports (executor.E1). */
   run(order: AttemptOrder): void;
   /** Asks an attempt to stop: its signal fires, and it ends after its grace period. Unknown tokens are ignored. */
@@ -87,6 +87,6 @@ export interface Executor {
    * files follow later.
    */
   reload(): Promise<HandlersStatus>;
-  /** Ends every worker and host; attempts still running end as `interrupted`. Idempotent. */
+  /** Ends every sandbox and host; attempts still running end as `interrupted`. Idempotent. */
   close(): Promise<void>;
 }

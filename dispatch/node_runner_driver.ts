@@ -1,7 +1,7 @@
 /**
  * NodeRunner: runs jobs on this node's executor: in its sandboxes, inline or built in.
  *
- * A job needs a slot, a sandbox worker and room for its history. One that lacks one of the last two, or its handler,
+ * A job needs a slot, a sandbox and room for its history. One that lacks one of the last two, or its handler,
  * moves to its handler's lane of its queue, where it stays due and holds up no other job.
  *
  * Invariant: dispatch.HL2. Loading or removing a handler rewrites no waiting job.
@@ -15,7 +15,7 @@ import type { Executor } from "./executor.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
 import type { AbortEffect, AttemptDispatch, ConfirmEffect, Reservation, Runner } from "./runner.ts";
 import type { Slots } from "./slots.ts";
-import { WorkerGate } from "./worker_gate_driver.ts";
+import { SandboxGate } from "./sandbox_gate_driver.ts";
 
 export interface NodeRunnerOptions {
   readonly slots: Slots;
@@ -28,32 +28,32 @@ export interface NodeRunnerOptions {
   readonly open: (lane: string) => void;
 }
 
-export type JoinedExecutor = Pick<Executor, "run" | "abort" | "knows" | "workers">;
+export type JoinedExecutor = Pick<Executor, "run" | "abort" | "knows" | "sandboxes">;
 
 /** One per node. */
 export class NodeRunner implements Runner {
-  readonly workers: WorkerGate;
+  readonly sandboxes: SandboxGate;
   readonly #options: NodeRunnerOptions;
   readonly #execution: Execution;
   #executor: JoinedExecutor | undefined;
 
   constructor(options: NodeRunnerOptions) {
     this.#options = options;
-    this.workers = new WorkerGate(options.open);
+    this.sandboxes = new SandboxGate(options.open);
     this.#execution = {
       slots: options.slots,
       histories: options.histories,
       run: (order: AttemptOrder) => this.#executor?.run(order),
       abort: (token, reason) => this.#executor?.abort(token, reason),
-      // It may have ended before it reached the worker that was held for it.
-      ended: ({ jobId }: AttemptKey) => this.#executor?.workers?.release(jobId),
+      // It may have ended before it reached the sandbox that was held for it.
+      ended: ({ jobId }: AttemptKey) => this.#executor?.sandboxes?.release(jobId),
     };
   }
 
   /** Connects the executor, which reports to the node's attempts. */
   join(executor: JoinedExecutor): void {
     this.#executor = executor;
-    this.workers.join(executor.workers);
+    this.sandboxes.join(executor.sandboxes);
   }
 
   knows(name: string): boolean {
@@ -77,10 +77,10 @@ export class NodeRunner implements Runner {
     return this.#reservation(first.lane, count);
   }
 
-  /** A job in its handler's lane may be the one that gets the last worker. */
+  /** A job in its handler's lane may be the one that gets the last sandbox. */
   #admit(entry: DueEntry, handler: string): NoRoom | undefined {
     const { slots, histories } = this.#options;
-    if (this.workers.refuses(entry.lane, handler)) return "no-lane";
+    if (this.sandboxes.refuses(entry.lane, handler)) return "no-lane";
     const lane = baseLane(entry.lane);
     const room = slots.reserve(lane);
     if (typeof room === "string") return room;
@@ -88,7 +88,7 @@ export class NodeRunner implements Runner {
       slots.settled(lane);
       return "no-lane";
     }
-    this.workers.admitted(entry, handler);
+    this.sandboxes.admitted(entry, handler);
   }
 
   /** Runs an attempt for which nothing is reserved; false: there is no slot for it. */
@@ -113,16 +113,16 @@ export class NodeRunner implements Runner {
     return {
       count,
       start: { kind: "start", lane: dueIn },
-      afterWake: (entry) => this.workers.afterWake(entry),
+      afterWake: (entry) => this.sandboxes.afterWake(entry),
       run: ({ order, repeated }) => {
         const { jobId } = order.key;
         attempts.begin({ order, lane, repeated }, this.#execution);
         histories?.settled(jobId);
-        this.workers.wakeEnded(jobId, { started: true });
+        this.sandboxes.wakeEnded(jobId, { started: true });
       },
       release: ({ id }) => {
         histories?.settled(id);
-        this.workers.wakeEnded(id, { started: false });
+        this.sandboxes.wakeEnded(id, { started: false });
         slots.settled(lane);
         capacityFreed(lane);
       },

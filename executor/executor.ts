@@ -2,7 +2,7 @@
  * Executor: the node's implementation of the port: waits for due times and passes each attempt to the code that runs
  * it.
  *
- * Intuition: three ways to run: inline (built-ins and trusted files), in a worker (every other file), and not
+ * Intuition: three ways to run: inline (built-ins and trusted files), in a sandbox (every other file), and not
  * at all (no handler of that name). Until its time an attempt is only a timer, so an abort before it
  * costs nothing and nothing was called (executor.E2).
  *
@@ -11,12 +11,7 @@
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
-import type {
-  Executor,
-  HandlerInfo,
-  HandlersStatus,
-  SandboxWorkers,
-} from "../dispatch/executor.ts";
+import type { Executor, HandlerInfo, HandlersStatus, Sandboxes } from "../dispatch/executor.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Timer } from "../runtime/clock.ts";
 import { Submissions } from "./submissions/submissions.ts";
@@ -94,22 +89,22 @@ class NodeExecutor implements Executor {
     this.#builtins = builtins(options, { clock: env.clock, reaper: this.#reaper });
     this.#builtinInfos = Array.from(this.#builtins.keys(), builtinInfo);
     this.#inline = new InlineRunner({ reports: heard, clock: env.clock, spans: env.spans });
-    const { workers, dedicatedWorkers, heapMiB } = options;
+    const { sandboxes, dedicatedSandboxes, heapMiB } = options;
     const pool = new Pools({
       reports: heard,
       clock: env.clock,
       log: env.log,
       vacancy: () => env.vacancy?.(),
       secrets: Object.values(options.secrets ?? {}).map(({ source }) => source),
-      workers,
-      dedicatedWorkers,
+      sandboxes,
+      dedicatedSandboxes,
       heapMiB,
     });
     this.#pool = pool;
     this.#loader = new Loader({ options, env, pool, builtin: [...this.#builtins.keys()] });
   }
 
-  readonly workers: SandboxWorkers = {
+  readonly sandboxes: Sandboxes = {
     claim: (job) => {
       const handler = this.#loader.placement.get(job.name);
       return handler === undefined || this.#pool.of(handler).claim(job, handler);
@@ -126,7 +121,7 @@ class NodeExecutor implements Executor {
   run(order: AttemptOrder): void {
     const held = this.#waiting.size + this.#due.length + this.#inline.load + this.#pool.load;
     if (this.#closed) return this.#endSoon(order, neverBegan("the node is stopping"));
-    if (this.#options.workers === 0 && !this.#programHandlers.has(order.name)) {
+    if (this.#options.sandboxes === 0 && !this.#programHandlers.has(order.name)) {
       return this.#endSoon(order, neverBegan("the node runs no jobs"));
     }
     if (held >= ATTEMPTS_MAX) return this.#endSoon(order, neverBegan("the executor is full"));
@@ -222,7 +217,7 @@ class NodeExecutor implements Executor {
     return isTaken ? undefined : handler;
   }
 
-  /** The pool of the handler `name`; undefined when it does not run in workers. */
+  /** The pool of the handler `name`; undefined when it does not run in sandboxes. */
   #poolOf(name: string): Pool | undefined {
     const handler = this.#loader.placement.get(name);
     return handler && this.#pool.of(handler);
@@ -234,7 +229,7 @@ class NodeExecutor implements Executor {
     this.#pool.run(sandboxed);
   }
 
-  /** Starts a due attempt with the code that is loaded now, or adds it to `sandboxed` if it needs a worker. */
+  /** Starts a due attempt with the code that is loaded now, or adds it to `sandboxed` if it needs a sandbox. */
   #dispatch(order: AttemptOrder, sandboxed: PlacedOrder[]): void {
     const { name } = order;
     const { modules, placement, inline: trusted } = this.#loader;

@@ -1,5 +1,5 @@
 /**
- * IdleMemory: an executor-host and each of its workers return their memory when a burst of attempts is over, and
+ * IdleMemory: an executor-host and each of its sandboxes return their memory when a burst of attempts is over, and
  * after large histories.
  * @module
  */

@@ -5,7 +5,7 @@
  * that imports it; running attempts end with the old code. An unchanged module exists once, for all handlers that
  * import it: they may share a cache or a client in it. Changed CommonJS files are taken out of the cache of `require`.
  *
- * Not here: running them (inline.ts), the same for compiled code (worker/compiled_modules.ts).
+ * Not here: running them (inline.ts), the same for compiled code (sandbox/compiled_modules.ts).
  * @module
  */
 import { builtinModule } from "../runtime/builtin_module_driver.ts";

@@ -103,7 +103,7 @@ export class Loader {
     return this.#folder.state.loading;
   }
 
-  /** The profiles of handlers that run in workers. */
+  /** The profiles of handlers that run in sandboxes. */
   get placement(): Placement {
     return this.#placement;
   }
@@ -178,9 +178,9 @@ export class Loader {
     readonly placement: Placement;
     readonly refused: ReadonlyMap<string, string>;
   }> {
-    const { pool, options: { workers } } = this.#parts;
+    const { pool, options: { sandboxes } } = this.#parts;
     const refused = new Map<string, string>();
-    if (workers === 0) return { inline: new Map(), placement: new Map(), refused };
+    if (sandboxes === 0) return { inline: new Map(), placement: new Map(), refused };
     const refuse = ({ info: { file }, url }: ModuleHandler, error: unknown) =>
       refused.set(file, loadProblem(reportOf(error), { file, url }));
     const isInline = ({ info, code }: ModuleHandler) =>

@@ -29,11 +29,11 @@ export interface ExecutorOptions {
   readonly permissionsCap: HandlerPermissions | null;
   /** Handlers that may run in the node's process although there is a cap. */
   readonly inlineAllowed: readonly string[];
-  /** Workers that share the load of handlers with equal permissions, over all hosts. 0: handlers are described, none is run. */
-  readonly workers: number;
-  /** Attempts that may each have a worker to themselves at once. */
-  readonly dedicatedWorkers: number;
-  /** V8's bound on the heap of each worker, MiB. */
+  /** Sandboxes that share the load of handlers with equal permissions, over all hosts. 0: handlers are described, none is run. */
+  readonly sandboxes: number;
+  /** Attempts that may each have a sandbox to themselves at once. */
+  readonly dedicatedSandboxes: number;
+  /** V8's bound on the heap of each sandbox, MiB. */
   readonly heapMiB: number;
   /** Programs that `command` jobs may run: exact names or absolute paths. */
   readonly commandAllow: readonly string[];
@@ -44,7 +44,7 @@ export interface ExecutorOptions {
   /** Secrets that payloads of `http` and `command` jobs may name; absent: none. */
   readonly secrets?: Readonly<Record<string, NamedSecret>>;
   /**
-   * Handlers of the program's own, `orrery.…`: they run inline whatever the number of workers, and are not listed.
+   * Handlers of the program's own, `orrery.…`: they run inline whatever the number of sandboxes, and are not listed.
    * Absent: none.
    */
   readonly own?: ReadonlyMap<string, InlineRun>;
@@ -64,11 +64,11 @@ export type LogLine = (level: LogLevel, message: string, fields: Record<string, 
 export interface ExecutorEnv {
   readonly clock: Clock;
   readonly log: LogLine;
-  /** A due attempt is passed to its handler, or to a worker. Must not throw. */
+  /** A due attempt is passed to its handler, or to a sandbox. Must not throw. */
   readonly began?: ((order: AttemptOrder) => void) | undefined;
   /** Other handlers are in use, or the same with other code. */
   readonly loaded?: (() => void) | undefined;
-  /** Jobs that wait for a worker may get one now. */
+  /** Jobs that wait for a sandbox may get one now. */
   readonly vacancy?: (() => void) | undefined;
   /** Absent: tracing is off. */
   readonly spans?: CodeSpans | undefined;

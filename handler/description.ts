@@ -4,7 +4,7 @@
  * Intuition: the sandbox copies the export's plain fields and the type of `run`; none of the handler's code comes here.
  * All problems of a file are reported at once, so that they can be fixed together.
  *
- * Not here: importing (worker/describe.ts), comparing files with one another (catalog.ts).
+ * Not here: importing (sandbox/describe.ts), comparing files with one another (catalog.ts).
  * @module
  */
 import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";

@@ -82,7 +82,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
   });
   const jobs = jobBehaviour({
     startOf: (id) => dispatcher.startOf(id),
-    claimWorker: (job) => dispatcher.here.workers.claim(job),
+    claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
     events,
     beginTrace,

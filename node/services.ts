@@ -65,7 +65,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       handlers,
       missing,
       refusalOf: (lane) => options.permits.refusalOf(lane),
-      workerShortageOf: (need) => options.dispatcher.here.workers.shortageOf(need),
+      sandboxShortageOf: (need) => options.dispatcher.here.sandboxes.shortageOf(need),
       submitting: metrics && (() => metrics.jobs.submitting()),
       versions: options.cluster?.versions,
       isForWorkers: ({ name, queue }) =>

@@ -37,7 +37,7 @@ import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe } from "./commands/shared_key.ts";
-import { handlerKnown, overdue, start, type WorkerAnswer } from "./start.ts";
+import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksWaitLabels } from "./stored/indexing.ts";
@@ -57,8 +57,8 @@ export interface JobOptions {
   readonly startOf?: (id: ActorId) => StartMessage | undefined;
   /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
-  /** Asks this node for a worker for a job that is about to start; absent: there always is one. */
-  readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
+  /** Asks this node for a sandbox for a job that is about to start; absent: there always is one. */
+  readonly claimSandbox?: ((job: StartingJob) => SandboxAnswer) | undefined;
   /** Who hears of its changes; absent: nobody. */
   readonly events?: Pick<JobEvents, "withMessages"> | undefined;
   /** Begins the trace of a job's next run; absent: that is not traced. */
@@ -71,12 +71,12 @@ export function jobBehaviour(
     armAheadMs = ARM_AHEAD_MS,
     startOf,
     hasHandler = () => true,
-    claimWorker,
+    claimSandbox,
     events,
     beginTrace,
   }: JobOptions = {},
 ): Behaviour<JobState, JobMessage, JobReply, JobEffect> {
-  const terms = { armAheadMs, hasHandler, claimWorker, beginTrace };
+  const terms = { armAheadMs, hasHandler, claimSandbox, beginTrace };
   return {
     kind: JOB_KIND,
     decode: decodeJob,
@@ -147,8 +147,8 @@ function receive(
   job: JobState,
   message: JobMessage,
   context: ReducerContext,
-  { armAheadMs, hasHandler, claimWorker, beginTrace }: Required<
-    Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimWorker" | "beginTrace">
+  { armAheadMs, hasHandler, claimSandbox, beginTrace }: Required<
+    Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimSandbox" | "beginTrace">
   >,
 ): JobStep {
   const { onBehalfOf } = message;
@@ -169,7 +169,7 @@ function receive(
         worker,
         armAheadMs,
         hasHandler: worker !== undefined || hasHandler(job.spec.name, executor),
-        claimWorker,
+        claimSandbox,
         beginByMs: beginDeadlineOf(job, Math.max(context.nowMs, job.runAtMs)),
       };
       if (job.waits === undefined) return start(job, context, terms);

@@ -407,7 +407,7 @@ function suspended(ending: Ending, report: WaitReport, steps: number): JobStep {
 }
 
 /**
- * Its handler was never called. For lack of a handler or a worker it waits in its handler's lane. Its expiry may have
+ * Its handler was never called. For lack of a handler or a sandbox it waits in its handler's lane. Its expiry may have
  * passed meanwhile, and is not announced again.
  */
 function sentBack(ending: Ending, waiting: "handler" | null): JobStep {

@@ -25,8 +25,8 @@ import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
 import { summaryOf } from "./waits/state.ts";
 import { traceparentOf } from "./job_trace.ts";
 
-/** Whether a job has a worker: now; perhaps in a moment, when it is woken again; or not for the time being. */
-export type WorkerAnswer = "ready" | "soon" | "none";
+/** Whether a job has a sandbox: now; perhaps in a moment, when it is woken again; or not for the time being. */
+export type SandboxAnswer = "ready" | "soon" | "none";
 
 /** Tells whether a job in this state waits for its time or for a slot. */
 export function isWaiting(state: JobState["state"]): boolean {
@@ -41,7 +41,7 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
 /**
  * `start`: a slot is reserved for the job at `executor`, by default this instance, in `lane`, by default its own.
  * `armAheadMs`: how far ahead of its time it may be committed. `hasHandler`: false if the executor lacks the job's.
- * `claimWorker` is asked last, and only for this instance. `beginByMs`: as in {@link AttemptOrder}.
+ * `claimSandbox` is asked last, and only for this instance. `beginByMs`: as in {@link AttemptOrder}.
  * `worker`: the remote worker that gets the attempt; then the node needs no handler.
  */
 export function start(
@@ -52,7 +52,7 @@ export function start(
     executor = context,
     lane,
     hasHandler = true,
-    claimWorker,
+    claimSandbox,
     beginByMs,
     worker: remote,
   }: {
@@ -62,7 +62,7 @@ export function start(
     readonly hasHandler?: boolean;
     readonly worker?: AssignedWorker | undefined;
     readonly beginByMs?: number | undefined;
-    readonly claimWorker?: ((job: StartingJob) => WorkerAnswer) | undefined;
+    readonly claimSandbox?: ((job: StartingJob) => SandboxAnswer) | undefined;
   },
 ): JobStep {
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
@@ -74,11 +74,11 @@ export function start(
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
   if (!hasHandler && remote === undefined) return inHandlerLane(job, context.nowMs);
-  const worker = executor === context && remote === undefined
-    ? claimWorker?.({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })
+  const sandbox = executor === context && remote === undefined
+    ? claimSandbox?.({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })
     : undefined;
-  if (worker === "soon") return refused(job, "its worker is starting");
-  if (worker === "none") return inHandlerLane(job, context.nowMs);
+  if (sandbox === "soon") return refused(job, "its sandbox is starting");
+  if (sandbox === "none") return inHandlerLane(job, context.nowMs);
   const running: Mutable<RunningAttempt> = {
     number: job.counted + 1,
     token: context.unique,

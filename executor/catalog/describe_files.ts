@@ -1,7 +1,7 @@
 /**
  * DescribeFiles: describes handler files in temporary processes.
  *
- * Intuition: a handler's top level may do anything that it declares, so it is run where it can do no harm: in a worker
+ * Intuition: a handler's top level may do anything that it declares, so it is run where it can do no harm: in a sandbox
  * of its own, in a process without attempts. Most files are described there together. One that is late, or was being
  * read when the process died, is read again in a process of its own: there it has time, delays no other file, and if
  * that process dies, too, the file is the cause.
@@ -151,7 +151,7 @@ class DescribeRun {
 function limitsOf(heapMiB: number): HostLimits {
   return {
     size: { active: 0, spare: 0 },
-    workersMax: 0,
+    sandboxesMax: 0,
     warmProfilesMax: 0,
     recycleAfter: 1,
     heapMiB,

@@ -1,10 +1,10 @@
 /**
  * HandlerCode: the code of a handler's file and its modules, as it was when the file was read.
  *
- * Intuition: files change while a node runs, workers come and go. So the text of a file and of its modules is read
- * once, when it is known to work, and every worker gets that text, whatever the folder contains by then.
+ * Intuition: files change while a node runs, sandboxes come and go. So the text of a file and of its modules is read
+ * once, when it is known to work, and every sandbox gets that text, whatever the folder contains by then.
  *
- * Not here: reading it (worker/modules.ts), choosing the code in use (catalog.ts).
+ * Not here: reading it (sandbox/modules.ts), choosing the code in use (catalog.ts).
  * @module
  */
 
@@ -33,7 +33,7 @@ export interface HandlerCode {
   readonly texts: Readonly<Record<string, string>>;
   /** Those of `texts` that Orrery has compiled; Deno has compiled the others. */
   readonly compiled?: Readonly<Record<string, CompiledModule>>;
-  /** URLs of modules that only Deno can load: packages, CommonJS and binary files. Each new worker reads them. */
+  /** URLs of modules that only Deno can load: packages, CommonJS and binary files. Each new sandbox reads them. */
   readonly imports: readonly string[];
   /** It may load further own files while it runs, by `require` or by computed names: each reload renews it. */
   readonly open?: true;
@@ -80,7 +80,7 @@ function isSameProject(one: HandlerCode, other: HandlerCode): boolean {
   return projectKey(one.project) === projectKey(other.project);
 }
 
-/** Both in one worker; undefined when a file changed in between, because a URL can only have one text there. */
+/** Both in one sandbox; undefined when a file changed in between, because a URL can only have one text there. */
 export function joinCode(one: HandlerCode, other: HandlerCode): HandlerCode | undefined {
   if (!isSameProject(one, other)) return undefined;
   const differ = Object.keys(other.texts)

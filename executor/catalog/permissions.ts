@@ -10,7 +10,7 @@
  * Invariants: executor.P1. Granted ⊆ declared, except that `true` is replaced by the cap's list. executor.P2. Granted ⊆
  * cap.
  * executor.P3. Undeclared kinds are `false`.
- * Not here: how they are enforced (Deno does, per worker).
+ * Not here: how they are enforced (Deno does, per sandbox).
  * @module
  */
 import type { HandlerPermissions } from "../../handler/define.ts";
@@ -19,7 +19,7 @@ import { PERMISSION_KINDS } from "../../handler/description.ts";
 export type PermissionKind = (typeof PERMISSION_KINDS)[number];
 /** Nothing, everything, or exactly these. An empty list is written as `false`. */
 export type Grant = boolean | readonly string[];
-/** A complete set: it has every kind (executor.P3), because a worker inherits those that are missing. */
+/** A complete set: it has every kind (executor.P3), because a sandbox inherits those that are missing. */
 export type PermissionSet = Readonly<Record<PermissionKind, Grant>>;
 
 /** Nothing at all. */
@@ -59,7 +59,7 @@ export function reducedKinds(declared: PermissionSet, granted: PermissionSet): P
   );
 }
 
-/** Text that is equal for equal sets: handlers of one key may share a worker. */
+/** Text that is equal for equal sets: handlers of one key may share a sandbox. */
 export function profileKey(permissions: PermissionSet): string {
   return PERMISSION_KINDS.map((kind) => `${kind}=${JSON.stringify(permissions[kind])}`).join(";");
 }

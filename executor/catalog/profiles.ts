@@ -1,14 +1,14 @@
 /**
- * Profiles: groups handlers that share workers, and decides which get new workers when files change.
+ * Profiles: groups handlers that share sandboxes, and decides which get new sandboxes when files change.
  *
- * Intuition: handlers with equal permissions may share workers. A worker's code never changes, so handlers with new
- * code get new workers, which they share, and all others stay. After many changes, handlers that could share would each
- * have workers of their own: then all of them get common new ones, once.
+ * Intuition: handlers with equal permissions may share sandboxes. A sandbox's code never changes, so handlers with new
+ * code get new sandboxes, which they share, and all others stay. After many changes, handlers that could share would each
+ * have sandboxes of their own: then all of them get common new ones, once.
  *
  * Invariants: executor.O1. In a profile, permissions are equal and each URL has one text. executor.O2. A handler that
  * has not changed keeps its profile, unless there are more than `PROFILES_MAX` profiles with its permissions, or
  * everything is to be renewed.
- * Not here: starting workers (pool/, host/).
+ * Not here: starting sandboxes (pool/, host/).
  * @module
  */
 import type { Profile } from "../pool/protocol.ts";

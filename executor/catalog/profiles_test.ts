@@ -25,7 +25,7 @@ function places() {
   };
 }
 
-Deno.test("placeHandlers() lets handlers with equal permissions share workers (executor.O1)", () => {
+Deno.test("placeHandlers() lets handlers with equal permissions share sandboxes (executor.O1)", () => {
   const place = places();
   assert.deepEqual(place([handler("a"), handler("b"), handler("c", { net: true })]), {
     a: "1",
@@ -53,7 +53,7 @@ Deno.test("placeHandlers() separates handlers that were read with different text
   assert.deepEqual(placed, { a: "1", b: "2", c: "1" });
 });
 
-Deno.test("placeHandlers() joins handlers that would have too many workers of their own (executor.O2)", () => {
+Deno.test("placeHandlers() joins handlers that would have too many sandboxes of their own (executor.O2)", () => {
   const place = places();
   const all = Array.from({ length: PROFILES_MAX }, (_, at) => handler(`h${at}`));
   for (let count = 1; count <= all.length; count++) place(all.slice(0, count));

@@ -4,7 +4,7 @@
  * Intuition: compiling runs none of the handlers' code, so the node can do it. In a thread it neither delays the node's
  * other work nor leaves the compilers in its memory.
  *
- * Not here: how files are compiled (source_file.ts, handler_graph.ts) and loaded (worker/compiled_modules.ts).
+ * Not here: how files are compiled (source_file.ts, handler_graph.ts) and loaded (sandbox/compiled_modules.ts).
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";
@@ -16,7 +16,7 @@ export interface CompileRequest {
   readonly inProject: boolean;
 }
 
-/** Handler files that can be loaded in one worker, and their code. */
+/** Handler files that can be loaded in one sandbox, and their code. */
 export interface CompiledGroup {
   readonly urls: readonly string[];
   readonly code: HandlerCode;

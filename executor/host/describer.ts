@@ -1,8 +1,8 @@
 /**
- * Describer: describes handler files in workers, with time-outs.
+ * Describer: describes handler files in sandboxes, with time-outs.
  *
- * Intuition: files with the same declared permissions are described one after another in one worker, because starting a
- * worker takes longer than most files. A file is slow because its packages are being downloaded, or because its top
+ * Intuition: files with the same declared permissions are described one after another in one sandbox, because starting a
+ * sandbox takes longer than most files. A file is slow because its packages are being downloaded, or because its top
  * level does not end. The former takes as long as the registry does; the latter is a mistake in the file. Together with
  * others a file has little time for both: a late one is described again in a process of its own
  * (catalog/describe_files.ts).
@@ -28,7 +28,7 @@ import type { DescribeMessage, DescribeSettings } from "../sandbox/describe.ts";
 import { describeEntry } from "./entry.ts";
 import { MODULES } from "./host_environment.ts";
 import { afterOwn } from "../catalog/own_timer.ts";
-import { variablesOf, workerPermissions } from "./worker_permissions.ts";
+import { sandboxPermissions, variablesOf } from "./sandbox_permissions.ts";
 
 /** Time-outs for one file, ms; the time in which the machine ran other processes does not count. */
 interface DescribeTimeouts {
@@ -38,20 +38,20 @@ interface DescribeTimeouts {
   readonly topLevelMs: number;
 }
 
-/** Files for one worker, in order. */
+/** Files for one sandbox, in order. */
 interface Group {
   readonly urls: readonly string[];
   readonly permissions: PermissionSet;
-  /** They import packages: if those take long to download, other workers of this process would wait, too. */
+  /** They import packages: if those take long to download, other sandboxes of this process would wait, too. */
   readonly packages: boolean;
 }
 
-/** How a worker ended: after all files, or with one that took too long or broke it; null: before any. */
+/** How a sandbox ended: after all files, or with one that took too long or broke it; null: before any. */
 type GroupEnd =
   | { readonly kind: "done" }
   | { readonly kind: "stuck"; readonly url: string | null; readonly result: DescribeResult };
 
-/** Workers at the same time: the others need not wait for one's downloads. */
+/** Sandboxes at the same time: the others need not wait for one's downloads. */
 const AT_ONCE = 3;
 const AMONG_OTHERS: DescribeTimeouts = { fetchMs: 2_000, topLevelMs: 2_000 };
 /** Large packages take seconds to load. */
@@ -76,7 +76,7 @@ export async function describeAll(
       const settle = (url: string, result: DescribeResult) => {
         left.delete(url);
         const declared = declaredOf(result).map(grant);
-        // The top level runs in the workers of all its handlers.
+        // The top level runs in the sandboxes of all its handlers.
         const needed = declared.length > 0 && !repeated.has(url) &&
           declared.reduce((common, one) => intersect(common, one));
         if (needed && profileKey(needed) !== profileKey(permissions)) {
@@ -130,7 +130,7 @@ function declaredOf(result: DescribeResult): HandlerPermissions[] {
   });
 }
 
-/** Runs the top levels of a group's files in one worker. */
+/** Runs the top levels of a group's files in one sandbox. */
 function describeGroup(
   { urls, permissions }: Group,
   patience: DescribeTimeouts,
@@ -142,27 +142,27 @@ function describeGroup(
 ): Promise<GroupEnd> {
   return new Promise((resolve) => {
     const atMs = Date.now();
-    const worker = new Worker(describeEntry(urls, code), {
+    const thread = new Worker(describeEntry(urls, code), {
       type: "module",
       name: "describe",
-      deno: { permissions: workerPermissions(permissions) },
+      deno: { permissions: sandboxPermissions(permissions) },
     });
     const settings: DescribeSettings = { ...MODULES, variables: variablesOf(permissions), code };
-    worker.postMessage(settings);
+    thread.postMessage(settings);
     let current: string | null = null;
     const end = (result?: DescribeResult) => {
       stop();
-      worker.terminate();
+      thread.terminate();
       resolve(result === undefined ? { kind: "done" } : { kind: "stuck", url: current, result });
     };
     const late = (what: "fetch" | "top-level", afterMs: number) =>
       afterOwn(afterMs, () => end({ kind: "late", what, afterMs }));
     let stop = late("fetch", patience.fetchMs);
-    worker.onerror = (event) => {
+    thread.onerror = (event) => {
       event.preventDefault();
       end({ kind: "failed", error: { name: "Error", message: event.message }, code: NO_CODE });
     };
-    worker.onmessage = ({ data }: MessageEvent<DescribeMessage>) => {
+    thread.onmessage = ({ data }: MessageEvent<DescribeMessage>) => {
       stop();
       if (data.kind === "describe-ended") return end();
       stop = late("top-level", patience.topLevelMs);

@@ -1,23 +1,23 @@
 /**
- * Entry: the text of a worker's entry module.
+ * Entry: the text of a sandbox's entry module.
  *
  * Intuition: a module may import literal names without a read permission, and Deno installs packages among them,
  * because they belong to the module graph. So the entry is generated, as a `data:` URL, and names the modules that its
- * worker needs in separate `import()`s, so that a failure affects no other.
+ * sandbox needs in separate `import()`s, so that a failure affects no other.
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import { ORRERY_URL } from "../sandbox/orrery_url.ts";
 import type { Profile } from "../pool/protocol.ts";
 
-/** The entry of a worker that runs the handlers of `profile`; their code comes with its first message. */
+/** The entry of a sandbox that runs the handlers of `profile`; their code comes with its first message. */
 export function handlerEntry({ modules, code }: Profile): string {
   const uncompiled = Object.keys(code.texts).filter((url) => !code.compiled?.[url]);
   const urls = modules.map(({ url }) => url);
   return entry({ module: "../sandbox/boot.ts", start: "boot", urls, code, more: uncompiled });
 }
 
-/** The entry of a worker that describes the files at `urls`; `code`, as far as they are compiled, comes with its first message. */
+/** The entry of a sandbox that describes the files at `urls`; `code`, as far as they are compiled, comes with its first message. */
 export function describeEntry(urls: readonly string[], code: HandlerCode): string {
   const reached = new Set(urls);
   const needs = new Set<string>();

@@ -13,7 +13,7 @@ Deno.test("handlerEntry() names each file, and each module that Deno has to load
     code: { texts: { [url]: "export default 1" }, imports: ['npm:"x"', "file:///h/c.cjs"] },
   };
   const text = textOf(handlerEntry(profile));
-  assert.match(text, /^import\{boot\}from "file:.*\/worker\/boot\.ts";boot\(\[/);
+  assert.match(text, /^import\{boot\}from "file:.*\/sandbox\/boot\.ts";boot\(\[/);
   const b = '"file:///h/b.ts"';
   assert.ok(text.includes(`["${url}",()=>import("${url}")],[${b},()=>import(${b})]`));
   for (const needed of ['npm:\\"x\\"', "file:///h/c.cjs"]) {

@@ -5,50 +5,50 @@
 import type {
   HostCommand,
   HostEvent,
+  SandboxCommand,
+  SandboxEvent,
   WireOrder,
-  WorkerCommand,
-  WorkerEvent,
 } from "../pool/protocol.ts";
-import type { WorkerGroupSize } from "./worker_group.ts";
-import type { WorkerRecord } from "./worker_record.ts";
+import type { SandboxGroupSize } from "./sandbox_group.ts";
+import type { SandboxRecord } from "./sandbox_record.ts";
 
 /** Input of the scheduler. */
 export type SchedulerEvent =
   | Exclude<HostCommand, { kind: "describe" | "ping" | "exit" | "run" }>
   /** Orders that came one after another; `wallMs` is the time on the clock of their `beginByMs`. */
   | { readonly kind: "run"; readonly orders: readonly WireOrder[]; readonly wallMs: number }
-  | { readonly kind: "seat-up"; readonly worker: number }
-  | { readonly kind: "seat-down"; readonly worker: number; readonly problem: string }
+  | { readonly kind: "seat-up"; readonly sandbox: number }
+  | { readonly kind: "seat-down"; readonly sandbox: number; readonly problem: string }
   | {
-    readonly kind: "worker-said";
-    readonly worker: number;
-    readonly events: readonly WorkerEvent[];
+    readonly kind: "sandbox-said";
+    readonly sandbox: number;
+    readonly events: readonly SandboxEvent[];
   }
   /** Time passes; `rssMiB` is the memory of the whole process. */
   | { readonly kind: "tick"; readonly rssMiB: number };
 
 /** Effects, in order. */
 export type SchedulerEffect =
-  | { readonly kind: "spawn"; readonly worker: WorkerRecord }
+  | { readonly kind: "spawn"; readonly sandbox: SandboxRecord }
   /** `idle`: it runs no attempt's code, so there is time for its `onStop`. */
-  | { readonly kind: "terminate"; readonly worker: number; readonly idle: boolean }
-  | { readonly kind: "post"; readonly worker: number; readonly command: WorkerCommand }
+  | { readonly kind: "terminate"; readonly sandbox: number; readonly idle: boolean }
+  | { readonly kind: "post"; readonly sandbox: number; readonly command: SandboxCommand }
   | { readonly kind: "tell"; readonly event: HostEvent }
   /** Memory outside of V8's bound runs out: notify the node, then end the process. */
   | { readonly kind: "die" };
 
 /** Bounds of one host. */
 export interface HostLimits {
-  readonly size: WorkerGroupSize;
-  /** Workers that take attempts; more start only for attempts that would have none (executor.G3). */
-  readonly workersMax: number;
-  /** Workers beyond them that only wait for their last attempts to end. */
+  readonly size: SandboxGroupSize;
+  /** Sandboxes that take attempts; more start only for attempts that would have none (executor.G3). */
+  readonly sandboxesMax: number;
+  /** Sandboxes beyond them that only wait for their last attempts to end. */
   readonly retiringMax: number;
-  /** Profiles that have workers without demand. */
+  /** Profiles that have sandboxes without demand. */
   readonly warmProfilesMax: number;
-  /** Attempts after which a worker is replaced, to get rid of what handlers left behind. */
+  /** Attempts after which a sandbox is replaced, to get rid of what handlers left behind. */
   readonly recycleAfter: number;
-  /** V8's bound per worker. */
+  /** V8's bound per sandbox. */
   readonly heapMiB: number;
   /** The host is for one handler or one group of jobs: an attempt that is alone in it can affect no other. */
   readonly solo: boolean;

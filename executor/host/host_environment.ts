@@ -1,7 +1,7 @@
 /**
  * HostEnvironment: facts about a host's project, read from the project's folder when the host starts.
  *
- * The host leaves that folder before it starts workers, so they are read once, with the module.
+ * The host leaves that folder before it starts sandboxes, so they are read once, with the module.
  * @module
  */
 import { dirname, join, resolve, sep } from "node:path";
@@ -18,7 +18,7 @@ export const PACKAGE_FOLDERS: readonly string[] = [
   ...foldersAbove(BEGINNING).map((folder) => join(folder, "node_modules")),
 ];
 
-/** Settings for workers' modules. `npm init` declares files as CommonJS. */
+/** Settings for sandboxes' modules. `npm init` declares files as CommonJS. */
 export const MODULES: ModuleOptions = {
   commonJs: typeOf(join(BEGINNING, "package.json")) === "commonjs",
   cache: pathToFileURL(CACHE + sep).href,

@@ -1,12 +1,12 @@
 /**
- * Executor-host: the process in which handlers' workers live, so that a handler that kills its process only kills this
+ * Executor-host: the process in which handlers' sandboxes live, so that a handler that kills its process only kills this
  * one.
  *
  * Started by the node (pool/host_process.ts) with this file's name and its settings as JSON. It ends when its
  * connection does, so that it never outlives its node. It runs in the project of the handlers, and imports none of its
  * packages.
  *
- * Not here: every decision (scheduler.ts, watchdog.ts). This file turns effects into workers and messages.
+ * Not here: every decision (scheduler.ts, watchdog.ts). This file turns effects into sandboxes and messages.
  * @module
  */
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
@@ -16,15 +16,15 @@ import {
   EXIT_MEMORY,
   type HostCommand,
   type HostEvent,
+  type SandboxEvent,
   type WireOrder,
-  type WorkerEvent,
 } from "../pool/protocol.ts";
 import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./watchdog.ts";
 import { describeAll } from "./describer.ts";
 import type { HostSettings, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { HostScheduler } from "./scheduler.ts";
-import { WorkerCensus } from "./worker_census.ts";
-import { WorkerLink } from "./worker_link.ts";
+import { SandboxCensus } from "./sandbox_census.ts";
+import { SandboxLink } from "./sandbox_link.ts";
 
 /** Low priority, but not starved. */
 const LOW_NICENESS = 10;
@@ -34,9 +34,9 @@ const MIB = 1024 * 1024;
 class Host {
   readonly #scheduler: HostScheduler;
   readonly #channel: Channel<HostEvent, HostCommand>;
-  readonly #links = new Map<number, WorkerLink>();
-  readonly #dirty = new Set<WorkerLink>();
-  readonly #census = new WorkerCensus();
+  readonly #links = new Map<number, SandboxLink>();
+  readonly #dirty = new Set<SandboxLink>();
+  readonly #census = new SandboxCensus();
   readonly #historyPassed: (chars: number) => void;
   #timer: ReturnType<typeof setInterval> | undefined;
   #timerMs = 0;
@@ -87,7 +87,7 @@ class Host {
     }
   }
 
-  /** Passes one event to the scheduler; messages to workers are sent together at the end of the turn by `#flush`. */
+  /** Passes one event to the scheduler; messages to sandboxes are sent together at the end of the turn by `#flush`. */
   #step(event: SchedulerEvent): void {
     if (this.#exiting) return;
     for (const effect of this.#scheduler.step(event, performance.now())) this.#perform(effect);
@@ -97,15 +97,15 @@ class Host {
   #perform(effect: SchedulerEffect): void {
     switch (effect.kind) {
       case "spawn":
-        return this.#spawn(effect.worker);
+        return this.#spawn(effect.sandbox);
       case "terminate": {
-        const link = this.#links.get(effect.worker);
+        const link = this.#links.get(effect.sandbox);
         if (!effect.idle) link?.terminate();
-        void link?.stop().then(() => this.#links.delete(effect.worker));
+        void link?.stop().then(() => this.#links.delete(effect.sandbox));
         return;
       }
       case "post": {
-        const link = this.#links.get(effect.worker);
+        const link = this.#links.get(effect.sandbox);
         if (!link) return;
         link.post(effect.command);
         this.#dirty.add(link);
@@ -122,10 +122,10 @@ class Host {
     }
   }
 
-  /** Ends the process after the `onStop` of its workers. At-most-once attempts get no more time. */
+  /** Ends the process after the `onStop` of its sandboxes. At-most-once attempts get no more time. */
   async #exit(): Promise<void> {
     this.#exiting = true;
-    for (const { id, attempts, profile } of this.#scheduler.workers.values()) {
+    for (const { id, attempts, profile } of this.#scheduler.sandboxes.values()) {
       if (profile.exclusive && attempts.size > 0) this.#links.get(id)?.terminate();
     }
     await Promise.all(Array.from(this.#links.values(), (link) => link.stop()));
@@ -133,25 +133,25 @@ class Host {
     setTimeout(() => Deno.exit(0), CHECK_MS);
   }
 
-  /** Starts a worker, whose reports become events. */
-  #spawn(worker: Extract<SchedulerEffect, { kind: "spawn" }>["worker"]): void {
+  /** Starts a sandbox, whose reports become events. */
+  #spawn(sandbox: Extract<SchedulerEffect, { kind: "spawn" }>["sandbox"]): void {
     const on = (event: SchedulerEvent) => {
       this.#step(event);
       this.#flush();
     };
     const listener = {
-      up: () => on({ kind: "seat-up", worker: worker.id }),
-      down: (problem: string) => on({ kind: "seat-down", worker: worker.id, problem }),
+      up: () => on({ kind: "seat-up", sandbox: sandbox.id }),
+      down: (problem: string) => on({ kind: "seat-down", sandbox: sandbox.id, problem }),
       told: (event: HostEvent) => this.#channel.send(event),
       stuck: () => this.#channel.send({ kind: "stuck" }),
-      reported: (events: readonly WorkerEvent[]) =>
-        on({ kind: "worker-said", worker: worker.id, events }),
+      reported: (events: readonly SandboxEvent[]) =>
+        on({ kind: "sandbox-said", sandbox: sandbox.id, events }),
     };
-    const link = new WorkerLink(worker, listener);
-    this.#links.set(worker.id, link);
+    const link = new SandboxLink(sandbox, listener);
+    this.#links.set(sandbox.id, link);
   }
 
-  /** Sends the queued messages: one call per worker and turn. */
+  /** Sends the queued messages: one call per sandbox and turn. */
   #flush(): void {
     for (const link of this.#dirty) link.flush();
     this.#dirty.clear();

@@ -1,9 +1,9 @@
 /**
- * HostScheduler: places attempts in workers, and makes sure that each ends exactly once.
+ * HostScheduler: places attempts in sandboxes, and makes sure that each ends exactly once.
  *
- * Intuition: attempts wait in the queue of their profile until a worker can take them, are offered to it, and end when
+ * Intuition: attempts wait in the queue of their profile until a sandbox can take them, are offered to it, and end when
  * it reports so, or when the watchdog decides that it never will. An attempt that ignores its signal is abandoned: it
- * has ended, and its code runs on until it stops, or until its worker has no other attempt. When a worker has to be
+ * has ended, and its code runs on until it stops, or until its sandbox has no other attempt. When a sandbox has to be
  * terminated, attempts that it had not begun go back to the head of the queue, and those that it had begun end as
  * `interrupted` unless they are the cause.
  *
@@ -11,10 +11,10 @@
  *                                 → abandoned → gone
  *
  * Invariants: executor.G1. A ticket ends once (executor.E1). executor.G2. An attempt is revoked before it is offered
- * elsewhere (executor.E2). executor.G3. Beyond `workersMax`, a worker starts only if the node asks for it, or if
+ * elsewhere (executor.E2). executor.G3. Beyond `sandboxesMax`, a sandbox starts only if the node asks for it, or if
  * shared attempts would have none. executor.G5. An attempt that has not begun in time is sent back. executor.G4.
- * Stopping an attempt does not affect others as long as their worker's event loop turns.
- * Not here: detecting what hangs (watchdog.ts), workers and messages (worker_link.ts).
+ * Stopping an attempt does not affect others as long as their sandbox's event loop turns.
+ * Not here: detecting what hangs (watchdog.ts), sandboxes and messages (sandbox_link.ts).
  * @module
  */
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
@@ -22,21 +22,21 @@ import { unreachable } from "../../runtime/fault.ts";
 import type {
   AttemptReport,
   Profile,
+  SandboxCommand,
+  SandboxEvent,
   WireOrder,
-  WorkerCommand,
-  WorkerEvent,
 } from "../pool/protocol.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
-import { WorkerGroup } from "./worker_group.ts";
+import { SandboxGroup } from "./sandbox_group.ts";
 import type { HostLimits, SchedulerEffect, SchedulerEvent } from "./events.ts";
-import { type HostedAttempt, WorkerRecord } from "./worker_record.ts";
+import { type HostedAttempt, SandboxRecord } from "./sandbox_record.ts";
 import {
   broke,
   endOf,
   interrupted,
   lost,
   neverBegan,
-  NO_WORKER,
+  NO_SANDBOX,
   stopped,
   stoppedBefore,
   type StopReason,
@@ -44,25 +44,25 @@ import {
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * How long an attempt may wait here, ms. The node sends it only when a worker is up, but that may have been blocked or
+ * How long an attempt may wait here, ms. The node sends it only when a sandbox is up, but that may have been blocked or
  * ended since, and the next one may take a minute to load.
  */
 export const BEGIN_MS_MAX = 2_000;
-/** How long idle workers are kept for jobs that are expected, ms. */
+/** How long idle sandboxes are kept for jobs that are expected, ms. */
 const EXPECTED_MS = 5_000;
-/** Share of V8's bound that a starting worker is taken to add to the host's memory. */
+/** Share of V8's bound that a starting sandbox is taken to add to the host's memory. */
 const STARTING_HEAP_SHARE = 1 / 8;
 
 /** The scheduling core of one host. */
 export class HostScheduler {
   readonly limits: HostLimits;
-  readonly groups = new Map<string, WorkerGroup>();
-  readonly workers = new Map<number, WorkerRecord>();
+  readonly groups = new Map<string, SandboxGroup>();
+  readonly sandboxes = new Map<number, SandboxRecord>();
   readonly #attempts = new ChurnMap<number, HostedAttempt>();
   readonly #watchdog: Watchdog;
   #effects: SchedulerEffect[] = [];
   #nowMs = 0;
-  #nextWorker = 1;
+  #nextSandbox = 1;
   #warmReported = true;
 
   constructor(limits: HostLimits) {
@@ -113,18 +113,18 @@ export class HostScheduler {
         const { ticket, ...answer } = event;
         const place = this.#attempts.get(ticket)?.place;
         if (!place) break;
-        const { worker, ...at } = place;
-        this.#post(worker, { ...answer, ...at });
+        const { sandbox, ...at } = place;
+        this.#post(sandbox, { ...answer, ...at });
         break;
       }
       case "seat-up":
-        this.#workerUp(event.worker);
+        this.#sandboxUp(event.sandbox);
         break;
       case "seat-down":
-        this.workerFailed(this.workers.get(event.worker), event.problem);
+        this.sandboxFailed(this.sandboxes.get(event.sandbox), event.problem);
         break;
-      case "worker-said":
-        for (const said of event.events) this.#workerReported(event.worker, said);
+      case "sandbox-said":
+        for (const said of event.events) this.#sandboxReported(event.sandbox, said);
         break;
       case "tick":
         this.#watchdog.tick(nowMs, event.rssMiB);
@@ -145,14 +145,14 @@ export class HostScheduler {
     this.#effects.push(effect);
   }
 
-  /** Ends `attempt` (executor.G1) and lets its worker go on. */
+  /** Ends `attempt` (executor.G1) and lets its sandbox go on. */
   end(attempt: HostedAttempt, outcome: AttemptOutcome): void {
     if (!this.#attempts.delete(attempt.order.ticket)) return;
-    const worker = attempt.place?.worker;
-    worker?.release(attempt, this.#nowMs);
+    const sandbox = attempt.place?.sandbox;
+    sandbox?.release(attempt, this.#nowMs);
     this.#report(attempt, { kind: "ended", outcome });
     const group = this.groups.get(attempt.order.profile);
-    if (worker?.retiring && worker.attempts.size === 0) this.terminate(worker);
+    if (sandbox?.retiring && sandbox.attempts.size === 0) this.terminate(sandbox);
     if (group && group.waiting > 0) this.fill(group);
     else if (group) this.#endReplaced(group);
   }
@@ -160,7 +160,7 @@ export class HostScheduler {
   /** Asks `attempt` to stop; one that has not begun ends at once. */
   stop(attempt: HostedAttempt, reason: StopReason): void {
     const place = attempt.place;
-    if (place === null || place.worker.table.revoke(place.slot, place.sequence)) {
+    if (place === null || place.sandbox.table.revoke(place.slot, place.sequence)) {
       this.#dequeue(attempt);
       this.end(attempt, stoppedBefore(reason, attempt.order.timeoutMs));
       return;
@@ -168,100 +168,100 @@ export class HostScheduler {
     if (attempt.stopping) return;
     attempt.stopping = { reason, sinceMs: this.#nowMs };
     const { slot, sequence } = place;
-    this.#post(place.worker, { kind: "abort", slot, sequence, reason });
+    this.#post(place.sandbox, { kind: "abort", slot, sequence, reason });
   }
 
   /** Ends `attempt` so that its job waits in its queue, unless it has just begun (executor.G5). */
   sendBack(attempt: HostedAttempt): void {
     const { place } = attempt;
-    if (place !== null && !place.worker.table.revoke(place.slot, place.sequence)) return;
+    if (place !== null && !place.sandbox.table.revoke(place.slot, place.sequence)) return;
     this.#dequeue(attempt);
-    this.end(attempt, NO_WORKER);
+    this.end(attempt, NO_SANDBOX);
   }
 
-  /** Ends `attempt`, which ignored its signal: together with its worker if there is no other attempt, else alone (executor.G4). */
+  /** Ends `attempt`, which ignored its signal: together with its sandbox if there is no other attempt, else alone (executor.G4). */
   abandon(attempt: HostedAttempt): void {
     const { order, place, stopping } = attempt;
     if (place === null || stopping === null) return;
-    const { worker, slot, sequence } = place;
-    if (worker.attempts.size === 1) return this.kill(worker, { to: attempt });
+    const { sandbox, slot, sequence } = place;
+    if (sandbox.attempts.size === 1) return this.kill(sandbox, { to: attempt });
     if (!this.#attempts.delete(order.ticket)) return;
-    worker.abandon(attempt);
-    this.#post(worker, { kind: "abandon", slot, sequence });
+    sandbox.abandon(attempt);
+    this.#post(sandbox, { kind: "abandon", slot, sequence });
     const outcome = stopped(stopping.reason, order.timeoutMs);
     this.emit({ kind: "tell", event: { kind: "abandoned", ticket: order.ticket, outcome } });
   }
 
-  /** Takes back the attempts that `worker` has not begun and places them elsewhere (executor.G2). Returns how many there were. */
-  takeBack(worker: WorkerRecord): number {
-    const group = this.groups.get(worker.profile.id);
-    const revoked = worker.unclaimed().filter((attempt) =>
-      attempt.place && worker.table.revoke(attempt.place.slot, attempt.place.sequence)
+  /** Takes back the attempts that `sandbox` has not begun and places them elsewhere (executor.G2). Returns how many there were. */
+  takeBack(sandbox: SandboxRecord): number {
+    const group = this.groups.get(sandbox.profile.id);
+    const revoked = sandbox.unclaimed().filter((attempt) =>
+      attempt.place && sandbox.table.revoke(attempt.place.slot, attempt.place.sequence)
     );
-    for (const attempt of revoked) worker.release(attempt, this.#nowMs);
+    for (const attempt of revoked) sandbox.release(attempt, this.#nowMs);
     if (!group || revoked.length === 0) return 0;
     group.exclusiveQueue.unshift(...revoked.filter((attempt) => attempt.order.exclusive));
     group.sharedQueue.unshift(...revoked.filter((attempt) => !attempt.order.exclusive));
     return revoked.length;
   }
 
-  /** Terminates `worker`. `to` ends as its stop requires; the others as `interrupted` (executor.E3), because of `why`. */
+  /** Terminates `sandbox`. `to` ends as its stop requires; the others as `interrupted` (executor.E3), because of `why`. */
   kill(
-    worker: WorkerRecord,
-    { to, why = "another attempt in its worker had to be terminated" }: {
+    sandbox: SandboxRecord,
+    { to, why = "another attempt in its sandbox had to be terminated" }: {
       to: HostedAttempt | null;
       why?: string;
     },
   ): void {
-    this.takeBack(worker);
-    const attempts = worker.attempts.values();
-    this.terminate(worker);
+    this.takeBack(sandbox);
+    const attempts = sandbox.attempts.values();
+    this.terminate(sandbox);
     for (const attempt of attempts) {
-      // An attempt that was cancelled or drained meanwhile ends so, whatever the reason for the worker's end.
+      // An attempt that was cancelled or drained meanwhile ends so, whatever the reason for the sandbox's end.
       const { stopping, order: { timeoutMs } } = attempt;
       const own = stopping !== null && (attempt === to || stopping.reason !== "timeout");
       this.end(attempt, own ? stopped(stopping.reason, timeoutMs) : interrupted(why));
     }
-    this.refill(worker);
+    this.refill(sandbox);
   }
 
-  /** Terminates `worker` after passing on its pending lines; the caller ends its attempts. */
-  terminate(worker: WorkerRecord): void {
-    if (!this.workers.delete(worker.id)) return;
-    for (const [attempt, lines] of worker.unsentLines()) {
+  /** Terminates `sandbox` after passing on its pending lines; the caller ends its attempts. */
+  terminate(sandbox: SandboxRecord): void {
+    if (!this.sandboxes.delete(sandbox.id)) return;
+    for (const [attempt, lines] of sandbox.unsentLines()) {
       this.#report(attempt, { kind: "log", lines });
     }
-    const group = this.groups.get(worker.profile.id);
-    group?.workers.splice(group.workers.indexOf(worker), 1);
-    const idle = worker.attempts.size + worker.abandoned.size === 0;
-    this.emit({ kind: "terminate", worker: worker.id, idle });
-    this.#reportGone([...worker.abandoned.values()]);
+    const group = this.groups.get(sandbox.profile.id);
+    group?.sandboxes.splice(group.sandboxes.indexOf(sandbox), 1);
+    const idle = sandbox.attempts.size + sandbox.abandoned.size === 0;
+    this.emit({ kind: "terminate", sandbox: sandbox.id, idle });
+    this.#reportGone([...sandbox.abandoned.values()]);
   }
 
-  /** Lets `worker` take no new attempts, and replaces it. */
-  retire(worker: WorkerRecord): void {
-    worker.retiring = true;
-    if (worker.attempts.size === 0) this.terminate(worker);
-    this.refill(worker);
+  /** Lets `sandbox` take no new attempts, and replaces it. */
+  retire(sandbox: SandboxRecord): void {
+    sandbox.retiring = true;
+    if (sandbox.attempts.size === 0) this.terminate(sandbox);
+    this.refill(sandbox);
   }
 
-  /** Places attempts that wait for the profile of `worker`, which can take fewer than before. */
-  refill(worker: WorkerRecord): void {
-    const group = this.groups.get(worker.profile.id);
+  /** Places attempts that wait for the profile of `sandbox`, which can take fewer than before. */
+  refill(sandbox: SandboxRecord): void {
+    const group = this.groups.get(sandbox.profile.id);
     if (group) this.fill(group);
   }
 
-  /** Places waiting attempts, and starts the workers that are missing. */
-  fill(group: WorkerGroup): void {
+  /** Places waiting attempts, and starts the sandboxes that are missing. */
+  fill(group: SandboxGroup): void {
     while (group.exclusiveQueue.length > 0) {
-      const worker = group.emptyWorker();
-      if (!worker) break;
-      this.#offer(worker, group.exclusiveQueue.shift());
+      const sandbox = group.emptySandbox();
+      if (!sandbox) break;
+      this.#offer(sandbox, group.exclusiveQueue.shift());
     }
     while (group.sharedQueue.length > 0) {
-      const worker = group.workerForShared();
-      if (!worker) break;
-      this.#offer(worker, group.sharedQueue.shift());
+      const sandbox = group.sandboxForShared();
+      if (!sandbox) break;
+      this.#offer(sandbox, group.sharedQueue.shift());
     }
     if (group.wanted > 0 && (group.ready >= group.wanted || group.cannotStart)) group.wanted = 0;
     if (group.cannotStart && group.waiting === 0) return;
@@ -270,7 +270,7 @@ export class HostScheduler {
     }
   }
 
-  /** Starts workers for `profiles`, in addition to those of others. */
+  /** Starts sandboxes for `profiles`, in addition to those of others. */
   #load(profiles: readonly Profile[]): void {
     this.#warmReported = false;
     for (const profile of profiles) {
@@ -279,7 +279,7 @@ export class HostScheduler {
       if (known) continue;
       const warmNow = [...this.groups.values()].filter(({ warm }) => warm).length;
       const warm = profile.partOf === undefined && warmNow < this.limits.warmProfilesMax;
-      const group = new WorkerGroup(profile, { size: this.limits.size, warm });
+      const group = new SandboxGroup(profile, { size: this.limits.size, warm });
       this.groups.set(profile.id, group);
       this.fill(group);
     }
@@ -294,16 +294,18 @@ export class HostScheduler {
     this.#endReplaced(group);
   }
 
-  /** Ends the idle workers of a group whose code was replaced, and the group with its last worker. */
-  #endReplaced(group: WorkerGroup): void {
+  /** Ends the idle sandboxes of a group whose code was replaced, and the group with its last sandbox. */
+  #endReplaced(group: SandboxGroup): void {
     if (!group.replaced || group.waiting > 0) return;
-    for (const worker of [...group.workers]) if (worker.attempts.size === 0) this.terminate(worker);
-    if (group.workers.length === 0) this.groups.delete(group.profile.id);
+    for (const sandbox of [...group.sandboxes]) {
+      if (sandbox.attempts.size === 0) this.terminate(sandbox);
+    }
+    if (group.sandboxes.length === 0) this.groups.delete(group.profile.id);
   }
 
   /** Queues `orders`, and then places them together. */
   #run(orders: readonly WireOrder[], wallMs: number): void {
-    const groups = new Set<WorkerGroup>();
+    const groups = new Set<SandboxGroup>();
     for (const order of orders) {
       const group = this.groups.get(order.profile);
       this.#accept(order, group, (order.beginByMs ?? Infinity) - wallMs);
@@ -313,8 +315,8 @@ export class HostScheduler {
   }
 
   /** Accepts an attempt: from here on it must end (executor.G1). */
-  #accept(order: WireOrder, group: WorkerGroup | undefined, beginWithinMs: number): void {
-    // Where workers fail to start, it stays for the next try: that gives its job the reason.
+  #accept(order: WireOrder, group: SandboxGroup | undefined, beginWithinMs: number): void {
+    // Where sandboxes fail to start, it stays for the next try: that gives its job the reason.
     const waitMs = Math.min(beginWithinMs, group?.cannotStart ? Infinity : BEGIN_MS_MAX);
     const attempt: HostedAttempt = {
       order,
@@ -327,77 +329,77 @@ export class HostScheduler {
     };
     this.#attempts.set(order.ticket, attempt);
     if (!group) return this.end(attempt, neverBegan("its handler was reloaded"));
-    if (waitMs <= 0) return this.end(attempt, NO_WORKER);
+    if (waitMs <= 0) return this.end(attempt, NO_SANDBOX);
     group.take(attempt);
   }
 
-  /** Offers an attempt to a worker; it has begun only when the worker has claimed it. */
-  #offer(worker: WorkerRecord, attempt: HostedAttempt | undefined): void {
+  /** Offers an attempt to a sandbox; it has begun only when the sandbox has claimed it. */
+  #offer(sandbox: SandboxRecord, attempt: HostedAttempt | undefined): void {
     if (!attempt) return;
-    const { slot, sequence } = worker.offer(attempt, this.#nowMs);
-    this.#post(worker, { kind: "start", slot, sequence, order: attempt.order });
+    const { slot, sequence } = sandbox.offer(attempt, this.#nowMs);
+    this.#post(sandbox, { kind: "start", slot, sequence, order: attempt.order });
   }
 
-  /** Starts a worker; it takes attempts once it is up. */
-  #spawn(group: WorkerGroup): void {
+  /** Starts a sandbox; it takes attempts once it is up. */
+  #spawn(group: SandboxGroup): void {
     const { profile } = group;
-    const worker = new WorkerRecord(this.#nextWorker++, { profile, nowMs: this.#nowMs });
+    const sandbox = new SandboxRecord(this.#nextSandbox++, { profile, nowMs: this.#nowMs });
     // Many start at once, and their memory must not be put down to an attempt that computes meanwhile.
     const startingMiB = profile.exclusive ? STARTING_HEAP_SHARE * this.limits.heapMiB : 0;
-    for (const other of this.workers.values()) other.freeRssMiB += startingMiB;
-    this.workers.set(worker.id, worker);
-    group.workers.push(worker);
-    this.emit({ kind: "spawn", worker });
+    for (const other of this.sandboxes.values()) other.freeRssMiB += startingMiB;
+    this.sandboxes.set(sandbox.id, sandbox);
+    group.sandboxes.push(sandbox);
+    this.emit({ kind: "spawn", sandbox });
   }
 
-  /** Makes room for one more worker (executor.G3), if need be by ending an idle one of another profile. */
-  #haveRoom(wanting: WorkerGroup): boolean {
-    const serving = [...this.workers.values()].filter((worker) => !worker.retiring);
-    if (serving.length < this.limits.workersMax) return true;
+  /** Makes room for one more sandbox (executor.G3), if need be by ending an idle one of another profile. */
+  #haveRoom(wanting: SandboxGroup): boolean {
+    const serving = [...this.sandboxes.values()].filter((sandbox) => !sandbox.retiring);
+    if (serving.length < this.limits.sandboxesMax) return true;
     const isNeeded = wanting.needed() > 0;
-    if (!isNeeded && wanting.workers.some((worker) => worker.healthy)) return false;
-    let idlest: WorkerRecord | null = null;
-    for (const worker of serving) {
-      const group = this.groups.get(worker.profile.id);
+    if (!isNeeded && wanting.sandboxes.some((sandbox) => sandbox.healthy)) return false;
+    let idlest: SandboxRecord | null = null;
+    for (const sandbox of serving) {
+      const group = this.groups.get(sandbox.profile.id);
       // An attempt or the node may be waiting for one that is starting.
       const isAwaited = group !== undefined && group.waiting + group.wanted > 0;
-      const idle = worker.attempts.size === 0 && group !== wanting && !isAwaited;
-      if (idle && (idlest === null || worker.idleSinceMs < idlest.idleSinceMs)) idlest = worker;
+      const idle = sandbox.attempts.size === 0 && group !== wanting && !isAwaited;
+      if (idle && (idlest === null || sandbox.idleSinceMs < idlest.idleSinceMs)) idlest = sandbox;
     }
     if (!idlest) return isNeeded;
     this.terminate(idlest);
     return true;
   }
 
-  /** A worker has loaded its handlers. */
-  #workerUp(id: number): void {
-    const worker = this.workers.get(id);
-    const group = worker && this.groups.get(worker.profile.id);
+  /** A sandbox has loaded its handlers. */
+  #sandboxUp(id: number): void {
+    const sandbox = this.sandboxes.get(id);
+    const group = sandbox && this.groups.get(sandbox.profile.id);
     if (!group) return;
-    worker.up = true;
-    worker.idleSinceMs = this.#nowMs;
+    sandbox.up = true;
+    sandbox.idleSinceMs = this.#nowMs;
     group.failedStarts = 0;
     this.fill(group);
     this.#reportWarm();
   }
 
-  /** `worker` has ended, or never started. */
-  workerFailed(worker: WorkerRecord | undefined, problem: string): void {
-    const group = worker && this.groups.get(worker.profile.id);
+  /** `sandbox` has ended, or never started. */
+  sandboxFailed(sandbox: SandboxRecord | undefined, problem: string): void {
+    const group = sandbox && this.groups.get(sandbox.profile.id);
     if (!group) return;
-    this.takeBack(worker);
-    const attempts = worker.attempts.values();
-    const alone = attempts.length + worker.abandoned.size === 1;
+    this.takeBack(sandbox);
+    const attempts = sandbox.attempts.values();
+    const alone = attempts.length + sandbox.abandoned.size === 1;
     if (!alone && attempts.length > 0) {
       const tickets = attempts.map(({ order }) => order.ticket);
       this.emit({ kind: "tell", event: { kind: "suspects", tickets, why: "crash" } });
     }
-    this.terminate(worker);
+    this.terminate(sandbox);
     for (const attempt of attempts) {
       this.end(attempt, alone ? broke("WorkerDied", problem) : { ...lost(problem), shared: true });
     }
-    if (!worker.up && group.startFailed()) {
-      const why = `no worker could be started for it: ${problem}`;
+    if (!sandbox.up && group.startFailed()) {
+      const why = `no sandbox could be started for it: ${problem}`;
       for (const attempt of [...group.exclusiveQueue.splice(0), ...group.sharedQueue.splice(0)]) {
         this.end(attempt, broke("WorkerStartError", why));
       }
@@ -407,14 +409,14 @@ export class HostScheduler {
   }
 
   /** Passes on an attempt's report; reports that belong to no present offer are late or forged, and dropped. */
-  #workerReported(id: number, [slot, sequence, report]: WorkerEvent): void {
-    const worker = this.workers.get(id);
-    const abandoned = worker?.abandoned.get(slot);
+  #sandboxReported(id: number, [slot, sequence, report]: SandboxEvent): void {
+    const sandbox = this.sandboxes.get(id);
+    const abandoned = sandbox?.abandoned.get(slot);
     if (abandoned?.place?.sequence === sequence && report.kind === "ended") {
-      worker?.release(abandoned, this.#nowMs);
+      sandbox?.release(abandoned, this.#nowMs);
       return this.#reportGone([abandoned]);
     }
-    const attempt = worker?.attempts.get(slot);
+    const attempt = sandbox?.attempts.get(slot);
     if (!attempt || attempt.place?.sequence !== sequence) return;
     if (report.kind !== "ended") return this.#report(attempt, report);
     const { stopping, order: { timeoutMs } } = attempt;
@@ -430,13 +432,13 @@ export class HostScheduler {
     }
   }
 
-  /** Once per load: every warm group has a worker, or cannot have one. */
+  /** Once per load: every warm group has a sandbox, or cannot have one. */
   #reportWarm(): void {
     if (this.#warmReported) return;
     for (const group of this.groups.values()) {
-      // A group without any worker had no room for one.
+      // A group without any sandbox had no room for one.
       if (!group.warm || group.cannotStart) continue;
-      if (group.workers.some((worker) => !worker.up)) return;
+      if (group.sandboxes.some((sandbox) => !sandbox.up)) return;
     }
     this.#warmReported = true;
     this.emit({ kind: "tell", event: { kind: "warm" } });
@@ -449,8 +451,8 @@ export class HostScheduler {
     this.emit({ kind: "tell", event: { kind: "gone", tickets } });
   }
 
-  #post(worker: WorkerRecord, command: WorkerCommand): void {
-    this.emit({ kind: "post", worker: worker.id, command });
+  #post(sandbox: SandboxRecord, command: SandboxCommand): void {
+    this.emit({ kind: "post", sandbox: sandbox.id, command });
   }
 
   #report(attempt: HostedAttempt, report: AttemptReport): void {

@@ -3,17 +3,17 @@ import { GRACE_MS, hostWorld, OK } from "./testing/host_world.ts";
 
 type World = ReturnType<typeof hostWorld>;
 
-/** Attempt 1, which ignores its signal and has ended, next to attempt 2, in a worker whose event loop turns. */
+/** Attempt 1, which ignores its signal and has ended, next to attempt 2, in a sandbox whose event loop turns. */
 function abandonedBeside(world: World = hostWorld()) {
   world.order(1);
   world.order(2);
   world.claim(1);
   world.claim(2);
-  const { worker, slot, sequence } = world.place(1);
-  world.pass(10, { turning: [worker] });
+  const { sandbox, slot, sequence } = world.place(1);
+  world.pass(10, { turning: [sandbox] });
   world.step({ kind: "abort", ticket: 1, reason: "cancelled" });
-  world.pass(GRACE_MS + 10, { turning: [worker] });
-  return { world, worker, slot, sequence };
+  world.pass(GRACE_MS + 10, { turning: [sandbox] });
+  return { world, sandbox, slot, sequence };
 }
 
 const goneOf = (world: World) =>
@@ -22,19 +22,19 @@ const goneOf = (world: World) =>
     return kind === "gone" ? tickets : [];
   });
 
-Deno.test("HostScheduler signals an overdue attempt, and its worker goes on taking others (executor.G4)", () => {
+Deno.test("HostScheduler signals an overdue attempt, and its sandbox goes on taking others (executor.G4)", () => {
   const world = hostWorld();
   world.order(1, { timeoutMs: 100 });
   world.claim(1);
-  const { worker } = world.place(1);
-  world.pass(130, { turning: [worker] });
+  const { sandbox } = world.place(1);
+  world.pass(130, { turning: [sandbox] });
   assert.equal(world.posted.at(-1)?.kind, "abort");
   world.order(2);
-  assert.equal(world.place(2).worker, worker);
+  assert.equal(world.place(2).sandbox, sandbox);
   world.claim(2);
-  world.pass(GRACE_MS - 50, { turning: [worker] });
+  world.pass(GRACE_MS - 50, { turning: [sandbox] });
   assert.equal(world.ended.size, 0);
-  assert.equal(world.workers.size, 2, "nobody had to be replaced");
+  assert.equal(world.sandboxes.size, 2, "nobody had to be replaced");
 });
 
 Deno.test("HostScheduler ends an attempt that reports after the signal as the stop requires", () => {
@@ -56,36 +56,36 @@ Deno.test("HostScheduler ends an attempt after its own grace period, and none of
     world.order(ticket, { timeoutMs: ticket === 3 ? null : 50, graceMs });
     world.claim(ticket);
   }
-  const { worker } = world.place(3);
-  world.pass(300, { turning: [worker] });
+  const { sandbox } = world.place(3);
+  world.pass(300, { turning: [sandbox] });
   assert.deepEqual([...world.ended], []);
-  world.pass(80, { turning: [worker] });
+  world.pass(80, { turning: [sandbox] });
   assert.deepEqual([...world.ended], [[1, "timeout"]]);
-  world.pass(300, { turning: [worker] });
+  world.pass(300, { turning: [sandbox] });
   assert.deepEqual([...world.ended], [[1, "timeout"], [2, "timeout"]]);
   assert.deepEqual(world.terminated, []);
   world.end(3);
   assert.equal(world.ended.get(3), "ok");
 });
 
-Deno.test("HostScheduler replaces a worker with abandoned code at once, and ends it with its last attempt (executor.A5)", () => {
-  const { world, worker } = abandonedBeside();
+Deno.test("HostScheduler replaces a sandbox with abandoned code at once, and ends it with its last attempt (executor.A5)", () => {
+  const { world, sandbox } = abandonedBeside();
   assert.equal(world.ended.get(1), "cancelled");
   assert.equal(world.posted.at(-1)?.kind, "abandon");
-  assert.equal(world.workers.size, 3, "another worker was started");
+  assert.equal(world.sandboxes.size, 3, "another sandbox was started");
   world.order(3);
-  assert.notEqual(world.place(3).worker, worker);
+  assert.notEqual(world.place(3).sandbox, sandbox);
   assert.deepEqual([world.terminated, goneOf(world)], [[], []]);
   world.end(2);
   assert.equal(world.ended.get(2), "ok");
-  assert.deepEqual([world.terminated, goneOf(world)], [[worker.id], [1]]);
+  assert.deepEqual([world.terminated, goneOf(world)], [[sandbox.id], [1]]);
 });
 
 Deno.test("HostScheduler passes on no report of abandoned code, except that it has stopped", () => {
-  const { world, worker, slot, sequence } = abandonedBeside();
+  const { world, sandbox, slot, sequence } = abandonedBeside();
   const told = world.told.length;
   const say = (report: typeof OK) =>
-    world.step({ kind: "worker-said", worker: worker.id, events: [[slot, sequence, report]] });
+    world.step({ kind: "sandbox-said", sandbox: sandbox.id, events: [[slot, sequence, report]] });
   say({ kind: "step", request: 1, name: "late", result: "1" });
   say({ kind: "log", lines: ["late"] });
   assert.equal(world.told.length, told);
@@ -95,32 +95,32 @@ Deno.test("HostScheduler passes on no report of abandoned code, except that it h
   assert.equal(world.ended.get(1), "cancelled");
 });
 
-Deno.test("HostScheduler terminates a worker together with its only attempt", () => {
+Deno.test("HostScheduler terminates a sandbox together with its only attempt", () => {
   const world = hostWorld();
   world.order(1, { timeoutMs: 100 });
   world.claim(1);
-  const { worker } = world.place(1);
-  world.pass(130 + GRACE_MS, { turning: [worker] });
+  const { sandbox } = world.place(1);
+  world.pass(130 + GRACE_MS, { turning: [sandbox] });
   assert.equal(world.ended.get(1), "timeout");
-  assert.deepEqual([world.terminated, goneOf(world)], [[worker.id], []]);
+  assert.deepEqual([world.terminated, goneOf(world)], [[sandbox.id], []]);
 });
 
-Deno.test("HostScheduler keeps a worker with abandoned code in use while too many retire (executor.A5)", () => {
-  const world = hostWorld({ workersMax: 3 });
+Deno.test("HostScheduler keeps a sandbox with abandoned code in use while too many retire (executor.A5)", () => {
+  const world = hostWorld({ sandboxesMax: 3 });
   const long: number[] = [];
   for (let round = 0; round < 4; round++) {
     const [deaf, neighbour] = [10 * round + 1, 10 * round + 2];
     for (const ticket of [deaf, neighbour]) world.order(ticket);
-    const { worker } = world.place(deaf);
+    const { sandbox } = world.place(deaf);
     for (const ticket of [deaf, neighbour]) world.claim(ticket);
-    world.pass(10, { turning: [...world.scheduler.workers.values()] });
+    world.pass(10, { turning: [...world.scheduler.sandboxes.values()] });
     world.step({ kind: "abort", ticket: deaf, reason: "cancelled" });
-    world.pass(GRACE_MS + 10, { turning: [...world.scheduler.workers.values()] });
-    for (const { id, up } of [...world.scheduler.workers.values()]) {
-      if (!up) world.step({ kind: "seat-up", worker: id });
+    world.pass(GRACE_MS + 10, { turning: [...world.scheduler.sandboxes.values()] });
+    for (const { id, up } of [...world.scheduler.sandboxes.values()]) {
+      if (!up) world.step({ kind: "seat-up", sandbox: id });
     }
     assert.equal(world.ended.get(deaf), "cancelled");
-    assert.equal(worker.retiring, round < 2);
+    assert.equal(sandbox.retiring, round < 2);
     long.push(neighbour);
   }
   assert.deepEqual(world.terminated, []);
@@ -130,9 +130,9 @@ Deno.test("HostScheduler keeps a worker with abandoned code in use while too man
   assert.deepEqual(goneOf(world).sort((a, b) => a - b), [1, 11, 21, 31]);
 });
 
-Deno.test("HostScheduler ends the emptiest of the retiring workers for one that is half full of abandoned code (executor.A5)", () => {
+Deno.test("HostScheduler ends the emptiest of the retiring sandboxes for one that is half full of abandoned code (executor.A5)", () => {
   const world = hostWorld();
-  const turning = () => [...world.scheduler.workers.values()];
+  const turning = () => [...world.scheduler.sandboxes.values()];
   let ticket = 0;
   const begin = () => {
     world.order(++ticket);
@@ -143,30 +143,30 @@ Deno.test("HostScheduler ends the emptiest of the retiring workers for one that 
   const crowd = (deaf: number, others: number) => {
     const stopped = Array.from({ length: deaf }, begin);
     const staying = Array.from({ length: others }, begin);
-    const { worker } = world.place(ticket);
+    const { sandbox } = world.place(ticket);
     world.pass(10, { turning: turning() });
     for (const one of stopped) world.step({ kind: "abort", ticket: one, reason: "cancelled" });
     world.pass(GRACE_MS + 10, { turning: turning() });
-    for (const { id, up } of turning()) if (!up) world.step({ kind: "seat-up", worker: id });
-    return { worker, staying };
+    for (const { id, up } of turning()) if (!up) world.step({ kind: "seat-up", sandbox: id });
+    return { sandbox, staying };
   };
   const first = crowd(1, 3);
   const second = crowd(1, 2);
   const third = crowd(63, 4);
   assert.deepEqual(world.terminated, []);
   const fourth = crowd(1, 1);
-  assert.equal(fourth.worker, third.worker, "it was still in use");
-  assert.deepEqual(world.terminated, [second.worker.id]);
-  assert.ok(third.worker.retiring);
+  assert.equal(fourth.sandbox, third.sandbox, "it was still in use");
+  assert.deepEqual(world.terminated, [second.sandbox.id]);
+  assert.ok(third.sandbox.retiring);
   assert.ok(second.staying.every((one) => world.ended.get(one) === "interrupted"));
   const others = [...first.staying, ...third.staying, ...fourth.staying];
   assert.ok(others.every((one) => !world.ended.has(one)));
 });
 
-Deno.test("HostScheduler starts workers for new attempts, however many retire (executor.G3)", () => {
-  const { world, worker } = abandonedBeside(hostWorld({ workersMax: 2 }));
-  assert.ok(worker.retiring);
-  const serving = [...world.scheduler.workers.values()].filter(({ retiring }) => !retiring);
+Deno.test("HostScheduler starts sandboxes for new attempts, however many retire (executor.G3)", () => {
+  const { world, sandbox } = abandonedBeside(hostWorld({ sandboxesMax: 2 }));
+  assert.ok(sandbox.retiring);
+  const serving = [...world.scheduler.sandboxes.values()].filter(({ retiring }) => !retiring);
   assert.equal(serving.length, 2);
 });
 
@@ -191,8 +191,8 @@ Deno.test("HostScheduler tolerates an event loop that is blocked for a moment, e
   world.claim(2, { busy: true });
   world.pass(400);
   assert.equal(world.ended.size, 0);
-  world.worker(1).table.leave();
-  world.pass(20, { turning: [world.worker(1)] });
+  world.sandbox(1).table.leave();
+  world.pass(20, { turning: [world.sandbox(1)] });
   assert.deepEqual([...world.ended], [[2, "timeout"]]);
   assert.deepEqual(world.terminated, []);
 });
@@ -201,7 +201,7 @@ Deno.test("HostScheduler ends an overdue attempt as interrupted while a neighbou
   const world = hostWorld();
   world.order(1, { timeoutMs: 300 });
   world.claim(1);
-  world.pass(50, { turning: [world.worker(1)] });
+  world.pass(50, { turning: [world.sandbox(1)] });
   world.order(2);
   world.claim(2, { busy: true });
   world.pass(520);
@@ -259,33 +259,33 @@ Deno.test("HostScheduler blames no attempt for a pause of the whole process", ()
   world.order(2);
   world.claim(1);
   world.claim(2);
-  const { worker } = world.place(1);
-  world.pass(100, { turning: [worker] });
+  const { sandbox } = world.place(1);
+  world.pass(100, { turning: [sandbox] });
   world.pass(60_000, { stepMs: 60_000 });
-  world.pass(100, { turning: [worker] });
+  world.pass(100, { turning: [sandbox] });
   assert.deepEqual([world.ended.size, world.terminated.length], [0, 0]);
 });
 
-Deno.test("HostScheduler replaces an empty worker whose event loop is blocked by what an attempt left behind", () => {
+Deno.test("HostScheduler replaces an empty sandbox whose event loop is blocked by what an attempt left behind", () => {
   const world = hostWorld();
   world.order(1);
-  const { worker } = world.place(1);
+  const { sandbox } = world.place(1);
   world.pass(30);
-  assert.notEqual(world.place(1).worker, worker, "others do not wait for it");
+  assert.notEqual(world.place(1).sandbox, sandbox, "others do not wait for it");
   world.claim(1);
   world.end(1);
   world.order(2);
-  const other = world.place(2).worker;
-  assert.notEqual(other, worker);
+  const other = world.place(2).sandbox;
+  assert.notEqual(other, sandbox);
   world.claim(2);
   world.pass(450, { turning: [other] });
   assert.deepEqual(world.terminated, []);
   world.pass(50, { turning: [other] });
-  assert.deepEqual(world.terminated, [worker.id]);
+  assert.deepEqual(world.terminated, [sandbox.id]);
 });
 
-Deno.test("HostScheduler blames no attempt for a worker that died while abandoned code ran in it (executor.E3)", () => {
-  const { world, worker } = abandonedBeside();
-  world.step({ kind: "seat-down", worker: worker.id, problem: "its worker failed" });
+Deno.test("HostScheduler blames no attempt for a sandbox that died while abandoned code ran in it (executor.E3)", () => {
+  const { world, sandbox } = abandonedBeside();
+  world.step({ kind: "seat-down", sandbox: sandbox.id, problem: "its sandbox failed" });
   assert.deepEqual([...world.ended], [[1, "cancelled"], [2, "lost"]]);
 });

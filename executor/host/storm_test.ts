@@ -4,7 +4,7 @@ import { NO_PERMISSIONS } from "../catalog/permissions.ts";
 import type { AttemptReport, HostEvent, Profile } from "../pool/protocol.ts";
 import type { SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { HostScheduler } from "./scheduler.ts";
-import type { WorkerRecord } from "./worker_record.ts";
+import type { SandboxRecord } from "./sandbox_record.ts";
 
 const PROFILES: readonly Profile[] = ["p", "q"].map((id) => ({
   id,
@@ -13,7 +13,7 @@ const PROFILES: readonly Profile[] = ["p", "q"].map((id) => ({
   code: NO_CODE,
 }));
 const OK: AttemptReport = { kind: "ended", outcome: { kind: "ok", result: "1" } };
-const WORKERS_MAX = 6;
+const SANDBOXES_MAX = 6;
 const RETIRING_MAX = 2;
 
 /** A small seeded generator (mulberry32): the same seed gives the same run. */
@@ -27,9 +27,9 @@ function chance(seed: number): () => number {
   };
 }
 
-/** A worker in this test: its queue of offers, and the attempts that it has begun. */
-interface FakeWorker {
-  readonly record: WorkerRecord;
+/** A sandbox in this test: its queue of offers, and the attempts that it has begun. */
+interface FakeSandbox {
+  readonly record: SandboxRecord;
   readonly queue: { slot: number; sequence: number; ticket: number }[];
   readonly begun: { slot: number; sequence: number; ticket: number }[];
   /** It holds its thread: it claims and answers nothing. */
@@ -40,14 +40,14 @@ interface FakeWorker {
 class Storm {
   readonly scheduler = new HostScheduler({
     size: { active: 1, spare: 1 },
-    workersMax: WORKERS_MAX,
+    sandboxesMax: SANDBOXES_MAX,
     retiringMax: RETIRING_MAX,
     warmProfilesMax: 1,
     recycleAfter: 20,
     heapMiB: 100,
     solo: false,
   });
-  readonly workers = new Map<number, FakeWorker>();
+  readonly sandboxes = new Map<number, FakeSandbox>();
   readonly ordered = new Set<number>();
   readonly ended = new Set<number>();
   /** Attempts that have ended and whose code still runs. */
@@ -69,20 +69,20 @@ class Storm {
 
   step(event: SchedulerEvent): void {
     for (const effect of this.scheduler.step(event, this.nowMs)) this.perform(effect);
-    const retiring = [...this.workers.values()].filter(({ record }) => record.retiring).length;
-    assert.ok(this.workers.size - retiring <= WORKERS_MAX, "too many workers (executor.G3)");
-    assert.ok(retiring <= RETIRING_MAX, "too many workers that retire (executor.A5)");
+    const retiring = [...this.sandboxes.values()].filter(({ record }) => record.retiring).length;
+    assert.ok(this.sandboxes.size - retiring <= SANDBOXES_MAX, "too many sandboxes (executor.G3)");
+    assert.ok(retiring <= RETIRING_MAX, "too many sandboxes that retire (executor.A5)");
   }
 
   perform(effect: SchedulerEffect): void {
     if (effect.kind === "spawn") {
-      const { worker } = effect;
-      this.workers.set(worker.id, { record: worker, queue: [], begun: [], spinning: false });
+      const { sandbox } = effect;
+      this.sandboxes.set(sandbox.id, { record: sandbox, queue: [], begun: [], spinning: false });
     } else if (effect.kind === "terminate") {
-      this.workers.delete(effect.worker);
+      this.sandboxes.delete(effect.sandbox);
     } else if (effect.kind === "post" && effect.command.kind === "start") {
       const { slot, sequence, order: { ticket } } = effect.command;
-      this.workers.get(effect.worker)?.queue.push({ slot, sequence, ticket });
+      this.sandboxes.get(effect.sandbox)?.queue.push({ slot, sequence, ticket });
     } else if (effect.kind === "tell") this.hear(effect.event);
   }
 
@@ -137,13 +137,13 @@ class Storm {
     }
   }
 
-  /** A worker claims offers, begins some of them, ends some, or begins to spin. */
-  work({ record, queue, begun }: FakeWorker, worker: FakeWorker): void {
-    if (!record.up) return this.step({ kind: "seat-up", worker: record.id });
-    if (worker.spinning) return;
+  /** A sandbox claims offers, begins some of them, ends some, or begins to spin. */
+  work({ record, queue, begun }: FakeSandbox, sandbox: FakeSandbox): void {
+    if (!record.up) return this.step({ kind: "seat-up", sandbox: record.id });
+    if (sandbox.spinning) return;
     record.table.beat();
     for (const offer of queue.splice(0)) {
-      if (worker.spinning) {
+      if (sandbox.spinning) {
         queue.push(offer);
         continue;
       }
@@ -156,13 +156,13 @@ class Storm {
       this.begun.add(offer.ticket);
       begun.push(offer);
       record.table.enter(offer.slot);
-      worker.spinning = this.random() < 0.03;
-      if (!worker.spinning) record.table.leave();
+      sandbox.spinning = this.random() < 0.03;
+      if (!sandbox.spinning) record.table.leave();
     }
     const ending = begun.filter(() => this.random() < 0.5);
     begun.splice(0, begun.length, ...begun.filter((one) => !ending.includes(one)));
     const events = ending.map(({ slot, sequence }) => [slot, sequence, OK] as const);
-    this.step({ kind: "worker-said", worker: record.id, events });
+    this.step({ kind: "sandbox-said", sandbox: record.id, events });
   }
 
   turn(): void {
@@ -170,11 +170,13 @@ class Storm {
     if (random < 0.35) this.order();
     else if (random < 0.42) this.abort();
     else if (random < 0.43) {
-      const worker = this.pick([...this.workers.values()]);
-      if (worker) this.step({ kind: "seat-down", worker: worker.record.id, problem: "it broke" });
+      const sandbox = this.pick([...this.sandboxes.values()]);
+      if (sandbox) {
+        this.step({ kind: "seat-down", sandbox: sandbox.record.id, problem: "it broke" });
+      }
     }
-    for (const worker of [...this.workers.values()]) {
-      if (this.workers.has(worker.record.id) && this.random() < 0.7) this.work(worker, worker);
+    for (const sandbox of [...this.sandboxes.values()]) {
+      if (this.sandboxes.has(sandbox.record.id) && this.random() < 0.7) this.work(sandbox, sandbox);
     }
     this.tick();
   }
@@ -184,7 +186,7 @@ class Storm {
     this.step({ kind: "tick", rssMiB: 50 });
   }
 
-  /** All remaining attempts must end: spinning workers through aborts. */
+  /** All remaining attempts must end: spinning sandboxes through aborts. */
   drain(): void {
     for (let at = 0; at < 400 && this.ended.size < this.ordered.size; at++) {
       for (const ticket of this.ordered) {

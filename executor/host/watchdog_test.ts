@@ -4,7 +4,7 @@ import { hostWorld } from "./testing/host_world.ts";
 
 Deno.test("checkInterval() is short until an attempt has begun, and again before its time-out", () => {
   const world = hostWorld();
-  const turning = [world.worker(1)];
+  const turning = [world.sandbox(1)];
   assert.equal(world.interval(), CHECK_IDLE_MS);
   world.order(1, { timeoutMs: 500 });
   assert.equal(world.interval(), CHECK_MS);

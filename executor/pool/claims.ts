@@ -1,23 +1,23 @@
 /**
- * Claims: memory shared by a host and one of its workers, which ensures that an attempt begins at most once.
+ * Claims: memory shared by a host and one of its sandboxes, which ensures that an attempt begins at most once.
  *
- * Intuition: a worker in a busy loop reads no messages, so an attempt in its queue could not be taken back by a
- * message. Each attempt therefore has a word that both sides change by compare-and-swap: the worker turns OFFERED into
- * STARTED just before it calls the handler, the host turns OFFERED into REVOKED to give the attempt to another worker.
+ * Intuition: a sandbox in a busy loop reads no messages, so an attempt in its queue could not be taken back by a
+ * message. Each attempt therefore has a word that both sides change by compare-and-swap: the sandbox turns OFFERED into
+ * STARTED just before it calls the handler, the host turns OFFERED into REVOKED to give the attempt to another sandbox.
  * The second one fails.
  *
- *     FREE → OFFERED (host) → STARTED (worker) | REVOKED (host) → FREE (host)
+ *     FREE → OFFERED (host) → STARTED (sandbox) | REVOKED (host) → FREE (host)
  *
  * Invariants: executor.W1. Of claim and revoke exactly one succeeds per offer. executor.W2. An offer carries a sequence
  * number, so that a late message of an earlier offer claims nothing. executor.W3. Only the host frees a slot.
- * Not here: the handling of a worker that does not claim (host/scheduler.ts).
+ * Not here: the handling of a sandbox that does not claim (host/scheduler.ts).
  * @module
  */
 import { Atomics } from "../../handler/attempt/primordials.ts";
 
-/** Attempts that one worker may hold. More would only make queues longer, because one thread runs them all. */
-export const SLOTS_PER_WORKER = 128;
-/** How often a worker with attempts signals that its event loop turns, and samples its heap. */
+/** Attempts that one sandbox may hold. More would only make queues longer, because one thread runs them all. */
+export const SLOTS_PER_SANDBOX = 128;
+/** How often a sandbox with attempts signals that its event loop turns, and samples its heap. */
 export const BEAT_EVERY_MS = 50;
 /** Sequence numbers wrap here, so that word and state fit 31 bits. */
 const SEQUENCE_MAX = 1 << 28;
@@ -33,7 +33,7 @@ const STARTED = 2;
 const REVOKED = 3;
 const STATE_BITS = 2;
 
-/** The host's or the worker's view of the shared memory. Every operation is one atomic access. */
+/** The host's or the sandbox's view of the shared memory. Every operation is one atomic access. */
 export class ClaimTable {
   readonly #words: Int32Array<SharedArrayBuffer>;
 
@@ -41,9 +41,9 @@ export class ClaimTable {
     this.#words = new Int32Array(buffer);
   }
 
-  /** Fresh memory for one worker. */
+  /** Fresh memory for one sandbox. */
   static memory(): SharedArrayBuffer {
-    return new SharedArrayBuffer((FIRST_SLOT + SLOTS_PER_WORKER) * Int32Array.BYTES_PER_ELEMENT);
+    return new SharedArrayBuffer((FIRST_SLOT + SLOTS_PER_SANDBOX) * Int32Array.BYTES_PER_ELEMENT);
   }
 
   /** The memory, to be passed to the other side. */
@@ -63,7 +63,7 @@ export class ClaimTable {
     Atomics.store(this.#words, FIRST_SLOT + slot, word(sequence, OFFERED));
   }
 
-  /** Takes an offer back; false when the worker has claimed it (executor.W1). */
+  /** Takes an offer back; false when the sandbox has claimed it (executor.W1). */
   revoke(slot: number, sequence: number): boolean {
     const offered = word(sequence, OFFERED);
     const revoked = word(sequence, REVOKED);
@@ -91,17 +91,17 @@ export class ClaimTable {
     return Atomics.load(this.#words, TURN);
   }
 
-  /** Grows while the worker's event loop turns. */
+  /** Grows while the sandbox's event loop turns. */
   beats(): number {
     return Atomics.load(this.#words, BEAT);
   }
 
-  /** The worker's used heap and what its buffers hold outside of it, when it last looked, MiB. */
+  /** The sandbox's used heap and what its buffers hold outside of it, when it last looked, MiB. */
   heapMiB(): number {
     return Atomics.load(this.#words, HEAP_MIB);
   }
 
-  // The worker's side ----------------------------------------------------------------------------
+  // The sandbox's side ----------------------------------------------------------------------------
 
   /** Claims an offer; false when it was revoked or is an old one (executor.W1, executor.W2). */
   claim(slot: number, sequence: number): boolean {

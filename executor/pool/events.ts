@@ -24,7 +24,7 @@ export interface PlacedOrder {
 /** Input of the pool scheduler. */
 export type PoolEvent =
   | { readonly kind: "orders"; readonly orders: readonly PlacedOrder[] }
-  /** A job is about to start, and needs a worker; answered at once by the effect `claimed`. */
+  /** A job is about to start, and needs a sandbox; answered at once by the effect `claimed`. */
   | { readonly kind: "claim"; readonly job: StartingJob; readonly handler: PlacedHandler }
   /** A job of this handler is due in a few seconds; with `several`, others are too. */
   | {
@@ -33,9 +33,9 @@ export type PoolEvent =
     readonly exclusive: boolean;
     readonly several: boolean;
   }
-  /** This job, which was sent back for lack of a worker, is woken: it gets the one that is held for such jobs. */
+  /** This job, which was sent back for lack of a sandbox, is woken: it gets the one that is held for such jobs. */
   | { readonly kind: "recall"; readonly job: StartingJob }
-  /** The job does not need the worker that it claimed. */
+  /** The job does not need the sandbox that it claimed. */
   | { readonly kind: "release"; readonly jobId: string }
   /** The time of a `timer` effect is over. */
   | { readonly kind: "late"; readonly ticket: number }
@@ -85,13 +85,13 @@ export type PoolEffect =
     readonly key: AttemptKey;
     readonly report: AttemptReport;
   }
-  /** The answer to a claim: a worker is held, one may come soon (`decided` follows), or the job is sent back. */
+  /** The answer to a claim: a sandbox is held, one may come soon (`decided` follows), or the job is sent back. */
   | { readonly kind: "claimed"; readonly answer: "granted" | "waits" | "refused" }
   /** The job's claim waits no longer. */
   | { readonly kind: "decided"; readonly jobId: string }
-  /** Jobs that were sent back may get a worker now. */
+  /** Jobs that were sent back may get a sandbox now. */
   | { readonly kind: "vacancy" }
-  /** Answer with `late` after the time for which a job may wait for a worker with its slot. */
+  /** Answer with `late` after the time for which a job may wait for a sandbox with its slot. */
   | { readonly kind: "timer"; readonly ticket: number }
   /** The requested profiles are ready. */
   | { readonly kind: "warm" };

@@ -1,7 +1,7 @@
 /**
  * HostOutput: writes what a host's process prints into the node's log.
  *
- * Intuition: a worker sends its console and its streams to the log of the job that wrote to them (worker/output.ts).
+ * Intuition: a sandbox sends its console and its streams to the log of the job that wrote to them (sandbox/output.ts).
  * Child processes, threads and native code write to the descriptors of the whole process instead, where the job is not
  * known. Each such line becomes one line of the node's log.
  *

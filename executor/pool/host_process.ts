@@ -2,7 +2,7 @@
  * HostProcess: starts one executor-host, exchanges messages with it, and reports its end.
  *
  * Intuition: the host connects back over a Unix socket in a private folder. Its standard streams carry no messages,
- * because handlers can write to them (host_output.ts). The heap bound is V8's, per worker; V8 aborts only the host that reaches it. The environment is
+ * because handlers can write to them (host_output.ts). The heap bound is V8's, per sandbox; V8 aborts only the host that reaches it. The environment is
  * the node's without `ORRERY_*`: those may hold secrets of the node.
  *
  * Invariants: executor.Q1. `down` is called exactly once, after all of the host's messages. executor.Q2. A host that
@@ -87,7 +87,7 @@ export class HostProcess {
     this.#channel?.send(command);
   }
 
-  /** Ends the process, after its workers' `onStop` and the export of its spans. `down` follows. */
+  /** Ends the process, after its sandboxes' `onStop` and the export of its spans. `down` follows. */
   stop(): void {
     const needsTime = this.#hasStopHook || hostsAreTraced();
     if (!needsTime || this.#channel === null || this.#killed) return this.kill();

@@ -7,7 +7,7 @@ import { type HostExit, HostProcess } from "./host_process.ts";
 const clock: Clock = { wallMs: () => 0, monotonicMs: () => 0, after: () => ({ cancel() {} }) };
 const LIMITS: HostLimits = {
   size: { active: 1, spare: 0 },
-  workersMax: 1,
+  sandboxesMax: 1,
   retiringMax: 0,
   warmProfilesMax: 1,
   recycleAfter: 1,

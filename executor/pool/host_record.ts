@@ -34,8 +34,8 @@ export interface PooledAttempt {
   /** With the code that was in use when it was ordered. */
   readonly handler: PlacedHandler;
   readonly site: Site;
-  /** Null: a shared worker was ready, so it needed none. */
-  request: WorkerRequest | null;
+  /** Null: a shared sandbox was ready, so it needed none. */
+  request: SandboxRequest | null;
   /** Null while it waits for one. */
   host: HostRecord | null;
   /** It was reported as a suspect during this run. */
@@ -49,8 +49,8 @@ export interface Generation {
   readonly hosts: number;
 }
 
-/** The number of workers that a host should have, by the ids of their profiles. */
-export type WantedWorkers = Map<string, { readonly profile: Profile; readonly count: number }>;
+/** The number of sandboxes that a host should have, by the ids of their profiles. */
+export type WantedSandboxes = Map<string, { readonly profile: Profile; readonly count: number }>;
 
 /** The purpose of a host. */
 export interface HostPurpose {
@@ -81,15 +81,15 @@ export class HostRecord {
   retiring = false;
   /** It has connected. */
   up = false;
-  /** The first workers of the profiles last sent to it are up. */
+  /** The first sandboxes of the profiles last sent to it are up. */
   warm = false;
   /** It has been given an attempt. */
   used = false;
   /** The profiles that it has, by id. */
   readonly #loaded = new Map<string, Profile>();
-  /** Its workers that are up, by profile; endless where none can start, so that attempts learn the reason. */
+  /** Its sandboxes that are up, by profile; endless where none can start, so that attempts learn the reason. */
   readonly #ready = new Map<string, number>();
-  /** The workers that it was last asked for, by profile. */
+  /** The sandboxes that it was last asked for, by profile. */
   readonly #asked = new Map<string, number>();
 
   constructor(id: number, { home, generation, reserve = false }: HostPurpose) {
@@ -103,7 +103,7 @@ export class HostRecord {
     return this.home !== null;
   }
 
-  /** Tells whether it has no worker, and none is starting. */
+  /** Tells whether it has no sandbox, and none is starting. */
   get isEmpty(): boolean {
     return this.#loaded.keys().every((id) => this.#ready.get(id) === 0);
   }
@@ -113,25 +113,25 @@ export class HostRecord {
     return this.#loaded.has(id);
   }
 
-  readyWorkers({ id }: Profile): number {
+  readySandboxes({ id }: Profile): number {
     return this.#ready.get(id) ?? 0;
   }
 
-  /** It has reported its workers of a profile; it forgets a request for more once that is met. */
-  counted({ profile, ready, failing }: HostEvent & { kind: "workers" }): void {
+  /** It has reported its sandboxes of a profile; it forgets a request for more once that is met. */
+  counted({ profile, ready, failing }: HostEvent & { kind: "sandboxes" }): void {
     this.#asked.delete(profile);
     if (this.#loaded.has(profile)) this.#ready.set(profile, failing ? Infinity : ready);
   }
 
-  /** The commands that make it have `count` workers of `profile`: none, if it was asked for that. */
+  /** The commands that make it have `count` sandboxes of `profile`: none, if it was asked for that. */
   want(profile: Profile, count: number): HostCommand[] {
     if (!this.up || this.#asked.get(profile.id) === count) return [];
     this.#asked.set(profile.id, count);
     return [...this.load([profile]), { kind: "want", profile: profile.id, count }];
   }
 
-  /** The commands that make it start the `wanted` workers, and no others that it was asked for. */
-  wantOnly(wanted: WantedWorkers = new Map()): HostCommand[] {
+  /** The commands that make it start the `wanted` sandboxes, and no others that it was asked for. */
+  wantOnly(wanted: WantedSandboxes = new Map()): HostCommand[] {
     const commands: HostCommand[] = [];
     for (const id of this.#asked.keys()) {
       if (wanted.has(id)) continue;
@@ -241,7 +241,7 @@ export class HostSet extends Map<number, HostRecord> {
       this.#where(({ retiring }) => retiring).length < RETIRING_HOSTS_MAX;
   }
 
-  /** Tells whether `host` is retiring, and new attempts can begin elsewhere without waiting for a worker. */
+  /** Tells whether `host` is retiring, and new attempts can begin elsewhere without waiting for a sandbox. */
   mayLeave({ retiring, solo, generation }: HostRecord): boolean {
     return retiring && (solo || this.shared(generation).some((one) => one.warm && !one.retiring));
   }
@@ -267,17 +267,17 @@ export function leastLoaded(hosts: readonly HostRecord[]): HostRecord | null {
   return best;
 }
 
-/** Why a request has no worker. */
-export type Shortage = "starting" | "worker-limit" | "process-limit";
+/** Why a request has no sandbox. */
+export type Shortage = "starting" | "sandbox-limit" | "process-limit";
 
-/** The need for one worker: of a job that is about to start, or of an attempt. */
-export interface WorkerRequest {
+/** The need for one sandbox: of a job that is about to start, or of an attempt. */
+export interface SandboxRequest {
   readonly ticket: number;
   /** Null: it stands for the jobs of its handler that were sent back to their queues. */
   jobId: string | null;
   readonly handler: PlacedHandler;
   readonly site: Site;
-  /** The host that holds a worker for it; null while it waits. */
+  /** The host that holds a sandbox for it; null while it waits. */
   host: HostRecord | null;
   /** Null until its job has started. */
   attempt: PooledAttempt | null;

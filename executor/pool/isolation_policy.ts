@@ -1,11 +1,11 @@
 /**
- * IsolationPolicy: decides whether a handler shares workers and hosts, by its recorded failures.
+ * IsolationPolicy: decides whether a handler shares sandboxes and hosts, by its recorded failures.
  *
- * Intuition: a handler that blocked a worker gets a worker for each attempt, and one whose jobs ended a host gets a
- * host for all of its jobs. If several handlers may have blocked a worker, each gets workers of its own, where the next
+ * Intuition: a handler that blocked a sandbox gets a sandbox for each attempt, and one whose jobs ended a host gets a
+ * host for all of its jobs. If several handlers may have blocked a sandbox, each gets sandboxes of its own, where the next
  * stall has only one possible cause. Several clean runs in a row end the isolation.
  *
- *     shared → (stall among several) → apart → (stall) → own worker · shared → (one or two deaths) → own host
+ *     shared → (stall among several) → apart → (stall) → own sandbox · shared → (one or two deaths) → own host
  *     any → (clean runs) → shared
  *
  * Invariants: executor.T1. Recorded failures alone never blame a handler in an outcome. executor.T2. Only clean runs in
@@ -13,11 +13,11 @@
  * @module
  */
 
-export type IsolationLevel = "shared" | "apart" | "own-worker" | "own-host";
+export type IsolationLevel = "shared" | "apart" | "own-sandbox" | "own-host";
 
 /** Host deaths during a handler's runs before it gets a host of its own; one, if it was seen to use the memory. */
 export const DEATHS_MAX = 2;
-/** Clean runs in its own worker after which a handler that stalled shares workers again. */
+/** Clean runs in its own sandbox after which a handler that stalled shares sandboxes again. */
 export const STALL_CLEAN_RUNS = 3;
 /** Clean runs in its own host after which a handler shares again. */
 export const DEATH_CLEAN_RUNS = 20;
@@ -45,20 +45,20 @@ export class IsolationPolicy {
     return record.stalls;
   }
 
-  /** A host or worker died while only `name` ran in it; `named`: it is known to be the cause. */
+  /** A host or sandbox died while only `name` ran in it; `named`: it is known to be the cause. */
   died(name: string, { named }: { readonly named: boolean }): void {
     const record = this.#records.get(name) ?? NO_FAILURES;
     const deaths = named ? DEATHS_MAX : record.deaths + 1;
     this.#keep(name, { ...record, deaths, cleanRuns: 0 });
   }
 
-  /** `name` blocked its worker. */
+  /** `name` blocked its sandbox. */
   stalled(name: string): void {
     const record = this.#records.get(name) ?? NO_FAILURES;
-    this.#keep(name, { ...record, stalls: "own-worker", cleanRuns: 0 });
+    this.#keep(name, { ...record, stalls: "own-sandbox", cleanRuns: 0 });
   }
 
-  /** `name` or another handler blocked their worker. */
+  /** `name` or another handler blocked their sandbox. */
   mayHaveStalled(name: string): void {
     const record = this.#records.get(name) ?? NO_FAILURES;
     if (record.stalls === "shared") this.#keep(name, { ...record, stalls: "apart", cleanRuns: 0 });

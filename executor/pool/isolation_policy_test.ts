@@ -12,7 +12,7 @@ Deno.test("IsolationPolicy lets a handler share until it stalls or two hosts die
   const isolation = new IsolationPolicy();
   assert.equal(isolation.levelOf("a"), "shared");
   isolation.stalled("a");
-  assert.equal(isolation.levelOf("a"), "own-worker");
+  assert.equal(isolation.levelOf("a"), "own-sandbox");
   assert.equal(DEATHS_MAX, 2);
   isolation.died("b", UNNAMED);
   assert.equal(isolation.levelOf("b"), "shared");
@@ -35,7 +35,7 @@ Deno.test("IsolationPolicy clears a record after clean runs in isolation, and on
   for (let run = 1; run < STALL_CLEAN_RUNS; run++) strikes.ranClean("a");
   strikes.stalled("a");
   for (let run = 1; run < STALL_CLEAN_RUNS; run++) strikes.ranClean("a");
-  assert.equal(strikes.levelOf("a"), "own-worker");
+  assert.equal(strikes.levelOf("a"), "own-sandbox");
   strikes.ranClean("a");
   assert.equal(strikes.levelOf("a"), "shared");
 
@@ -51,5 +51,5 @@ Deno.test("IsolationPolicy.forget() clears one handler's record", () => {
   const strikes = new IsolationPolicy();
   for (const name of ["a", "b"]) strikes.stalled(name);
   strikes.forget("a");
-  assert.deepEqual(["a", "b"].map((name) => strikes.levelOf(name)), ["shared", "own-worker"]);
+  assert.deepEqual(["a", "b"].map((name) => strikes.levelOf(name)), ["shared", "own-sandbox"]);
 });

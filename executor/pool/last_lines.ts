@@ -1,13 +1,13 @@
 /**
- * LastLines: memory shared by a worker and its host, with the lines that were logged and not yet sent.
+ * LastLines: memory shared by a sandbox and its host, with the lines that were logged and not yet sent.
  *
- * Intuition: a worker sends when its event loop turns. One that is terminated in a busy loop never gets there, and its
+ * Intuition: a sandbox sends when its event loop turns. One that is terminated in a busy loop never gets there, and its
  * last lines tell where it hung. So each line is also written here, at once, and removed when it is sent; the host
- * reads the remaining ones when it ends the worker. Two halves are used in turns: when one is full, the other is
+ * reads the remaining ones when it ends the sandbox. Two halves are used in turns: when one is full, the other is
  * overwritten, so that the latest lines are available.
  *
  * Invariants: executor.LL1. A line is counted only when it is whole. executor.LL2. Reading checks everything, because
- * the worker may be writing.
+ * the sandbox may be writing.
  * @module
  */
 import { Atomics } from "../../handler/attempt/primordials.ts";
@@ -27,7 +27,7 @@ export interface LastLine {
   readonly line: string;
 }
 
-/** The host's or the worker's view of the memory. */
+/** The host's or the sandbox's view of the memory. */
 export class LastLines {
   readonly #words: Int32Array<SharedArrayBuffer>;
   readonly #halves: readonly DataView<SharedArrayBuffer>[];
@@ -42,17 +42,17 @@ export class LastLines {
     );
   }
 
-  /** Fresh memory for one worker. */
+  /** Fresh memory for one sandbox. */
   static memory(): SharedArrayBuffer {
     return new SharedArrayBuffer(WORDS * Int32Array.BYTES_PER_ELEMENT + 2 * HALF_BYTES);
   }
 
-  /** The memory, to be passed to the worker. */
+  /** The memory, to be passed to the sandbox. */
   get buffer(): SharedArrayBuffer {
     return this.#words.buffer;
   }
 
-  /** For the worker: stores a line until it is sent. */
+  /** For the sandbox: stores a line until it is sent. */
   keep({ slot, sequence, line }: LastLine): void {
     this.#empty = false;
     let half = Atomics.load(this.#words, CURRENT);
@@ -72,7 +72,7 @@ export class LastLines {
     Atomics.store(this.#words, USED + half, at + HEADER_BYTES + written); // (executor.LL1)
   }
 
-  /** For the worker: all lines were sent. */
+  /** For the sandbox: all lines were sent. */
   forget(): void {
     if (this.#empty) return;
     this.#empty = true;

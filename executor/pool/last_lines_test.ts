@@ -5,18 +5,18 @@ const PLACE = { slot: 3, sequence: 8 };
 
 Deno.test("LastLines has the stored lines that were not sent, in order", () => {
   const host = new LastLines();
-  const worker = new LastLines(host.buffer);
+  const sandbox = new LastLines(host.buffer);
   assert.deepEqual(host.read(), []);
   const lines = [
     { ...PLACE, line: "a" },
     { slot: 0, sequence: 1, line: "größer als 3 €\n" },
     { ...PLACE, line: "" },
   ];
-  for (const line of lines) worker.keep(line);
+  for (const line of lines) sandbox.keep(line);
   assert.deepEqual(host.read(), lines);
-  worker.forget();
+  sandbox.forget();
   assert.deepEqual(host.read(), []);
-  worker.keep({ ...PLACE, line: "again" });
+  sandbox.keep({ ...PLACE, line: "again" });
   assert.deepEqual(host.read(), [{ ...PLACE, line: "again" }]);
 });
 

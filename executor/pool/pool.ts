@@ -10,7 +10,7 @@ import type { SecretSource } from "../../runtime/secrets/source.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostLimits } from "../host/events.ts";
 import type { LogLine } from "../options.ts";
-import type { StartingJob, WorkerNeed } from "../../actors/job/attempt/attempt.ts";
+import type { SandboxNeed, StartingJob } from "../../actors/job/attempt/attempt.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PlacedOrder, PoolEffect, PoolEvent } from "./events.ts";
 import { logHookFailure } from "../hook_log.ts";
@@ -22,12 +22,12 @@ export interface PoolParts {
   readonly reports: ReportsWithSubmit;
   readonly clock: Clock;
   readonly log: LogLine;
-  /** Workers per profile that share the load, over all hosts. */
-  readonly workers: number;
-  /** Attempts that may each have a worker to themselves at once. */
-  readonly dedicatedWorkers: number;
+  /** Sandboxes per profile that share the load, over all hosts. */
+  readonly sandboxes: number;
+  /** Attempts that may each have a sandbox to themselves at once. */
+  readonly dedicatedSandboxes: number;
   readonly heapMiB: number;
-  /** Jobs that wait for a worker may get one now. */
+  /** Jobs that wait for a sandbox may get one now. */
   readonly vacancy: () => void;
   /** Removed from what hosts print. */
   readonly secrets: readonly SecretSource[];
@@ -37,19 +37,19 @@ export interface PoolParts {
 
 /** Hosts of one generation: when one dies, the node still has another. */
 const HOSTS_MAX = 2;
-/** Workers that one host keeps, all profiles together, ~15 MB each; it starts more only for jobs that have none. */
-const WORKERS_MAX = 16;
-/** Workers of one host that only wait for their last attempts to end. */
+/** Sandboxes that one host keeps, all profiles together, ~15 MB each; it starts more only for jobs that have none. */
+const SANDBOXES_MAX = 16;
+/** Sandboxes of one host that only wait for their last attempts to end. */
 const RETIRING_MAX = 8;
-/** Profiles that have workers without demand: 4 × (active + spare) workers leave half of the bound to demand. */
+/** Profiles that have sandboxes without demand: 4 × (active + spare) sandboxes leave half of the bound to demand. */
 const WARM_PROFILES_MAX = 4;
-/** Attempts of one worker before it is replaced, which costs ~30 ms of processor time. */
+/** Attempts of one sandbox before it is replaced, which costs ~30 ms of processor time. */
 const RECYCLE_AFTER = 200_000;
 /**
- * How long a job keeps its slot and its turn while it waits for a worker, ms: enough to start a host. After that it
+ * How long a job keeps its slot and its turn while it waits for a sandbox, ms: enough to start a host. After that it
  * waits in its queue, so that other jobs can use the slot.
  */
-const WORKER_WAIT_MS = 1_000;
+const SANDBOX_WAIT_MS = 1_000;
 
 /** Runs attempts of module handlers in executor-hosts. */
 export class Pool {
@@ -73,7 +73,7 @@ export class Pool {
     return this.#scheduler.load;
   }
 
-  /** See {@link SandboxWorkers.claim}. */
+  /** See {@link Sandboxes.claim}. */
   claim(job: StartingJob, handler: PlacedHandler): boolean | Promise<void> {
     const effects = this.#step({ kind: "claim", job, handler });
     const { answer } = effects.find((effect) => effect.kind === "claimed") ?? {};
@@ -83,23 +83,23 @@ export class Pool {
     return decision.promise;
   }
 
-  /** See {@link SandboxWorkers.expect}. */
+  /** See {@link Sandboxes.expect}. */
   expect(handler: PlacedHandler, jobs: { exclusive: boolean; several: boolean }): void {
     this.#step({ kind: "expect", handler, ...jobs });
   }
 
-  /** See {@link SandboxWorkers.recall}. */
+  /** See {@link Sandboxes.recall}. */
   recall(job: StartingJob): void {
     this.#step({ kind: "recall", job });
   }
 
-  /** See {@link SandboxWorkers.release}. */
+  /** See {@link Sandboxes.release}. */
   release(jobId: string): void {
     if (this.#scheduler.hasClaim(jobId)) this.#step({ kind: "release", jobId });
   }
 
-  /** See {@link SandboxWorkers.shortageOf}. */
-  shortageOf(need: WorkerNeed): string | null {
+  /** See {@link Sandboxes.shortageOf}. */
+  shortageOf(need: SandboxNeed): string | null {
     return this.#scheduler.shortageOf(need);
   }
 
@@ -115,12 +115,12 @@ export class Pool {
 
   /**
    * Starts `profiles` beside the running ones, with `fresh` all of them in new processes; resolves when their first
-   * workers are up.
+   * sandboxes are up.
    */
   prepare(profiles: readonly Profile[], { fresh }: { readonly fresh: boolean }): Promise<void> {
     return new Promise((resolve) => {
       this.#warmWaiters.push(resolve);
-      const count = Math.min(HOSTS_MAX, this.#parts.workers);
+      const count = Math.min(HOSTS_MAX, this.#parts.sandboxes);
       this.#step({ kind: "prepare", profiles, fresh, count });
     });
   }
@@ -166,7 +166,7 @@ export class Pool {
       case "vacancy":
         return this.#parts.vacancy();
       case "timer": {
-        const timer = this.#parts.clock.after(WORKER_WAIT_MS, () => {
+        const timer = this.#parts.clock.after(SANDBOX_WAIT_MS, () => {
           this.#timers.delete(timer);
           this.#step({ kind: "late", ticket: effect.ticket });
         });
@@ -274,13 +274,13 @@ export class Pool {
     this.#processes.set(host, process);
   }
 
-  /** The attempts of a solo host share one worker, unless they are exclusive or block it. */
+  /** The attempts of a solo host share one sandbox, unless they are exclusive or block it. */
   #limits(solo: boolean): HostLimits {
-    const { workers, heapMiB } = this.#parts;
-    const active = Math.ceil(workers / Math.min(HOSTS_MAX, workers));
+    const { sandboxes, heapMiB } = this.#parts;
+    const active = Math.ceil(sandboxes / Math.min(HOSTS_MAX, sandboxes));
     return {
       size: solo ? { active: 1, spare: 0 } : { active, spare: 1 },
-      workersMax: WORKERS_MAX,
+      sandboxesMax: SANDBOXES_MAX,
       retiringMax: RETIRING_MAX,
       warmProfilesMax: WARM_PROFILES_MAX,
       recycleAfter: RECYCLE_AFTER,

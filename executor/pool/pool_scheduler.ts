@@ -1,7 +1,7 @@
 /**
  * PoolScheduler: decides which host runs which attempt, and how attempts end when their host dies.
  *
- * Intuition: an attempt goes to the host with the fewest, among those that have a worker for it. When a host dies, none
+ * Intuition: an attempt goes to the host with the fewest, among those that have a sandbox for it. When a host dies, none
  * of its attempts is blamed, unless it was the only one; their jobs are repeated in smaller groups until the cause is
  * found (suspect_jobs.ts). A generation begins with one shared host; the others are its reserve, started when attempts
  * would share one or are expected to, or a while later. Solo hosts, for one handler or one group, start on demand
@@ -12,7 +12,7 @@
  * to one host only, after the code that was in use when it was ordered. executor.D3. At most `SUSPECT_HOSTS_MAX` hosts
  * run suspected jobs, and at most `IDLE_HOSTS_MAX` solo hosts are idle. executor.D4. A stuck host is replaced, and ends
  * with its last attempt.
- * Not here: processes (host_process.ts), due times (executor.ts), workers (host/), waiting (worker_requests.ts).
+ * Not here: processes (host_process.ts), due times (executor.ts), sandboxes (host/), waiting (sandbox_requests.ts).
  * @module
  */
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
@@ -22,14 +22,14 @@ import {
   hostDied,
   interrupted,
   neverBegan,
-  NO_WORKER,
+  NO_SANDBOX,
   stoppedBefore,
 } from "../../handler/attempt/outcomes.ts";
 import type {
   AttemptOrder,
   AttemptOutcome,
+  SandboxNeed,
   StartingJob,
-  WorkerNeed,
 } from "../../actors/job/attempt/attempt.ts";
 import { type PoolEffect, type PoolEvent, wireOrderOf } from "./events.ts";
 import type { HostExit } from "./host_process.ts";
@@ -47,13 +47,13 @@ import type { AttemptReport, HostCommand, HostEvent, Profile } from "./protocol.
 import { type Home, type Site, siteOf, wholeOf } from "./site.ts";
 import { SuspectJobs } from "./suspect_jobs.ts";
 import { Vacancies } from "./vacancies.ts";
-import { WorkerRequests } from "./worker_requests.ts";
+import { SandboxRequests } from "./sandbox_requests.ts";
 
 /** The settings that a pool's decisions depend on. */
 export interface PoolLimits {
   readonly heapMiB: number;
-  /** Attempts that may each have a worker to themselves at once (executor.VA2). */
-  readonly dedicatedWorkers: number;
+  /** Attempts that may each have a sandbox to themselves at once (executor.VA2). */
+  readonly dedicatedSandboxes: number;
 }
 
 /** Failed starts in a row after which nothing waits for a new generation any more. */
@@ -66,7 +66,7 @@ export class PoolScheduler {
   readonly #attempts = new ChurnMap<number, PooledAttempt>();
   readonly #tickets = new ChurnMap<string, number>();
   readonly #suspects = new SuspectJobs();
-  readonly #requests = new WorkerRequests((effect) => this.#effects.push(effect));
+  readonly #requests = new SandboxRequests((effect) => this.#effects.push(effect));
   #current: Generation = { profiles: new Map(), hosts: 1 };
   /** Being started; replaces the current one once it is warm. */
   #next: Generation | null = null;
@@ -84,26 +84,26 @@ export class PoolScheduler {
     return this.#attempts.size;
   }
 
-  /** Tells whether a worker is held or requested for a job that has not been ordered. */
+  /** Tells whether a sandbox is held or requested for a job that has not been ordered. */
   hasClaim(jobId: string): boolean {
     return this.#requests.hasClaim(jobId);
   }
 
-  /** Why such jobs that were sent back have no worker, for users; null: the next may come. */
-  shortageOf(need: WorkerNeed): string | null {
+  /** Why such jobs that were sent back have no sandbox, for users; null: the next may come. */
+  shortageOf(need: SandboxNeed): string | null {
     switch (this.#requests.shortageOf(need)) {
       case null:
         return null;
-      case "worker-limit":
-        return `the job needs a dedicated worker, and all ${this.limits.dedicatedWorkers} are in ` +
+      case "sandbox-limit":
+        return `the job needs a dedicated sandbox, and all ${this.limits.dedicatedSandboxes} are in ` +
           "use (executors.dedicatedWorkers)";
       case "process-limit":
         return "a process died while running the job, which now waits to run again in a separate " +
           "process";
       case "starting":
         return this.#failedStarts > 0
-          ? `no worker can be started: ${this.#startProblem}`
-          : `a worker is starting and loading the handler "${need.name}"`;
+          ? `no sandbox can be started: ${this.#startProblem}`
+          : `a sandbox is starting and loading the handler "${need.name}"`;
     }
   }
 
@@ -128,7 +128,7 @@ export class PoolScheduler {
         break;
       case "late": {
         const attempt = this.#requests.late(event.ticket);
-        if (attempt) this.#end(attempt, NO_WORKER);
+        if (attempt) this.#end(attempt, NO_SANDBOX);
         break;
       }
       case "abort":
@@ -168,7 +168,7 @@ export class PoolScheduler {
     return siteOf(handler, { atMostOnce: exclusive, level, suspects });
   }
 
-  /** Holds a worker for a job that is about to start, if there is one. */
+  /** Holds a sandbox for a job that is about to start, if there is one. */
   #claim(job: StartingJob, handler: PlacedHandler): "granted" | "waits" | "refused" {
     if (this.#closed) return "granted"; // Its attempt is sent back with the reason.
     const applicant = { jobId: job.jobId, handler, site: this.#siteOf(job, handler) };
@@ -198,7 +198,7 @@ export class PoolScheduler {
     const startsOnDemand = home !== null || profile.exclusive;
     const need = { name: handler.info.name, exclusive };
     const isStarting = this.#requests.shortageOf(need) !== null;
-    if (startsOnDemand && !isStarting && !hosts.some((host) => host.readyWorkers(profile) > 0)) {
+    if (startsOnDemand && !isStarting && !hosts.some((host) => host.readySandboxes(profile) > 0)) {
       this.#requests.standFor({ handler, site });
     }
   }
@@ -230,11 +230,11 @@ export class PoolScheduler {
     this.#effects.push({ kind: "timer", ticket: attempt.request.ticket });
   }
 
-  /** The usual case: a shared worker is up, so that nothing has to be requested or held. */
+  /** The usual case: a shared sandbox is up, so that nothing has to be requested or held. */
   #sharedHostFor({ home, profile }: Site): HostRecord | null {
     if (home !== null || profile.exclusive) return null;
     const hosts = this.#hosts.shared(this.#current);
-    return leastLoaded(hosts.filter((host) => host.readyWorkers(profile) > 0));
+    return leastLoaded(hosts.filter((host) => host.readySandboxes(profile) > 0));
   }
 
   /** An attempt without a host was never called; the others are stopped by their host. */
@@ -292,7 +292,7 @@ export class PoolScheduler {
         return this.#stopOld();
       case "suspects":
         return this.#suspect(host, reported);
-      case "workers":
+      case "sandboxes":
         return host.counted(reported);
       case "pong":
       case "has-stop-hook":
@@ -345,7 +345,7 @@ export class PoolScheduler {
     }
   }
 
-  /** One of `attempts` has ended its host or worker; `named`: they were seen to cause it. */
+  /** One of `attempts` has ended its host or sandbox; `named`: they were seen to cause it. */
   #blame(
     attempts: readonly PooledAttempt[],
     { memory, named }: { readonly memory: boolean; readonly named: boolean },
@@ -467,7 +467,7 @@ export class PoolScheduler {
     if (this.#requests.waiting.size > 0) this.#grant();
   }
 
-  /** Gives waiting requests their workers, and starts those that are missing. */
+  /** Gives waiting requests their sandboxes, and starts those that are missing. */
   #grant(): void {
     const generation = this.#current;
     // Without any profile, the last handlers are just being removed, and an attempt of one of them has come.
@@ -477,7 +477,7 @@ export class PoolScheduler {
       hosts: this.#hosts,
       generation,
       held: this.#requests.held,
-      dedicatedWorkers: this.limits.dedicatedWorkers,
+      dedicatedSandboxes: this.limits.dedicatedSandboxes,
       start: (home) => this.#startSolo(home),
     });
     this.#requests.grant(vacancies, (attempt, host) => this.#hand(attempt, host));
@@ -508,7 +508,7 @@ export class PoolScheduler {
   #spread(profile: Profile): void {
     for (const host of this.#hosts.shared(this.#current)) {
       if (host.reserve && !host.up && host.call()) this.#launch(host, 0);
-      if (profile.partOf !== undefined || host.readyWorkers(profile) > 0) continue;
+      if (profile.partOf !== undefined || host.readySandboxes(profile) > 0) continue;
       this.#send(host, ...host.want(profile, 1));
     }
   }

@@ -159,7 +159,7 @@ Deno.test("PoolScheduler runs all jobs of an isolated handler at once, and in sh
   assert.equal(world.run("trusted").order.exclusive, false);
 });
 
-Deno.test("PoolScheduler runs a handler that stalled alone in a worker until it ran clean", () => {
+Deno.test("PoolScheduler runs a handler that stalled alone in a sandbox until it ran clean", () => {
   const world = poolWorld({ hosts: 1 });
   world.order("a");
   world.suspect("a", "stall");
@@ -350,7 +350,7 @@ Deno.test("PoolScheduler sends waiting attempts back when no host can be started
   world.wait();
   assert.match(
     world.dispatcher.shortageOf({ name: "h", exclusive: false }) ?? "",
-    /no worker can be started: .*no folder/,
+    /no sandbox can be started: .*no folder/,
   );
   assert.deepEqual(world.ended, ["a:interrupted"]);
   assert.deepEqual(world.started.map(({ delayMs }) => delayMs), [0, 100, 200, 400]);
@@ -384,8 +384,8 @@ Deno.test("PoolScheduler starts the second host ahead only when several jobs are
   assert.equal(startedNow(), 2);
 });
 
-Deno.test("PoolScheduler has a worker ready for an expected at-most-once job, and holds none for long", () => {
-  const world = poolWorld({ dedicatedWorkers: 1 });
+Deno.test("PoolScheduler has a sandbox ready for an expected at-most-once job, and holds none for long", () => {
+  const world = poolWorld({ dedicatedSandboxes: 1 });
   world.expect({ exclusive: true });
   world.expect({ exclusive: true });
   assert.equal(world.started.filter(({ solo }) => solo).length, 1);

@@ -7,8 +7,8 @@ Deno.test("Pool.close() resolves for every caller", async () => {
   const pool = new Pool({
     clock,
     log() {},
-    workers: 1,
-    dedicatedWorkers: 1,
+    sandboxes: 1,
+    dedicatedSandboxes: 1,
     vacancy() {},
     secrets: [],
     heapMiB: 64,

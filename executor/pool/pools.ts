@@ -44,7 +44,7 @@ export class Pools {
     for (const [pool, own] of Map.groupBy(orders, ({ handler }) => this.of(handler))) pool.run(own);
   }
 
-  /** Gives up the job's claim of a worker, in whichever pool it is. */
+  /** Gives up the job's claim of a sandbox, in whichever pool it is. */
   release(jobId: string): void {
     for (const pool of this.#pools.values()) pool.release(jobId);
   }

@@ -1,11 +1,11 @@
 /**
- * Protocol: the messages between the node and its executor-hosts, and between a host and its workers.
+ * Protocol: the messages between the node and its executor-hosts, and between a host and its sandboxes.
  *
- * Intuition: node and host exchange JSON in batched frames; host and worker exchange structured clones, many commands
+ * Intuition: node and host exchange JSON in batched frames; host and sandbox exchange structured clones, many commands
  * per message. A `ticket` names an attempt between node and host; a slot and its sequence number name it between host
- * and worker. Data from a worker is untrusted: {@link isAttemptReport}.
+ * and sandbox. Data from a sandbox is untrusted: {@link isAttemptReport}.
  *
- * Not here: framing (frames.ts), delivery (channel.ts, host/worker_link.ts).
+ * Not here: framing (frames.ts), delivery (channel.ts, host/sandbox_link.ts).
  * @module
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
@@ -54,7 +54,7 @@ export interface WireOrder {
   readonly maxAttempts?: number | undefined;
   /** The handler's name. */
   readonly name: string;
-  /** The profile whose workers may run it. */
+  /** The profile whose sandboxes may run it. */
   readonly profile: string;
   readonly payload: string;
   readonly timeoutMs: number | null;
@@ -69,7 +69,7 @@ export interface WireOrder {
   readonly waits?: StoredWaits | undefined;
   /** The size of these two, characters; absent: it is small. */
   readonly historyChars?: number | undefined;
-  /** It needs a worker of its own. */
+  /** It needs a sandbox of its own. */
   readonly exclusive: boolean;
   /** It must not begin from then on (ms, wall clock). */
   readonly beginByMs?: number | undefined;
@@ -80,22 +80,22 @@ export interface WireOrder {
   readonly traceparent?: string | undefined;
 }
 
-/** Handlers that may share workers, and the permissions of those workers. */
+/** Handlers that may share sandboxes, and the permissions of those sandboxes. */
 export interface Profile {
   readonly id: string;
   readonly permissions: PermissionSet;
   readonly modules: readonly { readonly name: string; readonly url: string }[];
   /** The code of all of them. */
   readonly code: HandlerCode;
-  /** Set if it has just one handler of that profile: it has workers only on demand, and is replaced together with it. */
+  /** Set if it has just one handler of that profile: it has sandboxes only on demand, and is replaced together with it. */
   readonly partOf?: string;
-  /** Each of its attempts has a worker to itself; absent: no. */
+  /** Each of its attempts has a sandbox to itself; absent: no. */
   readonly exclusive?: boolean;
 }
 
 /**
- * What an attempt is suspected of: blocking its worker, using up the host's memory, memory growth that led to its
- * eviction, or ending its worker.
+ * What an attempt is suspected of: blocking its sandbox, using up the host's memory, memory growth that led to its
+ * eviction, or ending its sandbox.
  */
 export type Suspicion = "stall" | "memory" | "eviction" | "crash";
 
@@ -104,9 +104,9 @@ export type HostCommand =
   | { readonly kind: "load"; readonly profiles: readonly Profile[] }
   /** No more attempts come for these profiles: each ends with its last one. */
   | { readonly kind: "unload"; readonly profiles: readonly string[] }
-  /** Jobs wait until so many workers of the profile are up; 0: none does any more. */
+  /** Jobs wait until so many sandboxes of the profile are up; 0: none does any more. */
   | { readonly kind: "want"; readonly profile: string; readonly count: number }
-  /** Jobs of the profile are due in a few seconds: it needs its workers, with `several` the spare ones too. */
+  /** Jobs of the profile are due in a few seconds: it needs its sandboxes, with `several` the spare ones too. */
   | { readonly kind: "expect"; readonly profile: string; readonly several: boolean }
   | { readonly kind: "run"; readonly order: WireOrder }
   | { readonly kind: "abort"; readonly ticket: number; readonly reason: "cancelled" | "drain" }
@@ -132,7 +132,7 @@ export type HostCommand =
     readonly code: HandlerCode;
   }
   | { readonly kind: "ping" }
-  /** Exit after the workers' `onStop`. Deno exports the remaining spans when it exits, but not when it is killed. */
+  /** Exit after the sandboxes' `onStop`. Deno exports the remaining spans when it exits, but not when it is killed. */
   | { readonly kind: "exit" };
 
 /** Host → node. */
@@ -141,13 +141,13 @@ export type HostEvent =
   /** The attempt has ended, and its code runs on beside others until it is `gone`. */
   | { readonly kind: "abandoned"; readonly ticket: number; readonly outcome: AttemptOutcome }
   | { readonly kind: "gone"; readonly tickets: readonly number[] }
-  /** A blocked worker was terminated: its thread may run for as long as the process does. */
+  /** A blocked sandbox was terminated: its thread may run for as long as the process does. */
   | { readonly kind: "stuck" }
-  /** The first workers of every profile that was loaded are up. */
+  /** The first sandboxes of every profile that was loaded are up. */
   | { readonly kind: "warm" }
-  /** So many workers of the profile are up; `failing`: several starts in a row have failed. */
+  /** So many sandboxes of the profile are up; `failing`: several starts in a row have failed. */
   | {
-    readonly kind: "workers";
+    readonly kind: "sandboxes";
     readonly profile: string;
     readonly ready: number;
     readonly failing: boolean;
@@ -162,7 +162,7 @@ export type HostEvent =
   | { readonly kind: "describing"; readonly url: string; readonly atMs: number }
   | { readonly kind: "described"; readonly url: string; readonly result: DescribeResult }
   | { readonly kind: "describe-ended" }
-  /** A worker has an `onStop`, so the host must be given time to end. */
+  /** A sandbox has an `onStop`, so the host must be given time to end. */
   | { readonly kind: "has-stop-hook" }
   | HookFailure
   | { readonly kind: "pong" };
@@ -205,8 +205,8 @@ export type AttemptReport =
   | { readonly kind: "wait"; readonly request: number; readonly asked: WaitRequest }
   | { readonly kind: "submit"; readonly request: number; readonly call: SubmitCall };
 
-/** Host → worker. */
-export type WorkerCommand =
+/** Host → sandbox. */
+export type SandboxCommand =
   | {
     readonly kind: "start";
     readonly slot: number;
@@ -231,13 +231,13 @@ export type WorkerCommand =
     readonly waits?: WaitAnswer;
   };
 
-/** Worker → host: slot, sequence number, report. */
-export type WorkerEvent = readonly [slot: number, sequence: number, report: AttemptReport];
+/** Sandbox → host: slot, sequence number, report. */
+export type SandboxEvent = readonly [slot: number, sequence: number, report: AttemptReport];
 
-/** A host's message to a worker. */
-export interface ToWorker {
-  readonly commands: readonly WorkerCommand[];
-  /** The worker may send so many more batches of events. */
+/** A host's message to a sandbox. */
+export interface ToSandbox {
+  readonly commands: readonly SandboxCommand[];
+  /** The sandbox may send so many more batches of events. */
   readonly credit: number;
 }
 
@@ -246,7 +246,7 @@ const TEXT_CHARS_MAX = 16_384;
 /** Lines in one report; more go in several. */
 export const LOG_LINES_PER_REPORT_MAX = 1_000;
 
-/** Tells whether what a worker sent is a bounded {@link AttemptReport}. */
+/** Tells whether what a sandbox sent is a bounded {@link AttemptReport}. */
 export function isAttemptReport(value: unknown): value is AttemptReport {
   if (!isRecord(value)) return false;
   switch (value.kind) {
@@ -302,7 +302,7 @@ function isStepUse(value: unknown, length: number): boolean {
     value.slice(1).every(Number.isInteger);
 }
 
-/** Workers only report success, error, postponement and suspension; the host decides all other outcomes. */
+/** Sandboxes only report success, error, postponement and suspension; the host decides all other outcomes. */
 function isOutcome(value: unknown): value is AttemptOutcome {
   if (!isRecord(value)) return false;
   if (value.kind === "ok") {

@@ -9,7 +9,7 @@ const POSTPONED = {
   postponedToMs: 1_000,
 };
 
-Deno.test("isAttemptReport() accepts every report of a worker", () => {
+Deno.test("isAttemptReport() accepts every report of a sandbox", () => {
   const reports: unknown[] = [
     { kind: "ended", outcome: { kind: "ok", result: "1" } },
     { kind: "ended", outcome: { kind: "error", error, retryable: true } },
@@ -33,7 +33,7 @@ Deno.test("isAttemptReport() accepts every report of a worker", () => {
   for (const report of reports) assert.ok(isAttemptReport(report), JSON.stringify(report));
 });
 
-Deno.test("isAttemptReport() refuses reports that a worker cannot send, and unbounded ones (executor.E4)", () => {
+Deno.test("isAttemptReport() refuses reports that a sandbox cannot send, and unbounded ones (executor.E4)", () => {
   const long = "x".repeat(RESULT_CHARS_MAX + 1);
   const wrong: unknown[] = [
     null,

@@ -1,12 +1,12 @@
 /**
- * Site: which process and which workers an attempt needs.
+ * Site: which process and which sandboxes an attempt needs.
  *
- *     attempt                                      process                        worker
+ *     attempt                                      process                        sandbox
  *     ordinary                                     shared                         shared with equal permissions
  *     at most once                                 for such jobs of its handler   its own
  *     its job is a suspect (suspect_jobs.ts)       for its group                  shared with its handler
  *     its handler has ended a process              for its handler                shared with its handler
- *     its handler has blocked a worker             shared                         its own
+ *     its handler has blocked a sandbox             shared                         its own
  *     its handler was one of several in that one   shared                         shared with its handler
  *
  * Invariant: executor.SI1. An at-most-once attempt shares its process only with at-most-once attempts of its handler.
@@ -53,7 +53,7 @@ export function siteOf(
   if (!isolated && suspects === undefined) {
     return { home: null, profile: handler.profile, atMostOnce, isolated };
   }
-  const profile = ownProfile(handler, { exclusive: level === "own-worker" });
+  const profile = ownProfile(handler, { exclusive: level === "own-sandbox" });
   if (suspects) {
     return { home: { key: `suspects/${suspects.id}`, suspects }, profile, atMostOnce, isolated };
   }
@@ -65,7 +65,7 @@ export function siteOf(
   };
 }
 
-/** Tells whether a worker of one site also serves the other. */
+/** Tells whether a sandbox of one site also serves the other. */
 export function isSameSite(one: Site, other: Site): boolean {
   return one.profile.id === other.profile.id && one.home?.key === other.home?.key;
 }
@@ -75,7 +75,7 @@ export function wholeOf({ id, partOf }: Profile): string {
   return partOf ?? id;
 }
 
-/** A profile whose workers load only this handler. */
+/** A profile whose sandboxes load only this handler. */
 function ownProfile(
   { profile, info: { name }, url, code }: PlacedHandler,
   { exclusive }: { readonly exclusive: boolean },

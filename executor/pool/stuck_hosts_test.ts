@@ -9,9 +9,9 @@ Deno.test("a stuck host is replaced once, and ends with its last attempt (execut
   world.stuck(1);
   world.step({ kind: "host-up", host: 2 });
   world.order("meanwhile");
-  assert.equal(world.hostOf("meanwhile"), 1, "nothing waits for the replacement's workers");
+  assert.equal(world.hostOf("meanwhile"), 1, "nothing waits for the replacement's sandboxes");
   world.say("meanwhile", OK);
-  const ready = { kind: "workers", profile: "p", ready: 1, failing: false } as const;
+  const ready = { kind: "sandboxes", profile: "p", ready: 1, failing: false } as const;
   world.step({ kind: "host-said", host: 2, batch: [ready, { kind: "warm" }] });
   world.order("next");
   assert.deepEqual([world.hostOf("next"), world.stopped], [2, []]);

@@ -39,7 +39,7 @@ export class SuspectJobs {
     return this.#groups.get(jobId);
   }
 
-  /** One of `suspects`, given in the order of their starts, has ended their process or worker (executor.SJ1). */
+  /** One of `suspects`, given in the order of their starts, has ended their process or sandbox (executor.SJ1). */
   split(suspects: readonly Suspect[], { memory }: { readonly memory: boolean }): void {
     const isFirstSplit = suspects.some(({ jobId }) => !this.#groups.has(jobId));
     const parts = isFirstSplit ? [suspects.slice(0, -1), suspects.slice(-1)] : halves(suspects);

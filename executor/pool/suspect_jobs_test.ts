@@ -52,8 +52,8 @@ Deno.test("few jobs that used up memory are repeated at once, and their hosts en
   assert.deepEqual([world.stopped, solo().length], [solo(), jobs.length]);
 });
 
-Deno.test("handlers that shared a blocked worker keep their concurrency, in workers of their own", () => {
-  const world = poolWorld({ hosts: 1, dedicatedWorkers: 1 });
+Deno.test("handlers that shared a blocked sandbox keep their concurrency, in sandboxes of their own", () => {
+  const world = poolWorld({ hosts: 1, dedicatedSandboxes: 1 });
   world.order("x1", { name: "x" });
   world.order("y1", { name: "y" });
   world.suspect("x1", "stall", ["y1"]);

@@ -1,13 +1,13 @@
 /**
- * Vacancies: decides which waiting requests get a worker now, and which workers and hosts must start for the others.
+ * Vacancies: decides which waiting requests get a sandbox now, and which sandboxes and hosts must start for the others.
  *
- * Intuition: hosts report how many workers of each profile are up. A shared worker takes any number of attempts; an
- * exclusive one takes one, so its vacancies are the reported workers less the requests that hold one. Requests are
+ * Intuition: hosts report how many sandboxes of each profile are up. A shared sandbox takes any number of attempts; an
+ * exclusive one takes one, so its vacancies are the reported sandboxes less the requests that hold one. Requests are
  * served in order, and one that cannot be served holds up no other.
  *
- * Invariants: executor.VA1. A request is granted only in a host that has reported a worker for it, unless none can
- * start there or its code was replaced. executor.VA2. At most `dedicatedWorkers` at-most-once requests hold exclusive
- * workers, and as many others; but each site may have one. executor.VA3. Ordinary requests wait only for workers that are starting.
+ * Invariants: executor.VA1. A request is granted only in a host that has reported a sandbox for it, unless none can
+ * start there or its code was replaced. executor.VA2. At most `dedicatedSandboxes` at-most-once requests hold exclusive
+ * sandboxes, and as many others; but each site may have one. executor.VA3. Ordinary requests wait only for sandboxes that are starting.
  * @module
  */
 import {
@@ -15,9 +15,9 @@ import {
   type HostRecord,
   type HostSet,
   leastLoaded,
+  type SandboxRequest,
   type Shortage,
-  type WantedWorkers,
-  type WorkerRequest,
+  type WantedSandboxes,
 } from "./host_record.ts";
 import { type Home, isSameSite, wholeOf } from "./site.ts";
 
@@ -25,38 +25,38 @@ import { type Home, isSameSite, wholeOf } from "./site.ts";
 export interface Supply {
   readonly hosts: HostSet;
   readonly generation: Generation;
-  /** The requests that hold exclusive workers. */
-  readonly held: ReadonlySet<WorkerRequest>;
-  readonly dedicatedWorkers: number;
+  /** The requests that hold exclusive sandboxes. */
+  readonly held: ReadonlySet<SandboxRequest>;
+  readonly dedicatedSandboxes: number;
   /** Starts a host; undefined when there is no room for it. */
   readonly start: (home: Home) => HostRecord | undefined;
 }
 
-/** Workers that start at once for jobs that wait in their queues, whose number is only estimated. */
+/** Sandboxes that start at once for jobs that wait in their queues, whose number is only estimated. */
 const STARTS_AHEAD_MAX = 8;
 
 /** One pass over the waiting requests. */
 export class Vacancies {
-  /** The workers that each host should have for the requests that go on waiting. */
-  readonly wanted = new Map<HostRecord, WantedWorkers>();
+  /** The sandboxes that each host should have for the requests that go on waiting. */
+  readonly wanted = new Map<HostRecord, WantedSandboxes>();
   readonly #supply: Supply;
-  /** Exclusive workers that are starting for earlier requests of this pass. */
-  readonly #promised: WorkerRequest[] = [];
+  /** Exclusive sandboxes that are starting for earlier requests of this pass. */
+  readonly #promised: SandboxRequest[] = [];
 
   constructor(supply: Supply) {
     this.#supply = supply;
   }
 
-  /** The host that has a worker for `request`, or the reason why there is none. */
-  find(request: WorkerRequest): HostRecord | Shortage {
+  /** The host that has a sandbox for `request`, or the reason why there is none. */
+  find(request: SandboxRequest): HostRecord | Shortage {
     const { home, profile } = request.site;
     const { hosts, generation, start } = this.#supply;
     const room = profile.exclusive ? this.#roomFor(request) : 1;
-    if (room <= 0) return "worker-limit";
+    if (room <= 0) return "sandbox-limit";
     const own = home === null ? undefined : hosts.ofHome(home, generation) ?? start(home);
     if (home !== null && own === undefined) return "process-limit";
     const candidates = own ? [own] : hosts.shared(generation);
-    // Replaced code is loaded for one attempt and dropped again: no worker waits for it.
+    // Replaced code is loaded for one attempt and dropped again: no sandbox waits for it.
     const isReplaced = !generation.profiles.has(wholeOf(profile));
     const ready = leastLoaded(
       candidates.filter((host) => isReplaced || this.#isVacant(host, request)),
@@ -67,16 +67,16 @@ export class Vacancies {
     return "starting";
   }
 
-  /** How many more exclusive workers the site of a request may get (executor.VA2). */
-  #roomFor({ site }: WorkerRequest): number {
+  /** How many more exclusive sandboxes the site of a request may get (executor.VA2). */
+  #roomFor({ site }: SandboxRequest): number {
     const taken = [...this.#supply.held, ...this.#promised]
       .filter((other) => other.site.atMostOnce === site.atMostOnce);
     const hasOne = taken.some((other) => isSameSite(other.site, site));
-    return Math.max(this.#supply.dedicatedWorkers - taken.length, hasOne ? 0 : 1);
+    return Math.max(this.#supply.dedicatedSandboxes - taken.length, hasOne ? 0 : 1);
   }
 
-  #isVacant(host: HostRecord, { site: { profile } }: WorkerRequest): boolean {
-    return host.readyWorkers(profile) > (profile.exclusive ? this.#heldIn(host, profile.id) : 0);
+  #isVacant(host: HostRecord, { site: { profile } }: SandboxRequest): boolean {
+    return host.readySandboxes(profile) > (profile.exclusive ? this.#heldIn(host, profile.id) : 0);
   }
 
   #heldIn(host: HostRecord, profile: string): number {
@@ -87,7 +87,7 @@ export class Vacancies {
     return count;
   }
 
-  #want(host: HostRecord, request: WorkerRequest, more: number): void {
+  #want(host: HostRecord, request: SandboxRequest, more: number): void {
     const { profile } = request.site;
     const wanted = this.wanted.get(host) ?? new Map();
     this.wanted.set(host, wanted);

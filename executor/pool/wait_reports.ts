@@ -1,5 +1,5 @@
 /**
- * Checks what a sandboxed handler's worker sends about waits: its data is untrusted.
+ * Checks what a handler's sandbox sends about waits: its data is untrusted.
  * @module
  */
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";

@@ -1,8 +1,8 @@
 /**
- * Boot: called by a worker's generated entry module. Locks the realm, loads the handlers, then serves the host.
+ * Boot: called by a sandbox's generated entry module. Locks the realm, loads the handlers, then serves the host.
  *
  * Intuition: the text of the handlers' files comes with the first message, as it was when they were known to work; no
- * read permission is needed, and each fails separately. Host and worker exchange messages on a private port
+ * read permission is needed, and each fails separately. Host and sandbox exchange messages on a private port
  * (host_port.ts).
  * @module
  */
@@ -23,9 +23,9 @@ import { serveModules } from "./modules.ts";
 import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
 import { redirectOutput } from "./output.ts";
-import { lockDown } from "./sandbox.ts";
+import { lockDown } from "./lock_down.ts";
 import { codeSpans } from "../../handler/attempt/otel_spans.ts";
-import { type HookEvent, WorkerHooks } from "./worker_hooks.ts";
+import { type HookEvent, SandboxHooks } from "./sandbox_hooks.ts";
 
 const MIB = 1024 * 1024;
 
@@ -42,21 +42,21 @@ export interface BootMessage {
   readonly variables: readonly string[];
 }
 
-/** What a worker tells its host apart from attempts. `stopped` answers the host's second message, `stop`. */
+/** What a sandbox tells its host apart from attempts. `stopped` answers the host's second message, `stop`. */
 export type LifeEvent = { readonly kind: "up" } | { readonly kind: "stopped" } | HookEvent;
 
 /** Serves the handlers of `files`. */
 export function boot(files: readonly FileImport[]): void {
   const scope = globalThis as unknown as DedicatedScope;
   const post = scope.postMessage.bind(scope);
-  const hooks = new WorkerHooks(post);
+  const hooks = new SandboxHooks(post);
   scope.addEventListener("message", ({ data }) => {
     if (data === "stop") void hooks.stop().then(() => post({ kind: "stopped" }));
     else void start(data, { files, hooks }).then(() => post({ kind: "up" }));
   });
 }
 
-/** The used part of a worker's global scope. */
+/** The used part of a sandbox's global scope. */
 interface DedicatedScope {
   postMessage(message: LifeEvent): void;
   addEventListener(
@@ -67,7 +67,7 @@ interface DedicatedScope {
 
 async function start(
   message: BootMessage,
-  { files, hooks }: { readonly files: readonly FileImport[]; readonly hooks: WorkerHooks },
+  { files, hooks }: { readonly files: readonly FileImport[]; readonly hooks: SandboxHooks },
 ) {
   const { port, memory, lastLines, code, modules, variables } = message;
   const { setImmediate } = globalThis;
@@ -107,7 +107,7 @@ async function start(
 
 /**
  * Shows the host that the event loop turns, and the memory in use. The returned function starts the beats, which go on
- * while `isBusy`: an idle worker does not wake up for them.
+ * while `isBusy`: an idle sandbox does not wake up for them.
  */
 function heartbeat(table: ClaimTable, isBusy: () => boolean): () => void {
   const { setTimeout } = globalThis;

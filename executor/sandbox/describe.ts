@@ -1,5 +1,5 @@
 /**
- * Describe: imports handler files in a worker, one after another, and reports the exports and the code of each.
+ * Describe: imports handler files in a sandbox, one after another, and reports the exports and the code of each.
  *
  * Intuition: reading a definition means running the file's top level, which is untrusted code. Each file is reported
  * before it runs, so that the host knows which one hangs. When this code begins, Deno has already downloaded the files'
@@ -20,9 +20,9 @@ import { softenEnvironment } from "./environment.ts";
 import type { ModuleOptions } from "./module_hooks.ts";
 import { noteModules } from "./modules.ts";
 import { redirectOutput } from "./output.ts";
-import { lockDown } from "./sandbox.ts";
+import { lockDown } from "./lock_down.ts";
 
-/** The worker's messages: a file's own code begins, its result, and the end of all. */
+/** The sandbox's messages: a file's own code begins, its result, and the end of all. */
 export type DescribeMessage =
   | { readonly kind: "describing"; readonly url: string }
   | { readonly kind: "described"; readonly url: string; readonly result: DescribeResult }

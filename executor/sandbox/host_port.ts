@@ -1,11 +1,11 @@
 /**
- * HostPort: the worker's end of the port between it and its host.
+ * HostPort: the sandbox's end of the port between it and its host.
  *
  * Intuition: ports look up their methods by name for each message, so a handler that replaced them could intercept
  * messages. This one gets its methods as properties of its own, before any handler is loaded.
  * @module
  */
-import type { ToWorker, WorkerEvent } from "../pool/protocol.ts";
+import type { SandboxEvent, ToSandbox } from "../pool/protocol.ts";
 import type { ReportBuffer } from "./report_buffer.ts";
 import type { Runner } from "./runner.ts";
 
@@ -27,12 +27,12 @@ export function hostPort(
     Object.defineProperties(port, methods);
   }
   let credit = 0;
-  const send = (events: readonly WorkerEvent[]) => {
+  const send = (events: readonly SandboxEvent[]) => {
     port.postMessage(events);
     if (--credit > 0) reports.collect(send);
   };
   return () => {
-    port.onmessage = ({ data }: MessageEvent<ToWorker>) => {
+    port.onmessage = ({ data }: MessageEvent<ToSandbox>) => {
       if (data.commands.length > 0) wake();
       // By index: a handler may have replaced the iterators of arrays.
       for (let at = 0; at < data.commands.length; at++) {

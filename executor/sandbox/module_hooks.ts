@@ -1,5 +1,5 @@
 /**
- * ModuleHooks: makes Deno ask this worker for the handlers' own modules, but not for packages.
+ * ModuleHooks: makes Deno ask this sandbox for the handlers' own modules, but not for packages.
  *
  * Intuition: modules loaded by `require` bypass the hooks, because with them Deno takes JSON for code. And where
  * `package.json` declares every file as CommonJS, as `npm init` does, Deno does not call the hooks for them; so ES
@@ -13,7 +13,7 @@ import { addHooks } from "./hook_registry.ts";
 import { type CommonJsLoader, isPackage, type Loaded, NATIVE } from "./module_kinds.ts";
 import { ORRERY_URL } from "./orrery_url.ts";
 
-/** A host's settings for the modules that its workers import. */
+/** A host's settings for the modules that its sandboxes import. */
 export interface ModuleOptions {
   /** The project's manifest declares files as CommonJS by default. */
   readonly commonJs: boolean;

@@ -1,5 +1,5 @@
 /**
- * ModuleKinds: what the module hooks of workers and of inline handlers have in common.
+ * ModuleKinds: what the module hooks of sandboxes and of inline handlers have in common.
  * @module
  */
 import type { registerHooks } from "node:module";

@@ -1,7 +1,7 @@
 /**
- * Modules: records the text of a handler's file and its imports, and gives it to later workers in place of the files.
+ * Modules: records the text of a handler's file and its imports, and gives it to later sandboxes in place of the files.
  *
- * Intuition: Deno asks this worker's hooks for every module. The first worker of a file returns what Deno read, and
+ * Intuition: Deno asks this sandbox's hooks for every module. The first sandbox of a file returns what Deno read, and
  * records it; the others return the recorded texts. URLs stay the same, and so do `import.meta` and stack traces.
  *
  * Modules that were compiled beforehand (compile/) count as recorded; what they load besides is added.

@@ -4,7 +4,7 @@
  * Intuition: reports of the same turn of the event loop are sent together. Progress is kept only as its latest value,
  * and log lines of one attempt as one list, so that a handler with many reports costs little.
  *
- * Bound: pending reports are at most the worker's attempts × (one end, one progress, a bounded log, its unanswered
+ * Bound: pending reports are at most the sandbox's attempts × (one end, one progress, a bounded log, its unanswered
  * durable reports); a handler is slowed by awaiting those.
  * @module
  */
@@ -13,7 +13,7 @@ import type { LastLines } from "../pool/last_lines.ts";
 import {
   type AttemptReport,
   LOG_LINES_PER_REPORT_MAX,
-  type WorkerEvent,
+  type SandboxEvent,
 } from "../pool/protocol.ts";
 
 /** An attempt's slot. */
@@ -29,13 +29,13 @@ interface PendingReports {
   lines: string[];
 }
 
-/** The pending reports of one worker. */
+/** The pending reports of one sandbox. */
 export class ReportBuffer {
   readonly #defer: (flush: () => void) => void;
   readonly #lastLines: LastLines | undefined;
-  #events = new List<WorkerEvent>();
+  #events = new List<SandboxEvent>();
   readonly #pending = new Map<number, PendingReports>();
-  #take: ((events: readonly WorkerEvent[]) => void) | null = null;
+  #take: ((events: readonly SandboxEvent[]) => void) | null = null;
   #deferred = false;
 
   /** `defer` calls back at the end of the current turn of the event loop; `lastLines` holds the lines until then. */
@@ -71,7 +71,7 @@ export class ReportBuffer {
   }
 
   /** Passes all reports since the last batch to `take`, once, as soon as there are any. */
-  collect(take: (events: readonly WorkerEvent[]) => void): void {
+  collect(take: (events: readonly SandboxEvent[]) => void): void {
     this.#take = take;
     if (this.#events.length > 0 || this.#pending.size > 0) this.#wake();
   }

@@ -4,7 +4,7 @@ import {
   type AttemptReport,
   isAttemptReport,
   LOG_LINES_PER_REPORT_MAX,
-  type WorkerEvent,
+  type SandboxEvent,
 } from "../pool/protocol.ts";
 import { ReportBuffer } from "./report_buffer.ts";
 
@@ -14,7 +14,7 @@ const PLACE = { slot: 1, sequence: 9 };
 function setup(lastLines?: LastLines) {
   const deferred: (() => void)[] = [];
   const outbox = new ReportBuffer((flush) => deferred.push(flush), lastLines);
-  const batches: WorkerEvent[][] = [];
+  const batches: SandboxEvent[][] = [];
   return {
     outbox,
     deferred,

@@ -1,5 +1,5 @@
 /**
- * Runner: calls handlers inside a worker, and reports their actions to the host.
+ * Runner: calls handlers inside a sandbox, and reports their actions to the host.
  *
  * Intuition: a command is a claim on a slot. Between `enter` and `leave` the handler holds the thread, which the host
  * can see. Everything asynchronous runs in the attempt's async context, so that uncaught errors can be assigned to
@@ -25,7 +25,7 @@ import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { decodedUrl } from "../stack_url.ts";
 import type { HandlerContext } from "../../handler/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
-import type { AttemptReport, WireOrder, WorkerCommand } from "../pool/protocol.ts";
+import type { AttemptReport, SandboxCommand, WireOrder } from "../pool/protocol.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import type { ReportBuffer } from "./report_buffer.ts";
 
@@ -75,7 +75,7 @@ interface LiveAttempt {
   postponed: AttemptOutcome | null;
 }
 
-type Answer = Pick<WorkerCommand & { readonly kind: "answer" }, "problem" | "id" | "waits">;
+type Answer = Pick<SandboxCommand & { readonly kind: "answer" }, "problem" | "id" | "waits">;
 /** A report that is answered. */
 type AnsweredReport = Extract<AttemptReport, { readonly request: number }>;
 
@@ -87,7 +87,7 @@ export interface RunnerParts {
   readonly spans?: CodeSpans | undefined;
 }
 
-/** Runs the attempts of one worker. */
+/** Runs the attempts of one sandbox. */
 export class Runner {
   readonly #table: ClaimTable;
   readonly #handlers: ReadonlyMap<string, LoadedHandler>;
@@ -117,11 +117,11 @@ export class Runner {
   }
 
   /** Carries out `commands` in order. */
-  push(commands: readonly WorkerCommand[]): void {
-    for (let at = 0; at < commands.length; at++) this.#execute(commands[at] as WorkerCommand);
+  push(commands: readonly SandboxCommand[]): void {
+    for (let at = 0; at < commands.length; at++) this.#execute(commands[at] as SandboxCommand);
   }
 
-  #execute(command: WorkerCommand): void {
+  #execute(command: SandboxCommand): void {
     this.#table.beat();
     switch (command.kind) {
       case "start":
@@ -161,7 +161,7 @@ export class Runner {
   }
 
   /** Claims the slot, then calls the handler within its async context. */
-  #start({ slot, sequence, order }: WorkerCommand & { kind: "start" }): void {
+  #start({ slot, sequence, order }: SandboxCommand & { kind: "start" }): void {
     if (!this.#table.claim(slot, sequence)) return; // (executor.R1)
     const attempt: LiveAttempt = {
       slot,
@@ -271,7 +271,7 @@ export class Runner {
   }
 
   /** Fires the signal; a handler that reads it later gets it aborted. */
-  #abort(command: WorkerCommand & { kind: "abort" }): void {
+  #abort(command: SandboxCommand & { kind: "abort" }): void {
     const attempt = this.#find(command);
     if (!attempt || attempt.stopped) return;
     attempt.stopped = new AttemptStopped(command.reason);
@@ -280,7 +280,7 @@ export class Runner {
   }
 
   /** The attempt has ended for its host; code that waits for a durable report gets an error here (executor.R3). */
-  #abandon(command: WorkerCommand & { kind: "abandon" }): void {
+  #abandon(command: SandboxCommand & { kind: "abandon" }): void {
     const attempt = this.#find(command);
     if (!attempt) return;
     attempt.over = true;
@@ -303,7 +303,7 @@ export class Runner {
     return attempt?.sequence === sequence ? attempt : undefined;
   }
 
-  /** The only attempt in this worker, to which every error belongs. */
+  /** The only attempt in this sandbox, to which every error belongs. */
   #only(): LiveAttempt | undefined {
     return this.#load === 1 ? this.#attempts()[0] : undefined;
   }

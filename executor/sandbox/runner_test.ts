@@ -5,8 +5,8 @@ import { ClaimTable } from "../pool/claims.ts";
 import {
   type AttemptReport,
   isAttemptReport,
+  type SandboxEvent,
   type WireOrder,
-  type WorkerEvent,
 } from "../pool/protocol.ts";
 import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
@@ -24,7 +24,7 @@ function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
     Object.entries(FILES).map(([name, url]) => [name, { kind: "loaded", url, run, bigint }]),
   );
   const runner = new Runner({ table, handlers, reports: outbox, spans });
-  const said: WorkerEvent[] = [];
+  const said: SandboxEvent[] = [];
   return {
     table,
     runner,
@@ -35,7 +35,7 @@ function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
     },
     /** The next batch of reports. */
     async collect(): Promise<AttemptReport[]> {
-      const events = await new Promise<WorkerEvent[]>((resolve) =>
+      const events = await new Promise<SandboxEvent[]>((resolve) =>
         outbox.collect((batch) => resolve(structuredClone([...batch])))
       );
       said.push(...events);

@@ -144,7 +144,7 @@ Deno.test("a submission that may be accepted later makes the attempt retryable, 
     submissions.begin({ key, submitter } as AttemptOrder, NO_PERMISSIONS);
     const call = { kind: "submit", request: "{}", payload: "1" } as const;
     await assert.rejects(reports.submit(key, call), full);
-    // From a worker the error comes back as its name and message.
+    // From a sandbox the error comes back as its name and message.
     const { name, message } = full;
     reports.ended(
       key,

@@ -1,10 +1,10 @@
 /**
- * Context: builds the `ctx` of one attempt on a sink for its reports. Shared by workers and inline code.
+ * Context: builds the `ctx` of one attempt on a sink for its reports. Shared by sandboxes and inline code.
  *
  * Intuition: every call of a handler is checked and bounded here, at its source. A mistake in data to be stored throws
  * at the line that made it; progress and log lines never fail the attempt.
  *
- * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (worker/, inline.ts).
+ * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (sandbox/, inline.ts).
  * @module
  */
 import type { HandlerContext } from "../define.ts";

@@ -43,7 +43,7 @@ const CAUSES: readonly string[] = ["cause", "originalError", "original", "driver
 /** Characters of a stack that are read. */
 const STACK_READ_MAX = 4 * ERROR_CHARS_MAX;
 /** From the first frame that called a handler on, a stack is of no use. */
-const CALLERS = /\n {4}at [^\n]*\/executor\/(worker\/|inline\.[jt]s|executor\.[jt]s)[^]*$/;
+const CALLERS = /\n {4}at [^\n]*\/executor\/(sandbox\/|inline\.[jt]s|executor\.[jt]s)[^]*$/;
 
 type Details = Record<string, string | number | boolean>;
 
@@ -115,7 +115,7 @@ function withoutStack(
   };
 }
 
-/** Tells whether what a worker sent is a bounded {@link ErrorReport}. */
+/** Tells whether what a sandbox sent is a bounded {@link ErrorReport}. */
 export function isErrorReport(value: unknown): value is ErrorReport {
   return isReport(value, { errors: NESTED_MAX + 1 });
 }

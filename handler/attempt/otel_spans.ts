@@ -2,8 +2,8 @@
  * Spans of handlers' code. The attempt's span is active, so a handler's own spans and requests become its children.
  * Steps get spans of their own.
  *
- * Workers import no packages, so this file uses what OpenTelemetry's API would: the providers in its global registry.
- * In a worker they are Deno's, whatever its permissions; in the node they are the SDK's.
+ * Sandboxes import no packages, so this file uses what OpenTelemetry's API would: the providers in its global registry.
+ * In a sandbox they are Deno's, whatever its permissions; in the node they are the SDK's.
  * @module
  */
 import type * as Telemetry from "@opentelemetry/api";
@@ -20,12 +20,12 @@ const REGISTRY = Symbol.for("opentelemetry.js.api.1");
 export const ACTIVE_SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
 const STATUS_ERROR = 2;
 
-/** The providers that are registered in this process or worker. */
+/** The providers that are registered in this process or sandbox. */
 export function registry(): Registry {
   return (globalThis as { [REGISTRY]?: Registry })[REGISTRY] ?? {};
 }
 
-/** The spans of this process or worker; undefined: it doesn't trace. Call it while no span is active. */
+/** The spans of this process or sandbox; undefined: it doesn't trace. Call it while no span is active. */
 export function codeSpans(): CodeSpans | undefined {
   const { trace, context } = registry();
   if (trace === undefined || context === undefined) return undefined;

@@ -51,9 +51,9 @@ export function neverBegan(why: string): AttemptOutcome {
   return { ...interrupted(why), begun: false };
 }
 
-/** No worker began it in time: its job waits for one. */
-export const NO_WORKER: AttemptOutcome = {
-  ...interrupted("no worker was ready for it"),
+/** No sandbox began it in time: its job waits for one. */
+export const NO_SANDBOX: AttemptOutcome = {
+  ...interrupted("no sandbox was ready for it"),
   begun: false,
   noWorker: true,
 };
@@ -63,7 +63,7 @@ export function stoppedBefore(reason: StopReason, timeoutMs: number | null): Att
   return reason === "drain" ? neverBegan("the node is draining") : stopped(reason, timeoutMs);
 }
 
-/** Its worker or host ended, for an unknown reason. */
+/** Its sandbox or host ended, for an unknown reason. */
 export function lost(why: string): AttemptOutcome & { readonly kind: "lost" } {
   return { kind: "lost", error: { name: "AttemptLost", message: `the attempt was lost: ${why}` } };
 }

@@ -15,13 +15,13 @@ export function executorOptionsOf(
   { boot, own }: Required<Pick<ExecutorOptions, "boot" | "own">>,
 ): ExecutorOptions {
   const { handlers, executors, node, secrets } = config;
-  const workers = hasRole(config, "worker") ? executors.workers : 0;
+  const sandboxes = hasRole(config, "worker") ? executors.workers : 0;
   return {
     handlersDir: handlers.dir ?? USUAL_DIRS.find(isFolder) ?? USUAL_DIRS[0],
     permissionsCap: handlers.permissionsCap,
     inlineAllowed: handlers.inline,
-    workers,
-    dedicatedWorkers: executors.dedicatedWorkers,
+    sandboxes,
+    dedicatedSandboxes: executors.dedicatedWorkers,
     heapMiB: executors.heapMiB,
     commandAllow: executors.command.allow,
     httpAllowPrivate: executors.http.allowPrivate === true,

@@ -58,7 +58,7 @@ export function executorOf(
     metrics?.attempts.began(order);
   };
   const loaded = () => useHandlers(executor.handlers(), jobs);
-  const vacancy = () => jobs.dispatcher.here.workers.vacancy();
+  const vacancy = () => jobs.dispatcher.here.sandboxes.vacancy();
   const reports = metrics?.attempts.before(attempts) ?? attempts;
   const make: MakeExecutor = (to, spans) =>
     createExecutor({ ...options, replaceable: jobs.replaceable }, to, {

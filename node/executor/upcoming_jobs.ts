@@ -1,14 +1,14 @@
 /**
- * UpcomingJobs: has sandboxes start their workers before jobs and schedules that need them are due.
+ * UpcomingJobs: has sandboxes started before jobs and schedules that need them are due.
  *
  * The due index has no handler names, so the actors are read. Only a few are read each time: with more jobs than that,
- * most handlers have workers already.
+ * most handlers have sandboxes already.
  * @module
  */
-import type { WorkerNeed } from "../../actors/job/attempt/attempt.ts";
+import type { SandboxNeed } from "../../actors/job/attempt/attempt.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
-import type { Executor, SandboxWorkers } from "../../dispatch/executor.ts";
+import type { Executor, Sandboxes } from "../../dispatch/executor.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { type DueEntry, kindOfLane, type Snapshot } from "../../runtime/snapshot.ts";
@@ -24,7 +24,7 @@ export interface UpcomingJobsOptions {
   readonly store: Pick<Store, "load">;
   readonly system: { dueSoon(untilMs: number): readonly DueEntry[] };
   readonly executor: Pick<Executor, "handlers"> & {
-    readonly workers?: Pick<SandboxWorkers, "expect"> | undefined;
+    readonly sandboxes?: Pick<Sandboxes, "expect"> | undefined;
   };
 }
 
@@ -47,17 +47,17 @@ export function watchUpcomingJobs({ clock, store, system, executor }: UpcomingJo
   }
 
   async function announce(ids: readonly ActorId[], several: boolean): Promise<void> {
-    // If the store fails, the jobs start their workers themselves.
+    // If the store fails, the jobs start their sandboxes themselves.
     for (const snapshot of await store.load(ids).catch(() => [])) {
       const need = snapshot && needOf(snapshot);
-      if (need) executor.workers?.expect(need, { several });
+      if (need) executor.sandboxes?.expect(need, { several });
     }
   }
 
   return { cancel: () => timer.cancel() };
 }
 
-function needOf(snapshot: Snapshot): WorkerNeed | undefined {
+function needOf(snapshot: Snapshot): SandboxNeed | undefined {
   try {
     const spec = snapshot.kind === JOB_KIND
       ? decodeJob(snapshot).spec

@@ -29,7 +29,7 @@ function watch(drafts: readonly Omit<Draft, "shard">[]) {
     executor: {
       handlers:
         () => [{ name: "h", kind: "module", isolation: "worker", timeoutMs: null, file: "h.ts" }],
-      workers: {
+      sandboxes: {
         expect: ({ name, exclusive }, { several }) =>
           expected.push(`${name} ${exclusive} ${several}`),
       },
@@ -42,7 +42,7 @@ function job(id: string, runAtMs: number, spec = {}) {
   return draftOfJob(specOf({ name: id, runAtMs, ...spec }), { id: id as ActorId, nowMs: 0 });
 }
 
-Deno.test("workers are announced once, a few seconds before their job or schedule is due", async () => {
+Deno.test("sandboxes are announced once, a few seconds before their job or schedule is due", async () => {
   const spec = scheduleSpecOf();
   const { clock, expected, timer } = watch([
     job("charge", 10_000, { delivery: "at-most-once" }),

@@ -38,7 +38,7 @@ export class AttemptTraces {
   /** Wraps `executor`: each order of a traced job gets a consumer span. */
   executor(executor: Executor): Executor {
     return {
-      workers: executor.workers,
+      sandboxes: executor.sandboxes,
       run: (order) => executor.run(this.traced(order)),
       abort: (token, reason) => executor.abort(token, reason),
       handlers: () => executor.handlers(),

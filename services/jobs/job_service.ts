@@ -72,7 +72,7 @@ export interface JobServiceDeps extends OrderedSubmissionDeps {
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
   readonly refusalOf?: RecordContext["refusalOf"];
-  readonly workerShortageOf?: RecordContext["workerShortageOf"];
+  readonly sandboxShortageOf?: RecordContext["sandboxShortageOf"];
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing?: (() => NonNullable<RecordContext["explainMissingHandler"]>) | undefined;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
@@ -318,12 +318,12 @@ class Jobs implements JobService {
   }
 
   #recordContext(): RecordContext {
-    const { clock, queues, refusalOf, workerShortageOf, missing } = this.#deps;
+    const { clock, queues, refusalOf, sandboxShortageOf, missing } = this.#deps;
     return {
       nowMs: clock.wallMs(),
       queues,
       refusalOf,
-      workerShortageOf,
+      sandboxShortageOf,
       explainMissingHandler: missing?.(),
     };
   }

@@ -2,7 +2,7 @@
  * Record: a stored job as the gateway shows it: with its misses up to now, and why it waits.
  * @module
  */
-import type { WorkerNeed } from "../../actors/job/attempt/attempt.ts";
+import type { SandboxNeed } from "../../actors/job/attempt/attempt.ts";
 import { decodeJob, JOB_KIND, laneOf } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -21,8 +21,8 @@ export interface RecordContext {
   readonly queues: QueueSettingsCache;
   /** Which limit jobs of this lane have been refused for lately, as far as this node knows; absent: it does not. */
   readonly refusalOf?: ((lane: string) => Refusal | null) | undefined;
-  /** Why this node has no worker for such jobs, or null; absent: nobody knows. */
-  readonly workerShortageOf?: ((need: WorkerNeed) => string | null) | undefined;
+  /** Why this node has no sandbox for such jobs, or null; absent: nobody knows. */
+  readonly sandboxShortageOf?: ((need: SandboxNeed) => string | null) | undefined;
   /** Why no handler of this name is loaded, or null if a node has one; absent: nobody knows. */
   readonly explainMissingHandler?: ((handler: string, queue: string) => string | null) | undefined;
 }
@@ -78,7 +78,7 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
   const need = { name, exclusive: job.spec.delivery === "at-most-once" };
-  const shortage = job.waiting === "handler" ? context.workerShortageOf?.(need) : null;
+  const shortage = job.waiting === "handler" ? context.sandboxShortageOf?.(need) : null;
   if (shortage) return { reason: "no-free-slot", detail: shortage };
   if (nowMs - job.runAtMs <= SLOT_WAIT_SHOWN_MS) return null;
   return waitingForRoom(job, context);
@@ -122,9 +122,9 @@ function waitingForRoom(
     }, or all slots are busy`;
     return { reason: "concurrency-limit", detail };
   }
-  // In a cluster, only the job's own node knows whether its handler has a worker.
+  // In a cluster, only the job's own node knows whether its handler has a sandbox.
   const taken = waiting === "handler"
-    ? "every slot, or every worker for its handler,"
+    ? "every slot, or every sandbox for its handler,"
     : "every slot";
   return { reason: "no-free-slot", detail: `${taken} is busy with earlier jobs` };
 }

@@ -41,7 +41,7 @@ const ENDS: Record<string, string> = {
   "post": "ForbiddenError",
 };
 
-/** Built-ins that a handler replaces for its whole worker. */
+/** Built-ins that a handler replaces for its whole sandbox. */
 const PATCHES = ["json", "array", "promise", "object", "map", "port", "timers", "everything"];
 
 /** For attempts that must not end by their time-out. */
@@ -59,14 +59,14 @@ async function runAlone(run: Harness["run"], act: string): Promise<AttemptOutcom
   return outcome.kind === "lost" ? await runAlone(run, act) : outcome;
 }
 
-Deno.test("each hostile handler ends its own attempt with a clear error, and its worker goes on", async () => {
+Deno.test("each hostile handler ends its own attempt with a clear error, and its sandbox goes on", async () => {
   // With the permission, each act would succeed on these.
   const local = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
   const headers = { "content-type": "text/javascript" };
   await using server = Deno.serve(local, () => new Response("", { headers }));
   const target = { port: server.addr.port, file: await Deno.makeTempFile({ suffix: ".js" }) };
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(target.file) };
-  // With less, the worker may be replaced during any later act, for huge results that are not collected yet.
+  // With less, the sandbox may be replaced during any later act, for huge results that are not collected yet.
   await withExecutor({ heapMiB: 4_096 }, async ({ run, strays }) => {
     for (const [act, expected] of Object.entries(ENDS)) {
       const timeoutMs = expected === "timeout" ? 400 : HANGS_AFTER_MS;
@@ -81,13 +81,13 @@ Deno.test("each hostile handler ends its own attempt with a clear error, and its
 
 Deno.test("a huge result is refused without the memory that its text would take (executor.J1)", async () => {
   for (const act of Object.keys(ENDS).filter((act) => /^(huge-|endless-json)/.test(act))) {
-    await withExecutor({ workers: 1 }, async ({ run }) => {
+    await withExecutor({ sandboxes: 1 }, async ({ run }) => {
       assert.equal(nameOf(await run("hostile", act, ENDLESS)), "UnserializableError", act);
     });
   }
 });
 
-Deno.test("an endless loop ends with its host, which waits for the attempts of other workers (executor.D4)", async () => {
+Deno.test("an endless loop ends with its host, which waits for the attempts of other sandboxes (executor.D4)", async () => {
   await withExecutor({}, async ({ run, begin, executor }) => {
     const [host = assert.fail("no host")] = await hostPids();
     const other = await begin("good", { act: "signal" }, { ...ENDLESS, exclusive: true });
@@ -101,12 +101,12 @@ Deno.test("an endless loop ends with its host, which waits for the attempts of o
   });
 });
 
-Deno.test("a loop that begins as its worker is terminated ends with its host, too", {
+Deno.test("a loop that begins as its sandbox is terminated ends with its host, too", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
-  await withExecutor({ workers: 1 }, async ({ run }) => {
+  await withExecutor({ sandboxes: 1 }, async ({ run }) => {
     const [host = assert.fail("no host")] = await hostPids();
-    // Repeated, because a busy machine may end the worker before its loop begins.
+    // Repeated, because a busy machine may end the sandbox before its loop begins.
     await eventually(async () => {
       if (!(await hostPids()).includes(host)) return true;
       assert.equal((await run("hostile", "last-loop", { timeoutMs: 400 })).kind, "timeout");
@@ -114,19 +114,19 @@ Deno.test("a loop that begins as its worker is terminated ends with its host, to
   });
 });
 
-Deno.test("a handler may patch built-ins: the worker's own code keeps the original ones", async () => {
-  await withExecutor({ workers: 1 }, async ({ run, strays }) => {
+Deno.test("a handler may patch built-ins: the sandbox's own code keeps the original ones", async () => {
+  await withExecutor({ sandboxes: 1 }, async ({ run, strays }) => {
     for (const patch of PATCHES) {
       assert.deepEqual(
         await run("hostile", `patch-${patch}`),
         { kind: "ok", result: "null" },
         patch,
       );
-      // Two at once, so that one of them is in the patched worker.
+      // Two at once, so that one of them is in the patched sandbox.
       const others = [run("good", { act: "noop" }), run("good", { act: "noop" })];
       for (const outcome of await Promise.all(others)) assert.equal(outcome.kind, "ok", patch);
     }
-    // Without the methods of strings nothing can be parsed; that is each attempt's own error, and ends no worker.
+    // Without the methods of strings nothing can be parsed; that is each attempt's own error, and ends no sandbox.
     await run("hostile", "patch-text");
     const others = await Promise.all([run("good", { act: "noop" }), run("good", { act: "noop" })]);
     for (const { kind } of others) assert.match(kind, /^(ok|error)$/);
@@ -135,7 +135,7 @@ Deno.test("a handler may patch built-ins: the worker's own code keeps the origin
 });
 
 Deno.test("runaway memory is detected next to other attempts, and is the attempt's own error in a solo host", async () => {
-  await withExecutor({ heapMiB: 96, workers: 1 }, async ({ run }) => {
+  await withExecutor({ heapMiB: 96, sandboxes: 1 }, async ({ run }) => {
     // Evicted before the host runs out of memory; from then on the handler has a host of its own.
     assert.equal((await run("hostile", "heap", ENDLESS)).kind, "interrupted");
     assert.equal(nameOf(await runAlone(run, "off-heap")), "MemoryLimitExceeded");
@@ -144,7 +144,7 @@ Deno.test("runaway memory is detected next to other attempts, and is the attempt
 });
 
 Deno.test("neighbours of an attempt with runaway memory are interrupted, and never blamed", async () => {
-  await withExecutor({ heapMiB: 96, workers: 1 }, async ({ run, begin }) => {
+  await withExecutor({ heapMiB: 96, sandboxes: 1 }, async ({ run, begin }) => {
     const neighbour = await begin("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
     const culprit = await run("hostile", "heap", ENDLESS);
     assert.deepEqual([culprit.kind, (await neighbour.outcome).kind], [
@@ -159,9 +159,9 @@ Deno.test("neighbours of an attempt with runaway memory are interrupted, and nev
   });
 });
 
-Deno.test("an attempt that blocks its worker delays none that has not begun", async () => {
-  await withExecutor({ workers: 1 }, async ({ run, executor }) => {
-    // The worker is up, so it takes the attempts in their order.
+Deno.test("an attempt that blocks its sandbox delays none that has not begun", async () => {
+  await withExecutor({ sandboxes: 1 }, async ({ run, executor }) => {
+    // The sandbox is up, so it takes the attempts in their order.
     assert.equal((await run("good", { act: "noop" })).kind, "ok");
     const key = { jobId: "culprit", attempt: 1, token: "culprit" };
     const culprit = run("hostile", "block", { ...ENDLESS, key });
@@ -171,8 +171,8 @@ Deno.test("an attempt that blocks its worker delays none that has not begun", as
   });
 });
 
-Deno.test("an attempt that blocks its worker is the only one blamed", async () => {
-  await withExecutor({ workers: 1 }, async ({ run, begin }) => {
+Deno.test("an attempt that blocks its sandbox is the only one blamed", async () => {
+  await withExecutor({ sandboxes: 1 }, async ({ run, begin }) => {
     const neighbour = await begin("good", { act: "sleep", ms: HANGS_AFTER_MS }, ENDLESS);
     assert.equal((await run("hostile", "block", { timeoutMs: 400 })).kind, "timeout");
     assert.equal((await neighbour.outcome).kind, "interrupted");

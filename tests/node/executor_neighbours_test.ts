@@ -97,7 +97,7 @@ Deno.test("stopping attempts, whether they obey or not, does not affect their ne
   });
 });
 
-Deno.test("a blocked worker costs its neighbours at most one repetition", async () => {
+Deno.test("a blocked sandbox costs its neighbours at most one repetition", async () => {
   await withExecutor({}, async (harness) => {
     let isOver = false;
     const areNeeded = () => !isOver;
@@ -113,7 +113,7 @@ Deno.test("a blocked worker costs its neighbours at most one repetition", async 
 });
 
 Deno.test("a timer left open by an attempt does not affect later ones, even if it blocks", async () => {
-  await withExecutor({ workers: 1 }, async ({ run, printed }) => {
+  await withExecutor({ sandboxes: 1 }, async ({ run, printed }) => {
     let served: AttemptOutcome;
     let tries = 0;
     do {
@@ -121,7 +121,7 @@ Deno.test("a timer left open by an attempt does not affect later ones, even if i
       const key = { jobId, attempt: 1, token: jobId };
       assert.equal((await run("good", { act: "gather" }, { key })).kind, "ok");
       served = await run("good", { act: "gather", n: 1 });
-      // On an overloaded machine the two may run in different workers.
+      // On an overloaded machine the two may run in different sandboxes.
     } while (!JSON.stringify(served).includes("first") && tries < 10);
     assert.match(JSON.stringify(served), /first/);
     assert.equal((await run("hostile", "block-later")).kind, "ok");

@@ -9,7 +9,7 @@ const value = (outcome: { kind: string; result?: string }) => {
 };
 
 executorSuite("an executor", {
-  "module handlers run in workers with the facts of their attempt": async (
+  "module handlers run in sandboxes with the facts of their attempt": async (
     { run, executor, problems, strays },
   ) => {
     assert.deepEqual(problems, []);
@@ -180,8 +180,8 @@ executorSuite("an executor", {
   },
 });
 
-Deno.test("an executor without workers lists the handlers and runs none", async () => {
-  await withExecutor({ workers: 0 }, async ({ run, executor, problems }) => {
+Deno.test("an executor without sandboxes lists the handlers and runs none", async () => {
+  await withExecutor({ sandboxes: 0 }, async ({ run, executor, problems }) => {
     assert.deepEqual(problems, []);
     assert.ok(executor.handlers().some(({ name }) => name === "good"));
     for (const name of ["good", "noop"]) {

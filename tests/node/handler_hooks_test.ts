@@ -30,7 +30,7 @@ const OTHERS = {
     export default { name: "failing", permissions: { write: true }, run: () => tries };`,
 };
 
-Deno.test("a file has several handlers, and hooks that run when its workers start and end", async () => {
+Deno.test("a file has several handlers, and hooks that run when its sandboxes start and end", async () => {
   const dir = await Deno.makeTempDir();
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(dir, { recursive: true }) };
   const notes = `${dir}/notes.txt`;
@@ -79,7 +79,7 @@ Deno.test("a file has several handlers, and hooks that run when its workers star
       );
       await eventually(() => printed.includes("connecting") || undefined, { what: "its output" });
 
-      // All files of a worker change, so that it ends.
+      // All files of a sandbox change, so that it ends.
       save(2);
       for (const file of Object.keys(OTHERS)) Deno.removeSync(`${dir}/${file}`);
       await allLoaded(executor);

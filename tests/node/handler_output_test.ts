@@ -3,7 +3,7 @@ import { LOG_LINES_MAX } from "../../handler/attempt/log.ts";
 import { withExecutor } from "../support/executor_harness.ts";
 import { eventually } from "../support/eventually.ts";
 
-/** Writes to the descriptors of its process in each way that its worker cannot redirect. */
+/** Writes to the descriptors of its process in each way that its sandbox cannot redirect. */
 const HANDLER = `
 import { spawnSync } from "node:child_process";
 import { writeSync } from "node:fs";

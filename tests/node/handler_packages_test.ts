@@ -8,7 +8,7 @@ import { installHandlers } from "../../bench/packages/project.ts";
 import { withExecutor } from "../support/executor_harness.ts";
 import { LONG } from "../support/test_length.ts";
 
-/** The result of each handler. Several of these packages change built-ins for their whole worker. */
+/** The result of each handler. Several of these packages change built-ins for their whole sandbox. */
 const RESULTS: Readonly<Record<string, unknown>> = {
   "core-js": { true: [3, 2], false: [1] },
   bluebird: [2, 4, 6],
@@ -53,7 +53,7 @@ Deno.test("widely used packages work in handlers", { ignore: project === null },
   const specified = 'import { nanoid } from "npm:nanoid@5.1.6"; import { z } from "zod";';
   const definition = '{ name: "specified", run: () => [nanoid(5).length, typeof z.object] }';
   await Deno.writeTextFile(`${project}/specified.ts`, `${specified} export default ${definition};`);
-  await withExecutor({ handlersDir: project, workers: 1, heapMiB: 512 }, async (harness) => {
+  await withExecutor({ handlersDir: project, sandboxes: 1, heapMiB: 512 }, async (harness) => {
     assert.deepEqual(harness.executor.status().problems, []);
     const results = { ...RESULTS, specified: [5, "function"] };
     for (const [name, expected] of Object.entries(results)) {

@@ -102,7 +102,7 @@ Deno.test("handlers import the packages of their project, and Orrery's own stay 
       await Deno.writeTextFile(`${dir}/${path}`, text);
     }
     await Deno.symlink(".pnpm/greet@1.0.0/node_modules/greet", `${dir}/pnpm/node_modules/greet`);
-    await withExecutor({ handlersDir: dir, workers: 1 }, async ({ executor, run }) => {
+    await withExecutor({ handlersDir: dir, sandboxes: 1 }, async ({ executor, run }) => {
       assert.deepEqual(
         executor.status().problems.map(({ file, problem }) => [file, problem]),
         BROKEN.map(([file, , problem]) => [`npm/handlers/${file}`, problem]),
@@ -152,7 +152,7 @@ Deno.test("a file's top level has the permissions that its handler declares; pro
     for (const [file, text] of Object.entries(DECLARING)) {
       await Deno.writeTextFile(`${dir}/${file}`, text);
     }
-    await withExecutor({ handlersDir: dir, workers: 1 }, async ({ executor, run }) => {
+    await withExecutor({ handlersDir: dir, sandboxes: 1 }, async ({ executor, run }) => {
       const [problem, ...more] = executor.status().problems;
       assert.deepEqual([problem?.file, more], ["undeclared.ts", []]);
       assert.match(problem?.problem ?? "", /`env`.*`permissions`/);

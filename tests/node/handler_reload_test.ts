@@ -23,14 +23,14 @@ const BROKEN = [
 const BATCH = LONG ? 20 : 6;
 const BATCH_EVERY_MS = 100;
 
-/** A handler that returns its version, and the worker that it runs in. */
+/** A handler that returns its version, and the sandbox that it runs in. */
 const source = (name: string, version: number) =>
-  `import { worker } from "./_worker.ts";
-   export default { name: "${name}", run: () => ({ version: ${version}, worker }) };`;
+  `import { sandbox } from "./_sandbox.ts";
+   export default { name: "${name}", run: () => ({ version: ${version}, sandbox }) };`;
 
 interface Result {
   readonly version: number;
-  readonly worker: string;
+  readonly sandbox: string;
 }
 
 interface Loaded {
@@ -83,12 +83,12 @@ async function told(client: Client, name: string): Promise<Result> {
 
 Deno.test(`a handler's file is saved ${SAVES} times under load: no job is lost or fails, no other handler is affected`, async () => {
   await using workspace = await Workspace.create({ config: { executors: { workers: 2 } } });
-  await workspace.writeHandler("_worker", "export const worker = crypto.randomUUID();");
+  await workspace.writeHandler("_sandbox", "export const sandbox = crypto.randomUUID();");
   for (const name of ["edited", "other"]) await workspace.writeHandler(name, source(name, 0));
   const { node, client } = await workspace.serve();
   const hosts = await node.children();
   const stop = steadyLoad(client);
-  const before = (await told(client, "other")).worker;
+  const before = (await told(client, "other")).sandbox;
   let good = 0;
   for (let save = 1; save <= SAVES; save++) {
     const broken = save % 3 === 0 ? BROKEN[save / 3 % BROKEN.length] : undefined;
@@ -99,12 +99,12 @@ Deno.test(`a handler's file is saved ${SAVES} times under load: no job is lost o
     assert.deepEqual(problems.map(({ handler }) => handler), kept, JSON.stringify(problems));
     assert.equal((await told(client, "edited")).version, good);
   }
-  // One of two workers takes a job: eventually it is the previous one.
+  // One of two sandboxes takes a job: eventually it is the previous one.
   const after = new Set<string>();
   await eventually(async () => {
-    after.add((await told(client, "other")).worker);
+    after.add((await told(client, "other")).sandbox);
     return after.has(before) || undefined;
-  }, { what: "the other handler in its worker of before" });
+  }, { what: "the other handler in its sandbox of before" });
   const count = await stop();
   await eventually(async () => {
     const { completed = 0, failed = 0 } = (await client.counts()).queues.default ?? {};
@@ -119,10 +119,10 @@ Deno.test(`a handler's file is saved ${SAVES} times under load: no job is lost o
 
   // New processes get the code in use, whatever the folder contains by now.
   await workspace.writeHandler("edited", BROKEN[0] ?? "");
-  await Deno.remove(workspace.path("handlers/_worker.ts"));
+  await Deno.remove(workspace.path("handlers/_sandbox.ts"));
   for (const pid of children) Deno.kill(pid, "SIGKILL");
   assert.equal((await told(client, "edited")).version, good);
-  assert.ok(!after.has((await told(client, "other")).worker), "it has new workers");
+  assert.ok(!after.has((await told(client, "other")).sandbox), "it has new sandboxes");
 });
 
 Deno.test({

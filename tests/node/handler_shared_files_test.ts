@@ -86,7 +86,7 @@ Deno.test("a reload gives every handler the new code of a shared file", async ()
       names.push(name);
     }
   }
-  // It keeps its worker, and so its count.
+  // It keeps its sandbox, and so its count.
   await Deno.writeTextFile(`${dir}/_count.cjs`, "exports.runs = 0;");
   const counter = `${REQUIRE} const count = require("./_count.cjs");
     export default { name: "unchanged", permissions: { read: true }, run: () => ++count.runs };`;

@@ -97,8 +97,8 @@ export async function withExecutor(
       handlersDir: HANDLERS_DIR,
       permissionsCap: null,
       inlineAllowed: [],
-      workers: 1,
-      dedicatedWorkers: 32,
+      sandboxes: 1,
+      dedicatedSandboxes: 32,
       heapMiB: 192,
       commandAllow: [],
       httpAllowPrivate: false,
@@ -121,7 +121,7 @@ export async function withExecutor(
     const key = { jobId: `job-${sequence}`, attempt: 1, token };
     const sent = { key, name, payload: JSON.stringify(payload), timeoutMs: HANGS_AFTER_MS };
     return new Promise((resolve) => {
-      // Like a job, it starts again when it was sent back because its worker was not up yet.
+      // Like a job, it starts again when it was sent back because its sandbox was not up yet.
       const start = () => {
         waiting.set(token, (outcome) => "noWorker" in outcome ? start() : resolve(outcome));
         executor.run(orderOf({ ...sent, ...order }));

@@ -98,9 +98,9 @@ export interface AttemptOrder {
   readonly waits?: StoredWaits | undefined;
   /** From the dispatcher: the size of that journal, characters; absent: it was not read. */
   readonly historyChars?: number;
-  /** True: an at-most-once attempt shares its worker with no other, and its process with no other kind of attempt. */
+  /** True: an at-most-once attempt shares its sandbox with no other, and its process with no other kind of attempt. */
   readonly exclusive: boolean;
-  /** If no worker has begun it before this time (ms, wall clock), its job must learn that; absent: no such deadline. */
+  /** If no sandbox has begun it before this time (ms, wall clock), its job must learn that; absent: no such deadline. */
   readonly beginByMs?: number;
   /** The results of the job's parents: JSON text `{[key]: {state, result?, error?}}`; absent: it has none. */
   readonly parents?: string;
@@ -170,9 +170,9 @@ export type AttemptOutcome =
     readonly ran?: RunTime;
   }
   /**
-   * It was stopped by a drain, or ended with a worker that a neighbour blocked. `begun: false` when its handler was
+   * It was stopped by a drain, or ended with a sandbox that a neighbour blocked. `begun: false` when its handler was
    * certainly never called: only then may an at-most-once job run again. `postponedToMs`: it ended by itself, and its
-   * job should run again at that time (ms, wall clock). `noWorker`: its job should wait until there is a worker for it.
+   * job should run again at that time (ms, wall clock). `noWorker`: its job should wait until there is a sandbox for it.
    * `waits`: it ended by itself, because its handler can only wait.
    */
   | {
@@ -206,11 +206,11 @@ export interface AttemptReports {
   ended(key: AttemptKey, outcome: AttemptOutcome): void;
 }
 
-/** What decides which workers a job can use. Jobs with the same need wait together. */
-export type WorkerNeed = Pick<AttemptOrder, "name" | "exclusive">;
+/** What decides which sandboxes a job can use. Jobs with the same need wait together. */
+export type SandboxNeed = Pick<AttemptOrder, "name" | "exclusive">;
 
 /** A due job whose start is about to be stored. */
-export interface StartingJob extends WorkerNeed {
+export interface StartingJob extends SandboxNeed {
   readonly jobId: string;
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
-import { NO_WORKER } from "../../../handler/attempt/outcomes.ts";
+import { NO_SANDBOX } from "../../../handler/attempt/outcomes.ts";
 import { jobBehaviour } from "../behaviour.ts";
 import { EXPIRED_ERROR_NAME } from "./expiry.ts";
 import type { JobMessage } from "../messages.ts";
@@ -69,7 +69,7 @@ Deno.test("a job must begin before its expiry, and expires if it is sent back af
   assert.equal(run?.kind === "run" && run.order.beginByMs, NOW_MS + 100);
   const token = running.running?.token ?? "";
   const sentBack = (nowMs: number) => {
-    const { state } = tell(running, { kind: "ended", token, outcome: NO_WORKER }, nowMs);
+    const { state } = tell(running, { kind: "ended", token, outcome: NO_SANDBOX }, nowMs);
     return [state.state, state.waiting, state.attempts, state.error?.name];
   };
   assert.deepEqual(sentBack(NOW_MS + 99), ["pending", "handler", [], undefined]);

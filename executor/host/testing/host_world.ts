@@ -1,5 +1,5 @@
 /**
- * HostWorld: a host's scheduler in virtual time, with workers that the test controls.
+ * HostWorld: a host's scheduler in virtual time, with sandboxes that the test controls.
  * @module
  */
 import assert from "node:assert/strict";
@@ -10,7 +10,7 @@ import type { AttemptOutcome } from "../../../actors/job/attempt/attempt.ts";
 import { checkInterval } from "../watchdog.ts";
 import type { SchedulerEffect, SchedulerEvent } from "../events.ts";
 import { HostScheduler } from "../scheduler.ts";
-import type { WorkerRecord } from "../worker_record.ts";
+import type { SandboxRecord } from "../sandbox_record.ts";
 
 /** A profile without permissions and modules. */
 export const PROFILE: Profile = {
@@ -24,11 +24,13 @@ export const OK: AttemptReport = { kind: "ended", outcome: { kind: "ok", result:
 /** The default grace period of orders. */
 export const GRACE_MS = 800;
 
-/** A host with one active and one spare worker that are `up`, or with the first one starting, in virtual time. */
-export function hostWorld({ workersMax = 8, profiles = [PROFILE], up = true, solo = false } = {}) {
+/** A host with one active and one spare sandbox that are `up`, or with the first one starting, in virtual time. */
+export function hostWorld(
+  { sandboxesMax = 8, profiles = [PROFILE], up = true, solo = false } = {},
+) {
   const scheduler = new HostScheduler({
     size: { active: 1, spare: 1 },
-    workersMax,
+    sandboxesMax,
     retiringMax: 2,
     warmProfilesMax: 4,
     recycleAfter: 1_000,
@@ -36,19 +38,19 @@ export function hostWorld({ workersMax = 8, profiles = [PROFILE], up = true, sol
     solo,
   });
   let nowMs = 0;
-  const workers = new Map<number, WorkerRecord>();
+  const sandboxes = new Map<number, SandboxRecord>();
   const terminated: number[] = [];
   const told: unknown[] = [];
   const ended = new Map<number, string>();
-  const posted: { worker: number; kind: string; slot: number; sequence: number }[] = [];
+  const posted: { sandbox: number; kind: string; slot: number; sequence: number }[] = [];
   const end = (ticket: number, outcome: AttemptOutcome) => {
     assert.ok(!ended.has(ticket), `ticket ${ticket} ended twice (executor.G1)`);
     ended.set(ticket, outcome.kind === "error" ? outcome.error.name : outcome.kind);
   };
   const perform = (effect: SchedulerEffect) => {
-    if (effect.kind === "spawn") workers.set(effect.worker.id, effect.worker);
-    if (effect.kind === "terminate") terminated.push(effect.worker);
-    if (effect.kind === "post") posted.push({ worker: effect.worker, ...effect.command });
+    if (effect.kind === "spawn") sandboxes.set(effect.sandbox.id, effect.sandbox);
+    if (effect.kind === "terminate") terminated.push(effect.sandbox);
+    if (effect.kind === "post") posted.push({ sandbox: effect.sandbox, ...effect.command });
     if (effect.kind === "die") told.push("die");
     if (effect.kind !== "tell") return;
     const { event } = effect;
@@ -60,7 +62,7 @@ export function hostWorld({ workersMax = 8, profiles = [PROFILE], up = true, sol
   const step = (event: SchedulerEvent) => scheduler.step(event, nowMs).forEach(perform);
   const world = {
     scheduler,
-    workers,
+    sandboxes,
     terminated,
     told,
     ended,
@@ -69,39 +71,39 @@ export function hostWorld({ workersMax = 8, profiles = [PROFILE], up = true, sol
     order(ticket: number, order: Partial<WireOrder> = {}) {
       step({ kind: "run", orders: [{ ...ORDER, ticket, ...order }], wallMs: 0 });
     },
-    /** The worker and slot of the latest offer of `ticket`. */
+    /** The sandbox and slot of the latest offer of `ticket`. */
     place(ticket: number) {
       for (const attempt of scheduler.attempts()) {
         if (attempt.order.ticket === ticket && attempt.place) return attempt.place;
       }
       return assert.fail(`${ticket} has no seat`);
     },
-    /** The worker of `ticket` claims it; `busy` holds the thread. */
+    /** The sandbox of `ticket` claims it; `busy` holds the thread. */
     claim(ticket: number, { busy = false } = {}) {
-      const { worker, slot, sequence } = world.place(ticket);
-      assert.ok(worker.table.claim(slot, sequence));
-      worker.table.enter(slot);
-      if (!busy) worker.table.leave();
+      const { sandbox, slot, sequence } = world.place(ticket);
+      assert.ok(sandbox.table.claim(slot, sequence));
+      sandbox.table.enter(slot);
+      if (!busy) sandbox.table.leave();
     },
     end(ticket: number, report = OK) {
-      const { worker, slot, sequence } = world.place(ticket);
-      step({ kind: "worker-said", worker: worker.id, events: [[slot, sequence, report]] });
+      const { sandbox, slot, sequence } = world.place(ticket);
+      step({ kind: "sandbox-said", sandbox: sandbox.id, events: [[slot, sequence, report]] });
     },
-    /** Lets time pass in steps of the watchdog; the event loops of the workers in `turning` turn. */
-    pass(ms: number, { turning = [] as WorkerRecord[], rssMiB = 50, stepMs = 10 } = {}) {
+    /** Lets time pass in steps of the watchdog; the event loops of the sandboxes in `turning` turn. */
+    pass(ms: number, { turning = [] as SandboxRecord[], rssMiB = 50, stepMs = 10 } = {}) {
       for (let spent = 0; spent < ms; spent += stepMs) {
         nowMs += stepMs;
-        for (const worker of turning) worker.table.beat();
+        for (const sandbox of turning) sandbox.table.beat();
         step({ kind: "tick", rssMiB });
       }
     },
     interval: () => checkInterval(scheduler, nowMs),
-    worker: (id: number) => workers.get(id) ?? assert.fail(`no seat ${id}`),
+    sandbox: (id: number) => sandboxes.get(id) ?? assert.fail(`no seat ${id}`),
   };
   step({ kind: "load", profiles });
   if (up) {
     for (const group of scheduler.groups.values()) group.crowded = true;
-    for (const id of workers.keys()) step({ kind: "seat-up", worker: id });
+    for (const id of sandboxes.keys()) step({ kind: "seat-up", sandbox: id });
   }
   world.pass(10);
   return world;

@@ -25,8 +25,8 @@ export const KILLED: HostExit = { memory: false, description: "its process was e
 export const OK: AttemptReport = { kind: "ended", outcome: { kind: "ok", result: "1" } };
 
 /** A pool scheduler whose generation of `hosts` was started, and its effects. */
-export function poolWorld({ hosts = 2, up = true, dedicatedWorkers = 32 } = {}) {
-  const dispatcher = new PoolScheduler({ heapMiB: 64, dedicatedWorkers });
+export function poolWorld({ hosts = 2, up = true, dedicatedSandboxes = 32 } = {}) {
+  const dispatcher = new PoolScheduler({ heapMiB: 64, dedicatedSandboxes });
   const started: { host: number; solo: boolean; delayMs: number }[] = [];
   const stopped: number[] = [];
   const sent: (HostCommand & { host: number })[] = [];
@@ -34,19 +34,19 @@ export function poolWorld({ hosts = 2, up = true, dedicatedWorkers = 32 } = {}) 
   const answers: unknown[] = [];
   const timers: number[] = [];
   const decided: string[] = [];
-  /** Hosts that start the workers they are asked for at once. */
+  /** Hosts that start the sandboxes they are asked for at once. */
   const quick = new Set<number>();
   const starting: PoolEvent[] = [];
   let warm = 0;
   let vacancies = 0;
-  const startWorkers = (host: number, command: HostCommand) => {
+  const startSandboxes = (host: number, command: HostCommand) => {
     const counts = command.kind === "want"
       ? [[command.profile, command.count] as const]
       : command.kind === "load"
       ? command.profiles.filter(({ partOf }) => !partOf).map(({ id }) => [id, 1] as const)
       : [];
     for (const [profile, ready] of counts.filter(([, count]) => count > 0)) {
-      const batch = [{ kind: "workers", profile, ready, failing: false }] as const;
+      const batch = [{ kind: "sandboxes", profile, ready, failing: false }] as const;
       starting.push({ kind: "host-said", host, batch });
     }
   };
@@ -57,7 +57,9 @@ export function poolWorld({ hosts = 2, up = true, dedicatedWorkers = 32 } = {}) 
     if (effect.kind === "timer") timers.push(effect.ticket);
     if (effect.kind === "decided") decided.push(effect.jobId);
     if (effect.kind === "vacancy") vacancies++;
-    if (effect.kind === "send" && quick.has(effect.host)) startWorkers(effect.host, effect.command);
+    if (effect.kind === "send" && quick.has(effect.host)) {
+      startSandboxes(effect.host, effect.command);
+    }
     if (effect.kind === "stop") stopped.push(effect.host);
     if (effect.kind === "send") sent.push({ host: effect.host, ...effect.command });
     if (effect.kind === "warm") warm++;

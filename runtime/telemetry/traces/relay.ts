@@ -1,7 +1,7 @@
 /**
  * Receives the spans of the processes that run handlers, so that the node's SDK exports them with its own.
  *
- * A sandboxed worker may not reach the collector, but Deno records spans in every worker. Deno's exporter neither
+ * A sandbox may not reach the collector, but Deno records spans in every sandbox. Deno's exporter neither
  * retries nor compresses, so it sends only as far as this server on loopback, whose path is a secret.
  * @module
  */

@@ -1,4 +1,4 @@
-/** Has a permission, and so a profile and workers of its own. */
+/** Has a permission, and so a profile and sandboxes of its own. */
 export default {
   name: "reader",
   permissions: { env: ["ORRERY_TEST_VISIBLE", "HOME"] },

@@ -1,5 +1,5 @@
 /**
- * WorkerHooks: the hooks of a worker's handler files. Their failures go to the host, and what they print goes to the
+ * SandboxHooks: the hooks of a sandbox's handler files. Their failures go to the host, and what they print goes to the
  * process's output and so to the node's log, because it belongs to no job.
  * @module
  */
@@ -11,7 +11,7 @@ export type HookEvent = HookFailure | { readonly kind: "has-stop-hook"; readonly
 type Post = (event: HookEvent) => void;
 
 /** Must be created before the output is redirected. */
-export class WorkerHooks {
+export class SandboxHooks {
   readonly #post: Post;
   readonly #hooks: FileHooks;
   readonly #write = Deno.stdout.writeSync.bind(Deno.stdout);
@@ -31,7 +31,7 @@ export class WorkerHooks {
     return this.#running > 0;
   }
 
-  /** See {@link FileHooks.start}. A file that is loaded while the worker stops is not started. */
+  /** See {@link FileHooks.start}. A file that is loaded while the sandbox stops is not started. */
   start(file: HookedFile): Promise<Starter> {
     if (this.#stopping) return new Promise(() => {});
     if (file.onStop) this.#post({ kind: "has-stop-hook", url: file.url });

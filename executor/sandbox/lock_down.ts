@@ -1,12 +1,12 @@
 /**
- * Sandbox: removes functions from a worker's realm that a handler must not use, before any handler is imported.
+ * LockDown: removes functions from a sandbox's realm that a handler must not use, before any handler is imported.
  *
- * Intuition: Deno's permissions protect the machine from a handler; this protects its neighbours and the worker's own
- * code. Functions that would end the worker (exit, close) throw instead, so that the calling attempt fails, with its
+ * Intuition: Deno's permissions protect the machine from a handler; this protects its neighbours and the sandbox's own
+ * code. Functions that would end the sandbox (exit, close) throw instead, so that the calling attempt fails, with its
  * own error. Functions that send messages directly are removed. Packages may replace everything else, because the
- * worker's own code has copies (attempt/primordials.ts).
+ * sandbox's own code has copies (attempt/primordials.ts).
  *
- * Invariants: executor.L1. After `lockDown`, functions that end the worker throw, also through `node:process`.
+ * Invariants: executor.L1. After `lockDown`, functions that end the sandbox throw, also through `node:process`.
  * executor.L2. Signals are handled by the node: a handler may listen for them, but receives none. Limits: handlers with
  * the same permissions share a realm; they can affect each other through globals. A handler that must be isolated needs
  * different permissions.

@@ -5,9 +5,9 @@ import { KILLED, OK, poolWorld, PROFILE } from "./testing/pool_world.ts";
 const ONCE = { name: "h", exclusive: true };
 const ORDINARY = { name: "h", exclusive: false };
 
-/** A pool whose two dedicated workers run `a` and `b`, and which has sent `c` back. */
+/** A pool whose two dedicated sandboxes run `a` and `b`, and which has sent `c` back. */
 function fullWorld() {
-  const world = poolWorld({ hosts: 1, dedicatedWorkers: 2 });
+  const world = poolWorld({ hosts: 1, dedicatedSandboxes: 2 });
   for (const id of ["a", "b", "c"]) assert.equal(world.claim(id, ONCE), "waits");
   world.up(world.newest());
   for (const id of ["a", "b"]) {
@@ -29,7 +29,7 @@ Deno.test("at-most-once jobs beyond the limit are sent back with the reason, and
   assert.equal(world.claim("other", { ...ONCE, name: "o" }), "granted");
 });
 
-Deno.test("at-most-once jobs at their limit leave workers for a handler that blocks them (executor.VA2)", () => {
+Deno.test("at-most-once jobs at their limit leave sandboxes for a handler that blocks them (executor.VA2)", () => {
   const world = fullWorld();
   world.order("blocking");
   world.suspect("blocking", "stall");
@@ -38,7 +38,7 @@ Deno.test("at-most-once jobs at their limit leave workers for a handler that blo
   assert.equal(world.dispatcher.shortageOf(ORDINARY), null);
 });
 
-Deno.test("a worker that becomes free goes to one job that was sent back (executor.WR2)", () => {
+Deno.test("a sandbox that becomes free goes to one job that was sent back (executor.WR2)", () => {
   const world = fullWorld();
   world.say("a", OK);
   assert.deepEqual([world.vacancies(), world.dispatcher.shortageOf(ONCE)], [1, null]);
@@ -62,10 +62,10 @@ Deno.test("jobs that were sent back are woken when their code is replaced, or th
   assert.deepEqual([crashed.vacancies(), crashed.dispatcher.shortageOf(ONCE)], [1, null]);
 });
 
-Deno.test("a job gets no worker that is still loading its handler (executor.VA1)", () => {
+Deno.test("a job gets no sandbox that is still loading its handler (executor.VA1)", () => {
   const world = poolWorld({ hosts: 1 });
   const count = (ready: number) => {
-    const batch = [{ kind: "workers", profile: "p", ready, failing: false }] as const;
+    const batch = [{ kind: "sandboxes", profile: "p", ready, failing: false }] as const;
     world.step({ kind: "host-said", host: 1, batch });
   };
   world.quick.clear();
@@ -90,7 +90,7 @@ Deno.test("at-most-once attempts share a host only with those of their handler (
   for (const token of ["second", ...names]) world.say(token, OK);
   assert.equal(world.stopped.length, 2, "only a few stay without attempts (executor.D3)");
   const { host, order: { profile } } = world.run(names.at(-1) ?? "");
-  const batch = [{ kind: "workers", profile, ready: 0, failing: false }] as const;
+  const batch = [{ kind: "sandboxes", profile, ready: 0, failing: false }] as const;
   world.step({ kind: "host-said", host, batch });
   assert.equal(world.stopped.at(-1), host);
 });

@@ -1,7 +1,7 @@
 /**
- * WorkerRecord: one worker as its host sees it: its attempts, and whether its event loop turns.
+ * SandboxRecord: one sandbox as its host sees it: its attempts, and whether its event loop turns.
  *
- * Intuition: a worker in a busy loop sends nothing, so everything here is read from shared memory: the slot of the
+ * Intuition: a sandbox in a busy loop sends nothing, so everything here is read from shared memory: the slot of the
  * handler that was called last and still holds the thread, and how long the event loop has not turned.
  *
  * Invariants: executor.H1. A slot belongs to one attempt from its offer to its release, also while its code runs on
@@ -13,14 +13,14 @@
 import type { StopReason } from "../../handler/attempt/outcomes.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { invariant } from "../../runtime/fault.ts";
-import { ClaimTable, SLOTS_PER_WORKER } from "../pool/claims.ts";
+import { ClaimTable, SLOTS_PER_SANDBOX } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
 import type { Profile, Suspicion, WireOrder } from "../pool/protocol.ts";
 
 /** A synchronous part that lasts this long blocks its neighbours: offers that were not claimed are taken back. */
 export const STALL_MS = 15;
 /**
- * A worker's event loop beats every `BEAT_EVERY_MS` while it has attempts; after this long without a beat it is
+ * A sandbox's event loop beats every `BEAT_EVERY_MS` while it has attempts; after this long without a beat it is
  * blocked.
  */
 export const BLOCKED_MS = 200;
@@ -28,8 +28,10 @@ export const BLOCKED_MS = 200;
 /** One attempt in this host. */
 export interface HostedAttempt {
   readonly order: WireOrder;
-  /** Its worker and slot; null while it waits for one. */
-  place: { readonly worker: WorkerRecord; readonly slot: number; readonly sequence: number } | null;
+  /** Its sandbox and slot; null while it waits for one. */
+  place:
+    | { readonly sandbox: SandboxRecord; readonly slot: number; readonly sequence: number }
+    | null;
   offeredAtMs: number;
   /** If it has not begun by then, it is sent back. */
   readonly beginByMs: number;
@@ -40,7 +42,7 @@ export interface HostedAttempt {
   suspected: Suspicion | null;
 }
 
-export class WorkerRecord {
+export class SandboxRecord {
   readonly id: number;
   readonly profile: Profile;
   readonly table = new ClaimTable();
@@ -60,19 +62,22 @@ export class WorkerRecord {
   silentChecks = 0;
   /** An offer was taken back from it, and its event loop has not turned since. */
   owesBeat = false;
-  /** It has been stalled for so long that another worker replaces it. */
+  /** It has been stalled for so long that another sandbox replaces it. */
   lapsed = false;
   /** It is reserved for one exclusive attempt. */
   exclusive = false;
   /** Attempts offered to it so far. */
   served = 0;
   idleSinceMs: number;
-  /** Memory of the host when this worker's event loop was last seen to turn, MiB. */
+  /** Memory of the host when this sandbox's event loop was last seen to turn, MiB. */
   freeRssMiB = Infinity;
-  /** The worker's own memory before its last change, MiB. */
+  /** The sandbox's own memory before its last change, MiB. */
   #heapBeforeMiB = 0;
   #heapMiB = 0;
-  #free: number[] = Array.from({ length: SLOTS_PER_WORKER }, (_, at) => SLOTS_PER_WORKER - 1 - at);
+  #free: number[] = Array.from(
+    { length: SLOTS_PER_SANDBOX },
+    (_, at) => SLOTS_PER_SANDBOX - 1 - at,
+  );
   #sequence = 0;
   #turn = 0;
   #turnSinceMs: number;
@@ -98,7 +103,7 @@ export class WorkerRecord {
     return this.#free.length === 0;
   }
 
-  /** It is open, or will be by itself: it counts towards the wanted number of workers. */
+  /** It is open, or will be by itself: it counts towards the wanted number of sandboxes. */
   get healthy(): boolean {
     return !this.retiring && !this.lapsed && !this.exclusive;
   }
@@ -114,13 +119,13 @@ export class WorkerRecord {
       .filter((attempt) => attempt.startedAtMs !== null);
   }
 
-  /** Gives `attempt` a slot and offers it to the worker. */
+  /** Gives `attempt` a slot and offers it to the sandbox. */
   offer(attempt: HostedAttempt, nowMs: number): { slot: number; sequence: number } {
     const slot = this.#free.pop();
     invariant(slot !== undefined, "an open seat has a free slot");
     this.#sequence = ClaimTable.nextSequence(this.#sequence);
-    if (this.attempts.size === 0) this.#beatSinceMs = nowMs; // An idle worker does not beat.
-    attempt.place = { worker: this, slot, sequence: this.#sequence };
+    if (this.attempts.size === 0) this.#beatSinceMs = nowMs; // An idle sandbox does not beat.
+    attempt.place = { sandbox: this, slot, sequence: this.#sequence };
     attempt.offeredAtMs = nowMs;
     this.attempts.set(slot, attempt);
     this.exclusive = attempt.order.exclusive;
@@ -131,14 +136,14 @@ export class WorkerRecord {
 
   /** `attempt` has ended, and keeps its slot until its code stops (executor.H1). */
   abandon(attempt: HostedAttempt): void {
-    if (attempt.place?.worker !== this) return;
+    if (attempt.place?.sandbox !== this) return;
     this.attempts.delete(attempt.place.slot);
     this.abandoned.set(attempt.place.slot, attempt);
   }
 
   /** Frees the slot of `attempt`, which has ended or was revoked (executor.H1). */
   release(attempt: HostedAttempt, nowMs: number): void {
-    if (attempt.place?.worker !== this) return;
+    if (attempt.place?.sandbox !== this) return;
     this.owesBeat ||= !this.#claimed(attempt);
     this.table.free(attempt.place.slot);
     this.attempts.delete(attempt.place.slot);
@@ -150,7 +155,7 @@ export class WorkerRecord {
     this.idleSinceMs = nowMs;
   }
 
-  /** Lines that attempts have logged and the worker has not sent, by attempt. */
+  /** Lines that attempts have logged and the sandbox has not sent, by attempt. */
   unsentLines(): ReadonlyMap<HostedAttempt, readonly string[]> {
     const unsent = new Map<HostedAttempt, string[]>();
     if (this.attempts.size === 0) return unsent;
@@ -188,7 +193,7 @@ export class WorkerRecord {
     }
   }
 
-  /** The worker's own memory at the next check if it grows as before, MiB. */
+  /** The sandbox's own memory at the next check if it grows as before, MiB. */
   get comingHeapMiB(): number {
     return this.#heapMiB + Math.max(0, this.#heapMiB - this.#heapBeforeMiB);
   }

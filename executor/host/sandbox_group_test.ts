@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { NO_CODE } from "../catalog/handler_code.ts";
 import { NO_PERMISSIONS } from "../catalog/permissions.ts";
 import type { WireOrder } from "../pool/protocol.ts";
-import { WorkerGroup } from "./worker_group.ts";
-import { BLOCKED_MS, type HostedAttempt, STALL_MS, WorkerRecord } from "./worker_record.ts";
+import { SandboxGroup } from "./sandbox_group.ts";
+import { BLOCKED_MS, type HostedAttempt, SandboxRecord, STALL_MS } from "./sandbox_record.ts";
 
 const PROFILE = { id: "p", permissions: NO_PERMISSIONS, modules: [], code: NO_CODE };
 let tickets = 0;
@@ -21,54 +21,54 @@ function attempt(exclusive = false): HostedAttempt {
   };
 }
 
-/** A group of 2 active workers and 1 spare, with `count` workers that are up, that has had several attempts at once. */
+/** A group of 2 active sandboxes and 1 spare, with `count` sandboxes that are up, that has had several attempts at once. */
 function setup(count: number) {
-  const group = new WorkerGroup(PROFILE, { size: { active: 2, spare: 1 }, warm: true });
+  const group = new SandboxGroup(PROFILE, { size: { active: 2, spare: 1 }, warm: true });
   group.crowded = true;
   for (let id = 1; id <= count; id++) {
-    const worker = new WorkerRecord(id, { profile: PROFILE, nowMs: 0 });
-    worker.up = true;
-    group.workers.push(worker);
+    const sandbox = new SandboxRecord(id, { profile: PROFILE, nowMs: 0 });
+    sandbox.up = true;
+    group.sandboxes.push(sandbox);
   }
-  const [first, second, third] = group.workers;
+  const [first, second, third] = group.sandboxes;
   return {
     group,
-    first: first as WorkerRecord,
-    second: second as WorkerRecord,
-    third: third as WorkerRecord,
+    first: first as SandboxRecord,
+    second: second as SandboxRecord,
+    third: third as SandboxRecord,
   };
 }
 
-Deno.test("WorkerGroup.workerForShared() spreads over the active workers and leaves the spare empty", () => {
+Deno.test("SandboxGroup.sandboxForShared() spreads over the active sandboxes and leaves the spare empty", () => {
   const { group, first, second } = setup(3);
-  assert.equal(group.workerForShared(), first);
+  assert.equal(group.sandboxForShared(), first);
   first.offer(attempt(), 0);
-  assert.equal(group.workerForShared(), second);
+  assert.equal(group.sandboxForShared(), second);
   second.offer(attempt(), 0);
   second.offer(attempt(), 0);
-  assert.equal(group.workerForShared(), first);
+  assert.equal(group.sandboxForShared(), first);
 });
 
-Deno.test("WorkerGroup.workerForShared() takes the spare when an active worker can't be used", () => {
+Deno.test("SandboxGroup.sandboxForShared() takes the spare when an active sandbox can't be used", () => {
   const { group, first, second, third } = setup(3);
   first.stalled = true;
   second.offer(attempt(), 0);
-  assert.equal(group.workerForShared(), third);
+  assert.equal(group.sandboxForShared(), third);
   third.retiring = true;
-  assert.equal(group.workerForShared(), second);
+  assert.equal(group.sandboxForShared(), second);
   second.up = false;
-  assert.equal(group.workerForShared(), null);
+  assert.equal(group.sandboxForShared(), null);
 });
 
-Deno.test("WorkerGroup.emptyWorker() gives the newest, and none with attempts", () => {
+Deno.test("SandboxGroup.emptySandbox() gives the newest, and none with attempts", () => {
   const { group, third, second } = setup(3);
-  assert.equal(group.emptyWorker(), third);
+  assert.equal(group.emptySandbox(), third);
   third.offer(attempt(true), 0);
-  assert.equal(group.emptyWorker(), second);
+  assert.equal(group.emptySandbox(), second);
 });
 
-Deno.test("WorkerGroup.missing() includes a spare once there are two attempts", () => {
-  const group = new WorkerGroup(PROFILE, { size: { active: 2, spare: 1 }, warm: true });
+Deno.test("SandboxGroup.missing() includes a spare once there are two attempts", () => {
+  const group = new SandboxGroup(PROFILE, { size: { active: 2, spare: 1 }, warm: true });
   assert.equal(group.missing(), 2);
   group.take(attempt());
   assert.equal(group.missing(), 2);
@@ -76,7 +76,7 @@ Deno.test("WorkerGroup.missing() includes a spare once there are two attempts", 
   assert.equal(group.missing(), 3);
 });
 
-Deno.test("WorkerGroup.missing() counts neither lapsed nor exclusive workers", () => {
+Deno.test("SandboxGroup.missing() counts neither lapsed nor exclusive sandboxes", () => {
   const { group, first, third } = setup(3);
   assert.equal(group.missing(), 0);
   first.stalled = true;
@@ -88,14 +88,14 @@ Deno.test("WorkerGroup.missing() counts neither lapsed nor exclusive workers", (
   assert.equal(group.missing(), 6, "starting is bounded");
 });
 
-Deno.test("WorkerGroup.surplus() gives open and empty workers beyond the wanted number", () => {
+Deno.test("SandboxGroup.surplus() gives open and empty sandboxes beyond the wanted number", () => {
   const { group } = setup(5);
   assert.deepEqual(group.surplus().map(({ id }) => id), [4, 5]);
-  group.workers[4]?.offer(attempt(), 0);
+  group.sandboxes[4]?.offer(attempt(), 0);
   assert.deepEqual(group.surplus().map(({ id }) => id), [4]);
 });
 
-Deno.test("WorkerRecord gives each attempt a slot of its own and takes it back (executor.H1)", () => {
+Deno.test("SandboxRecord gives each attempt a slot of its own and takes it back (executor.H1)", () => {
   const { first } = setup(1);
   const one = attempt();
   const two = attempt();
@@ -108,7 +108,7 @@ Deno.test("WorkerRecord gives each attempt a slot of its own and takes it back (
   assert.notEqual(again.sequence, places[0]?.sequence);
 });
 
-Deno.test("WorkerRecord.blocker() names the attempt whose first synchronous part runs (executor.H2)", () => {
+Deno.test("SandboxRecord.blocker() names the attempt whose first synchronous part runs (executor.H2)", () => {
   const { first } = setup(1);
   const one = attempt();
   const { slot, sequence } = first.offer(one, 0);
@@ -122,7 +122,7 @@ Deno.test("WorkerRecord.blocker() names the attempt whose first synchronous part
   assert.equal(first.blocker(10 + STALL_MS), null);
 });
 
-Deno.test("WorkerRecord.blocker() names a single attempt on a silent event loop, and none of several (executor.H2)", () => {
+Deno.test("SandboxRecord.blocker() names a single attempt on a silent event loop, and none of several (executor.H2)", () => {
   const { first } = setup(1);
   const one = attempt();
   const claim = (candidate: HostedAttempt, nowMs: number) => {
@@ -131,7 +131,7 @@ Deno.test("WorkerRecord.blocker() names a single attempt on a silent event loop,
     first.observe(nowMs);
   };
   claim(one, 1_000);
-  assert.equal(first.blocker(1_000), null, "an idle worker was not silent");
+  assert.equal(first.blocker(1_000), null, "an idle sandbox was not silent");
   assert.equal(first.blocker(1_000 + BLOCKED_MS), one);
   claim(attempt(), 1_000);
   assert.equal(first.blocker(1_000 + BLOCKED_MS), "unknown");

@@ -1,7 +1,7 @@
 /**
- * WorkerPermissions: the permissions of handlers' workers, in addition to those of their handlers.
+ * SandboxPermissions: the permissions of handlers' sandboxes, in addition to those of their handlers.
  *
- * Intuition: a handler that may import a package may also read its files: fonts, tables, templates. So each worker can
+ * Intuition: a handler that may import a package may also read its files: fonts, tables, templates. So each sandbox can
  * read the folders of packages. Many packages ask for the folder for temporary files while they load, so its name is
  * allowed, too. Nothing else is granted without a declaration.
  * @module
@@ -12,8 +12,8 @@ import { PACKAGE_FOLDERS } from "./host_environment.ts";
 /** Variables that Node's `os.tmpdir()` reads. */
 const TEMPORARY_FOLDER = ["TMPDIR", "TMP", "TEMP"];
 
-/** The permissions of a worker whose handlers are granted `permissions`. */
-export function workerPermissions(permissions: PermissionSet): Deno.PermissionOptionsObject {
+/** The permissions of a sandbox whose handlers are granted `permissions`. */
+export function sandboxPermissions(permissions: PermissionSet): Deno.PermissionOptionsObject {
   const { read, env } = permissions;
   const all = {
     ...permissions,

@@ -1,10 +1,10 @@
 /**
- * WorkerLink: one Deno Worker and the message port between it and its host.
+ * SandboxLink: one Deno Worker and the message port between it and its host.
  *
- * Intuition: commands of one turn are sent in one message. The worker sends its reports in batches, each for a credit,
+ * Intuition: commands of one turn are sent in one message. The sandbox sends its reports in batches, each for a credit,
  * so that one with many reports fills its own memory and not its host's. Credits go with commands where they can.
  *
- * Invariants: executor.N1. After `terminate` or `down` no report of the worker is passed on. executor.N2. `down` is
+ * Invariants: executor.N1. After `terminate` or `down` no report of the sandbox is passed on. executor.N2. `down` is
  * called at most once.
  * @module
  */
@@ -12,23 +12,23 @@ import { STOP_HOOK_MS_MAX } from "../file_hooks.ts";
 import {
   type HostEvent,
   isAttemptReport,
-  type ToWorker,
-  type WorkerCommand,
-  type WorkerEvent,
+  type SandboxCommand,
+  type SandboxEvent,
+  type ToSandbox,
 } from "../pool/protocol.ts";
 import type { BootMessage, LifeEvent } from "../sandbox/boot.ts";
 import { handlerEntry } from "./entry.ts";
-import type { WorkerRecord } from "./worker_record.ts";
+import type { SandboxRecord } from "./sandbox_record.ts";
 import { MODULES } from "./host_environment.ts";
-import { variablesOf, workerPermissions } from "./worker_permissions.ts";
+import { sandboxPermissions, variablesOf } from "./sandbox_permissions.ts";
 
-/** Batches that a worker may send ahead: with two, it is seldom woken only to be given a credit. */
+/** Batches that a sandbox may send ahead: with two, it is seldom woken only to be given a credit. */
 const CREDITS = 2;
 
-/** A terminated worker that still computes after this long is taken to be in an endless loop, ms. */
+/** A terminated sandbox that still computes after this long is taken to be in an endless loop, ms. */
 const END_MS_MAX = 2_000;
 
-/** Time for a worker to report that its `onStop` is late, ms. */
+/** Time for a sandbox to report that its `onStop` is late, ms. */
 const STOP_REPORT_MS = 500;
 
 /** The callbacks of a link. */
@@ -37,18 +37,18 @@ export interface LinkListener {
   down(problem: string): void;
   /** Its thread runs on after `terminate`. */
   stuck(): void;
-  reported(events: readonly WorkerEvent[]): void;
+  reported(events: readonly SandboxEvent[]): void;
   /** News about its hooks, for the node. */
   told(event: HostEvent): void;
 }
 
-export class WorkerLink {
+export class SandboxLink {
   readonly #id: number;
-  readonly #worker: Worker;
+  readonly #thread: Worker;
   readonly #port: MessagePort;
   readonly #listener: LinkListener;
-  #commands: WorkerCommand[] = [];
-  /** Credits that the worker has used, and not got back yet. */
+  #commands: SandboxCommand[] = [];
+  /** Credits that the sandbox has used, and not got back yet. */
   #used = CREDITS;
   #over = false;
   #terminated = false;
@@ -57,70 +57,70 @@ export class WorkerLink {
   readonly #ended = Promise.withResolvers<void>();
 
   constructor(
-    worker: WorkerRecord,
+    sandbox: SandboxRecord,
     listener: LinkListener,
   ) {
-    this.#id = worker.id;
+    this.#id = sandbox.id;
     this.#listener = listener;
-    const { profile } = worker;
-    this.#worker = new Worker(handlerEntry(profile), {
+    const { profile } = sandbox;
+    this.#thread = new Worker(handlerEntry(profile), {
       type: "module",
-      name: `handlers-${worker.id}`,
-      deno: { permissions: workerPermissions(profile.permissions) },
+      name: `handlers-${sandbox.id}`,
+      deno: { permissions: sandboxPermissions(profile.permissions) },
     });
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
     port1.onmessage = ({ data }) => this.#hear(data);
-    this.#worker.onmessage = ({ data }: MessageEvent<LifeEvent>) => this.#hearLife(data);
-    this.#worker.onerror = (event) => {
+    this.#thread.onmessage = ({ data }: MessageEvent<LifeEvent>) => this.#hearLife(data);
+    this.#thread.onerror = (event) => {
       event.preventDefault();
-      this.#fail(`its worker failed: ${event.message.slice(0, 2_000)}`);
+      this.#fail(`its sandbox failed: ${event.message.slice(0, 2_000)}`);
     };
-    this.#worker.onmessageerror = () => this.#fail("unreadable message from the worker");
+    this.#thread.onmessageerror = () => this.#fail("unreadable message from the sandbox");
     const message: BootMessage = {
       port: port2,
-      memory: worker.table.buffer,
-      lastLines: worker.lastLines.buffer,
+      memory: sandbox.table.buffer,
+      lastLines: sandbox.lastLines.buffer,
       handlers: profile.modules,
       code: profile.code,
       modules: MODULES,
       variables: variablesOf(profile.permissions),
     };
-    this.#worker.postMessage(message, [port2]);
+    this.#thread.postMessage(message, [port2]);
   }
 
   /** Queues a command for the next flush. */
-  post(command: WorkerCommand): void {
+  post(command: SandboxCommand): void {
     this.#commands.push(command);
   }
 
   /** Sends what is queued as one message. */
   flush(): void {
     if (this.#over || this.#commands.length === 0 && this.#used < CREDITS) return;
-    const message: ToWorker = { commands: this.#commands, credit: this.#used };
+    const message: ToSandbox = { commands: this.#commands, credit: this.#used };
     this.#commands = [];
     this.#used = 0;
     this.#port.postMessage(message);
   }
 
-  /** Ends the worker at the next turn of its event loop. Idempotent. */
+  /** Ends the sandbox at the next turn of its event loop. Idempotent. */
   terminate(): void {
     if (this.#terminated) return;
     this.#over = this.#terminated = true;
-    this.#worker.terminate();
+    this.#thread.terminate();
     this.#port.close();
     this.#ended.resolve();
     setTimeout(() => isComputing(this.#id) && this.#listener.stuck(), END_MS_MAX);
   }
 
-  /** Ends the worker after the `onStop` of its files; resolves when it is terminated. Idempotent. */
+  /** Ends the sandbox after the `onStop` of its files; resolves when it is terminated. Idempotent. */
   stop(): Promise<void> {
     const url = this.#stopUrl;
     if (url === undefined) this.terminate();
     else if (!this.#over) {
       this.#over = true;
-      this.#worker.postMessage("stop");
-      // The worker keeps the limit itself and reports it, unless a hook blocks its thread.
+      this.#thread.postMessage("stop");
+      // The sandbox keeps the limit itself and reports it, unless a hook blocks its thread.
       setTimeout(() => this.#stopIsLate(url), STOP_HOOK_MS_MAX + STOP_REPORT_MS);
     }
     return this.#ended.promise;
@@ -128,7 +128,7 @@ export class WorkerLink {
 
   #stopIsLate(url: string): void {
     if (this.#terminated) return;
-    const error = { name: "HookTimeout", message: "the worker was blocked, and was terminated" };
+    const error = { name: "HookTimeout", message: "the sandbox was blocked, and was terminated" };
     this.#listener.told({ kind: "hook-failed", url, hook: "onStop", error });
     this.terminate();
   }
@@ -148,7 +148,7 @@ export class WorkerLink {
   /** Handles one batch. */
   #hear(events: unknown): void {
     if (this.#over) return; // (executor.N1)
-    if (!isEvents(events)) return this.#fail("invalid message from the worker");
+    if (!isEvents(events)) return this.#fail("invalid message from the sandbox");
     this.#used++;
     this.#listener.reported(events);
     this.flush();
@@ -161,7 +161,7 @@ export class WorkerLink {
   }
 }
 
-/** Tells whether the thread of a process's `nth` worker is running, by the name that Deno gives it. Only Linux tells. */
+/** Tells whether the thread of a process's `nth` sandbox is running, by the name that Deno gives it. Only Linux tells. */
 function isComputing(nth: number): boolean {
   const read = <Result>(what: () => Result): Result | undefined => {
     try {
@@ -176,7 +176,7 @@ function isComputing(nth: number): boolean {
   );
 }
 
-function isEvents(value: unknown): value is readonly WorkerEvent[] {
+function isEvents(value: unknown): value is readonly SandboxEvent[] {
   return Array.isArray(value) &&
     value.every((event) =>
       Array.isArray(event) && typeof event[0] === "number" && typeof event[1] === "number" &&

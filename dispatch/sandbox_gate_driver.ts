@@ -1,42 +1,42 @@
 /**
- * WorkerGate: lets a job start only when a sandbox has a worker for it.
+ * SandboxGate: lets a job start only when there is a sandbox for it.
  *
- * Intuition: a job that is woken asks for a worker before its start is stored. If one may come within a moment, the job
- * keeps its slot and is woken again. Otherwise it waits in its handler's lane, which is shut until a worker is free.
+ * Intuition: a job that is woken asks for a sandbox before its start is stored. If one may come within a moment, the job
+ * keeps its slot and is woken again. Otherwise it waits in its handler's lane, which is shut until a sandbox is free.
  *
- * Invariants: dispatch.WG1. A job keeps its slot for one such moment per wake-up. dispatch.WG2. A worker that is held
+ * Invariants: dispatch.WG1. A job keeps its slot for one such moment per wake-up. dispatch.WG2. A sandbox that is held
  * for a job which does not start is given up.
- * Not here: which workers there are (executor/pool/).
+ * Not here: which sandboxes there are (executor/pool/).
  * @module
  */
 import type { DueEntry } from "../runtime/snapshot.ts";
 import type { WakeDecision } from "../runtime/wakeups/wake_admission.ts";
-import type { StartingJob, WorkerNeed } from "../actors/job/attempt/attempt.ts";
+import type { SandboxNeed, StartingJob } from "../actors/job/attempt/attempt.ts";
 import { handlerOfLane, isAtMostOnceLane } from "../actors/job/codec.ts";
-import type { WorkerAnswer } from "../actors/job/start.ts";
-import type { SandboxWorkers } from "./executor.ts";
+import type { SandboxAnswer } from "../actors/job/start.ts";
+import type { Sandboxes } from "./executor.ts";
 
 /** One per node. */
-export class WorkerGate {
-  #workers: SandboxWorkers | undefined;
-  /** What follows the present wake-up of each job that got no worker. */
+export class SandboxGate {
+  #sandboxes: Sandboxes | undefined;
+  /** What follows the present wake-up of each job that got no sandbox. */
   readonly #next = new Map<string, Promise<void> | "lane">();
   /** Jobs that have had their moment (dispatch.WG1). */
   readonly #waited = new Set<string>();
   /** Lanes that were refused. */
   readonly #shut = new Set<string>();
 
-  /** `open` is called for a lane that may get a worker now. */
+  /** `open` is called for a lane that may get a sandbox now. */
   constructor(private readonly open: (lane: string) => void) {}
 
-  /** Connects the executor's workers; without any, every job may start. */
-  join(workers: SandboxWorkers | undefined): void {
-    this.#workers = workers;
+  /** Connects the executor's sandboxes; without any, every job may start. */
+  join(sandboxes: Sandboxes | undefined): void {
+    this.#sandboxes = sandboxes;
   }
 
-  /** Why such jobs in their handler's lanes have no worker, for users; null: they have one, or need none. */
-  shortageOf(need: WorkerNeed): string | null {
-    return this.#workers?.shortageOf(need) ?? null;
+  /** Why such jobs in their handler's lanes have no sandbox, for users; null: they have one, or need none. */
+  shortageOf(need: SandboxNeed): string | null {
+    return this.#sandboxes?.shortageOf(need) ?? null;
   }
 
   /** Tells whether `lane`, which is that of the handler `name`, must stay shut. */
@@ -46,21 +46,21 @@ export class WorkerGate {
     return true;
   }
 
-  /** A job of that lane has got a slot: the free worker is its own. */
+  /** A job of that lane has got a slot: the free sandbox is its own. */
   admitted({ id, lane }: DueEntry, name: string): void {
-    this.#workers?.recall({ jobId: id, name, exclusive: isAtMostOnceLane(lane) });
+    this.#sandboxes?.recall({ jobId: id, name, exclusive: isAtMostOnceLane(lane) });
   }
 
-  /** A worker has become free. */
+  /** A sandbox has become free. */
   vacancy(): void {
     const lanes = [...this.#shut];
     this.#shut.clear();
     for (const lane of lanes) this.open(lane);
   }
 
-  /** Asks for a worker for a job that could otherwise start now. */
-  claim(job: StartingJob): WorkerAnswer {
-    const answer = this.#workers?.claim(job) ?? true;
+  /** Asks for a sandbox for a job that could otherwise start now. */
+  claim(job: StartingJob): SandboxAnswer {
+    const answer = this.#sandboxes?.claim(job) ?? true;
     if (answer === true) return "ready";
     const mayWait = answer !== false && !this.#waited.has(job.jobId);
     this.#next.set(job.jobId, mayWait ? answer : "lane");
@@ -84,6 +84,6 @@ export class WorkerGate {
   wakeEnded(id: string, { started }: { readonly started: boolean }): void {
     this.#next.delete(id);
     this.#waited.delete(id);
-    if (!started) this.#workers?.release(id);
+    if (!started) this.#sandboxes?.release(id);
   }
 }

@@ -5,7 +5,7 @@ import { handlerOfLane } from "../actors/job/codec.ts";
 import type { JobState } from "../actors/job/state.ts";
 import { indexingOf } from "../actors/job/stored/indexing.ts";
 import { jobIn, specOf } from "../actors/job/testing/samples.ts";
-import { WorkerGate } from "./worker_gate_driver.ts";
+import { SandboxGate } from "./sandbox_gate_driver.ts";
 
 const JOB = { jobId: "j", name: "a/b", exclusive: false };
 
@@ -14,11 +14,11 @@ function entryOf(waiting: JobState["waiting"], delivery: JobState["spec"]["deliv
   return { id: actorId(JOB.jobId), lane: indexingOf(job).lane, wakeAtMs: 0, rank: 0 };
 }
 
-/** A gate whose workers are always about to start, and short for at-most-once jobs. */
+/** A gate whose sandboxes are always about to start, and short for at-most-once jobs. */
 function setup() {
   const opened: string[] = [];
   const released: string[] = [];
-  const gate = new WorkerGate((lane) => opened.push(lane));
+  const gate = new SandboxGate((lane) => opened.push(lane));
   gate.join({
     claim: () => Promise.resolve(),
     expect: () => {},
@@ -29,7 +29,7 @@ function setup() {
   return { gate, opened, released };
 }
 
-Deno.test("WorkerGate shuts the lane of a handler's at-most-once jobs, and not that of its others", () => {
+Deno.test("SandboxGate shuts the lane of a handler's at-most-once jobs, and not that of its others", () => {
   const { gate, opened } = setup();
   const lanes = [entryOf("handler", "at-most-once").lane, entryOf("handler", "at-least-once").lane];
   assert.deepEqual(lanes.map(handlerOfLane), [JOB.name, JOB.name]);
@@ -38,7 +38,7 @@ Deno.test("WorkerGate shuts the lane of a handler's at-most-once jobs, and not t
   assert.deepEqual(opened, lanes.slice(0, 1));
 });
 
-Deno.test("WorkerGate lets a job wait once with its slot, then returns it to its lane (dispatch.WG1, dispatch.WG2)", async () => {
+Deno.test("SandboxGate lets a job wait once with its slot, then returns it to its lane (dispatch.WG1, dispatch.WG2)", async () => {
   const { gate, released } = setup();
   const entry = entryOf("handler", "at-least-once");
   assert.deepEqual([gate.claim(JOB), await gate.afterWake(entry)], ["soon", "wake"]);

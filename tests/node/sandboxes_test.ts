@@ -1,5 +1,5 @@
 /**
- * Jobs that have a slot but no worker, and the neighbours of a job that ends its process.
+ * Jobs that have a slot but no sandbox, and the neighbours of a job that ends its process.
  * @module
  */
 import assert from "node:assert/strict";
@@ -53,7 +53,7 @@ async function expires(context: SuiteContext, job: object): Promise<string> {
   return id;
 }
 
-nodeSuite("workers", {
+nodeSuite("sandboxes", {
   config: { node: { slots: 8 }, executors: { dedicatedWorkers: 2, heapMiB: 96 } },
 }, {
   "handlers are loaded": async ({ workspace, client }) => {
