@@ -64,7 +64,7 @@ export function conditions(query) {
 export function filterBar(page) {
   const { query } = page;
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false" };
-  const search = searchInput(query, "Id, text, or state:failed queue:mail");
+  const search = searchInput(query, "Id, text or state:failed");
   search.addEventListener("input", () => search.setCustomValidity(""));
   /** @param {string} name @param {Attributes} [more] */
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });

@@ -2,7 +2,9 @@
 import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
 import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
+import { placeholdersFit } from "./dashboard/placeholders.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
+import { UNSERVED } from "./dashboard/unserved.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
 import { browserTest, runSteps, USUAL_LOOK } from "../support/dashboard_look.ts";
@@ -16,6 +18,8 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "a partly loaded page is loaded again": loadsAgain,
     "every page, both themes, wide and narrow: no error, no violation": looksRight,
+    "the filters' placeholders fit their fields": placeholdersFit,
+    ...UNSERVED,
     ...ACTIONS,
   });
 });
