@@ -140,6 +140,19 @@ def test_the_clock_moves_only_when_the_test_says_so() -> None:
             node.advance(start)
 
 
+def test_durations_can_be_iso_8601() -> None:
+    @orrery.handler("nap")
+    def nap(ctx: orrery.Context, _: None) -> None:
+        ctx.sleep("PT30S")
+
+    with TestNode(handlers=[nap]) as node:
+        job = EARLY_CLIENT.submit(nap, None, delay="PT1M", expires="PT1H")
+        node.advance("PT89S")
+        assert job.get().state == "scheduled"
+        node.advance("PT1S")
+        assert job.get().state == "completed"
+
+
 def test_a_time_from_the_real_clock_is_reached(node: TestNode) -> None:
     threading.Event().wait(0.005)
     job = send.options(run_at=datetime.now(timezone.utc) + timedelta(hours=1)).delay(1)

@@ -107,9 +107,11 @@ def test_a_schedule_has_durations_and_counts() -> None:
 
 
 def test_durations() -> None:
-    texts = ["1h30m", "90 min", "1.5h"]
-    assert [milliseconds(text, "delay") for text in texts] == [5_400_000] * 3
-    for text in ["", "30", "1 month", "5s later"]:
+    for text in ["1h30m", "90 min", "1.5h", " 1 hour, 30 minutes", "5400000 msecs"]:
+        assert milliseconds(text, "delay") == 5_400_000
+    iso = {"PT30S": 30_000, "PT0.25S": 250, "PT2H30M": 9_000_000, "P1W1DT12H": 734_400_000}
+    assert {text: milliseconds(text, "delay") for text in iso} == iso
+    for text in ["", "30", "1 month", "5s later", "P", "PT", "P1DT", "P1M", "P1Y", "PT-5S"]:
         with pytest.raises(orrery.UnsendableError):
             milliseconds(text, "delay")
 

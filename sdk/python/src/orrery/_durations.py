@@ -6,12 +6,12 @@ from datetime import datetime, timedelta
 from ._errors import UnsendableError
 
 Duration = timedelta | str
-"""A `timedelta`, or text such as `"30s"` or `"1h30m"`."""
+"""A `timedelta`, or text such as `"30s"`, `"1h30m"` or `"PT30S"`."""
 
 _UNIT_MS = {
     name: ms
     for names, ms in [
-        ("ms millisecond milliseconds", 1),
+        ("ms msec msecs millisecond milliseconds", 1),
         ("s sec secs second seconds", 1_000),
         ("m min mins minute minutes", 60_000),
         ("h hr hrs hour hours", 3_600_000),
@@ -20,17 +20,28 @@ _UNIT_MS = {
     ]
     for name in names.split()
 }
-_PART = r"(\d+(?:\.\d+)?) *([a-z]+) *"
+_NUMBER = r"\d+(?:\.\d+)?"
+_PART = rf"({_NUMBER}) *([a-z]+),? *"
+_ISO = re.compile(
+    rf"P(?=.)(?:(?P<w>{_NUMBER})W)?(?:(?P<d>{_NUMBER})D)?"
+    rf"(?:T(?=.)(?:(?P<h>{_NUMBER})H)?(?:(?P<m>{_NUMBER})M)?(?:(?P<s>{_NUMBER})S)?)?"
+)
 
 
 def milliseconds(duration: object, what: str) -> int:
     if isinstance(duration, timedelta):
         return round(duration / timedelta(milliseconds=1))
-    if isinstance(duration, str) and re.fullmatch(f"(?:{_PART})+", duration):
-        parts = re.findall(_PART, duration)
-        if all(unit in _UNIT_MS for _, unit in parts):
-            return round(sum(float(count) * _UNIT_MS[unit] for count, unit in parts))
+    parts = _parts(duration.strip()) if isinstance(duration, str) else []
+    if parts and all(unit in _UNIT_MS for _, unit in parts):
+        return round(sum(float(count) * _UNIT_MS[unit] for count, unit in parts))
     raise UnsendableError(f'{what} must be a timedelta or text such as "30s", not {duration!r}')
+
+
+def _parts(text: str) -> list[tuple[str, str]]:
+    """The counts and units of `"1h30m"` or of ISO 8601; none for other text."""
+    if iso := _ISO.fullmatch(text):
+        return [(count, unit) for unit, count in iso.groupdict().items() if count]
+    return re.findall(_PART, text) if re.fullmatch(f"(?:{_PART})+", text) else []
 
 
 def with_time_zone(time: datetime, what: str) -> datetime:

@@ -105,7 +105,7 @@ def snake_case(name: str) -> str:
 
 
 def is_time(text: str) -> bool:
-    return "T" in text
+    return "T" in text and not text.lstrip().startswith("P")
 
 
 def moment_ms(text: str, from_ms: int) -> int:
