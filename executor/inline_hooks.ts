@@ -6,7 +6,7 @@
 import { reportOf } from "../handler/attempt/error_report.ts";
 import { FileHooks } from "./file_hooks.ts";
 import { logHookFailure } from "./hook_log.ts";
-import type { InlineModule, InlineModules } from "./inline_modules.ts";
+import type { InlineModule, InlineModules } from "./modules/inline_modules.ts";
 import type { ExecutorEnv } from "./options.ts";
 
 /** The use of one handler's code. */

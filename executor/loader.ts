@@ -28,7 +28,7 @@ import { loadProblem, readProblem } from "./catalog/load_problem.ts";
 import { grantsOf } from "./catalog/permissions.ts";
 import { placeHandlers, type Placement } from "./catalog/profiles.ts";
 import { InlineHooks } from "./inline_hooks.ts";
-import { importInline, type InlineModules } from "./inline_modules.ts";
+import { importInline, type InlineModules } from "./modules/inline_modules.ts";
 import type { ExecutorEnv, ExecutorOptions } from "./options.ts";
 import type { Pools } from "./pool/pools.ts";
 import type { Profile } from "./pool/protocol.ts";

@@ -4,7 +4,7 @@
  * Intuition: files change while a node runs, sandboxes come and go. So the text of a file and of its modules is read
  * once, when it is known to work, and every sandbox gets that text, whatever the folder contains by then.
  *
- * Not here: reading it (sandbox/modules.ts), choosing the code in use (catalog.ts).
+ * Not here: reading it (modules/recorded_modules.ts), choosing the code in use (catalog.ts).
  * @module
  */
 

@@ -37,7 +37,10 @@ type Rule = readonly [RegExp, (found: readonly string[], install: string) => str
 const NPM_INSTALL = "npm install ";
 const PLACE = /(?:\bat |\()(file:\/\/.+?):(\d+):(\d+)/;
 const PLACES = new RegExp(PLACE, "g");
-const EXECUTOR = decodedUrl(new URL("..", import.meta.url).href);
+/** The folders of the code that imports handlers. */
+const OWN_FOLDERS = ["../", "../../handler/"].map((path) =>
+  decodedUrl(new URL(path, import.meta.url).href)
+);
 /** Colours, and what is added to the URL of a compiled module. */
 const MARKS = new RegExp(`${String.fromCharCode(27)}\\[\\d+m|\\.mjs\\?\\d+(&\\w+)?`, "g");
 /** The line of code that Deno shows with an error, and its hints. */
@@ -172,7 +175,8 @@ function placeOf({ message, stack = "" }: LoadError): Place | undefined {
     for (
       const [, file = "", line = "", column = ""] of text.replaceAll(MARKS, "").matchAll(PLACES)
     ) {
-      if (!decodedUrl(file).startsWith(EXECUTOR)) return { file, line, column };
+      const isOwn = OWN_FOLDERS.some((folder) => decodedUrl(file).startsWith(folder));
+      if (!isOwn) return { file, line, column };
     }
   }
   return undefined;

@@ -101,11 +101,12 @@ Deno.test("loadProblem() finds the place in the stack where the message has none
 });
 
 Deno.test("loadProblem() names no place in the code that imports handlers", () => {
-  const own = new URL("../sandbox/describe.ts", import.meta.url).href;
+  const own = ["../../handler/attempt/json.ts", "../sandbox/describe.ts"]
+    .map((path) => `\n    at ${new URL(path, import.meta.url)}:66:32`);
   const error = {
     name: "TypeError",
     message: "x is null",
-    stack: `TypeError\n    at ${own}:66:32`,
+    stack: `TypeError${own.join("")}`,
   };
   assert.equal(loadProblem(error, FILE), "importing it failed: TypeError: x is null");
   const deeper = { ...error, stack: `${error.stack}\n    at ${URL_OF}:3:1` };

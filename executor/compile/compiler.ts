@@ -4,7 +4,7 @@
  * Intuition: compiling runs none of the handlers' code, so the node can do it. In a thread it neither delays the node's
  * other work nor leaves the compilers in its memory.
  *
- * Not here: how files are compiled (source_file.ts, handler_graph.ts) and loaded (sandbox/compiled_modules.ts).
+ * Not here: how files are compiled (source_file.ts, handler_graph.ts) and loaded (modules/compiled_modules.ts).
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import type { CompiledModule, HandlerCode } from "../catalog/handler_code.ts";
-import { isPackage } from "../sandbox/module_kinds.ts";
+import { isPackage } from "../modules/module_kinds.ts";
 import { isSource } from "./resolver.ts";
 import type { Import, SourceFile, SourceReader } from "./source_file.ts";
 

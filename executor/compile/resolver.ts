@@ -5,7 +5,7 @@
 import { isBuiltin } from "node:module";
 import { dirname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { isPackage } from "../sandbox/module_kinds.ts";
+import { isPackage } from "../modules/module_kinds.ts";
 import { esbuild } from "./deps.ts";
 
 /** Packages may have different files for the two. */

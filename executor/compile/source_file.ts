@@ -10,7 +10,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { CompiledModule } from "../catalog/handler_code.ts";
-import { isPackage, REQUIRED_FILE } from "../sandbox/module_kinds.ts";
+import { isPackage, REQUIRED_FILE } from "../modules/module_kinds.ts";
 import { computedImports } from "./computed_imports.ts";
 import { withMetadata } from "./decorator_metadata.ts";
 import { esbuild, lexCommonJs } from "./deps.ts";

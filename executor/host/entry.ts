@@ -7,7 +7,7 @@
  * @module
  */
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import { ORRERY_URL } from "../sandbox/orrery_url.ts";
+import { ORRERY_URL } from "../modules/orrery_url.ts";
 import type { Profile } from "../pool/protocol.ts";
 
 /** The entry of a sandbox that runs the handlers of `profile`; their code comes with its first message. */

@@ -6,7 +6,7 @@
  */
 import { dirname, join, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { ModuleOptions } from "../sandbox/module_hooks.ts";
+import type { ModuleOptions } from "../modules/module_hooks.ts";
 
 const BEGINNING = Deno.cwd();
 

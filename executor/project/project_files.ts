@@ -1,10 +1,9 @@
 /**
  * ProjectFiles: describes each handler file with the packages of its project.
  *
- * Intuition: files are compiled as `tsx` would, except in Deno's projects, where Deno compiles them. A file that fails in
- * one way is tried in the other, because it may be written for that one. It may also be in a project by chance, below a
- * folder that has a `package.json` for other reasons, and import its packages by `npm:` specifiers, which not every
- * project allows. So last it is tried without the project. If all fails, the first error is reported.
+ * Intuition: a file that fails in one way is tried in the next. If all fail, the first error is reported.
+ *
+ * Not here: the ways and their order (ways.ts).
  * @module
  */
 import { dirname } from "node:path";
@@ -12,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { reportOf } from "../../handler/attempt/error_report.ts";
 import { NO_CODE } from "../catalog/handler_code.ts";
 import { type Compilation, compile } from "../compile/compiler.ts";
-import { declaresCommonJs, isDenoProject, NO_PROJECT, type Project, projectOf } from "./project.ts";
+import { NO_PROJECT, type Project, projectOf } from "./project.ts";
 import {
   describeFiles,
   type DescribingOptions,
@@ -20,6 +19,7 @@ import {
   type ReadResult,
 } from "../catalog/describe_files.ts";
 import type { HandlerFile } from "../catalog/discovery.ts";
+import { waysToLoad } from "./ways.ts";
 
 type Options = Omit<DescribingOptions, "project" | "code">;
 
@@ -42,28 +42,12 @@ export async function describeInProjects(
   );
 }
 
-const ORRERY_IMPORT = /\bimport\s[\w\s{},]*from\s*["']orrery["']/g;
-/** Imports, CommonJS, and classes, whose fields and decorators depend on `tsconfig.json`. */
-const WAYS_DIFFER =
-  /\b(import|require|module|exports|__dirname|__filename|class)\b|\bfrom\s*["']|\bexport\s*=/;
-
-/** One way to load files. */
-interface Way {
-  readonly project: Project;
-  /** Compiled as by `tsx`; otherwise by Deno. */
-  readonly compiled: boolean;
-}
-
 async function describeProject(
   { project, files }: { readonly project: Project; readonly files: readonly HandlerFile[] },
   listener: ReadListener,
   options: Options,
 ): Promise<void> {
-  const ways: Way[] = [{ project, compiled: true }, { project, compiled: false }];
-  const isPlain = (await Promise.all(files.map(isPlainFile))).every(Boolean) &&
-    !await declaresCommonJs(project);
-  if (isPlain || await isDenoProject(project)) ways.reverse();
-  if (project !== NO_PROJECT) ways.push({ project: NO_PROJECT, compiled: false });
+  const ways = await waysToLoad(project, files);
   /** The files that no way has loaded so far, with their first errors. */
   const failed = new Map<HandlerFile, ReadResult>();
   for (const way of ways) {
@@ -89,12 +73,6 @@ async function describeProject(
       code: NO_CODE,
     });
   }
-}
-
-/** Tells whether both ways give the same for `file`; then the compiler need not be started. */
-async function isPlainFile({ url }: HandlerFile): Promise<boolean> {
-  const text = await Deno.readTextFile(new URL(url)).catch(() => "");
-  return /\.m?[jt]s$/.test(url) && !WAYS_DIFFER.test(text.replace(ORRERY_IMPORT, ""));
 }
 
 async function describeCompiled(

@@ -15,10 +15,10 @@ import type { RawDescription } from "../../handler/description.ts";
 import { fileExports } from "../catalog/file_exports.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { DescribeResult } from "../pool/protocol.ts";
-import { type FileImport, importFile, useCompiled } from "./compiled_modules.ts";
+import { type FileImport, importFile, useCompiled } from "../modules/compiled_modules.ts";
 import { softenEnvironment } from "./environment.ts";
-import type { ModuleOptions } from "./module_hooks.ts";
-import { noteModules } from "./modules.ts";
+import type { ModuleOptions } from "../modules/module_hooks.ts";
+import { noteModules } from "../modules/recorded_modules.ts";
 import { redirectOutput } from "./output.ts";
 import { lockDown } from "./lock_down.ts";
 

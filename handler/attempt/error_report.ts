@@ -43,7 +43,8 @@ const CAUSES: readonly string[] = ["cause", "originalError", "original", "driver
 /** Characters of a stack that are read. */
 const STACK_READ_MAX = 4 * ERROR_CHARS_MAX;
 /** From the first frame that called a handler on, a stack is of no use. */
-const CALLERS = /\n {4}at [^\n]*\/executor\/(sandbox\/|inline\.[jt]s|executor\.[jt]s)[^]*$/;
+const CALLERS =
+  /\n {4}at [^\n]*\/(executor\/(sandbox\/|modules\/|executor\.[jt]s)|handler\/inline\.[jt]s)[^]*$/;
 
 type Details = Record<string, string | number | boolean>;
 

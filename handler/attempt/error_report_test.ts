@@ -8,10 +8,22 @@ Deno.test("reportOf() keeps name, message and stack", () => {
   assert.deepEqual([name, message], ["RangeError", "too far"]);
   assert.match(stack ?? "", /RangeError: too far/);
   const frame = (file: string) => `\n    at f (file:///o/${file}:1:2)`;
-  const called = Object.assign(new Error("m"), {
-    stack: `Error: m${frame("h.ts")}${frame("executor/sandbox/boot.ts")}${frame("x.js")}`,
-  });
-  assert.equal(reportOf(called).stack, `Error: m${frame("h.ts")}`, "its callers are not to blame");
+  for (
+    const caller of [
+      "executor/sandbox/runner.ts",
+      "executor/modules/compiled_modules.ts",
+      "handler/inline.ts",
+    ]
+  ) {
+    assert.ok(Deno.statSync(new URL(`../../${caller}`, import.meta.url)).isFile);
+    const stack = `Error: m${frame("h.ts")}${frame(caller)}${frame("x.js")}`;
+    const called = Object.assign(new Error("m"), { stack });
+    assert.equal(
+      reportOf(called).stack,
+      `Error: m${frame("h.ts")}`,
+      "its callers are not to blame",
+    );
+  }
 });
 
 Deno.test("reportOf() keeps the details of systems, databases and HTTP clients", () => {

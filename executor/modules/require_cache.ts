@@ -2,7 +2,7 @@
  * RequireCache: makes `require` in the node's own process read changed files of inline handlers again.
  * @module
  */
-import { builtinModule } from "../runtime/builtin_module_driver.ts";
+import { builtinModule } from "../../runtime/builtin_module_driver.ts";
 
 /** The precision of file times, ms. */
 const WRITE_TIME_MS = 10;

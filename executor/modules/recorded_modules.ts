@@ -1,5 +1,5 @@
 /**
- * Modules: records the text of a handler's file and its imports, and gives it to later sandboxes in place of the files.
+ * RecordedModules: records the text of a handler's file and its imports, and gives it to later sandboxes in place of the files.
  *
  * Intuition: Deno asks this sandbox's hooks for every module. The first sandbox of a file returns what Deno read, and
  * records it; the others return the recorded texts. URLs stay the same, and so do `import.meta` and stack traces.

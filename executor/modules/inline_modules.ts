@@ -5,19 +5,19 @@
  * that imports it; running attempts end with the old code. An unchanged module exists once, for all handlers that
  * import it: they may share a cache or a client in it. Changed CommonJS files are taken out of the cache of `require`.
  *
- * Not here: running them (inline.ts), the same for compiled code (sandbox/compiled_modules.ts).
+ * Not here: running them (handler/inline.ts), the same for compiled code (compiled_modules.ts).
  * @module
  */
-import { builtinModule } from "../runtime/builtin_module_driver.ts";
-import { checkedRun } from "../handler/attempt/payload_schema.ts";
-import type { ModuleHandler } from "./catalog/catalog.ts";
-import { definitionOf, fileExports } from "./catalog/file_exports.ts";
-import type { HookedFile } from "./file_hooks.ts";
-import type { HandlerCode } from "./catalog/handler_code.ts";
-import type { InlineRun } from "../handler/inline.ts";
+import { builtinModule } from "../../runtime/builtin_module_driver.ts";
+import { checkedRun } from "../../handler/attempt/payload_schema.ts";
+import type { ModuleHandler } from "../catalog/catalog.ts";
+import { definitionOf, fileExports } from "../catalog/file_exports.ts";
+import type { HookedFile } from "../file_hooks.ts";
+import type { HandlerCode } from "../catalog/handler_code.ts";
+import type { InlineRun } from "../../handler/inline.ts";
 import { forgetChangedFiles } from "./require_cache.ts";
-import { COMMON_JS, isPackage, NATIVE } from "./sandbox/module_kinds.ts";
-import { ORRERY_URL } from "./sandbox/orrery_url.ts";
+import { COMMON_JS, isPackage, NATIVE } from "./module_kinds.ts";
+import { ORRERY_URL } from "./orrery_url.ts";
 
 /** Imported code. */
 export interface InlineModule {
@@ -135,7 +135,7 @@ async function importAsRead(url: string, code: HandlerCode): Promise<unknown> {
 }
 
 async function importCompiledInline(url: string, code: HandlerCode): Promise<unknown> {
-  const modules = await import("./sandbox/compiled_modules.ts");
+  const modules = await import("./compiled_modules.ts");
   try {
     await modules.useCompiled(code);
     return await modules.importFile([url]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { ModuleHandler } from "./catalog/catalog.ts";
-import { ALL_PERMISSIONS } from "./catalog/permissions.ts";
+import type { ModuleHandler } from "../catalog/catalog.ts";
+import { ALL_PERMISSIONS } from "../catalog/permissions.ts";
 import { importInline, type InlineModules } from "./inline_modules.ts";
 
 const FOLDER = "file:///virtual/handlers/";
