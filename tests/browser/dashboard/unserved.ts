@@ -24,7 +24,7 @@ async function namesHandlers({ page, complaints, url, client }: Visit): Promise<
     { name: "resize", queue: "avatars" },
   ];
   for (const job of jobs) await send(client, "POST /job", job);
-  await send(client, "POST /job", { name: "resize", delay: "1h" });
+  await send(client, "POST /job", { name: "resize", queue: "photos", delay: "1h" });
   await eventually(async () => {
     const { body } = await client.request<{ unserved: { waiting: number }[] }>("/workers");
     return body.unserved.reduce((sum, one) => sum + one.waiting, 0) === jobs.length || undefined;
