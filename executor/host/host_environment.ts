@@ -1,12 +1,12 @@
 /**
  * HostEnvironment: facts about a host's project, read from the project's folder when the host starts.
  *
- * The host leaves that folder before it starts workers, so they are read once, with the module.
+ * The host leaves that folder before it starts sandboxes, so they are read once, with the module.
  * @module
  */
 import { dirname, join, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { ModuleOptions } from "../sandbox/module_hooks.ts";
+import type { ModuleOptions } from "../modules/module_hooks.ts";
 
 const BEGINNING = Deno.cwd();
 
@@ -18,7 +18,7 @@ export const PACKAGE_FOLDERS: readonly string[] = [
   ...foldersAbove(BEGINNING).map((folder) => join(folder, "node_modules")),
 ];
 
-/** Settings for workers' modules. `npm init` declares files as CommonJS. */
+/** Settings for sandboxes' modules. `npm init` declares files as CommonJS. */
 export const MODULES: ModuleOptions = {
   commonJs: typeOf(join(BEGINNING, "package.json")) === "commonjs",
   cache: pathToFileURL(CACHE + sep).href,
