@@ -18,7 +18,7 @@ import { Submissions } from "./submissions/submissions.ts";
 import { builtins } from "./builtin/builtins.ts";
 import { ProcessReaper } from "./builtin/process_reaper.ts";
 import { neverBegan, stoppedBefore } from "../handler/attempt/outcomes.ts";
-import { type InlineRun, InlineRunner } from "../handler/inline.ts";
+import { type InlineRun, InlineRunner } from "../handler/inline_runner.ts";
 import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
 import { maxAttemptsOf } from "../actors/job/retry_policy.ts";

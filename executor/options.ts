@@ -9,7 +9,7 @@ import type { CodeSpans } from "../handler/attempt/spans.ts";
 import type { HandlerPermissions, HandlerRetry } from "../handler/define.ts";
 import type { NamedSecret } from "../runtime/secrets/source.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
-import type { InlineRun } from "../handler/inline.ts";
+import type { InlineRun } from "../handler/inline_runner.ts";
 import type { AttemptOrder } from "../actors/job/attempt/attempt.ts";
 
 /** A built-in handler that gives way to a handler file with the same name. */

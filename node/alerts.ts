@@ -24,7 +24,7 @@ import { AlertSettingsService } from "../services/alerts/settings_service.ts";
 import type { Encryption } from "../services/secrets/encryption.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
-import type { InlineRun } from "../handler/inline.ts";
+import type { InlineRun } from "../handler/inline_runner.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
 import { oldestDue } from "../actors/job/oldest_due_driver.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";

@@ -6,7 +6,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import { JobSecrets } from "./job_secrets_driver.ts";
 import { SECRET_STORE } from "../../runtime/secrets/secrets_driver.ts";
 import type { NamedSecret } from "../../runtime/secrets/source.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import { commandHandler } from "./command.ts";
 import { httpHandler } from "./http.ts";
 import { echo, fail, noop, sleep } from "./simple.ts";

@@ -17,7 +17,7 @@ import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
 import type { Redactor } from "../../runtime/secrets/redactor.ts";
 import { fitJson } from "../../handler/attempt/json.ts";
 import { PrintedLines } from "../../handler/attempt/log.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import { type CommandPayload, readCommandPayload } from "./command_rules.ts";
 import { killGroup, MARK_VARIABLE } from "./process_mark.ts";
 import type { ProcessReaper } from "./process_reaper.ts";

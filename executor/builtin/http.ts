@@ -15,7 +15,7 @@ import { RETRY_NO_SOONER, retryAfterMs } from "../../actors/job/retry_after.ts";
 import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
 import { fitJson } from "../../handler/attempt/json.ts";
 import type { HandlerContext } from "../../handler/define.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import { RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { isPublicAddress } from "../../runtime/http/addresses.ts";
 import type { ConnectionRules } from "../../runtime/http/connection.ts";

@@ -5,7 +5,7 @@
 import { invalid } from "../../handler/attempt/payload_schema.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import { record } from "./payload.ts";
 
 /** Longest `sleep`: a day; for longer ones there is `runAt`. */

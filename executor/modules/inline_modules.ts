@@ -5,7 +5,7 @@
  * that imports it; running attempts end with the old code. An unchanged module exists once, for all handlers that
  * import it: they may share a cache or a client in it. Changed CommonJS files are taken out of the cache of `require`.
  *
- * Not here: running them (handler/inline.ts), the same for compiled code (compiled_modules.ts).
+ * Not here: running them (handler/inline_runner.ts), the same for compiled code (compiled_modules.ts).
  * @module
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
@@ -14,7 +14,7 @@ import type { ModuleHandler } from "../catalog/catalog.ts";
 import { definitionOf, fileExports } from "../catalog/file_exports.ts";
 import type { HookedFile } from "../file_hooks.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import { forgetChangedFiles } from "./require_cache.ts";
 import { COMMON_JS, isPackage, NATIVE } from "./module_kinds.ts";
 import { ORRERY_URL } from "./orrery_url.ts";

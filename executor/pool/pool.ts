@@ -3,7 +3,7 @@
  * @module
  */
 import type { WaitAnswer } from "../../actors/job/attempt/waits.ts";
-import type { ReportsWithSubmit } from "../../handler/inline.ts";
+import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { SecretSource } from "../../runtime/secrets/source.ts";

@@ -11,7 +11,7 @@
  * @module
  */
 import { refusedWaits } from "../../actors/job/attempt/suspension.ts";
-import type { ReportsWithSubmit } from "../../handler/inline.ts";
+import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { draftCountOf } from "../../actors/deadline/job_drafts.ts";
 import {

@@ -44,7 +44,7 @@ const CAUSES: readonly string[] = ["cause", "originalError", "original", "driver
 const STACK_READ_MAX = 4 * ERROR_CHARS_MAX;
 /** From the first frame that called a handler on, a stack is of no use. */
 const CALLERS =
-  /\n {4}at [^\n]*\/(executor\/(sandbox\/|modules\/|executor\.[jt]s)|handler\/(inline|attempt\/otel_spans)\.[jt]s)[^]*$/;
+  /\n {4}at [^\n]*\/(executor\/(sandbox\/|modules\/|executor\.[jt]s)|handler\/(inline_runner|attempt\/otel_spans)\.[jt]s)[^]*$/;
 
 type Details = Record<string, string | number | boolean>;
 

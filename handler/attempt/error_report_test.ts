@@ -12,7 +12,7 @@ Deno.test("reportOf() keeps name, message and stack", () => {
     const caller of [
       "executor/sandbox/runner.ts",
       "executor/modules/compiled_modules.ts",
-      "handler/inline.ts",
+      "handler/inline_runner.ts",
     ]
   ) {
     assert.ok(Deno.statSync(new URL(`../../${caller}`, import.meta.url)).isFile);

@@ -6,7 +6,7 @@ import type { Attempts } from "../../dispatch/attempts_driver.ts";
 import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
 import type { Executor } from "../../dispatch/executor.ts";
 import { createExecutor } from "../../executor/executor.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import type { ExecutorOptions } from "../../executor/options.ts";
 import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";

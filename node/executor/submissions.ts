@@ -4,7 +4,7 @@
  * @module
  */
 import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import type { Quotas } from "../../actors/job/quota/quotas_driver.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";

@@ -2,7 +2,7 @@
  * Jobs from SQL in a node: the intake of the store's inbox, if it has one, and the handler of carriers.
  * @module
  */
-import type { InlineRun } from "../../handler/inline.ts";
+import type { InlineRun } from "../../handler/inline_runner.ts";
 import type { Inbox } from "../../runtime/store/inbox.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Clock } from "../../runtime/clock.ts";

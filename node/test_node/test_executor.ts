@@ -14,7 +14,11 @@ import { describe, type Description } from "../../handler/description.ts";
 import type { HandlerRetry, JobDefinition } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
-import { type InlineRun, InlineRunner, type ReportsWithSubmit } from "../../handler/inline.ts";
+import {
+  type InlineRun,
+  InlineRunner,
+  type ReportsWithSubmit,
+} from "../../handler/inline_runner.ts";
 import type {
   AttemptKey,
   AttemptOrder,

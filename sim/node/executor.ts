@@ -14,7 +14,7 @@ import type {
 import type { Executor } from "../../dispatch/executor.ts";
 import { Submissions } from "../../executor/submissions/submissions.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
-import type { ReportsWithSubmit } from "../../handler/inline.ts";
+import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { readSubmission } from "../../node/executor/handler_submission.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";

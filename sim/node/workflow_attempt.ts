@@ -5,7 +5,7 @@
 import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { courseOf, createContext } from "../../handler/attempt/context.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
-import type { ReportsWithSubmit } from "../../handler/inline.ts";
+import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Observe } from "../record/events.ts";

@@ -20,7 +20,7 @@ import type {
   KeptStep,
 } from "../../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
-import { InlineRunner } from "../../../handler/inline.ts";
+import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";

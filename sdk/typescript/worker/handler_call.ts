@@ -6,7 +6,7 @@ import { AsyncResource } from "node:async_hooks";
 import type { HandlerContext } from "../../../handler/define.ts";
 import type { AttemptOutcome } from "../../../actors/job/attempt/attempt.ts";
 import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
-import type { Ending } from "../../../handler/inline.ts";
+import type { Ending } from "../../../handler/inline_runner.ts";
 import type { Attempt } from "./protocol.ts";
 import type { Settings } from "./settings.ts";
 import { inJobSpan } from "./spans.ts";

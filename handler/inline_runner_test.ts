@@ -3,7 +3,7 @@ import { orderOf } from "../executor/testing/orders.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import { Submissions } from "../executor/submissions/submissions.ts";
-import { type InlineRun, InlineRunner } from "./inline.ts";
+import { type InlineRun, InlineRunner } from "./inline_runner.ts";
 import type {
   AttemptOrder,
   AttemptOutcome,
