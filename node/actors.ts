@@ -55,7 +55,9 @@ export function hostActors(options: ActorsOptions): NodeActors {
   const signal = options.interceptSignals?.(toJob) ?? toJob;
   const shared = { ...options, clock, log, nodes, system, events, capacityFreed, signal };
   const permits = new PermitsDriver({
-    ...shared,
+    clock,
+    system,
+    capacityFreed,
     instance: claimant.boot,
     taken: (name) => slots.takenIn(name),
     trusted: () => system.hasValidLease,
