@@ -38,6 +38,25 @@ export interface SettingKind<Setting> {
   mayVanish?(setting: Setting): boolean;
 }
 
+/** A decoded record, and its commit. */
+export interface Committed<State> extends Revision {
+  readonly state: State;
+}
+
+/** `read` and `revisionOf` of a kind whose settings are just their records. */
+export function recordsOf<State>(
+  decode: (snapshot: Snapshot) => State,
+  idOf: (state: State) => ActorId,
+): Pick<SettingKind<Committed<State>>, "read" | "revisionOf"> {
+  return {
+    read: (snapshot) => {
+      const { createdAtMs, version } = snapshot;
+      return { state: decode(snapshot), createdAtMs, version };
+    },
+    revisionOf: ({ state, createdAtMs, version }) => ({ id: idOf(state), createdAtMs, version }),
+  };
+}
+
 /** A setting before and after a change; undefined: there is none. */
 export type SettingChange<Setting> = readonly [
   before: Setting | undefined,

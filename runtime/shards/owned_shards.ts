@@ -93,10 +93,16 @@ export class OwnedShards {
     for (const outcome of outcomes) {
       if (outcome.kind !== "acquired") continue;
       const known = this.#epochs.get(outcome.shard);
-      if (known === undefined || outcome.epoch > known + 1) gained.push(outcome.shard);
+      if (known === undefined || this.skipsEpochs(outcome)) gained.push(outcome.shard);
       this.#epochs.set(outcome.shard, Math.max(known ?? 0, outcome.epoch));
     }
     return gained;
+  }
+
+  /** True for the acquisition of an owned shard with epochs missing since the last one. */
+  skipsEpochs(outcome: AcquireOutcome): boolean {
+    return outcome.kind === "acquired" &&
+      outcome.epoch > (this.#epochs.get(outcome.shard) ?? Infinity) + 1;
   }
 
   /** Gives up `shard`; true when it was owned (shards.HO3). */

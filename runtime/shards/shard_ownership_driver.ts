@@ -168,13 +168,11 @@ export class ShardOwnership {
     const outcomes = await store.acquire(claimant, [shard]);
     if (this.#closed) return false;
     // After a lapse, and before the fences were compared, another node may have had it in between (shards.O2).
-    const [outcome] = outcomes;
-    const skipsEpochs = outcome?.kind === "acquired" &&
-      outcome.epoch > (this.epochOf(shard) ?? Infinity) + 1;
+    const skipsEpochs = outcomes.some((outcome) => this.#shards.skipsEpochs(outcome));
     if (skipsEpochs && !this.#open && observed !== undefined) this.#lost([shard]);
     const shards = this.#shards.noteAcquired(outcomes);
     if (shards.length > 0) gained(shards);
-    if (outcome?.kind === "acquired") return true;
+    if (outcomes[0]?.kind === "acquired") return true;
     this.#lost([shard]);
     return false;
   }

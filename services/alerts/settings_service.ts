@@ -23,34 +23,28 @@ import {
 } from "../../actors/alert/settings/behaviour.ts";
 import { channelOfStored, type StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { openGroupOf } from "../../actors/job/failure/group.ts";
-import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
+import {
+  type Committed,
+  recordsOf,
+  type SettingKind,
+  SettingsCache,
+} from "../../runtime/actor/settings_cache_driver.ts";
 import { type Unanswered, unanswered } from "../../runtime/actor/unanswered.ts";
 import { openChannel, sealChannel } from "../../actors/sealed_secrets.ts";
 import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import type { Sealing } from "../secrets/encryption.ts";
 
-/** The settings as of one commit. */
-interface Known extends Revision {
-  readonly settings: AlertSettings;
-}
-
-const ALERT_SETTINGS: SettingKind<Known> = {
+const ALERT_SETTINGS: SettingKind<Committed<AlertSettings>> = {
   stored: { id: SETTINGS_ID },
-  read: knownOf,
-  revisionOf: (known) => ({ ...known, id: SETTINGS_ID }),
+  ...recordsOf(decodeSettings, () => SETTINGS_ID),
   broadcast: { channel: "alerts/settings", since: "0.4.0" },
   rereadMs: { cluster: 1_000 },
 };
-
-function knownOf(snapshot: Snapshot): Known {
-  const { createdAtMs, version } = snapshot;
-  return { settings: decodeSettings(snapshot), createdAtMs, version };
-}
 
 /** What the service needs of the node. */
 export interface AlertSettingsDeps {
@@ -81,7 +75,7 @@ const IN_THE_FILE = {
 
 /** Methods that reach the store reject with `Fault`. */
 export class AlertSettingsService {
-  readonly stored: SettingsCache<Known>;
+  readonly stored: SettingsCache<Committed<AlertSettings>>;
   #unreadableVersion = 0;
   #rules: readonly AlertRule[];
   #channels: Readonly<Record<string, AlertChannel>>;
@@ -128,7 +122,7 @@ export class AlertSettingsService {
 
   /** Takes in what was committed, through whichever node. */
   apply(snapshot: Snapshot): void {
-    this.stored.apply(knownOf(snapshot));
+    this.stored.apply(ALERT_SETTINGS.read(snapshot));
   }
 
   /** (alert.AS3) */
@@ -139,7 +133,7 @@ export class AlertSettingsService {
   }
 
   /** The rules and channels of the file, and those that were read before, stay in use. */
-  #unreadable({ createdAtMs, version }: Snapshot): Known {
+  #unreadable({ createdAtMs, version }: Snapshot): Committed<AlertSettings> {
     if (this.#unreadableVersion !== version) {
       const message = "the stored alert rules and channels can't be read; delete them with " +
         "orrery delete-unreadable, and set them again";
@@ -150,11 +144,11 @@ export class AlertSettingsService {
       });
     }
     this.#unreadableVersion = version;
-    return { settings: this.#settings, createdAtMs, version };
+    return { state: this.#settings, createdAtMs, version };
   }
 
   get #settings(): AlertSettings {
-    return this.stored.get(SETTINGS_ID)?.settings ?? NO_SETTINGS;
+    return this.stored.get(SETTINGS_ID)?.state ?? NO_SETTINGS;
   }
 
   /** Decrypts the stored channels again, as after a change of the keys. */
@@ -220,7 +214,7 @@ export class AlertSettingsService {
     if (outcome.kind !== "replied") {
       return outcome.kind === "missing" ? { kind: "unknown" } : unanswered(outcome);
     }
-    const { everywhere } = this.stored.publish(knownOf(outcome.snapshot));
+    const { everywhere } = this.stored.publish(ALERT_SETTINGS.read(outcome.snapshot));
     if (outcome.reply.kind === "done") await everywhere();
     if (message.kind === "put-rule") await this.#wakeIncidents(message.rule.name);
     if (message.kind === "delete-rule") await this.#wakeIncidents(message.name);

@@ -33,11 +33,13 @@ import { covers } from "../../actors/queue/namespaces.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import {
+  type Committed,
+  recordsOf,
   type SettingChange,
   type SettingKind,
   SettingsCache,
 } from "../../runtime/actor/settings_cache_driver.ts";
-import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 
 /** The retry rules of a handler that a node or a connected worker has, for a caller with these namespaces. */
 export type DeclaredRetry = (
@@ -57,27 +59,16 @@ export function ownerOfSchedule({ declared, job }: ScheduleSpec): Owner | undefi
   return declared && { handler: declared.handler, namespaces: job.namespaces?.toSorted() ?? null };
 }
 
-/** A declaration as of one commit. */
-interface Known extends Revision {
-  readonly declaration: Declaration;
-}
-
-const DECLARATIONS: SettingKind<Known> = {
+const DECLARATIONS: SettingKind<Committed<Declaration>> = {
   stored: { kind: DECLARATION_KIND, label: LABEL_DECLARATION },
-  read: knownOf,
-  revisionOf: (known) => ({ ...known, id: declarationId(known.declaration) }),
+  ...recordsOf(decodeDeclaration, declarationId),
   // For those whose handlers this node never saw.
   rereadMs: { cluster: 30_000 },
 };
 
-function knownOf(snapshot: Snapshot): Known {
-  const { createdAtMs, version } = snapshot;
-  return { declaration: decodeDeclaration(snapshot), createdAtMs, version };
-}
-
 /** One per node. */
 export class Declarations {
-  readonly cache: SettingsCache<Known>;
+  readonly cache: SettingsCache<Committed<Declaration>>;
   /** By `ownerKey`. */
   readonly #stored = new Map<string, Declaration>();
   /** Made when it is needed: a deploy changes hundreds of workers. */
@@ -85,8 +76,8 @@ export class Declarations {
 
   /** `reread` is called when the stored declarations were read again. */
   constructor(private readonly declarers: () => readonly Declarer[], reread?: () => void) {
-    const changed = (changes: readonly SettingChange<Known>[]) =>
-      changes.forEach(([before, after]) => this.#take(before?.declaration, after?.declaration));
+    const changed = (changes: readonly SettingChange<Committed<Declaration>>[]) =>
+      changes.forEach(([before, after]) => this.#take(before?.state, after?.state));
     this.cache = new SettingsCache(DECLARATIONS, {
       changed,
       reread,
@@ -136,16 +127,14 @@ export class Declarations {
 
   /** Takes in a committed declaration, unless a later one is known, and returns it. */
   apply(snapshot: Snapshot): Declaration {
-    const known = knownOf(snapshot);
+    const known = DECLARATIONS.read(snapshot);
     this.cache.apply(known);
-    return known.declaration;
+    return known.state;
   }
 
   /** Forgets those that the store has deleted by now. Returns how many are left. */
   forgetExpired(nowMs: number): number {
-    this.cache.forget(({ declaration }) =>
-      declaration.confirmedAtMs + DECLARATION_KEPT_MS <= nowMs
-    );
+    this.cache.forget(({ state }) => state.confirmedAtMs + DECLARATION_KEPT_MS <= nowMs);
     return this.#stored.size;
   }
 

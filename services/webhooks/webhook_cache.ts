@@ -11,31 +11,26 @@ import type { WebhookState } from "../../actors/webhook/state.ts";
 import { webhookActorId } from "../../actors/webhook/ids.ts";
 import { matchesFilter } from "../../actors/webhook/filter.ts";
 import type { WebhookEvent } from "../../actors/webhook/event.ts";
-import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
-import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
+import {
+  type Committed,
+  recordsOf,
+  type SettingKind,
+  SettingsCache,
+} from "../../runtime/actor/settings_cache_driver.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 
-interface Known extends Revision {
-  readonly state: WebhookState;
-}
-
-const WEBHOOKS: SettingKind<Known> = {
+const WEBHOOKS: SettingKind<Committed<WebhookState>> = {
   stored: { kind: WEBHOOK_KIND, label: LABEL_WEBHOOK },
-  read: knownOf,
-  revisionOf: (known) => ({ ...known, id: webhookActorId(known.state.spec.name) }),
+  ...recordsOf(decodeWebhook, ({ spec }) => webhookActorId(spec.name)),
   broadcast: { channel: "webhook/news", since: "0.4.0" },
   // Alone, a node misses only a change whose outcome it didn't learn.
   rereadMs: { cluster: 2_000, alone: 15_000 },
   mayVanish: ({ state }) => state.deletedAtMs !== null,
 };
 
-function knownOf(snapshot: Snapshot): Known {
-  const { createdAtMs, version } = snapshot;
-  return { state: decodeWebhook(snapshot), createdAtMs, version };
-}
-
 /** The cache. */
 export class WebhookCache {
-  readonly stored: SettingsCache<Known> = new SettingsCache(WEBHOOKS, {
+  readonly stored: SettingsCache<Committed<WebhookState>> = new SettingsCache(WEBHOOKS, {
     changed: () => this.#order(),
   });
   #live: readonly WebhookState[] = [];
@@ -59,7 +54,7 @@ export class WebhookCache {
 
   /** Takes in what this node has committed, and tells the others. */
   publish(snapshot: Snapshot): void {
-    this.stored.publish(knownOf(snapshot));
+    this.stored.publish(WEBHOOKS.read(snapshot));
   }
 
   #order(): void {
