@@ -3,6 +3,7 @@
  * from the list in features.ts, and so are `orrery doctor`, `orrery copy-store` and the checks of job ids.
  * @module
  */
+import type { Snapshot } from "../runtime/snapshot.ts";
 import type { StoredKinds } from "../runtime/unreadable.ts";
 import type { ReportEvents } from "./alert/event.ts";
 import type { ActorHost } from "./host_driver.ts";
@@ -14,11 +15,24 @@ export interface Feature<Parts = unknown> {
   readonly kinds: StoredKinds;
   /** The forms of its ids that a user's job could otherwise take. */
   readonly reservedIds?: readonly ReservedIds[];
+  /** Absent: every release has its kinds, or `services/versions/features.ts` lists the requests that create them. */
+  readonly introduced?: Introduction;
   /**
    * Adds its actors to a node, and returns what others need of it. The `service` of that result becomes a service of
    * the gateway, under the feature's name. Absent: it needs parts of the node above `actors/`, which add it.
    */
   readonly install?: (node: FeatureNode) => Parts;
+}
+
+/** The release that brought a feature. Older nodes can't host its actors. */
+export interface Introduction {
+  readonly since: string;
+  /** What users call it; messages begin with it. */
+  readonly title: string;
+  /** The asynchronous methods of its service that are refused while an older node is in the cluster. */
+  readonly gatedMethods: readonly string[];
+  /** Tells `orrery doctor --rollback` whether one of its records is in the way; absent: each is. */
+  readonly preventsRollback?: (snapshot: Snapshot) => boolean;
 }
 
 /** One form of ids. It must contain `@` or `~`. */

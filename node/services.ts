@@ -13,8 +13,7 @@ import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { createRecordService } from "../services/records/record_service.ts";
-import { decorate } from "../services/decorate.ts";
-import { requireFeature, withVersionGate } from "../services/versions/gated_services.ts";
+import { withGatedMethods, withVersionGate } from "../services/versions/gated_services.ts";
 import { IdRuns } from "../runtime/store/id_runs.ts";
 import { storeKindOf } from "../runtime/store/kinds.ts";
 import { IdMaker } from "../runtime/ids.ts";
@@ -27,20 +26,11 @@ export interface ServicesOptions extends Assembly {
 type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerService };
 
 export function servicesOf(options: ServicesOptions): NodeServices {
-  const services = ungatedServices(options);
-  if (options.cluster === undefined) return services;
   const gate = { versions: options.versions, clock: options.clock };
-  const { keys } = services;
-  return {
-    ...services,
-    ...withVersionGate(services, gate),
-    keys: decorate(keys, {
-      create: async (name, grant, by) => {
-        await requireFeature(gate, "api-keys");
-        return await keys.create(name, grant, by);
-      },
-    }),
-  };
+  const services = withGatedMethods(ungatedServices(options), gate);
+  return options.cluster === undefined
+    ? services
+    : { ...services, ...withVersionGate(services, gate) };
 }
 
 function ungatedServices(options: ServicesOptions): NodeServices {

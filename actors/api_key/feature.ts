@@ -7,5 +7,11 @@ import { API_KEY_KIND, apiKeyBehaviour, decodeApiKey } from "./behaviour.ts";
 
 export const apiKeyFeature = {
   kinds: { [API_KEY_KIND]: { read: decodeApiKey } },
+  introduced: {
+    since: "0.2.0",
+    title: "an API key that is created through the API",
+    gatedMethods: ["create"],
+    preventsRollback: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null,
+  },
   install: ({ host }) => host.register({ behaviour: apiKeyBehaviour }),
 } satisfies Feature;

@@ -11,7 +11,7 @@ import { decodeBody } from "../../actors/job/stored/body.ts";
 import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { isOlder } from "../../runtime/version_order.ts";
-import { type Feature, FEATURES, scheduleUses } from "../../services/versions/features.ts";
+import { ALL_FEATURES, type Feature, scheduleUses } from "../../services/versions/features.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { faultOf } from "../../runtime/unreadable.ts";
@@ -36,7 +36,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 /** Reads the whole store, which must exist. */
 export async function* checkRollback(store: Store, version: string): Findings {
-  const features = Object.values(FEATURES).filter(({ since }) => isOlder(version, since));
+  const features = ALL_FEATURES.filter(({ since }) => isOlder(version, since));
   const kinds = features.flatMap(({ stored = {} }) => Object.keys(stored));
   for (const kind of new Set([JOB_KIND, FLOW_KIND, SCHEDULE_KIND, QUEUE_KIND, ...kinds])) {
     const [shown, titles] = [[] as string[], new Set<string>()];

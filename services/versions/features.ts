@@ -3,16 +3,17 @@
  *
  * The version gate refuses these features while older nodes are in the cluster, and `orrery doctor --rollback` finds
  * them in a store. A row with `job`, `schedule`, `flow` or `queue` is checked on every request without further code.
- * Code that writes a feature by itself asks the gate first, and gives its row a `stored` test for the doctor.
+ * Code that writes a feature by itself asks the gate first, and gives its row a `stored` test for the doctor. New
+ * kinds of actors get their row from their description (`introduced` in actors/feature.ts).
  * @module
  */
 import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { isAboutBrokers } from "../../actors/alert/rule.ts";
 import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
-import { API_KEY_KIND, decodeApiKey } from "../../actors/api_key/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
 import { isDate } from "../../actors/calendar/state.ts";
+import { INTRODUCED } from "../../actors/features.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
@@ -122,11 +123,6 @@ const TABLE = {
     title: "an alert rule that is set through the API",
     stored: { [SETTINGS_KIND]: (snapshot) => decodeSettings(snapshot).rules.length > 0 },
   },
-  "api-keys": {
-    since: "0.2.0",
-    title: "an API key that is created through the API",
-    stored: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
-  },
   "pause-all": {
     since: "0.3.0",
     title: "pausing all queues at once",
@@ -220,6 +216,14 @@ const TABLE = {
 export type FeatureName = keyof typeof TABLE;
 
 export const FEATURES: Readonly<Record<FeatureName, Feature>> = TABLE;
+
+/** The rows that come from descriptions, each with the name of its service and the methods to refuse. */
+export const DESCRIBED_FEATURES = INTRODUCED.map(({ kinds, preventsRollback, ...row }) => ({
+  ...row,
+  stored: Object.fromEntries(kinds.map((kind) => [kind, preventsRollback ?? (() => true)])),
+}));
+
+export const ALL_FEATURES: readonly Feature[] = [...Object.values(TABLE), ...DESCRIBED_FEATURES];
 
 /** Tells whether a flow or one of its jobs uses `feature`. */
 export function flowUses(feature: Feature, plan: FlowPlan): boolean {

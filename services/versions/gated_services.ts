@@ -2,12 +2,20 @@
  * Gated services: requests that use a feature are refused while a node of the cluster is too old for it.
  * @module
  */
-import { type Feature, type FeatureName, FEATURES, flowUses, scheduleUses } from "./features.ts";
+import {
+  DESCRIBED_FEATURES,
+  type Feature,
+  type FeatureName,
+  FEATURES,
+  flowUses,
+  scheduleUses,
+} from "./features.ts";
 import type { VersionGate } from "./version_gate.ts";
 import { updatedQueue } from "../../actors/queue/state.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { invariant } from "../../runtime/fault.ts";
 import type { CallerServices } from "../access/caller.ts";
 import { decorate } from "../decorate.ts";
 import type { Submission } from "../jobs/service.ts";
@@ -39,6 +47,29 @@ async function requireUsed(
     if (waitedMs >= SETTLE_MS) throw new Refused("busy", refusal.message);
     await delay(LOOK_EVERY_MS, { clock });
   }
+}
+
+type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+
+/** The services, with the `gatedMethods` of every feature's description refused while a node is too old for it. */
+export function withGatedMethods<Services extends object>(
+  services: Services,
+  deps: GateDeps,
+): Services {
+  const all = { ...services } as Record<string, Methods>;
+  for (const feature of DESCRIBED_FEATURES) {
+    for (const method of feature.gatedMethods) {
+      const service = all[feature.name];
+      invariant(service?.[method], `the service ${feature.name} has no method ${method} to gate`);
+      all[feature.name] = decorate(service, {
+        [method]: async (...args) => {
+          await requireUsed(deps, (used) => used === feature);
+          return await service[method]!(...args);
+        },
+      });
+    }
+  }
+  return all as Services;
 }
 
 /** The services, with every job, schedule, flow and queue setting checked against the table of features. */

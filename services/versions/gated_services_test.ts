@@ -8,7 +8,7 @@ import { FEATURES, scheduleUses } from "./features.ts";
 import { type NodeVersion, VersionGate } from "./version_gate.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { layer, submitOne } from "../jobs/submit/lists.ts";
-import { requireFeature, withVersionGate } from "./gated_services.ts";
+import { requireFeature, withGatedMethods, withVersionGate } from "./gated_services.ts";
 
 Deno.test("versions are compared by their numbers", () => {
   assert.ok(isOlder("0.9.0", "0.10.0") && isOlder("0.2.9", "1.0.0") && isOlder("dev", "0.1.0"));
@@ -93,4 +93,19 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     flows.create(flowOf(jobOf()), naming),
   ];
   assert.deepEqual(await Promise.all(allowed), ["reached", "reached", "reached"]);
+});
+
+Deno.test("the methods that a feature's description names are refused while a node is too old", async () => {
+  const others = [{ node: "a", version: "0.1.0" }];
+  const gate = { versions: new VersionGate(() => others), clock: new VirtualClock() };
+  const reached = (...args: string[]) => Promise.resolve(args);
+  const { keys } = withGatedMethods({ keys: { create: reached, revoke: reached } }, gate);
+  await assert.rejects(keys.create("ci"), {
+    reason: "older-nodes",
+    message: /^an API key that is created through the API needs version 0\.2\.0 on every node/,
+  });
+  assert.deepEqual(await keys.revoke("ci"), ["ci"]);
+  others.pop();
+  assert.deepEqual(await keys.create("ci", "admin"), ["ci", "admin"]);
+  assert.throws(() => withGatedMethods({ keys: {} }, gate), /keys has no method create/);
 });

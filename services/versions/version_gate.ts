@@ -7,7 +7,7 @@
  * @module
  */
 import { isOlder } from "../../runtime/version_order.ts";
-import { type Feature, type FeatureName, FEATURES } from "./features.ts";
+import { ALL_FEATURES, type Feature, type FeatureName, FEATURES } from "./features.ts";
 
 /** Another node of the cluster. */
 export interface NodeVersion {
@@ -61,7 +61,7 @@ export class VersionGate {
   #notAllowed(): readonly Feature[] {
     const versions = this.others()?.map(({ version }) => version ?? "unknown").join();
     if (this.#known === undefined || this.#known.versions !== versions) {
-      this.#known = { versions, features: ALL.filter((one) => !this.#allows(one)) };
+      this.#known = { versions, features: ALL_FEATURES.filter((one) => !this.#allows(one)) };
     }
     return this.#known.features;
   }
@@ -71,8 +71,6 @@ export class VersionGate {
       false;
   }
 }
-
-const ALL = Object.values(FEATURES);
 
 /** The gate of a node without a cluster. */
 export const OPEN_GATE: VersionGate = new VersionGate(() => []);

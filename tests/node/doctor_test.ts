@@ -1,5 +1,6 @@
 /** `orrery doctor` on wrong set-ups: it names each, and says nothing of them where they are right. */
 import assert from "node:assert/strict";
+import { apiKeyBehaviour, draftOfApiKey } from "../../actors/api_key/behaviour.ts";
 import { draftOfJob } from "../../actors/job/codec.ts";
 import { specOf } from "../../actors/job/testing/samples.ts";
 import { draftOfSchedule } from "../../actors/schedule/codec.ts";
@@ -156,7 +157,14 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
       job: specOf(),
     }, { id, nowMs });
   };
+  const key = (name: string, revokedAtMs: number | null) => {
+    const terms = { sha256: "0".repeat(64), namespaces: null, expiresMs: null, rate: null };
+    const state = { name, terms: { ...terms, scopes: ["read"] as const }, by: "root" };
+    return { ...draftOfApiKey(state, nowMs), ...apiKeyBehaviour.encode({ ...state, revokedAtMs }) };
+  };
   const drafts = [
+    key("valid", null),
+    key("revoked", nowMs),
     draftOfJob(specOf({ submitter: "ann" }), { id: actorId("plain"), nowMs }),
     draftOfJob(specOf({ expiry: { afterMs: 5 } }), { id: actorId("expiring"), nowMs }),
     schedule("nightly", "0 2 * * *"),
@@ -176,7 +184,7 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
   assert.match(text, /0.1.0 does not support the expiry of jobs/);
   assert.deepEqual(
     text.match(/\(\d+\): .*/g),
-    ["(1): expiring", "(1): odd-mondays@schedule"],
+    ["(1): expiring", "(1): odd-mondays@schedule", "(1): valid/key@calendar"],
     text,
   );
 });
