@@ -29,10 +29,15 @@ export interface Introduction {
   readonly since: string;
   /** What users call it; messages begin with it. */
   readonly title: string;
-  /** The asynchronous methods of its service that are refused while an older node is in the cluster. */
+  /**
+   * The asynchronous methods that reach its actors, of the gateway's service with the feature's name. They are refused
+   * while an older node is in the cluster.
+   */
   readonly gatedMethods: readonly string[];
-  /** Tells `orrery doctor --rollback` whether one of its records is in the way; absent: each is. */
-  readonly preventsRollback?: (snapshot: Snapshot) => boolean;
+  /** By kind, tells `orrery doctor --rollback` whether a record is in the way. For a kind that is left out, each is. */
+  readonly preventsRollback?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
+  /** What the doctor tells users to do about such records, such as "delete these calendars". */
+  readonly rollbackAdvice: string;
 }
 
 /** One form of ids. It must contain `@` or `~`. */

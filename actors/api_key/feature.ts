@@ -11,7 +11,9 @@ export const apiKeyFeature = {
     since: "0.2.0",
     title: "an API key that is created through the API",
     gatedMethods: ["create"],
-    preventsRollback: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null,
+    preventsRollback: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
+    rollbackAdvice:
+      "move these keys to security.keys, or that version will not require authentication",
   },
   install: ({ host }) => host.register({ behaviour: apiKeyBehaviour }),
 } satisfies Feature;

@@ -3,8 +3,7 @@
  * @module
  */
 import { SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
-import { API_KEY_KIND } from "../../actors/api_key/behaviour.ts";
-import { STORED_KINDS } from "../../actors/features.ts";
+import { INTRODUCED, STORED_KINDS } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
@@ -30,8 +29,9 @@ const ADVICE: Readonly<Record<string, string>> = {
   [SCHEDULE_KIND]: "replace or delete these schedules",
   [QUEUE_KIND]: "remove that setting from these queues",
   [SETTINGS_KIND]: "change or delete those alert rules and channels",
-  [API_KEY_KIND]:
-    "move these keys to security.keys, or that version will not require authentication",
+  ...Object.fromEntries(
+    INTRODUCED.flatMap(({ kinds, rollbackAdvice }) => kinds.map((kind) => [kind, rollbackAdvice])),
+  ),
 };
 
 /** Reads the whole store, which must exist. */

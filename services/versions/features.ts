@@ -215,14 +215,16 @@ const TABLE = {
 
 export type FeatureName = keyof typeof TABLE;
 
+/** The rows that code asks for by name. */
 export const FEATURES: Readonly<Record<FeatureName, Feature>> = TABLE;
 
 /** The rows that come from descriptions, each with the name of its service and the methods to refuse. */
 export const DESCRIBED_FEATURES = INTRODUCED.map(({ kinds, preventsRollback, ...row }) => ({
   ...row,
-  stored: Object.fromEntries(kinds.map((kind) => [kind, preventsRollback ?? (() => true)])),
+  stored: Object.fromEntries(kinds.map((kind) => [kind, preventsRollback?.[kind] ?? (() => true)])),
 }));
 
+/** Every row, for the gate and the doctor. */
 export const ALL_FEATURES: readonly Feature[] = [...Object.values(TABLE), ...DESCRIBED_FEATURES];
 
 /** Tells whether a flow or one of its jobs uses `feature`. */

@@ -4,7 +4,7 @@ import { specOf as jobOf } from "../../actors/job/testing/samples.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { specOf } from "../../actors/schedule/testing/samples.ts";
 import { isOlder } from "../../runtime/version_order.ts";
-import { FEATURES, scheduleUses } from "./features.ts";
+import { DESCRIBED_FEATURES, FEATURES, scheduleUses } from "./features.ts";
 import { type NodeVersion, VersionGate } from "./version_gate.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { layer, submitOne } from "../jobs/submit/lists.ts";
@@ -99,7 +99,13 @@ Deno.test("the methods that a feature's description names are refused while a no
   const others = [{ node: "a", version: "0.1.0" }];
   const gate = { versions: new VersionGate(() => others), clock: new VirtualClock() };
   const reached = (...args: string[]) => Promise.resolve(args);
-  const { keys } = withGatedMethods({ keys: { create: reached, revoke: reached } }, gate);
+  const services = Object.fromEntries(DESCRIBED_FEATURES.map(({ name, gatedMethods }) => {
+    return [name, Object.fromEntries(gatedMethods.map((method) => [method, reached]))];
+  }));
+  const { keys } = withGatedMethods(
+    { ...services, keys: { create: reached, revoke: reached } },
+    gate,
+  );
   await assert.rejects(keys.create("ci"), {
     reason: "older-nodes",
     message: /^an API key that is created through the API needs version 0\.2\.0 on every node/,
@@ -107,5 +113,8 @@ Deno.test("the methods that a feature's description names are refused while a no
   assert.deepEqual(await keys.revoke("ci"), ["ci"]);
   others.pop();
   assert.deepEqual(await keys.create("ci", "admin"), ["ci", "admin"]);
-  assert.throws(() => withGatedMethods({ keys: {} }, gate), /keys has no method create/);
+  assert.throws(
+    () => withGatedMethods({ ...services, keys: {} }, gate),
+    /keys has no method create/,
+  );
 });

@@ -182,6 +182,7 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
   assert.match(await complaints(file, { rollback: "0.0.9" }), /must be one of 0.3.0, 0.2.0, 0.1.0/);
   const text = await complaints(file, { rollback: "0.1.0" });
   assert.match(text, /0.1.0 does not support the expiry of jobs/);
+  assert.match(text, /created through the API; move these keys to security.keys/);
   assert.deepEqual(
     text.match(/\(\d+\): .*/g),
     ["(1): expiring", "(1): odd-mondays@schedule", "(1): valid/key@calendar"],
