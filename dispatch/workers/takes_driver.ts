@@ -97,6 +97,8 @@ interface Backlog extends DueJobs {
   /** Shut for lack of a take, the longest waiting first. */
   readonly lanes: Set<string>;
   announcedAtMs: number;
+  /** When it was first seen, or its lanes were last opened for a take (monotonic, ms). */
+  openedAtMs: number;
   /** Jobs taken since a take found none waiting. */
   taken: number;
   /** The size of its last attempt with its history, characters: the guess for the next. */
@@ -347,7 +349,7 @@ export class Takes {
    * some of the long queues, of which there may be hundreds; short ones always get their chance.
    */
   #openLanes(take: Take): boolean {
-    const { trials } = this.#options;
+    const { clock, trials } = this.#options;
     const waiting = this.#waitingFor(take)
       .filter((jobs) => trials.allows(take.worker.id, jobs));
     const [queues, long] = [new Set<string>(), new Set<string>()];
@@ -355,8 +357,11 @@ export class Takes {
       if (taken <= LONG_AFTER) queues.add(queue);
       else if (long.size < LONG_QUEUES_MAX) long.add(queue);
     }
-    for (const { queue, lanes } of waiting) {
+    const nowMs = clock.monotonicMs();
+    for (const backlog of waiting) {
+      const { queue, lanes } = backlog;
       if (!queues.has(queue) && !long.has(queue)) continue;
+      backlog.openedAtMs = nowMs;
       let left = take.free;
       for (const lane of lanes) {
         if (left-- === 0) break;
@@ -439,6 +444,7 @@ export class Takes {
         triedAtMs: -Infinity,
         lanes: new Set(),
         announcedAtMs: -Infinity,
+        openedAtMs: this.#options.clock.monotonicMs(),
         taken: 0,
         chars: 0,
       };
@@ -449,16 +455,16 @@ export class Takes {
 
   #backlogsOf(worker: WorkerInfo): Backlog[] {
     const backlogs: Backlog[] = [];
+    const longAgoMs = this.#options.clock.monotonicMs() - TRIED_MS;
     for (const [key, backlog] of this.#backlogs) {
       if (takes(worker, backlog)) backlogs.push(backlog);
-      // Queues come and go.
-      if (backlog.lanes.size === 0 && this.#backlogs.size > BACKLOGS_KEPT) {
-        this.#backlogs.delete(key);
-      }
+      // Queues come and go. One whose lanes were just opened keeps its place and its count.
+      const isGone = backlog.lanes.size === 0 && backlog.openedAtMs < longAgoMs;
+      if (isGone && this.#backlogs.size > BACKLOGS_KEPT) this.#backlogs.delete(key);
     }
     return backlogs;
   }
 }
 
-/** Beyond this many, backlogs without lanes are dropped, and with them their guess of a size. */
+/** Beyond this many, backlogs that have had no lanes for a while are dropped, and with them their guess of a size. */
 const BACKLOGS_KEPT = 100;

@@ -48,3 +48,30 @@ Deno.test("a worker's job doesn't wait for one that is due later, which the next
   await clock.pass(28);
   assert.deepEqual(await second, ["later"]);
 });
+
+Deno.test("a take opens only some of hundreds of long queues", async () => {
+  const clock = new VirtualClock(1_000);
+  const worker = { id: "w", handlers: [{ name: "mail" }], queues: null, key: { namespaces: null } };
+  const opened: string[] = [];
+  const takes = new Takes({
+    clock,
+    slots: new Slots(Infinity),
+    registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
+    trials: { allows: () => true },
+    capacityFreed: (lane?: string) => lane && opened.push(lane),
+    announce: () => {},
+  } as unknown as TakesOptions);
+  const lanes = Array.from({ length: 200 }, (_, at) => `job/queue-${at}`);
+  const reserve = (lane: string) => {
+    const entry = { id: actorId("job"), lane, rank: 0, wakeAtMs: 0 };
+    return takes.reserve([entry, ...Array(39).fill(entry)], "mail");
+  };
+
+  void takes.take({ id: "t1", workerId: "w", poll: 1, free: 40 * lanes.length });
+  for (const lane of lanes) assert.equal(typeof reserve(lane), "object");
+  for (const lane of lanes) assert.equal(reserve(lane), "no-lane");
+  await clock.pass(1);
+
+  void takes.take({ id: "t2", workerId: "w", poll: 2, free: 100 });
+  assert.deepEqual(opened, lanes.slice(0, 16));
+});

@@ -76,24 +76,26 @@ Deno.test("a waiting poll gets a job at once, a delayed one not early, and by pr
   assert.equal(only(await one.poll()).jobId, urgent.id);
 });
 
-Deno.test("a worker serves many long queues evenly, and a short one before their next round", async () => {
-  const { submit, ask, workerOf } = await setup();
-  const one = workerOf("one");
-  await one.work({});
-  const queues = Array.from({ length: 24 }, (_, at) => `long-${at}`);
-  await ask("POST /jobs", queues.flatMap((queue) => Array(80).fill({ name: "greet", queue })));
-  const taken = new Map<string, number>();
-  const take = async () => {
-    const attempts = await one.poll(4);
-    for (const { queue } of attempts) taken.set(queue, (taken.get(queue) ?? 0) + 1);
-  };
-  for (let poll = 0; poll < 24 * 10; poll++) await take();
-  const counts = queues.map((queue) => taken.get(queue) ?? 0);
-  assert.ok(Math.max(...counts) - Math.min(...counts) <= 8, `${counts}`);
-  await submit({ queue: "short" });
-  await take();
-  assert.equal(taken.get("short"), 1);
-});
+for (const length of [24, 124]) {
+  Deno.test(`a worker serves ${length} long queues evenly, and a short one before their next round`, async () => {
+    const { submit, ask, workerOf } = await setup();
+    const one = workerOf("one");
+    await one.work({});
+    const queues = Array.from({ length }, (_, at) => `long-${at}`);
+    await ask("POST /jobs", queues.flatMap((queue) => Array(80).fill({ name: "greet", queue })));
+    const taken = new Map<string, number>();
+    const take = async () => {
+      const attempts = await one.poll(4);
+      for (const { queue } of attempts) taken.set(queue, (taken.get(queue) ?? 0) + 1);
+    };
+    for (let poll = 0; poll < queues.length * 10; poll++) await take();
+    const counts = queues.map((queue) => taken.get(queue) ?? 0);
+    assert.ok(Math.max(...counts) - Math.min(...counts) <= 8, `${counts}`);
+    await submit({ queue: "short" });
+    await take();
+    assert.equal(taken.get("short"), 1);
+  });
+}
 
 Deno.test("workers' jobs take none of the node's slots, but keep the limits of their queue", async () => {
   const { submit, ask, workerOf } = await setup({ node: { slots: 1 } });
