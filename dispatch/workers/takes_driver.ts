@@ -35,6 +35,8 @@ const TRIED_MS = 2_500;
 const LONG_AFTER = 32;
 /** A take opens so many long queues at a time. */
 const LONG_QUEUES_MAX = 16;
+/** Beyond this many backlogs, a take begins by dropping empty ones, and with them their guess of a size. */
+const BACKLOGS_KEPT = 100;
 /**
  * A take is answered when its last job is due, and jobs are woken ahead of their time. So it takes none that is due
  * more than this after its first, ms.
@@ -97,8 +99,6 @@ interface Backlog extends DueJobs {
   /** Shut for lack of a take, the longest waiting first. */
   readonly lanes: Set<string>;
   announcedAtMs: number;
-  /** When it was first seen, or its lanes were last opened for a take (monotonic, ms). */
-  openedAtMs: number;
   /** Jobs taken since a take found none waiting. */
   taken: number;
   /** The size of its last attempt with its history, characters: the guess for the next. */
@@ -229,7 +229,10 @@ export class Takes {
       for (const backlog of backlogs) {
         if (take.barred.includes(backlog)) continue;
         backlog.announcedAtMs = -Infinity;
-        if (backlog.lanes.size === 0) backlog.taken = 0;
+        if (backlog.lanes.size > 0) continue;
+        backlog.taken = 0;
+        // Queues come and go. During a take, a long one has no lanes either, while they are open.
+        if (this.#backlogs.size > BACKLOGS_KEPT) this.#backlogs.delete(backlog.key);
       }
       this.#openLanes(take);
       capacityFreed();
@@ -349,7 +352,7 @@ export class Takes {
    * some of the long queues, of which there may be hundreds; short ones always get their chance.
    */
   #openLanes(take: Take): boolean {
-    const { clock, trials } = this.#options;
+    const { trials } = this.#options;
     const waiting = this.#waitingFor(take)
       .filter((jobs) => trials.allows(take.worker.id, jobs));
     const [queues, long] = [new Set<string>(), new Set<string>()];
@@ -357,11 +360,8 @@ export class Takes {
       if (taken <= LONG_AFTER) queues.add(queue);
       else if (long.size < LONG_QUEUES_MAX) long.add(queue);
     }
-    const nowMs = clock.monotonicMs();
-    for (const backlog of waiting) {
-      const { queue, lanes } = backlog;
+    for (const { queue, lanes } of waiting) {
       if (!queues.has(queue) && !long.has(queue)) continue;
-      backlog.openedAtMs = nowMs;
       let left = take.free;
       for (const lane of lanes) {
         if (left-- === 0) break;
@@ -444,7 +444,6 @@ export class Takes {
         triedAtMs: -Infinity,
         lanes: new Set(),
         announcedAtMs: -Infinity,
-        openedAtMs: this.#options.clock.monotonicMs(),
         taken: 0,
         chars: 0,
       };
@@ -454,17 +453,6 @@ export class Takes {
   }
 
   #backlogsOf(worker: WorkerInfo): Backlog[] {
-    const backlogs: Backlog[] = [];
-    const longAgoMs = this.#options.clock.monotonicMs() - TRIED_MS;
-    for (const [key, backlog] of this.#backlogs) {
-      if (takes(worker, backlog)) backlogs.push(backlog);
-      // Queues come and go. One whose lanes were just opened keeps its place and its count.
-      const isGone = backlog.lanes.size === 0 && backlog.openedAtMs < longAgoMs;
-      if (isGone && this.#backlogs.size > BACKLOGS_KEPT) this.#backlogs.delete(key);
-    }
-    return backlogs;
+    return [...this.#backlogs.values()].filter((backlog) => takes(worker, backlog));
   }
 }
-
-/** Beyond this many, backlogs that have had no lanes for a while are dropped, and with them their guess of a size. */
-const BACKLOGS_KEPT = 100;

@@ -75,3 +75,26 @@ Deno.test("a take opens only some of hundreds of long queues", async () => {
   void takes.take({ id: "t2", workerId: "w", poll: 2, free: 100 });
   assert.deepEqual(opened, lanes.slice(0, 16));
 });
+
+Deno.test("a take doesn't look at all the queues that have come and gone", async () => {
+  const clock = new VirtualClock(1_000);
+  const worker = { id: "w", handlers: [{ name: "mail" }], queues: null, key: { namespaces: null } };
+  const seen = new Set<string>();
+  const takes = new Takes({
+    clock,
+    slots: new Slots(Infinity),
+    registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
+    trials: { allows: (_: string, { queue }: { queue: string }) => seen.add(queue) },
+    capacityFreed: () => {},
+    announce: () => {},
+  } as unknown as TakesOptions);
+
+  for (let poll = 0; poll < 1_000; poll++) {
+    seen.clear();
+    void takes.take({ id: `t${poll}`, workerId: "w", poll, free: 1 });
+    const entry = { id: actorId("job"), lane: `job/order-${poll}`, rank: 0, wakeAtMs: 0 };
+    assert.equal(typeof takes.reserve([entry], "mail"), "object");
+    await clock.pass(1);
+  }
+  assert.ok(seen.size < 110, `${seen.size} queues`);
+});
