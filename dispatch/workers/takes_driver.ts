@@ -231,7 +231,7 @@ export class Takes {
         backlog.announcedAtMs = -Infinity;
         if (backlog.lanes.size > 0) continue;
         backlog.taken = 0;
-        // Queues come and go. During a take, a long one has no lanes either, while they are open.
+        // Only here: later in a take, a long backlog also looks empty while its lanes are open.
         if (this.#backlogs.size > BACKLOGS_KEPT) this.#backlogs.delete(backlog.key);
       }
       this.#openLanes(take);

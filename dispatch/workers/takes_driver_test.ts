@@ -7,21 +7,30 @@ import type { LeaseTerms } from "./lease_driver.ts";
 import type { HandedAttempt } from "./protocol.ts";
 import { Takes, type TakesOptions } from "./takes_driver.ts";
 
-Deno.test("a worker's job doesn't wait for one that is due later, which the next poll gets", async () => {
+/** Takes for one worker, which has the handler `mail` in all queues. */
+function setup(options: object) {
   const clock = new VirtualClock(1_000);
   const worker = { id: "w", handlers: [{ name: "mail" }], queues: null, key: { namespaces: null } };
-  let announced = 0;
   const takes = new Takes({
     clock,
     slots: new Slots(Infinity),
-    started: ({ order }: RunEffect, { ready }: LeaseTerms) =>
-      ready({ token: order.key.jobId, payload: "null" } as HandedAttempt),
     registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
     trials: { allows: () => true },
     capacityFreed: () => {},
+    announce: () => {},
+    ...options,
+  } as unknown as TakesOptions);
+  return { clock, takes };
+}
+
+Deno.test("a worker's job doesn't wait for one that is due later, which the next poll gets", async () => {
+  let announced = 0;
+  const { clock, takes } = setup({
+    started: ({ order }: RunEffect, { ready }: LeaseTerms) =>
+      ready({ token: order.key.jobId, payload: "null" } as HandedAttempt),
     announce: () => announced++,
     giveBack: () => assert.fail("nothing is given back"),
-  } as unknown as TakesOptions);
+  });
   const due = (id: string, wakeAtMs: number) => (
     { id: actorId(id), lane: "job/default", rank: 0, wakeAtMs }
   );
@@ -50,17 +59,10 @@ Deno.test("a worker's job doesn't wait for one that is due later, which the next
 });
 
 Deno.test("a take opens only some of hundreds of long queues", async () => {
-  const clock = new VirtualClock(1_000);
-  const worker = { id: "w", handlers: [{ name: "mail" }], queues: null, key: { namespaces: null } };
   const opened: string[] = [];
-  const takes = new Takes({
-    clock,
-    slots: new Slots(Infinity),
-    registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
-    trials: { allows: () => true },
+  const { clock, takes } = setup({
     capacityFreed: (lane?: string) => lane && opened.push(lane),
-    announce: () => {},
-  } as unknown as TakesOptions);
+  });
   const lanes = Array.from({ length: 200 }, (_, at) => `job/queue-${at}`);
   const reserve = (lane: string) => {
     const entry = { id: actorId("job"), lane, rank: 0, wakeAtMs: 0 };
@@ -77,17 +79,10 @@ Deno.test("a take opens only some of hundreds of long queues", async () => {
 });
 
 Deno.test("a take doesn't look at all the queues that have come and gone", async () => {
-  const clock = new VirtualClock(1_000);
-  const worker = { id: "w", handlers: [{ name: "mail" }], queues: null, key: { namespaces: null } };
   const seen = new Set<string>();
-  const takes = new Takes({
-    clock,
-    slots: new Slots(Infinity),
-    registry: { onChange: () => {}, serves: () => true, get: () => ({ worker }) },
+  const { clock, takes } = setup({
     trials: { allows: (_: string, { queue }: { queue: string }) => seen.add(queue) },
-    capacityFreed: () => {},
-    announce: () => {},
-  } as unknown as TakesOptions);
+  });
 
   for (let poll = 0; poll < 1_000; poll++) {
     seen.clear();
