@@ -14,6 +14,8 @@ export interface SimArguments {
   readonly threads: number;
   /** Simulates several nodes on one store. */
   readonly cluster: boolean;
+  /** Simulates fleets of workers, and checks fairness and progress. */
+  readonly fleet: boolean;
   readonly mutations: boolean;
   /** Only the mutation of that name. */
   readonly mutation: string | null;
@@ -39,6 +41,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       trace: { type: "string" },
       threads: { type: "string" },
       cluster: { type: "boolean" },
+      fleet: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },
     },
@@ -53,6 +56,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
     trace: count("trace", values.trace, one ? TRACE_LINES : 0),
     threads: count("threads", values.threads, cores),
     cluster: values.cluster === true,
+    fleet: values.fleet === true,
     mutations,
     mutation: values.mutation ?? null,
   };

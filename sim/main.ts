@@ -4,6 +4,7 @@
  *     deno task sim [--seeds 1000] [--seed 1] [--threads N] [--ticks N]    seeds from --seed on
  *     deno task sim --seed 42 [--trace 40]                                 one seed, and the end of its trace
  *     deno task sim --cluster …                                            the same with several nodes on one store
+ *     deno task sim --fleet [--cluster] …                                  fleets of workers: fairness and progress
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
  * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the tests begin theirs.
@@ -20,7 +21,7 @@ const FAILURES_SHOWN_MAX = 5;
 
 /** Runs seeds on all threads; true when no promise was broken. */
 async function runMany(
-  { seeds, seed, ticksMax, threads, cluster }: SimArguments,
+  { seeds, seed, ticksMax, threads, cluster, fleet }: SimArguments,
 ): Promise<boolean> {
   const beganMs = performance.now();
   const failed: Verdict[] = [];
@@ -30,6 +31,7 @@ async function runMany(
     threads: Math.max(1, Math.min(threads, seeds)),
     ticksMax,
     cluster,
+    fleet,
     told: (verdict) => {
       virtualMs += verdict.stats.virtualMs;
       commits += verdict.stats.commits;
@@ -49,9 +51,12 @@ async function runMany(
 }
 
 /** Runs one seed and prints the end of its trace. */
-async function runOne({ seed, ticksMax, trace, cluster }: SimArguments): Promise<boolean> {
+async function runOne({ seed, ticksMax, trace, cluster, fleet }: SimArguments): Promise<boolean> {
   const { run } = await import("./run.ts");
-  const verdict = verdictOf(await run(seed, { ticksMax, cluster }), trace);
+  const { runFleet } = await import("./fleet/run.ts");
+  const verdict = fleet
+    ? await runFleet(seed, { cluster, lines: trace })
+    : verdictOf(await run(seed, { ticksMax, cluster }), trace);
   if (verdict.failure) console.error(textOfFailure(verdict));
   else console.log([...verdict.lines, `seed ${seed}: trace ${verdict.hash}, ok`].join("\n"));
   return verdict.failure === null;

@@ -5,6 +5,7 @@
  * hangs (because endless promises let no timer fire) is ended from outside, and counts as a failure like others.
  * @module
  */
+import { fleetPlanOf } from "./fleet/plan.ts";
 import { planOf } from "./plan.ts";
 import type { Verdict } from "./verdict.ts";
 import type { RunRequest } from "./worker.ts";
@@ -19,16 +20,17 @@ export async function runSeeds(
     readonly threads: number;
     readonly ticksMax: number;
     readonly cluster: boolean;
+    readonly fleet: boolean;
     readonly told: (verdict: Verdict) => void;
   },
 ): Promise<void> {
-  const { ticksMax, cluster } = options;
+  const { ticksMax, cluster, fleet } = options;
   let next = seeds.from;
   const end = seeds.from + seeds.count;
   const serve = async () => {
     let worker = newWorker();
     while (next < end) {
-      const request: RunRequest = { seed: next++, ticksMax, cluster };
+      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet };
       const verdict = await ask(worker, request);
       if (verdict.failure?.checker === NO_HANG) {
         worker.terminate();
@@ -60,15 +62,16 @@ function ask(worker: Worker, request: RunRequest): Promise<Verdict> {
   });
 }
 
-function hung({ seed, cluster }: RunRequest): Verdict {
+function hung({ seed, cluster, fleet }: RunRequest): Verdict {
   const message = `no end after ${HANG_MS / 1_000} s of the machine's time`;
   return {
     seed,
-    character: planOf(seed).character,
+    character: fleet ? fleetPlanOf(seed).shape : planOf(seed).character,
     cluster,
+    fleet,
     failure: { checker: NO_HANG, job: null, message },
     hash: "unknown",
-    stats: { virtualMs: 0, ticks: 0, events: 0, jobs: 0, commits: 0, boots: 0 },
+    stats: { virtualMs: 0, commits: 0 },
     lines: [],
   };
 }

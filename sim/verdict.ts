@@ -2,17 +2,18 @@
  * Verdict: a run's report as plain data, for messages between threads and for output.
  * @module
  */
-import type { Character } from "./plan.ts";
 import type { Failure, RunReport, RunStats } from "./run.ts";
 
 export interface Verdict {
   readonly seed: number;
-  readonly character: Character;
+  readonly character: string;
   /** The run had several nodes. */
   readonly cluster: boolean;
+  /** It was a run of a fleet. */
+  readonly fleet?: boolean;
   readonly failure: Failure | null;
   readonly hash: string;
-  readonly stats: RunStats;
+  readonly stats: Pick<RunStats, "virtualMs" | "commits">;
   /** The end of the trace; empty unless the run failed or the trace was requested. */
   readonly lines: readonly string[];
 }
@@ -33,15 +34,14 @@ export function verdictOf(report: RunReport, lines: number): Verdict {
 
 /** A failed run as text: the broken promise, the end of the job's trace, and the command to repeat it. */
 export function textOfFailure(verdict: Verdict): string {
-  const { seed, character, cluster, failure, hash, lines } = verdict;
+  const { seed, character, cluster, fleet, failure, hash, lines } = verdict;
+  const flags = `${fleet ? " --fleet" : ""}${cluster ? " --cluster" : ""}`;
   return [
     `seed ${seed} (${character}): ${failure?.checker} broken${
       failure?.job ? ` for ${failure.job}` : ""
     }`,
     `  ${failure?.message}`,
     ...lines.map((line) => `  ${line}`),
-    `  trace ${hash}; again: deno task sim${
-      cluster ? " --cluster" : ""
-    } --seed ${seed} --trace 200`,
+    `  trace ${hash}; again: deno task sim${flags} --seed ${seed} --trace 200`,
   ].join("\n");
 }

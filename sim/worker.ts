@@ -2,6 +2,7 @@
  * A thread that runs the seeds it is sent, one message each.
  * @module
  */
+import { runFleet } from "./fleet/run.ts";
 import { run } from "./run.ts";
 import { verdictOf } from "./verdict.ts";
 
@@ -10,6 +11,7 @@ export interface RunRequest {
   readonly seed: number;
   readonly ticksMax: number;
   readonly cluster: boolean;
+  readonly fleet: boolean;
 }
 
 /** Lines of a failed run's trace that are kept. */
@@ -20,7 +22,8 @@ const scope = globalThis as unknown as {
   postMessage: (message: unknown) => void;
 };
 
-scope.onmessage = async ({ data: { seed, ticksMax, cluster } }) => {
+scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet } }) => {
+  if (fleet) return scope.postMessage(await runFleet(seed, { cluster, lines: FAILURE_LINES }));
   const report = await run(seed, { ticksMax, cluster });
   scope.postMessage(verdictOf(report, report.failure ? FAILURE_LINES : 0));
 };

@@ -20,6 +20,7 @@ import type { Recorder } from "../record/recorder.ts";
 import type { VirtualTime } from "../world/virtual_time.ts";
 import { WallClock } from "../world/wall_clock.ts";
 import type { StoreFaults } from "../world/store_faults.ts";
+import { WORKER_HANDLERS } from "../fleet/plan.ts";
 import { CallRate } from "./call_rate.ts";
 import type { ClusterNodeOptions } from "./cluster_node.ts";
 import { SimProcess } from "./process.ts";
@@ -95,7 +96,8 @@ export class Machine {
       hasRemoteWorkers: this.#options.hasRemoteWorkers === true,
       limits: this.#limits,
       sharedLimits: plan.limits,
-      knows: (handler) => this.#newcomerKnown || handler !== "newcomer",
+      knows: (handler) =>
+        handler === "newcomer" ? this.#newcomerKnown : !WORKER_HANDLERS.includes(handler),
       healed: () => this.#healed,
       dieAt: this.#healed ? Infinity : plan.deaths[this.#boots - 1] ?? Infinity,
       died: () => this.#fell(random.fork(`down ${boot}`).int(20, 4_000)),

@@ -1,10 +1,12 @@
 /**
- * SimWorker: a remote worker that follows docs/worker-protocol.md.
+ * SimWorker: a remote worker that follows docs/worker-protocol.md. Like the libraries, it sends the end of a job
+ * together with its next poll.
  * @module
  */
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
 import type { HandedAttempt, Report, WorkerInfo } from "../../dispatch/workers/protocol.ts";
 import type { WorkAnswer, WorkRequest } from "../../services/workers/worker_service.ts";
+import type { Machine } from "../node/machine.ts";
 import { HANDLER, type WorkerCluster } from "./worker_cluster.ts";
 
 const POLL_WAIT_MS = 5_000;
@@ -19,25 +21,37 @@ export interface SimHandlers {
   settled(jobId: string): void;
 }
 
+export interface SimWorkerOptions extends Pick<WorkerInfo, "id" | "leaseMs"> {
+  readonly concurrency: number;
+  /** Of its handlers. */
+  readonly names?: readonly string[];
+  /** The node that gets all of its requests; absent: each goes to a random one. */
+  readonly machine?: Machine | undefined;
+}
+
 export class SimWorker {
   readonly #cluster: WorkerCluster;
   readonly #handlers: SimHandlers;
   readonly #worker: WorkerInfo & { readonly concurrency: number };
   /** By token. */
   readonly #held = new Map<string, { readonly jobId: string; isRunning: boolean }>();
+  readonly #machine: Machine | undefined;
+  #running = 0;
+  #isPolling = false;
   #finishedPoll = 0;
   #mustBeat = false;
   #isDead = false;
 
   constructor(
-    declared: Pick<WorkerInfo, "id" | "leaseMs"> & { readonly concurrency: number },
+    { names = [HANDLER], machine, ...declared }: SimWorkerOptions,
     { cluster, handlers }: { readonly cluster: WorkerCluster; readonly handlers: SimHandlers },
   ) {
     this.#cluster = cluster;
     this.#handlers = handlers;
+    this.#machine = machine;
     this.#worker = {
       ...declared,
-      handlers: [{ name: HANDLER }],
+      handlers: names.map((name) => ({ name })),
       queues: null,
       key: { name: "anyone", namespaces: null, handlers: null },
       name: null,
@@ -45,7 +59,7 @@ export class SimWorker {
       sdk: "orrery-sim",
       pid: null,
     };
-    void this.#poll();
+    void this.#exchange([]);
     void this.#beat();
   }
 
@@ -68,36 +82,39 @@ export class SimWorker {
   async #send(request: Partial<WorkRequest>, patienceMs: number): Promise<WorkAnswer | undefined> {
     const answer = await this.#cluster.request(
       { worker: this.#worker, reports: [], ...request },
-      patienceMs,
+      { patienceMs, machine: this.#machine },
     );
     await this.#sleep(0);
     return answer;
   }
 
-  async #poll(): Promise<void> {
-    for (;;) {
-      const free = this.#worker.concurrency - this.#held.size;
-      if (free > 0) {
-        const poll = { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
-        const answer = await this.#send({ poll }, POLL_WAIT_MS + 2_000);
-        for (const attempt of answer?.attempts ?? []) void this.#run(attempt);
-        this.#finishedPoll++;
-        this.#mustBeat ||= answer === undefined;
-        if (answer?.attempts.length === 0) continue;
-      }
-      await this.#sleep(100);
-    }
+  /** Sends the reports, and polls for the free slots unless a poll is under way. */
+  async #exchange(reports: readonly Report[]): Promise<WorkAnswer | undefined> {
+    const free = this.#isPolling ? 0 : this.#worker.concurrency - this.#running;
+    if (free === 0) return reports.length === 0 ? undefined : await this.#send({ reports }, 6_000);
+    const poll = { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
+    this.#isPolling = true;
+    const answer = await this.#send({ poll, reports }, POLL_WAIT_MS + 2_000);
+    for (const attempt of answer?.attempts ?? []) void this.#run(attempt);
+    this.#finishedPoll++;
+    this.#mustBeat ||= answer === undefined;
+    if (answer === undefined) await this.#sleep(100);
+    this.#isPolling = false;
+    void this.#exchange([]);
+    return answer;
   }
 
   async #run({ token, jobId }: HandedAttempt): Promise<void> {
     const attempt = { jobId, isRunning: true };
     this.#held.set(token, attempt);
+    this.#running++;
     await this.#sleep(this.#handlers.began(jobId, this));
+    this.#running--;
     attempt.isRunning = false;
     this.#handlers.ended(jobId);
     const end: Report = { kind: "end", token, outcome: { kind: "ok", result: "null" } };
     while (
-      ((await this.#send({ reports: [end] }, 6_000))?.verdicts[0]?.verdict ?? "retry") === "retry"
+      ((await this.#exchange([end]))?.verdicts[0]?.verdict ?? "retry") === "retry"
     ) {
       await this.#sleep(250);
     }

@@ -2,7 +2,7 @@
  * WorkerCluster: simulated nodes behind a load balancer, as remote workers and their clients see them.
  * @module
  */
-import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
+import { decodeJob, draftOfState, newJob } from "../../actors/job/codec.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { OPEN_GATE } from "../../services/versions/version_gate.ts";
@@ -18,6 +18,7 @@ import {
 import { addressOf } from "../node/cluster_node.ts";
 import { Machine } from "../node/machine.ts";
 import { planOf } from "../plan.ts";
+import type { Observe } from "../record/events.ts";
 import { Ledger } from "../record/ledger.ts";
 import { Recorder } from "../record/recorder.ts";
 import { Random } from "../world/random.ts";
@@ -25,7 +26,7 @@ import { StoreFaults } from "../world/store_faults.ts";
 import { VirtualTime } from "../world/virtual_time.ts";
 import { WallClock } from "../world/wall_clock.ts";
 
-/** The name of all jobs: no node has its handler. */
+/** The name of jobs that are given none: no node has its handler. */
 export const HANDLER = "newcomer";
 
 export interface WorkerClusterOptions {
@@ -33,6 +34,9 @@ export interface WorkerClusterOptions {
   /** The share of requests, and of answers, that are lost. */
   readonly loss: number;
   readonly limits: ReturnType<typeof planOf>["limits"];
+  /** Present: each node has so many, and holds as many due jobs in memory as a real one. */
+  readonly slots?: number;
+  readonly observe?: Observe;
 }
 
 export class WorkerCluster {
@@ -42,11 +46,12 @@ export class WorkerCluster {
   readonly random: Random;
   readonly storeFaults: StoreFaults;
   readonly machines: readonly Machine[];
+  readonly ledger = new Ledger();
   readonly #wall = new WallClock(this.time);
   readonly #store: MemoryStore;
   readonly #loss: number;
 
-  constructor(seed: number, { nodes, loss, limits }: WorkerClusterOptions) {
+  constructor(seed: number, { nodes, loss, limits, slots, observe }: WorkerClusterOptions) {
     const { time } = this;
     const random = this.random = new Random(seed).fork("workers");
     const names = ["a", "b", "c"].slice(0, nodes);
@@ -57,6 +62,7 @@ export class WorkerCluster {
       deaths: [],
       ghostShare: 0,
       limits,
+      ...(slots !== undefined && { slots, window: undefined }),
     };
     this.#loss = loss;
     const clock: Clock = {
@@ -73,7 +79,12 @@ export class WorkerCluster {
       mutation: null,
       hasRemoteWorkers: true,
       storeFaults: this.storeFaults,
-      recorder: new Recorder({ inner: this.#store, time, ledger: new Ledger(), observe: () => {} }),
+      recorder: new Recorder({
+        inner: this.#store,
+        time,
+        ledger: this.ledger,
+        observe: () => {},
+      }),
       cluster: names.length === 1 ? null : { hub, seeds: names.map(addressOf) },
     };
     this.machines = names.map((name) =>
@@ -81,7 +92,8 @@ export class WorkerCluster {
         ...common,
         name,
         random: random.fork(name),
-        observe: (event) => event.kind === "logged" && this.failures.push(event.text),
+        observe: (event) =>
+          event.kind === "logged" ? this.failures.push(event.text) : observe?.(event),
       })
     );
     for (const machine of this.machines) machine.boot();
@@ -91,12 +103,15 @@ export class WorkerCluster {
     this.failures.push(`at ${this.time.nowMs} ms: ${message}`);
   }
 
-  /** The answer of a random node; undefined if none comes within `patienceMs`. */
-  request(request: WorkRequest, patienceMs: number): Promise<WorkAnswer | undefined> {
+  /** The answer of `machine`, by default a random one; undefined if none comes within `patienceMs`. */
+  request(
+    request: WorkRequest,
+    { patienceMs, machine }: { readonly patienceMs: number; readonly machine: Machine | undefined },
+  ): Promise<WorkAnswer | undefined> {
     const { time, random } = this;
     return new Promise((resolve) => {
       time.after(patienceMs, () => resolve(undefined));
-      const { process } = random.pick(this.machines);
+      const { process } = machine ?? random.pick(this.machines);
       const workers = process?.workers;
       if (!process || !workers || random.chance(this.#loss)) {
         return void time.after(random.int(1, 50), () => resolve(undefined));
@@ -125,7 +140,8 @@ export class WorkerCluster {
     if (!process?.life.running) return;
     const nowMs = process.clock.wallMs();
     const spec = { ...SPEC_DEFAULTS, name: HANDLER, runAtMs: nowMs, ...options };
-    await process.system.create(draftOfJob(spec, { id: actorId(id), nowMs }))
+    const waiting = process.workers?.registry.serves(spec.name) ? "handler" : null;
+    await process.system.create(draftOfState({ ...newJob(spec, nowMs), waiting }, actorId(id)))
       .then(() => timer.cancel(), () => {});
   }
 
