@@ -9,6 +9,7 @@ import type { ReportEvents } from "./alert/event.ts";
 import type { ActorHost } from "./host_driver.ts";
 import type { BeginTrace } from "./job/job_trace.ts";
 import type { Quotas } from "./job/quota/quotas_driver.ts";
+import type { IsForWorkers } from "./job/worker_lanes.ts";
 
 export interface Feature<Parts = unknown> {
   /** Its kinds of records: how each is read, what happens to one that can't be, and its journals. */
@@ -60,6 +61,7 @@ export interface FeatureNode {
   readonly beginTrace?: BeginTrace | undefined;
   /** Tells whether new jobs of a queue take a place in the order of their key. */
   readonly isOrdered: (queue: string) => boolean;
+  readonly isForWorkers: IsForWorkers;
   /** The parts of another feature, which is installed first if it isn't yet. */
   partsOf<Parts>(feature: { readonly install: (node: FeatureNode) => Parts }): Parts;
 }

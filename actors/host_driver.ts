@@ -15,9 +15,9 @@ import type { Log } from "../runtime/telemetry/log.ts";
 import {
   AdmissionByKind,
   BoundedAdmission,
+  type KindAdmission,
   WorkAdmission,
 } from "../runtime/wakeups/admission_by_kind.ts";
-import type { WakeAdmission } from "../runtime/wakeups/wake_admission.ts";
 import { JobEvents } from "./job/events.ts";
 import { outboxBehaviour, type OutboxRoute } from "./outbox/outbox.ts";
 import { OutboxDriver } from "./outbox/outbox_driver.ts";
@@ -30,7 +30,7 @@ export interface HostedKind<State, Message, Reply, Effect> {
   /** Called when the effects of a batch are performed. */
   readonly afterEffects?: () => void;
   /** How many may be woken at once, or what decides that; absent: any number. */
-  readonly admission?: number | WakeAdmission;
+  readonly admission?: number | KindAdmission;
 }
 
 export interface ActorHostOptions extends Omit<SystemOptions, "admission"> {

@@ -89,8 +89,6 @@ export interface AttemptsOptions {
   readonly whyNoWaits?: (() => string | null) | undefined;
   /** False while a node doesn't know the worker protocol's present revision; absent: never. */
   readonly hasRevision?: (() => boolean) | undefined;
-  /** Capacity is free again in this lane. */
-  readonly capacityFreed: (lane: string) => void;
   readonly log: (
     level: "warn" | "error",
     message: string,
@@ -248,7 +246,6 @@ export class Attempts implements AttemptReports {
     else if (this.#progress.size > 0) this.#progress.delete(attempt);
     if (writer === undefined) this.#sendOutcome(attempt, outcome);
     else writer.end(outcome, (final, log) => this.#sendOutcome(attempt, final, log));
-    this.#options.capacityFreed(lane);
   }
 
   /** Stops an attempt: its job was cancelled, or has given it up as lost. */

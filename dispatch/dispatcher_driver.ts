@@ -1,9 +1,10 @@
 /**
  * Dispatcher: gives due jobs to whoever runs them, and performs the effects of jobs.
  *
- * Intuition: it is the admission control of jobs' wake-ups. It asks its runners in turn to take the next jobs of a
- * lane: this node; for a handler that this node lacks, the remote workers; and then the other nodes. The runner that
- * has reserved room for a job gets its attempt once the start is committed.
+ * Intuition: it is the admission control of jobs' wake-ups. Each lane belongs to a pool of the first runner that
+ * has its handler: this node, the remote workers, or the other nodes. Runners with free slots ask the matcher for the next
+ * jobs of their pools (runtime/wakeups/matcher.ts). The runner that has reserved room for a job gets its attempt once the
+ * start is committed.
  *
  * Invariant: dispatch.D1. A job is woken only with a reservation, which ends once: in an attempt, or with the wake-up.
  * @module
@@ -11,30 +12,32 @@
 import { unreachable } from "../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
-import type { DueEntry, Snapshot } from "../runtime/snapshot.ts";
-import type {
-  NoRoom,
-  Run,
-  WakeAdmission,
-  WakeDecision,
-} from "../runtime/wakeups/wake_admission.ts";
-import { handlerOfLane } from "../actors/job/codec.ts";
+import { baseLane, type DueEntry, type Snapshot } from "../runtime/snapshot.ts";
+import type { DueActors, WakeAdmission, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
+import { handlerOfLane, isAtMostOnceLane } from "../actors/job/codec.ts";
 import type { JobEvent, JobEvents } from "../actors/job/events.ts";
 import type { ExecutorPlace, JobEffect, RunEffect, StartMessage } from "../actors/job/messages.ts";
 import type { RemoteWorkers } from "./workers/remote_workers_driver.ts";
+import { Contests } from "./contests_driver.ts";
 import { NodeRunner, type NodeRunnerOptions } from "./node_runner_driver.ts";
 import { PeerRunner, type PeerRunnerOptions } from "./peer_runner_driver.ts";
-import type { Reservation, Runner } from "./runner.ts";
+import type { Matching, Reservation, Runner } from "./runner.ts";
+import type { WaitCause } from "./wait_causes_driver.ts";
+
+/** Of the jobs whose handler nobody has. */
+const NOBODY = "job/nobody";
 
 export interface DispatcherOptions
-  extends Omit<NodeRunnerOptions, "open">, Omit<PeerRunnerOptions, "here" | "attempts"> {
+  extends
+    Omit<NodeRunnerOptions, "vacancy">,
+    Omit<PeerRunnerOptions, "here" | "attempts" | "slots"> {
   /** This instance. */
   readonly boot: InstanceId;
   /** Who hears of jobs' changes. */
   readonly events: Pick<JobEvents, "publish">;
   /** Absent: there are none. */
   readonly remoteWorkers?:
-    | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans">
+    | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "takes">
     | undefined;
 }
 
@@ -43,6 +46,7 @@ export class Dispatcher implements WakeAdmission {
   readonly here: NodeRunner;
   readonly #options: DispatcherOptions;
   readonly #peers: PeerRunner | undefined;
+  readonly #contests: Contests;
   /** Of the jobs that are being woken (dispatch.D1). */
   readonly #reserved = new ChurnMap<ActorId, Reservation>();
   /** The changes of the present batch. */
@@ -52,7 +56,9 @@ export class Dispatcher implements WakeAdmission {
   constructor(options: DispatcherOptions) {
     const { nodes, system } = options;
     this.#options = options;
-    const here = new NodeRunner({ ...options, open: (lane) => system.capacityFreed(lane) });
+    const matchAgain = () => system.capacityFreed();
+    const here = new NodeRunner({ ...options, vacancy: matchAgain });
+    this.#contests = new Contests({ ...options, matchAgain });
     this.here = here;
     this.#peers = nodes.isAlone ? undefined : new PeerRunner({ ...options, here });
   }
@@ -60,9 +66,8 @@ export class Dispatcher implements WakeAdmission {
   /** This node has these handlers now. */
   loaded(names: readonly string[]): void {
     const { slots, system } = this.#options;
-    if (slots.total === 0) return;
-    this.#peers?.handlers.announce(names);
-    if (system.mayWork) system.rescan();
+    if (slots.total > 0) this.#peers?.loaded(names);
+    system.regroup();
   }
 
   /** Tells whether `executor`, by default this node, has the handler. A node that hasn't said is tried. */
@@ -78,15 +83,46 @@ export class Dispatcher implements WakeAdmission {
     return (this.#peers?.handlers.nodesWith(name) ?? []).length === 0;
   }
 
-  reserve(run: Run): number | NoRoom {
-    if (this.#options.remoteWorkers?.orphans.holdsBack) return "no-queue"; // (worker.O2)
-    const guest = this.#peers?.firstGuestIn(run) ?? -1;
-    const room = guest === 0
-      ? this.#peers!.reserveForGuest(run[0])
-      : this.#reserveOwn(guest < 0 ? run : [run[0], ...run.slice(1, guest)]);
-    if (typeof room === "string") return room;
-    for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);
-    return room.count;
+  /** Tells whether only a remote worker can run such a job, now or when one connects. */
+  isForWorkers({ name, queue }: { readonly name: string; readonly queue: string }): boolean {
+    if (this.here.knows(name)) return false;
+    return this.#options.remoteWorkers?.registry.serves(name, queue) ||
+      !this.#peers?.handlers.isElsewhere(name);
+  }
+
+  /** What keeps this node's due jobs of that lane from starting, by the same tests that refuse them. */
+  causeOf(lane: string): WaitCause {
+    const { slots, remoteWorkers } = this.#options;
+    const limit = slots.refusalOf(baseLane(lane));
+    if (limit !== null) return { kind: limit };
+    const name = handlerOfLane(lane);
+    if (name === undefined) return { kind: "slot" };
+    if (!this.here.knows(name)) return remoteWorkers?.takes.causeOf(lane, name) ?? { kind: "slot" };
+    const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) });
+    return shortage === null ? { kind: "slot" } : { kind: "sandbox", shortage };
+  }
+
+  poolOf(lane: string): string {
+    const handler = handlerOfLane(lane);
+    return this.here.poolOf(lane, handler) ?? this.#options.remoteWorkers?.poolOf(lane, handler) ??
+      this.#peers?.poolOf(lane, handler) ?? NOBODY;
+  }
+
+  match(due: DueActors): void {
+    const { remoteWorkers } = this.#options;
+    if (remoteWorkers?.orphans.holdsBack) return; // (worker.O2)
+    const peers = this.#peers;
+    const matching = this.#matching(due);
+    const changes = () => this.#reserved.size + (remoteWorkers?.takes.calls ?? 0);
+    due.reconsider();
+    // A runner that has yielded to another tries again once that one has had its chance.
+    for (let before = changes();; before = changes()) {
+      this.here.match(matching, peers && ((run) => peers.reserveHere(run)));
+      remoteWorkers?.match(matching);
+      if (changes() === before || !due.reconsider()) break;
+    }
+    remoteWorkers?.takes.conclude(matching);
+    peers?.match(matching);
   }
 
   /** The message for a job that is being woken. */
@@ -139,20 +175,29 @@ export class Dispatcher implements WakeAdmission {
     this.#options.events.publish(changes);
   }
 
-  #reserveOwn(run: Run): Reservation | NoRoom {
-    const { remoteWorkers } = this.#options;
-    const handler = handlerOfLane(run[0].lane);
-    const here = this.here.reserve(run, handler);
-    if (here === undefined) {
-      return remoteWorkers?.reserve(run, handler) ?? this.#peers?.reserve(run, handler) ??
-        "no-lane";
-    }
-    if (here !== "no-slot") return here;
-    if (this.#peers === undefined) return here;
-    const away = this.#peers.reserve(run, handler);
-    if (typeof away === "object") return away;
-    // Nodes that lack this handler may still have slots for other jobs.
-    return handler === undefined ? here : "no-queue";
+  /** Notes every reservation (dispatch.D1). */
+  #matching(due: DueActors): Matching {
+    const take: Matching["take"] = ({ pools, count }, reserve) => {
+      const rivalsOf = (isLast: boolean) =>
+        [
+          ...this.here.poolsIn(due, { withSlots: true }).map(({ name }) => name),
+          ...this.#options.remoteWorkers?.takes.wanting(due, { isLast }) ?? [],
+        ].filter((pool) => !pools.includes(pool));
+      const hasRivals = due.pools().some((pool) => !pools.includes(pool));
+      due.take({
+        pools,
+        count,
+        contestOf: hasRivals ? (lane) => this.#contests.of(lane, rivalsOf) : undefined,
+        reserve: (run, pool) => {
+          const room = reserve(run, pool);
+          if (typeof room === "string") return room;
+          this.#contests.won(run[0].lane);
+          for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);
+          return room.count;
+        },
+      });
+    };
+    return { pools: due.pools, sizeOf: due.sizeOf, take };
   }
 
   #run(id: ActorId, effect: RunEffect): void {

@@ -8,8 +8,8 @@ const due = (id: string): DueEntry => ({ ...ENTRY, id: actorId(id) });
 const PLACE = { node: PEER.name, boot: PEER.boot };
 
 Deno.test("a reservation ends once with its wake-up, which pumps (dispatch.D1, dispatch.Q2)", () => {
-  const { dispatcher, events, slots } = setup();
-  assert.equal(dispatcher.reserve([ENTRY]), 1);
+  const { dispatcher, match, events, slots } = setup();
+  assert.equal(match([ENTRY]), 1);
   dispatcher.wakeEnded(ENTRY);
   dispatcher.wakeEnded(ENTRY);
   assert.deepEqual([events, slots.taken], [["pump"], 0]);
@@ -48,39 +48,60 @@ Deno.test("effects on an attempt that runs on another node are sent there", () =
 });
 
 Deno.test("a job gets a slot of another node only when this one is full", () => {
-  const { dispatcher, peers } = setup({ isInCluster: true });
+  const { dispatcher, match, peers } = setup({ isInCluster: true });
   peers.push(PEER);
   const [one, two, three, four] = [due("1"), due("2"), due("3"), due("4")];
-  assert.equal(dispatcher.reserve([one, two, three, four]), 2);
+  assert.equal(match([one, two, three, four]), 3, "then no node has room");
   assert.deepEqual(dispatcher.startOf(two.id), { kind: "start", lane: ENTRY.lane });
-  assert.equal(dispatcher.reserve([three, four]), 1);
   assert.deepEqual(dispatcher.startOf(three.id)?.executor, PLACE);
-  assert.equal(dispatcher.reserve([four]), "no-slot", "no node has room");
   dispatcher.wakeEnded(three);
   assert.equal(dispatcher.startOf(three.id), undefined);
 });
 
 Deno.test("a handler that no free node has doesn't say that there is no slot for any job", () => {
-  const { dispatcher, peers } = setup({ isInCluster: true });
+  const { dispatcher, match, peers } = setup({ isInCluster: true });
   peers.push(PEER);
-  dispatcher.reserve([due("1"), due("2")]);
-  assert.equal(dispatcher.reserve([{ ...due("3"), lane: "job/default%40noop" }]), "no-queue");
-  assert.equal(dispatcher.reserve([ENTRY]), 1);
+  match([due("1"), due("2")]);
+  assert.equal(match([{ ...due("3"), lane: "job/default%40noop" }, ENTRY]), 1);
+  assert.deepEqual(dispatcher.startOf(ID)?.executor, PLACE);
 });
 
 Deno.test("no job of a queue with a limit of its own goes to another node without an offer", () => {
-  const { dispatcher, peers, slots } = setup({ isInCluster: true });
+  const { match, peers, slots } = setup({ isInCluster: true });
   peers.push(PEER);
   slots.limit(ENTRY.lane, { paused: false, concurrency: 9 });
-  dispatcher.reserve([due("1"), due("2")]);
-  assert.equal(dispatcher.reserve([ENTRY]), "no-queue");
+  match([due("1"), due("2")]);
+  assert.equal(match([ENTRY]), 0);
+});
+
+Deno.test("a full node passes on no job of a paused queue (dispatch.Q3)", () => {
+  const { match, peers, slots } = setup({ isInCluster: true });
+  match([due("1"), due("2")]);
+  peers.push(PEER);
+  slots.limit(ENTRY.lane, { paused: true, concurrency: null });
+  assert.equal(match([ENTRY]), 0);
+});
+
+Deno.test("at-most-once jobs that wait for a sandbox say so, and hold up no others of their handler", () => {
+  const { dispatcher, match } = setup();
+  dispatcher.here.sandboxes.join({
+    claim: () => true,
+    expect: () => {},
+    recall: () => {},
+    release: () => {},
+    shortageOf: ({ exclusive }) => exclusive ? "all are in use" : null,
+  });
+  const once = { ...due("once"), lane: "job/default%40noop%2Bonce" };
+  assert.equal(match([once, { ...ENTRY, lane: "job/default%40noop" }]), 1);
+  assert.equal(dispatcher.startOf(once.id), undefined);
+  assert.deepEqual(dispatcher.causeOf(once.lane), { kind: "sandbox", shortage: "all are in use" });
 });
 
 Deno.test("after another node has refused its attempt, a job may start again at once (dispatch.X6)", async () => {
-  const { dispatcher, perform, events, slots, peers, sent } = setup({ isInCluster: true });
+  const { match, perform, events, slots, peers, sent } = setup({ isInCluster: true });
   peers.push(PEER);
-  dispatcher.reserve([due("1"), due("2")]);
-  dispatcher.reserve([ENTRY]);
+  match([due("1"), due("2")]);
+  match([ENTRY]);
   perform({ kind: "run", boot: PEER.boot, order: orderOf(), repeated: false });
   assert.deepEqual([events, slots.running], [["attempt/run at b1"], 0]);
   await settle();
@@ -120,13 +141,12 @@ Deno.test("an at-most-once attempt whose acknowledged end was not kept is lost, 
 
 Deno.test("an offered job takes the slot that was reserved for it, or gives it back (dispatch.HL1)", async () => {
   for (const starts of [true, false]) {
-    const { dispatcher, fromPeer, slots } = setup({ isInCluster: true });
+    const { dispatcher, match, fromPeer, slots } = setup({ isInCluster: true });
     const guest = { ...ENTRY, lane: "job/default%40noop" };
     const answer = fromPeer("attempt/offer", guest);
-    assert.equal(dispatcher.reserve([guest, { ...guest, id: actorId("own") }]), 1);
+    assert.equal(match([guest, { ...guest, id: actorId("own") }]), 2);
     const decided = dispatcher.beforeWake(guest);
     assert.equal(await answer, "reserved");
-    dispatcher.reserve([due("fills")]);
     const dispatch = { order: orderOf(), lane: ENTRY.lane, repeated: false };
     if (starts) assert.equal(fromPeer("attempt/run", dispatch), true);
     fromPeer("attempt/release", ID);

@@ -44,7 +44,7 @@ export class HistoryGate {
     });
   }
 
-  /** Reserves room for a job in the lane of the handler `name`; false: the lane must stay shut. */
+  /** Reserves room for a job in the lane of the handler `name`; false: there is none. */
   admits({ id, lane }: DueEntry, name: string): boolean {
     const kind = kindOf({ name, lane });
     const bytes = this.#expected.get(kind);
@@ -56,13 +56,18 @@ export class HistoryGate {
     return fits;
   }
 
+  /** A job that was admitted is not woken after all (dispatch.HG3). */
+  withdrawn(id: string): void {
+    this.#reserved.get(id)?.claim.resize(0);
+    this.#reserved.delete(id);
+  }
+
   /** The job's wake-up is over: room that no attempt has taken was not needed (dispatch.HG3). */
   settled(id: string): void {
     const reserved = this.#reserved.get(id);
     if (reserved === undefined) return;
-    this.#reserved.delete(id);
     this.#expected.delete(reserved.kind);
-    reserved.claim.resize(0);
+    this.withdrawn(id);
   }
 
   /** The room of the job `id`, if it has any, is now that of its attempt. */

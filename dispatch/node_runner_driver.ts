@@ -7,13 +7,22 @@
  * Invariant: dispatch.HL2. Loading or removing a handler rewrites no waiting job.
  * @module
  */
-import { baseLane, type DueEntry } from "../runtime/snapshot.ts";
-import type { NoRoom, Run } from "../runtime/wakeups/wake_admission.ts";
-import type { AttemptKey, AttemptOrder } from "../actors/job/attempt/attempt.ts";
+import { baseLane, laneWithoutKey } from "../runtime/snapshot.ts";
+import { type NoRoom, type Run, WAKES_AT_ONCE_MAX } from "../runtime/wakeups/wake_admission.ts";
+import type { AttemptKey, AttemptOrder, SandboxNeed } from "../actors/job/attempt/attempt.ts";
+import { handlerOfLane, isAtMostOnceLane } from "../actors/job/codec.ts";
 import type { Attempts, Execution } from "./attempts_driver.ts";
 import type { Executor } from "./executor.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
-import type { AbortEffect, AttemptDispatch, ConfirmEffect, Reservation, Runner } from "./runner.ts";
+import { type Hold, holdSlots } from "./hold_driver.ts";
+import type {
+  AbortEffect,
+  AttemptDispatch,
+  ConfirmEffect,
+  Matching,
+  Reservation,
+  Runner,
+} from "./runner.ts";
 import type { Slots } from "./slots.ts";
 import { SandboxGate } from "./sandbox_gate_driver.ts";
 
@@ -22,10 +31,19 @@ export interface NodeRunnerOptions {
   readonly attempts: Attempts;
   /** Absent: jobs never wait for room for their histories. */
   readonly histories?: HistoryGate | undefined;
-  /** A slot is free again in this lane. */
-  readonly capacityFreed: (lane: string) => void;
-  /** A lane that was refused may have room now. */
-  readonly open: (lane: string) => void;
+  /** A sandbox has become free. */
+  readonly vacancy: () => void;
+}
+
+/** Jobs that need the same of this node. */
+export interface NodePool {
+  readonly name: string;
+  /** Their queue, if that has slots of its own; otherwise empty. */
+  readonly line: string;
+  /** Present: they wait in their handler's lanes. */
+  readonly need: SandboxNeed | undefined;
+  /** No limit counts them, so any node may run them. */
+  readonly mayMove: boolean;
 }
 
 export type JoinedExecutor = Pick<Executor, "run" | "abort" | "knows" | "sandboxes">;
@@ -35,11 +53,12 @@ export class NodeRunner implements Runner {
   readonly sandboxes: SandboxGate;
   readonly #options: NodeRunnerOptions;
   readonly #execution: Execution;
+  readonly #pools = new Map<string, NodePool>();
   #executor: JoinedExecutor | undefined;
 
   constructor(options: NodeRunnerOptions) {
     this.#options = options;
-    this.sandboxes = new SandboxGate(options.open);
+    this.sandboxes = new SandboxGate(options.vacancy);
     this.#execution = {
       slots: options.slots,
       histories: options.histories,
@@ -60,35 +79,53 @@ export class NodeRunner implements Runner {
     return this.#executor?.knows(name) === true;
   }
 
-  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {
-    const [first] = run;
-    if (handler === undefined) {
-      const count = this.#options.slots.reserve(first.lane, run.length);
-      return typeof count === "string" ? count : this.#reservation(first.lane, count);
-    }
-    if (!this.knows(handler)) return undefined;
-    let count = 0;
-    for (const entry of run) {
-      const refusal = this.#admit(entry, handler);
-      if (refusal === undefined) count++;
-      else if (count === 0) return refusal;
-      else break;
-    }
-    return this.#reservation(first.lane, count);
+  poolOf(lane: string, handler: string | undefined): string | undefined {
+    if (handler !== undefined && !this.knows(handler)) return undefined;
+    const { slots } = this.#options;
+    const base = baseLane(lane);
+    const line = slots.isDedicated(laneWithoutKey(base)) ? laneWithoutKey(base) : "";
+    const mayMove = line === "" && !slots.countsAttempts(base);
+    const need = handler === undefined
+      ? undefined
+      : { name: handler, exclusive: isAtMostOnceLane(lane) };
+    const name = `job/node ${line} ${mayMove}${need ? ` ${need.name} ${need.exclusive}` : ""}`;
+    if (!this.#pools.has(name)) this.#pools.set(name, { name, line, need, mayMove });
+    return name;
   }
 
-  /** A job in its handler's lane may be the one that gets the last sandbox. */
-  #admit(entry: DueEntry, handler: string): NoRoom | undefined {
+  /** Its pools that have due jobs which don't wait for a sandbox, with free slots or without. */
+  poolsIn(due: Pick<Matching, "pools">, { withSlots }: { withSlots: boolean }): NodePool[] {
+    const { slots } = this.#options;
+    return due.pools().map((name) => this.#pools.get(name)).filter((pool): pool is NodePool =>
+      pool !== undefined && slots.freeFor(pool.line) > 0 === withSlots &&
+      !(pool.need && this.sandboxes.shortageOf(pool.need))
+    );
+  }
+
+  /** `reserve` takes the place of this runner's own. */
+  match(due: Matching, reserve = (run: Run) => this.reserve(run)): void {
+    const pools = this.poolsIn(due, { withSlots: true }).map(({ name }) => name);
+    if (pools.length > 0) due.take({ pools, count: WAKES_AT_ONCE_MAX }, reserve);
+  }
+
+  /** Jobs in their handler's lane go one by one: each may be the one that gets the last sandbox. */
+  reserve(run: Run): Reservation | NoRoom {
     const { slots, histories } = this.#options;
-    if (this.sandboxes.refuses(entry.lane, handler)) return "no-lane";
-    const lane = baseLane(entry.lane);
-    const room = slots.reserve(lane);
-    if (typeof room === "string") return room;
-    if (histories?.admits(entry, handler) === false) {
-      slots.settled(lane);
-      return "no-lane";
+    const [first] = run;
+    const name = handlerOfLane(first.lane);
+    if (name !== undefined) {
+      const need = { name, exclusive: isAtMostOnceLane(first.lane) };
+      if (!this.knows(name) || this.sandboxes.shortageOf(need) !== null) return "no-slot";
+      if (histories?.admits(first, name) === false) return "no-lane";
     }
-    this.sandboxes.admitted(entry, handler);
+    const wanted = name === undefined ? run.length : 1;
+    const hold = holdSlots(slots, { lane: baseLane(first.lane), wanted });
+    if (typeof hold === "string") {
+      histories?.withdrawn(first.id);
+      return hold;
+    }
+    if (name !== undefined) this.sandboxes.admitted(first, name);
+    return this.#reservation(first.lane, hold);
   }
 
   /** Runs an attempt for which nothing is reserved; false: there is no slot for it. */
@@ -107,12 +144,13 @@ export class NodeRunner implements Runner {
     this.#options.attempts.confirm(key);
   }
 
-  #reservation(dueIn: string, count: number): Reservation {
-    const { slots, attempts, histories, capacityFreed } = this.#options;
+  #reservation(dueIn: string, { count, decision, release }: Hold): Reservation {
+    const { attempts, histories } = this.#options;
     const lane = baseLane(dueIn);
     return {
       count,
       start: { kind: "start", lane: dueIn },
+      beforeWake: () => decision,
       afterWake: (entry) => this.sandboxes.afterWake(entry),
       run: ({ order, repeated }) => {
         const { jobId } = order.key;
@@ -123,8 +161,7 @@ export class NodeRunner implements Runner {
       release: ({ id }) => {
         histories?.settled(id);
         this.sandboxes.wakeEnded(id, { started: false });
-        slots.settled(lane);
-        capacityFreed(lane);
+        release();
       },
     };
   }

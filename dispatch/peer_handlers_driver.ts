@@ -14,8 +14,9 @@ import { PeerAnnouncements } from "./peer_announcements_driver.ts";
 export class PeerHandlers {
   readonly #names: PeerAnnouncements<Readonly<Record<string, true>>>;
 
-  constructor(clock: Clock, private readonly nodes: Nodes) {
-    this.#names = new PeerAnnouncements(clock, { nodes, channel: "handlers/names" });
+  /** `changed` is called when `isElsewhere` may have other answers. */
+  constructor(clock: Clock, private readonly nodes: Nodes, changed: () => void) {
+    this.#names = new PeerAnnouncements(clock, { nodes, channel: "handlers/names", changed });
   }
 
   /** Tells the other nodes that this one has these handlers now. */
@@ -27,6 +28,11 @@ export class PeerHandlers {
   has(boot: InstanceId, name: string): boolean | undefined {
     const names = this.#names.of(boot);
     return names && Object.hasOwn(names, name);
+  }
+
+  /** Tells whether any other node has said that it has the handler. */
+  isElsewhere(name: string): boolean {
+    return this.#names.all().some((names) => Object.hasOwn(names, name));
   }
 
   /** The other nodes that have the handler and take work. */

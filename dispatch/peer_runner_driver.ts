@@ -21,7 +21,12 @@ import { Fault } from "../runtime/fault.ts";
 import type { ActorId } from "../runtime/ids.ts";
 import { PEER_FULL_MS } from "../runtime/limits.ts";
 import { baseLane, type DueEntry, hasKey } from "../runtime/snapshot.ts";
-import type { NoRoom, Run, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
+import {
+  type NoRoom,
+  type Run,
+  type WakeDecision,
+  WAKES_AT_ONCE_MAX,
+} from "../runtime/wakeups/wake_admission.ts";
 import type { AttemptKey, AttemptOrder, AttemptTrace } from "../actors/job/attempt/attempt.ts";
 import { handlerOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, ExecutorPlace } from "../actors/job/messages.ts";
@@ -29,7 +34,15 @@ import type { Attempts } from "./attempts_driver.ts";
 import type { NodeRunner } from "./node_runner_driver.ts";
 import { PeerHandlers } from "./peer_handlers_driver.ts";
 import { PeerSelector } from "./peer_selector.ts";
-import type { AbortEffect, AttemptDispatch, ConfirmEffect, Reservation, Runner } from "./runner.ts";
+import type { Slots } from "./slots.ts";
+import type {
+  AbortEffect,
+  AttemptDispatch,
+  ConfirmEffect,
+  Matching,
+  Reservation,
+  Runner,
+} from "./runner.ts";
 
 /** How long an offered job waits for its turn before its owner chooses again, ms: less than an ask's deadline. */
 const OFFER_WAIT_MS = 3_000;
@@ -46,10 +59,13 @@ interface AttemptAbort extends AttemptKey {
   readonly reason?: AbortReason;
 }
 
+/** With their name, the pool of the jobs whose handler only other nodes have. */
+const POOL = "job/peers ";
 const NO_ROOM = { name: "NoRoom", message: "the node has no room" };
 
 /** Another node's job that was offered to this one. */
 interface Guest {
+  readonly handler: string;
   readonly answer: (answer: OfferAnswer) => void;
   timer: Timer;
   /** Set while it has a slot, with the function that ends its wake-up. */
@@ -59,8 +75,8 @@ interface Guest {
 /** The node's wake-ups, as `NodeSystem` has them. */
 export interface Wakeups {
   readonly mayWork: boolean;
-  capacityFreed(lane: string): void;
-  rescan(): void;
+  capacityFreed(lane?: string): void;
+  regroup(): void;
   enqueue(entry: DueEntry): void;
   dequeue(id: ActorId): void;
 }
@@ -76,7 +92,8 @@ export interface PeerRunnerOptions {
   /** Uniform in [0, 1). */
   readonly chance: () => number;
   readonly nodes: Nodes;
-  readonly here: Pick<NodeRunner, "knows" | "reserve" | "runIfFree">;
+  readonly here: Pick<NodeRunner, "knows" | "poolsIn" | "reserve" | "runIfFree">;
+  readonly slots: Pick<Slots, "check">;
   readonly attempts: Pick<Attempts, "knows" | "abort" | "confirm" | "giveBack">;
   readonly system: Wakeups;
   /** Begins that span, for the node `to`; absent: tracing is off. */
@@ -106,7 +123,7 @@ export class PeerRunner implements Runner {
     const { clock, chance, nodes, attempts } = options;
     this.#options = options;
     this.#selector = new PeerSelector(clock, chance);
-    this.handlers = new PeerHandlers(clock, nodes);
+    this.handlers = new PeerHandlers(clock, nodes, () => options.system.regroup());
     this.#calls = {
       offer: nodes.channel("attempt/offer", (entry) => this.#receive(entry)),
       release: nodes.channel("attempt/release", (id) => this.#dismiss(id)),
@@ -116,21 +133,47 @@ export class PeerRunner implements Runner {
     };
   }
 
-  /** For a job that this node has no slot or no handler for. Only in the latter case does it wait at a full node. */
-  reserve([{ id, lane }]: Run, handler: string | undefined): Reservation | NoRoom {
-    const { chance, here } = this.#options;
+  poolOf(_lane: string, handler: string | undefined): string | undefined {
+    return handler !== undefined && this.handlers.isElsewhere(handler) ? POOL + handler : undefined;
+  }
+
+  /** Takes jobs that this node has no slot or no handler for. */
+  match(due: Matching): void {
+    const pools = due.pools().filter((name) => name.startsWith(POOL));
+    for (const { name, mayMove } of this.#options.here.poolsIn(due, { withSlots: false })) {
+      if (mayMove) pools.push(name);
+    }
+    if (pools.length > 0) {
+      due.take({ pools, count: WAKES_AT_ONCE_MAX }, (run) => this.#reserve(run));
+    }
+  }
+
+  /** This node has these handlers now. */
+  loaded(names: readonly string[]): void {
+    this.handlers.announce(names);
+    for (const [id, { handler }] of this.#guests) if (!names.includes(handler)) this.#dismiss(id);
+  }
+
+  /** Only a job whose handler this node lacks waits at a full node. */
+  #reserve([{ id, lane }]: Run): Reservation | NoRoom {
+    const { chance, here, slots } = this.#options;
+    const handler = handlerOfLane(lane);
+    const isHere = handler === undefined || here.knows(handler);
+    const refusal = this.#guests.has(id) ? "pass" : isHere && slots.check(baseLane(lane));
+    if (refusal) return refusal;
     if (handler === undefined) {
       const place = this.#selector.pick(this.#options.nodes.working());
       return place === undefined ? "no-slot" : this.#reservation(lane, place);
     }
     const offered = this.#offersIn.get(lane) ?? 0;
-    if (offered >= (hasKey(lane) ? OFFERS_MAX.key : OFFERS_MAX.lane)) return "no-lane";
+    if (offered >= (hasKey(lane) ? OFFERS_MAX.key : OFFERS_MAX.lane)) {
+      return isHere ? "pass" : "no-lane";
+    }
     const nodes = this.handlers.nodesWith(handler);
     const any = nodes.length > 0 && nodes[Math.floor(chance() * nodes.length)];
-    if (!any) return "no-lane";
-    if (this.#offers.size >= OFFERS_MAX.all) return "no-queue";
+    if (!any || this.#offers.size >= OFFERS_MAX.all) return "no-slot";
     const free = this.#selector.pick(nodes);
-    if (free === undefined && here.knows(handler)) return "no-lane";
+    if (free === undefined && isHere) return "no-slot";
     this.#offers.add(id);
     this.#offersIn.set(lane, offered + 1);
     const place = free ?? { node: any.name, boot: any.boot };
@@ -144,21 +187,28 @@ export class PeerRunner implements Runner {
     };
   }
 
-  /** The place of the first job in `run` that another node has offered; -1: there is none. */
-  firstGuestIn(run: Run): number {
-    return this.#guests.size === 0 ? -1 : run.findIndex(({ id }) => this.#guests.has(id));
+  /**
+   * Reserves slots of this node, also for a job that another node has offered. The wake-up of that lasts until its
+   * attempt has come, or won't.
+   */
+  reserveHere(run: Run): Reservation | NoRoom {
+    const room = this.#options.here.reserve(run);
+    // Such jobs are in their handler's lanes, and so are reserved one by one.
+    return typeof room === "string" || !this.#guests.has(run[0].id)
+      ? room
+      : this.#forGuest(run[0], room);
   }
 
-  /** Reserves a slot of this node for such a job. Its wake-up lasts until its attempt has come, or won't. */
-  reserveForGuest(entry: DueEntry): Reservation | NoRoom {
-    const room = this.#options.here.reserve([entry], handlerOfLane(entry.lane)) ?? "no-lane";
-    if (typeof room === "string") return room === "no-slot" ? "no-queue" : room;
+  #forGuest(entry: DueEntry, room: Reservation): Reservation {
     let hasRun = false;
     const run: Reservation["run"] = (effect) => (hasRun = true, room.run(effect));
     return {
       count: 1,
       start: room.start,
-      beforeWake: () => this.#hold(entry.id, { ...room, run }),
+      beforeWake: async () => {
+        const isRefused = await room.beforeWake?.(entry) === "again" && this.#guests.has(entry.id);
+        return isRefused ? "again" : await this.#hold(entry.id, { ...room, run });
+      },
       run,
       release: () => hasRun ? undefined : room.release(entry),
     };
@@ -243,10 +293,15 @@ export class PeerRunner implements Runner {
   #receive(entry: DueEntry): OfferAnswer | Promise<OfferAnswer> {
     const { clock, here, system } = this.#options;
     const { id, lane } = entry;
-    const isWelcome = system.mayWork && here.knows(handlerOfLane(lane) ?? "");
+    const handler = handlerOfLane(lane) ?? "";
+    const isWelcome = system.mayWork && here.knows(handler);
     if (!isWelcome || this.#guests.has(id) || this.#offers.has(id)) return "refused";
     return new Promise((answer) => {
-      this.#guests.set(id, { answer, timer: clock.after(OFFER_WAIT_MS, () => this.#dismiss(id)) });
+      this.#guests.set(id, {
+        handler,
+        answer,
+        timer: clock.after(OFFER_WAIT_MS, () => this.#dismiss(id)),
+      });
       system.enqueue(entry);
     });
   }

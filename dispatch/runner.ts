@@ -1,13 +1,19 @@
 /**
  * Runner: the interface of everything that runs jobs: this node, the other nodes, and remote workers.
  *
- * A runner takes due jobs by reserving room for them. Each is then woken with the reservation's message, and either
+ * A runner with free slots asks the matcher for due jobs of its pools, and reserves room for them. Each is then woken with the reservation's message, and either
  * its start is committed and it runs, or the room is given back. Reports go through {@link Attempts} on the node that
  * supervises the attempt.
  * @module
  */
 import type { DueEntry } from "../runtime/snapshot.ts";
-import type { NoRoom, Run, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
+import type {
+  Demand,
+  DueActors,
+  NoRoom,
+  Run,
+  WakeDecision,
+} from "../runtime/wakeups/wake_admission.ts";
 import type { AttemptOrder } from "../actors/job/attempt/attempt.ts";
 import type { JobEffect, RunEffect, StartMessage } from "../actors/job/messages.ts";
 
@@ -33,9 +39,19 @@ export interface Reservation {
   release(entry: DueEntry): void;
 }
 
+/** The matcher, as runners use it. */
+export interface Matching extends Pick<DueActors, "pools" | "sizeOf"> {
+  take(
+    demand: Pick<Demand, "pools" | "count">,
+    reserve: (run: Run, pool: string) => Reservation | NoRoom,
+  ): void;
+}
+
 export interface Runner {
-  /** `handler`: that of the jobs' lane, if it has one. Undefined: such jobs are not for this runner. */
-  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined;
+  /** The pool of a lane; undefined: its jobs are not for this runner. `handler`: that of the lane, if it has one. */
+  poolOf(lane: string, handler: string | undefined): string | undefined;
+  /** Takes the due jobs for which it has room. */
+  match(due: Matching): void;
   /** Stops an attempt. */
   abort(effect: AbortEffect): void;
   /** Ends an attempt that should be running and is not (dispatch.X4). */

@@ -2,7 +2,7 @@
  * SandboxGate: lets a job start only when there is a sandbox for it.
  *
  * Intuition: a job that is woken asks for a sandbox before its start is stored. If one may come within a moment, the job
- * keeps its slot and is woken again. Otherwise it waits in its handler's lane, which is shut until a sandbox is free.
+ * keeps its slot and is woken again. Otherwise it waits in its handler's lane, whose jobs the node doesn't ask for until a sandbox is free.
  *
  * Invariants: dispatch.WG1. A job keeps its slot for one such moment per wake-up. dispatch.WG2. A sandbox that is held
  * for a job which does not start is given up.
@@ -23,11 +23,9 @@ export class SandboxGate {
   readonly #next = new Map<string, Promise<void> | "lane">();
   /** Jobs that have had their moment (dispatch.WG1). */
   readonly #waited = new Set<string>();
-  /** Lanes that were refused. */
-  readonly #shut = new Set<string>();
 
-  /** `open` is called for a lane that may get a sandbox now. */
-  constructor(private readonly open: (lane: string) => void) {}
+  /** `vacancy` is to be called when a sandbox has become free. */
+  constructor(readonly vacancy: () => void) {}
 
   /** Connects the executor's sandboxes; without any, every job may start. */
   join(sandboxes: Sandboxes | undefined): void {
@@ -39,23 +37,9 @@ export class SandboxGate {
     return this.#sandboxes?.shortageOf(need) ?? null;
   }
 
-  /** Tells whether `lane`, which is that of the handler `name`, must stay shut. */
-  refuses(lane: string, name: string): boolean {
-    if (this.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) === null) return false;
-    this.#shut.add(lane);
-    return true;
-  }
-
-  /** A job of that lane has got a slot: the free sandbox is its own. */
+  /** A job in the lane of the handler `name` has got a slot: the free sandbox is its own. */
   admitted({ id, lane }: DueEntry, name: string): void {
     this.#sandboxes?.recall({ jobId: id, name, exclusive: isAtMostOnceLane(lane) });
-  }
-
-  /** A sandbox has become free. */
-  vacancy(): void {
-    const lanes = [...this.#shut];
-    this.#shut.clear();
-    for (const lane of lanes) this.open(lane);
   }
 
   /** Asks for a sandbox for a job that could otherwise start now. */

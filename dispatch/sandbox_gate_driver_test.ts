@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { actorId } from "../runtime/ids.ts";
 import type { DueEntry } from "../runtime/snapshot.ts";
-import { handlerOfLane } from "../actors/job/codec.ts";
 import type { JobState } from "../actors/job/state.ts";
 import { indexingOf } from "../actors/job/stored/indexing.ts";
 import { jobIn, specOf } from "../actors/job/testing/samples.ts";
@@ -14,29 +13,19 @@ function entryOf(waiting: JobState["waiting"], delivery: JobState["spec"]["deliv
   return { id: actorId(JOB.jobId), lane: indexingOf(job).lane, wakeAtMs: 0, rank: 0 };
 }
 
-/** A gate whose sandboxes are always about to start, and short for at-most-once jobs. */
+/** A gate whose sandboxes are always about to start. */
 function setup() {
-  const opened: string[] = [];
   const released: string[] = [];
-  const gate = new SandboxGate((lane) => opened.push(lane));
+  const gate = new SandboxGate(() => {});
   gate.join({
     claim: () => Promise.resolve(),
     expect: () => {},
     recall: () => {},
     release: (jobId) => released.push(jobId),
-    shortageOf: ({ exclusive }) => exclusive ? "all are in use" : null,
+    shortageOf: () => null,
   });
-  return { gate, opened, released };
+  return { gate, released };
 }
-
-Deno.test("SandboxGate shuts the lane of a handler's at-most-once jobs, and not that of its others", () => {
-  const { gate, opened } = setup();
-  const lanes = [entryOf("handler", "at-most-once").lane, entryOf("handler", "at-least-once").lane];
-  assert.deepEqual(lanes.map(handlerOfLane), [JOB.name, JOB.name]);
-  assert.deepEqual(lanes.map((lane) => gate.refuses(lane, JOB.name)), [true, false]);
-  gate.vacancy();
-  assert.deepEqual(opened, lanes.slice(0, 1));
-});
 
 Deno.test("SandboxGate lets a job wait once with its slot, then returns it to its lane (dispatch.WG1, dispatch.WG2)", async () => {
   const { gate, released } = setup();

@@ -10,11 +10,13 @@
  * dispatch.Q2. Every reservation ends once: in a run, or by `settled`. dispatch.Q3. A paused queue gets no new reservation.
  *   dispatch.Q4. A queue with a cluster-wide limit gets only the slots that its permits allow, and returns permits that
  *       it does not use.
+ *   dispatch.Q5. A job whose permit is being claimed keeps its slot, and its room under all other limits, until the
+ *       answer: otherwise jobs that need no claim would take every turn of its key and queue.
  * @module
  */
-import type { Admission } from "../actors/limiter/local/admission.ts";
+import type { Refusal } from "../actors/limiter/limits.ts";
+import type { Admission, JobsAhead, LimitReached } from "../actors/limiter/local/admission.ts";
 import { laneWithoutKey } from "../runtime/snapshot.ts";
-import type { NoRoom } from "../runtime/wakeups/wake_admission.ts";
 
 /** A queue's limits; none: only the node's slots bound it. */
 export interface QueueSlotLimits {
@@ -35,13 +37,31 @@ const OPEN: QueueSlotLimits = { paused: false, concurrency: null };
 export type GroupsOf = (line: string) => readonly string[];
 const NONE: readonly string[] = [];
 const NO_GROUPS: GroupsOf = () => NONE;
+const NONE_AHEAD: JobsAhead = () => 0;
+/** Answers that a job waits for: one may be to an earlier claim, and its namespace has its own limiter. */
+const CLAIMS_MAX = 4;
+
+/** A limit on the attempts of a lane. */
+export interface LaneLimit {
+  /** The key's lane, the queue, or its group. */
+  readonly name: string;
+  /** Infinity: it is only a rate. */
+  readonly concurrency: number;
+  /** How many more attempts it allows this node now. */
+  readonly room: number;
+}
 
 /** The queues' limits and counts, which attempts on the node and on remote workers have in common. */
 class QueueCounts {
   readonly limits = new Map<string, QueueSlotLimits>();
   /** Slots taken in each queue, and in each lane of a key. */
   readonly taken = new Map<string, number>();
+  /** In the same way, the jobs that wait for a claim. They are not in `taken`, which limiters are told of. */
+  readonly claiming = new Map<string, number>();
+  /** The queues that each group has refused. */
+  readonly refused = new Map<string, Set<string>>();
   admission: Admission | null = null;
+  onFreed: (lane: string) => void = () => {};
   isPausedWithOthers: (line: string) => boolean = () => false;
 }
 
@@ -56,7 +76,7 @@ export class Slots {
   constructor(
     readonly total: number,
     apart: Readonly<Record<string, number>> = {},
-    private readonly groupsOf: GroupsOf = NO_GROUPS,
+    readonly groupsOf: GroupsOf = NO_GROUPS,
   ) {
     this.#dedicated = new Map(Object.entries(apart));
   }
@@ -71,6 +91,22 @@ export class Slots {
   /** Connects the permits; without them, cluster-wide limits are applied to this node alone. */
   join(admission: Admission): void {
     this.#queues.admission = admission;
+  }
+
+  /** `listener` is called with each lane or queue whose limits may have room again. */
+  onFreed(listener: (lane: string) => void): void {
+    this.#queues.onFreed = listener;
+  }
+
+  /** There may be room under the limits of this lane, queue or group. */
+  freed(name: string): void {
+    const { onFreed, refused } = this.#queues;
+    onFreed(name);
+    if (refused.size === 0) return;
+    for (const group of [name, ...this.groupsOf(laneWithoutKey(name))]) {
+      refused.get(group)?.forEach((line) => onFreed(line));
+      refused.delete(group);
+    }
   }
 
   /** Attempts under way. */
@@ -98,37 +134,64 @@ export class Slots {
     return this.#queues.taken.get(name) ?? 0;
   }
 
-  /**
-   * Reserves up to `wanted` slots for due jobs of a lane, and returns how many (dispatch.Q1, dispatch.Q3). `no-slot`:
-   * only the node's slots keep them waiting, so another node's would do.
-   */
-  reserve(lane: string, wanted = 1): number | NoRoom {
-    const line = laneWithoutKey(lane);
-    const limits = this.#queues.limits.get(line) ?? OPEN;
-    if (limits.paused || this.#queues.isPausedWithOthers(line)) return "no-queue";
-    let room = Math.min(wanted, this.#freeFor(line));
-    if (room <= 0) {
-      const isLimited = concurrencyOf(lane, limits) !== null || this.#isLimited(line);
-      return isLimited || this.#dedicated.has(line) ? "no-queue" : "no-slot";
-    }
-    room = Math.min(room, this.#leftIn(line, limits.concurrency));
-    if (room <= 0) return "no-queue";
-    if (line !== lane) room = Math.min(room, this.#leftIn(lane, concurrencyOf(lane, limits)));
-    if (room <= 0) return "no-lane";
-    // Permits are taken one at a time (dispatch.Q4).
-    const { admission } = this.#queues;
-    for (const group of this.groupsOf(line)) {
-      const { concurrency, shared } = this.#queues.limits.get(group) ?? OPEN;
-      room = Math.min(room, this.#leftIn(group, concurrency), shared ? 1 : Infinity);
-      if (room <= 0 || shared && (admission?.admit(group) ?? "held") !== "held") return "no-queue";
-    }
-    if (limits.shared) {
-      const permit = admission?.admit(lane) ?? "held";
-      if (permit !== "held") return permit;
-      room = 1;
-    }
-    this.force(lane, room);
+  /** Tells whether the queue has slots of its own. */
+  isDedicated(line: string): boolean {
+    return this.#dedicated.has(line);
+  }
+
+  /** Reserves up to `wanted` slots for jobs of a lane, and returns how many (dispatch.Q1, dispatch.Q3). */
+  reserve(lane: string, wanted = 1): number | LimitReached | "no-slot" | "claiming" {
+    const free = this.freeFor(laneWithoutKey(lane));
+    if (free <= 0) return "no-slot";
+    const room = this.#admit(lane, { wanted: Math.min(wanted, free), ahead: this.#ahead });
+    if (typeof room === "number") this.force(lane, room);
     return room;
+  }
+
+  /** After `claiming`: keeps one slot until the answer, and then reserves it if there is a permit (dispatch.Q5). */
+  claim(lane: string, done: (isReserved: boolean) => void, claims = 1): void {
+    const { admission, claiming } = this.#queues;
+    this.#reserved++;
+    this.#countIn(lane, 1, claiming);
+    admission?.afterClaims(this.sharedOf(lane), () => {
+      this.#reserved--;
+      this.#countIn(lane, -1, claiming);
+      const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
+      if (room === "claiming" && claims < CLAIMS_MAX) return this.claim(lane, done, claims + 1);
+      if (room === 1) this.force(lane);
+      // First, so that a job without a permit is back in its lane before the next one is chosen.
+      done(room === 1);
+      this.freed(lane);
+    });
+  }
+
+  /** The limit that is known to keep jobs of this lane from starting now; null: none. It changes nothing. */
+  refusalOf(lane: string): Refusal | null {
+    if (this.#namesOf(lane).some((name) => this.#leftIn(name) <= 0)) return "concurrency";
+    return this.sharedOf(lane).map((name) => this.#queues.admission?.refusalOf(name))
+      .find(Boolean) ?? null;
+  }
+
+  /** Refuses the lane if it is paused or known to be at a limit, but reserves and claims nothing. */
+  check(lane: string): LimitReached | undefined {
+    if (this.#isPaused(laneWithoutKey(lane))) return "no-queue";
+    if (!this.countsAttempts(lane) || this.refusalOf(lane) === null) return undefined;
+    const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
+    // Its next start has come in this very moment.
+    if (typeof room === "number") this.#returnPermits(lane);
+    return room === "no-lane" || room === "no-queue" ? room : undefined;
+  }
+
+  /** The lane's limit that has the least room, and of such the widest; undefined: it has none. */
+  tightestOf(lane: string): LaneLimit | undefined {
+    if (!this.countsAttempts(lane)) return undefined;
+    let tightest: LaneLimit | undefined;
+    for (const name of this.#namesOf(lane)) {
+      const room = Math.min(this.#leftIn(name), this.#queues.admission?.roomIn(name) ?? Infinity);
+      if (Math.max(1, room) >= (tightest?.room ?? Infinity)) continue;
+      tightest = { name, room, concurrency: this.#concurrencyOf(name) };
+    }
+    return tightest;
   }
 
   /** Reserves slots whatever the limits say, for attempts that are running already. */
@@ -154,7 +217,8 @@ export class Slots {
   settled(lane: string): void {
     this.#reserved--;
     this.#countIn(lane, -1);
-    for (const name of this.sharedOf(lane)) this.#queues.admission?.returned(name);
+    this.#returnPermits(lane);
+    this.freed(lane);
   }
 
   /** A reserved slot is now that of an attempt. */
@@ -168,10 +232,11 @@ export class Slots {
     this.#running--;
     this.#countIn(lane, -1);
     for (const name of this.sharedOf(lane)) this.#queues.admission?.freed(name);
+    this.freed(lane);
   }
 
   /** The node's free slots, or those that the queue has instead. */
-  #freeFor(line: string): number {
+  freeFor(line: string): number {
     const own = this.#dedicated.get(line);
     if (own !== undefined) return own - this.takenIn(line);
     let takenApart = 0;
@@ -179,8 +244,60 @@ export class Slots {
     return this.total - this.taken + takenApart;
   }
 
-  #leftIn(name: string, concurrency: number | null): number {
-    return concurrency === null ? Infinity : concurrency - this.takenIn(name);
+  readonly #ahead: JobsAhead = (name) => this.#queues.claiming.get(name) ?? 0;
+
+  /** How many jobs of the lane its limits allow. Their permits are taken, one at a time (dispatch.Q4). */
+  #admit(
+    lane: string,
+    { wanted, ahead }: { readonly wanted: number; readonly ahead: JobsAhead },
+  ): number | LimitReached | "claiming" {
+    if (this.#isPaused(laneWithoutKey(lane))) return "no-queue";
+    if (!this.countsAttempts(lane)) return wanted;
+    let room = wanted;
+    for (const name of this.#namesOf(lane)) {
+      room = Math.min(room, this.#leftIn(name) - ahead(name));
+      if (room <= 0) return this.#refusedBy(name, lane);
+    }
+    // Groups first: they have no rates, so nothing is used up if the lane is refused.
+    for (const name of this.sharedOf(lane).toReversed()) {
+      const permit = this.#queues.admission?.admit(name, ahead) ?? "held";
+      if (permit === "held") room = 1;
+      else return permit === "claiming" || name === lane ? permit : this.#refusedBy(name, lane);
+    }
+    return room;
+  }
+
+  #refusedBy(name: string, lane: string): LimitReached {
+    const { refused } = this.#queues;
+    const line = laneWithoutKey(lane);
+    if (name === line) return "no-queue";
+    if (name === lane) return "no-lane";
+    refused.set(name, (refused.get(name) ?? new Set<string>()).add(line));
+    return "no-queue";
+  }
+
+  #returnPermits(lane: string): void {
+    for (const name of this.sharedOf(lane)) this.#queues.admission?.returned(name);
+  }
+
+  #isPaused(line: string): boolean {
+    return this.#queues.limits.get(line)?.paused || this.#queues.isPausedWithOthers(line);
+  }
+
+  /** The groups of the lane's queue, that queue, and its key. */
+  #namesOf(lane: string): string[] {
+    const line = laneWithoutKey(lane);
+    return line === lane ? [...this.groupsOf(line), line] : [...this.groupsOf(line), line, lane];
+  }
+
+  #concurrencyOf(name: string): number {
+    const line = laneWithoutKey(name);
+    const limits = this.#queues.limits.get(line) ?? OPEN;
+    return (name === line ? limits.concurrency : concurrencyOf(name, limits)) ?? Infinity;
+  }
+
+  #leftIn(name: string): number {
+    return this.#concurrencyOf(name) - this.takenIn(name);
   }
 
   /** This lane, and the groups of its queue, as far as their limits are cluster-wide. */
@@ -191,18 +308,18 @@ export class Slots {
     return [...(isShared(line) ? [lane] : []), ...this.groupsOf(line).filter(isShared)];
   }
 
-  #countIn(lane: string, by: number): void {
-    this.#count(lane, by);
+  #countIn(lane: string, by: number, counts = this.#queues.taken): void {
+    add(counts, lane, by);
     const line = laneWithoutKey(lane);
-    if (line !== lane) this.#count(line, by);
-    for (const group of this.groupsOf(line)) this.#count(group, by);
+    if (line !== lane) add(counts, line, by);
+    for (const group of this.groupsOf(line)) add(counts, group, by);
   }
+}
 
-  #count(name: string, by: number): void {
-    const count = (this.#queues.taken.get(name) ?? 0) + by;
-    if (count > 0) this.#queues.taken.set(name, count);
-    else this.#queues.taken.delete(name);
-  }
+function add(counts: Map<string, number>, name: string, by: number): void {
+  const count = (counts.get(name) ?? 0) + by;
+  if (count > 0) counts.set(name, count);
+  else counts.delete(name);
 }
 
 function concurrencyOf(lane: string, limits: QueueSlotLimits): number | null {

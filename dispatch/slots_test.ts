@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fc } from "../runtime/testing/fast_check.ts";
-import type { AdmissionResult } from "../runtime/wakeups/wake_admission.ts";
+import type { PermitAnswer } from "../actors/limiter/local/admission.ts";
 import { Slots } from "./slots.ts";
 
 const A = "job/a";
@@ -21,7 +21,7 @@ Deno.test("reserve() respects a lane's concurrency and does not affect other lan
   assert.deepEqual([slots.reserve(A, 5), slots.reserve(A)], [2, "no-queue"]);
   assert.equal(slots.reserve("job/b"), 1);
   slots.limit(A, { paused: false, concurrency: 9 });
-  assert.equal(slots.reserve(A), "no-queue", "another node's slot would not do");
+  assert.equal(slots.reserve(A), "no-slot");
 });
 
 Deno.test("reserve() refuses a paused lane; running attempts go on (dispatch.Q3)", () => {
@@ -71,7 +71,7 @@ Deno.test("whatever happens, the number of slots stays right (dispatch.Q1, dispa
     const [reserved, running] = [[], []] as [string[], string[]];
     const lanes = () => [...reserved, ...running];
     const refusalOf = (lane: string) => {
-      if (lanes().length >= 5) return lane === "job/b" ? "no-slot" : "no-queue";
+      if (lanes().length >= 5) return "no-slot";
       if (lane === "job/b") return undefined;
       if (lanes().filter((each) => each !== "job/b").length >= 3) return "no-queue";
       if (lane !== A && lanes().filter((each) => each === lane).length >= 2) return "no-lane";
@@ -100,7 +100,7 @@ Deno.test("a lane with slots of its own takes none of the node's slots, and wait
   const own = "job/own";
   const slots = new Slots(1, { [own]: 2 });
   assert.deepEqual([slots.reserve(A), slots.reserve(own, 3)], [1, 2]);
-  assert.deepEqual([slots.reserve(A), slots.reserve(own)], ["no-slot", "no-queue"]);
+  assert.deepEqual([slots.reserve(A), slots.reserve(own)], ["no-slot", "no-slot"]);
   slots.began();
   slots.settled(A);
   assert.equal(slots.reserve(A), 1, "what runs apart leaves the slots free");
@@ -119,7 +119,7 @@ Deno.test("queues of one group share its limit; other queues are not affected (d
   assert.equal(slots.reserve("job/b3"), "no-queue");
   assert.equal(slots.reserve(A), 1);
   slots.began();
-  assert.equal(slots.reserve("job/b3"), "no-queue", "another node's slot would not do");
+  assert.equal(slots.reserve("job/b3"), "no-slot");
   slots.ended("job/b1");
   assert.equal(slots.reserve("job/b3"), 1);
   assert.equal(slots.takenIn("job/group"), 2);
@@ -130,10 +130,13 @@ Deno.test("queues of one group share its limit; other queues are not affected (d
 
 Deno.test("a group with a cluster-wide limit needs permits, and gets unused ones back (dispatch.Q4)", () => {
   const told: string[] = [];
-  const room = { admit: "held" as AdmissionResult };
+  const room = { admit: "held" as PermitAnswer };
   const slots = new Slots(10, {}, () => ["job/group"]);
   slots.join({
     admit: (lane) => (told.push(`admit ${lane}`), room.admit),
+    afterClaims: () => {},
+    roomIn: () => 1,
+    refusalOf: () => null,
     returned: (lane) => told.push(`returned ${lane}`),
     freed: (lane) => told.push(`freed ${lane}`),
   });
@@ -153,6 +156,41 @@ Deno.test("a group with a cluster-wide limit needs permits, and gets unused ones
   slots.limit(A, { paused: true, concurrency: null });
   assert.equal(slots.reserve(A), "no-queue");
   assert.equal(told.length, 5, "nothing is asked for a line that is paused");
+});
+
+Deno.test("a job keeps its slot and its queue's room while its permit is claimed (dispatch.Q5)", () => {
+  for (const answer of ["held", "no-lane"] as const) {
+    const slots = new Slots(10);
+    let permit: PermitAnswer = "claiming";
+    let answered = () => {};
+    slots.join({
+      admit: (lane) => lane === A ? "held" : permit,
+      afterClaims: (_, then) => answered = then,
+      roomIn: () => 0,
+      refusalOf: () => null,
+      returned: () => {},
+      freed: () => {},
+    });
+    slots.limit(A, { paused: false, concurrency: 1, shared: true });
+    const results: boolean[] = [];
+    assert.equal(slots.reserve("job/a/k"), "claiming");
+    slots.claim("job/a/k", (isReserved) => results.push(isReserved));
+    assert.deepEqual([slots.reserve(A), slots.taken, slots.takenIn(A)], ["no-queue", 1, 0]);
+    permit = answer;
+    answered();
+    assert.deepEqual(results, [answer === "held"]);
+    assert.deepEqual([slots.reserve(A), slots.taken], [answer === "held" ? "no-queue" : 1, 1]);
+  }
+});
+
+Deno.test("room in a group is reported for the queues that it has refused", () => {
+  const slots = new Slots(10, {}, () => ["job/group"]);
+  const freed: string[] = [];
+  slots.onFreed((lane) => freed.push(lane));
+  slots.limit("job/group", { paused: false, concurrency: 1 });
+  assert.deepEqual([slots.reserve(A), slots.check("job/b/key")], [1, "no-queue"]);
+  slots.settled(A);
+  assert.deepEqual(freed, [A, "job/b"]);
 });
 
 Deno.test("countsAttempts() tells lanes whose attempts a limit counts, alone or in a group", () => {

@@ -8,19 +8,19 @@ import { type FeatureParts, installFeatures } from "../actors/features.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
 import { jobBehaviour } from "../actors/job/behaviour.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
+import { type IsForWorkers, withRoutedJobs } from "../actors/job/worker_lanes.ts";
 import { limiterBehaviour } from "../actors/limiter/behaviour.ts";
 import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
 import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
-import { hasKey } from "../runtime/snapshot.ts";
+import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
-import type { NodeSystem } from "../runtime/system/node_system.ts";
 
 export interface ActorsOptions
   extends
-    Omit<FeatureNode, "partsOf">,
+    Omit<FeatureNode, "partsOf" | "isForWorkers">,
     Pick<AttemptsOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision">,
     Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch"> {
   readonly claimant: Claimant;
@@ -32,6 +32,8 @@ export interface ActorsOptions
 export interface NodeActors {
   readonly features: FeatureParts;
   readonly dispatcher: Dispatcher;
+  readonly isForWorkers: IsForWorkers;
+  readonly waitCauses: WaitCauses;
   readonly attempts: Attempts;
   readonly workers: RemoteWorkers;
   /** This node's permits of cluster-wide limits. */
@@ -48,21 +50,22 @@ interface ClaimCall {
 export function hostActors(options: ActorsOptions): NodeActors {
   const { host, slots, claimant, beginTrace, isOrdered } = options;
   const { clock, log, nodes, system, events } = host;
-  const features = installFeatures(options);
-  const capacityFreed = (lane: string) => capacityFreedFor(system, lane);
+  const isForWorkers: IsForWorkers = (job) => dispatcher.isForWorkers(job);
+  const features = installFeatures({ ...options, isForWorkers });
   const toJob: AttemptsOptions["signal"] = (id, message, settle) =>
     system.signal({ kind: JOB_KIND, id }, message, settle as never);
   const signal = options.interceptSignals?.(toJob) ?? toJob;
-  const shared = { ...options, clock, log, nodes, system, events, capacityFreed, signal };
+  const shared = { ...options, clock, log, nodes, system, events, signal };
   const permits = new PermitsDriver({
     clock,
     system,
-    capacityFreed,
+    capacityFreed: (name) => slots.freed(name),
     instance: claimant.boot,
     taken: (name) => slots.takenIn(name),
     trusted: () => system.hasValidLease,
   });
   slots.join(permits);
+  slots.onFreed((lane) => system.capacityFreed(lane));
   const attempts = new Attempts({
     ...shared,
     isInCluster: !nodes.isAlone,
@@ -86,17 +89,23 @@ export function hostActors(options: ActorsOptions): NodeActors {
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
+    isForWorkers,
     events,
     beginTrace,
   });
   host.register({
-    behaviour: withTurns(jobs, isOrdered),
+    behaviour: withTurns(withRoutedJobs(jobs, isForWorkers), isOrdered),
     perform: (effect, snapshot) => dispatcher.perform(effect, snapshot),
     afterEffects: () => dispatcher.publish(),
     admission: dispatcher,
   });
   hostLimiters(host, { permits, workers });
-  return { features, dispatcher, attempts, workers, permits };
+  const waitCauses = new WaitCauses({
+    nodes,
+    owns: (id) => system.ownsShardOf(id),
+    causeOf: (lane) => dispatcher.causeOf(lane),
+  });
+  return { features, dispatcher, isForWorkers, waitCauses, attempts, workers, permits };
 }
 
 function hostLimiters(
@@ -114,12 +123,4 @@ function hostLimiters(
       for (const { boot, gates } of calls) tell(boot, { queue, gates });
     },
   });
-}
-
-/**
- * There may be capacity in a lane. Other lanes of its queue were refused because of their own keys, for which nothing
- * has changed.
- */
-function capacityFreedFor(system: NodeSystem, name: string): void {
-  system.capacityFreed(hasKey(name) ? name : undefined);
 }

@@ -121,7 +121,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     whyNoWaits: () => versions.refusal("waits")?.message ?? null,
     hasRevision: () => versions.allows("workflows-2"),
   });
-  const { features, workers, permits } = actors;
+  const { features, workers, permits, isForWorkers } = actors;
   applyQueues(queues, config, { slots, permits, system, alone: nodes.isAlone });
 
   const declarations = new NodeDeclarations({
@@ -133,7 +133,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   });
   const retries = new Map<string, RetryPolicy>();
   const parts = { config, clock, system, versions, quotas, queues, feed, retries };
-  const submissions = submissionsOf({ ...parts, queueOf: declarations.queueOf });
+  const submissions = submissionsOf({ ...parts, isForWorkers, queueOf: declarations.queueOf });
   workers.leases.join(workerHooks({ submissions, metrics, traces }));
   return {
     ...options,

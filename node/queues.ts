@@ -72,7 +72,7 @@ export function applyQueues(
   queues.onChange((settings, version) => {
     if (!isQueuePattern(settings.name)) return applyQueueSettings(parts, settings, version);
     parts.slots.pauseWhere((line) => queues.pausedBy(queueOfLane(line) ?? "") !== undefined);
-    parts.system.capacityFreed();
+    parts.system.limitsChanged();
   });
 }
 
@@ -100,7 +100,7 @@ export function applyQueueSettings(
     shared: hasAnyLimit(shared),
   });
   permits.limit(line, shared);
-  system.capacityFreed(line);
+  system.limitsChanged();
 }
 
 function sharedOf({ concurrency, rate }: RunLimits, alone: boolean): RunLimits {

@@ -21,6 +21,7 @@ import type { Draft, Snapshot } from "../runtime/snapshot.ts";
 import { NodeSystem } from "../runtime/system/node_system.ts";
 import { settle, VirtualClock } from "../runtime/testing/virtual_clock.ts";
 import { claimantOf, ControlledStore } from "../runtime/testing/controlled_store.ts";
+import { forAllKinds } from "../runtime/testing/due_model.ts";
 
 const SHARDS = 4;
 /** More than one page of a search. */
@@ -70,7 +71,7 @@ function nodeOn(wire: ControlledStore, clock: VirtualClock) {
     shards: SHARDS,
     chance: () => 0.5,
     log: () => {},
-    admission: { reserve: () => "no-queue", wakeEnded: () => {} },
+    admission: forAllKinds({ reserve: () => "no-slot", wakeEnded: () => {} }),
   });
   const recurrences = new Recurrences();
   system.register(

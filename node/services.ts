@@ -54,12 +54,10 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       quotas,
       handlers,
       missing,
-      refusalOf: (lane) => options.permits.refusalOf(lane),
-      sandboxShortageOf: (need) => options.dispatcher.here.sandboxes.shortageOf(need),
+      waitCauses: options.waitCauses,
       submitting: metrics && (() => metrics.jobs.submitting()),
       versions: options.cluster?.versions,
-      isForWorkers: ({ name, queue }) =>
-        options.workers.registry.serves(name, queue) && !options.dispatcher.hasHandler(name),
+      isForWorkers: options.isForWorkers,
     }),
     workers: new WorkerService({
       system,

@@ -212,7 +212,7 @@ export const PERMIT_IDLE_MS = 2_000;
 export const PERMIT_IDLE_WANTED_MS = 150;
 /** Starts that no job waited for in this long are returned, ms. */
 export const RATE_IDLE_MS = 200;
-/** A node wants permits that some job was refused within this time, ms: waiting jobs are tried at least once a second. */
+/** A node wants permits that some job was refused within this time, ms. */
 export const PERMIT_DEMAND_MS = 1_500;
 /** How often a node claims permits again after it got none, ms; it is notified when some become free. */
 export const PERMIT_POLL_MS = 1_000;
@@ -224,7 +224,9 @@ export const PERMIT_TRUST_MS = 2_000;
 export const CLAIM_GATES_MAX = 256;
 /** A claim without an answer is given up after this long, ms. */
 export const CLAIM_DEADLINE_MS = 2_000;
-/** Keys whose permits or requests a node remembers; more wait for a rescan. */
+/** A job keeps its slot for this long while its permit is claimed, ms: a limiter that takes longer is probably moving. */
+export const CLAIM_WAIT_MS = 250;
+/** Keys whose permits or requests a node remembers; more wait until one is dropped. Throttled keys don't count. */
 export const PERMIT_GATES_MAX = 8_192;
 
 // Membership ------------------------------------------------------------------------------------
@@ -366,7 +368,7 @@ invariant(
   "who loses its permits must have stopped using them",
 );
 invariant(
-  WINDOW_RESCAN_MS < PERMIT_DEMAND_MS && PERMIT_POLL_MS * 2 < WANT_KEPT_MS &&
+  PERMIT_REVIEW_MS < PERMIT_DEMAND_MS && PERMIT_POLL_MS * 2 < WANT_KEPT_MS &&
     PERMIT_RENEW_MS < HOLDER_SILENT_MS,
   "what a node says must count until it says it again",
 );

@@ -5,6 +5,7 @@
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { type Feature, idsEndingIn } from "../feature.ts";
 import { JOB_KIND } from "../job/codec.ts";
+import { withRoutedJobs } from "../job/worker_lanes.ts";
 import { withOrderedJobs } from "../order/turns.ts";
 import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
@@ -19,7 +20,7 @@ const AWAKE_MAX = 128;
 export const flowFeature = {
   kinds: { [FLOW_KIND]: { read: readFlow } },
   reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
-  install({ host, report, isOrdered }) {
+  install({ host, report, isOrdered, isForWorkers }) {
     const { system, clock } = host;
     const driver = new FlowDriver({
       clock,
@@ -34,7 +35,10 @@ export const flowFeature = {
         system.signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
     });
     host.register({
-      behaviour: withOrderedJobs(flowBehaviourWith(report), isOrdered),
+      behaviour: withOrderedJobs(
+        withRoutedJobs(flowBehaviourWith(report), isForWorkers),
+        isOrdered,
+      ),
       perform: (effect, snapshot) => driver.perform(effect, snapshot),
       admission: AWAKE_MAX,
     });

@@ -38,7 +38,7 @@ import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
-import { type JobStep, refused, unchanged } from "./step.ts";
+import { type JobStep, refused, unchanged, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
@@ -48,6 +48,7 @@ import { receiveSignal, withUnreadLogged } from "./waits/signals.ts";
 import { isUndoing } from "./waits/state.ts";
 import { beginUndo, storeUndo } from "./waits/undo.ts";
 import { endSleep, reportWaits, resume, storeItems } from "./waits/waiting.ts";
+import { type IsForWorkers, routed } from "./worker_lanes.ts";
 
 /** Options of the job's behaviour. */
 export interface JobOptions {
@@ -57,6 +58,8 @@ export interface JobOptions {
   readonly startOf?: (id: ActorId) => StartMessage | undefined;
   /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
+  /** Absent: none is. */
+  readonly isForWorkers?: IsForWorkers;
   /** Asks this node for a sandbox for a job that is about to start; absent: there always is one. */
   readonly claimSandbox?: ((job: StartingJob) => SandboxAnswer) | undefined;
   /** Who hears of its changes; absent: nobody. */
@@ -71,6 +74,7 @@ export function jobBehaviour(
     armAheadMs = ARM_AHEAD_MS,
     startOf,
     hasHandler = () => true,
+    isForWorkers,
     claimSandbox,
     events,
     beginTrace,
@@ -84,7 +88,8 @@ export function jobBehaviour(
     receive: (job, message, context) => {
       const received = receive(job, message, context, terms);
       if (received.state === job) return received;
-      const step = withAftermath(withChangedBy(received, message), job, context);
+      const changed = withAftermath(withChangedBy(received, message), job, context);
+      const step = withState(changed, routed(changed.state, isForWorkers));
       if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });

@@ -24,6 +24,7 @@ export {
   label,
   LABEL_WAITS_FOR_HANDLER,
   laneOf,
+  laneOfJob,
   levelOfLane,
   parseTally,
   PURGED_EXPIRE_AT_MS,

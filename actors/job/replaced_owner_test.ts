@@ -8,6 +8,7 @@ import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob } from "./codec.ts";
 import type { JobMessage } from "./messages.ts";
 import { specOf } from "./testing/samples.ts";
+import { forAllKinds } from "../../runtime/testing/due_model.ts";
 
 const JOB = { kind: "job", id: actorId("job-1") };
 
@@ -23,7 +24,7 @@ async function endAtOldNode({ isChecked }: { isChecked: boolean }): Promise<void
       claimant: claimantOf(boot),
       shards: 1,
       chance: () => 0.5,
-      admission: { reserve: () => 1, wakeEnded: () => {} },
+      admission: forAllKinds({ reserve: () => 1, wakeEnded: () => {} }),
       log: () => {},
     });
     system.register(jobBehaviour(), (effect) => {

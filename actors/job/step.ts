@@ -39,6 +39,15 @@ export function transitionTo(
   };
 }
 
+/** `step`, with another state as its result. */
+export function withState(step: JobStep, state: JobState): JobStep {
+  if (state === step.state) return step;
+  const effects = step.effects.map((one) =>
+    one.kind === "changed" ? { ...one, after: state } : one
+  );
+  return { ...step, state, effects };
+}
+
 /** `step`, with further actors to insert. */
 export function withInserts(step: JobStep, inserts: readonly Omit<Draft, "shard">[]): JobStep {
   const { carries } = step;

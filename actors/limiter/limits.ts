@@ -8,6 +8,7 @@ export interface Rate {
   readonly limit: number;
   /** ms. */
   readonly perMs: number;
+  readonly burst?: number;
 }
 
 /** Limits of a queue, or of one key of it. */

@@ -9,7 +9,7 @@
  * attempt is counted even if the limiter did not know of it, and its permit is not reused. limiter.LG2. A node's
  * permits are never given to another before that node reported that it keeps fewer, or has ended: its session lapsed,
  * and it has sent nothing for a while. limiter.LG3. A request counts until its node changes it, or sends nothing for
- * `WANT_KEPT_MS`.
+ * `WANT_KEPT_MS`. limiter.LG4. When starts are returned, the nodes that have lately claimed some are called.
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -62,7 +62,11 @@ export function handleClaim(
     askedMs: claim.starts > 0 ? scene.nowMs : before?.askedMs ?? 0,
     heardMs: scene.nowMs,
   };
-  const keeps = holder.held > 0 || holder.want > 0 || claim.starts > 0;
+  const keeps = holder.held > 0 || holder.want > 0 || isRival(holder, scene.nowMs);
+  // They would wait for the next start that they were told of (limiter.LG4).
+  const throttled = claim.unused.length > 0
+    ? others.filter((one) => isRival(one, scene.nowMs))
+    : [];
   return {
     state: {
       holders: keeps ? [...others, holder] : others,
@@ -79,7 +83,7 @@ export function handleClaim(
       })),
       nextInMs: starts === null ? null : Math.max(0, starts.nextMs - scene.nowMs),
     },
-    calls: permits.calls,
+    calls: [...new Set([...permits.calls, ...throttled.map(({ boot }) => boot)])],
   };
 }
 
@@ -107,6 +111,11 @@ function isGone(
   { nowMs, lives: isAlive }: Pick<ClaimContext, "nowMs" | "lives">,
 ): boolean {
   return !isAlive(boot) && Math.abs(nowMs - heardMs) > HOLDER_QUIET_MS;
+}
+
+/** It has lately claimed starts. */
+function isRival({ askedMs }: PermitHolder, nowMs: number): boolean {
+  return askedMs > 0 && nowMs - askedMs <= WANT_KEPT_MS;
 }
 
 function wantOf({ held, want, heardMs }: PermitHolder, nowMs: number): number {
@@ -168,7 +177,7 @@ function startsOf(
 ): RateGrant | null {
   if (rate === null) return null;
   const back = giveBackStarts(window, rate, claim.unused);
-  const rivals = others.filter(({ askedMs }) => nowMs - askedMs <= WANT_KEPT_MS).length;
+  const rivals = others.filter((one) => isRival(one, nowMs)).length;
   const count = Math.min(claim.starts, portionOf(rate, rivals + 1));
   return grantStarts(back, rate, { nowMs, untilMs: nowMs + RATE_AHEAD_MS, count });
 }

@@ -22,7 +22,7 @@ import type { JobEffect, JobMessage, JobReply } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
-import { DONE, type JobStep, refused, transitionTo, unchanged } from "../job/step.ts";
+import { DONE, type JobStep, refused, transitionTo, unchanged, withState } from "../job/step.ts";
 import { entryId, orderedKeyId, ticketOf } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
@@ -125,11 +125,7 @@ function moved(
 
 function withTurn(step: JobStep, turn: JobState["turn"]): JobStep {
   const { turn: _, ...rest } = step.state;
-  const state = turn === undefined ? rest : { ...rest, turn };
-  const effects = step.effects.map((one) =>
-    one.kind === "changed" ? { ...one, after: state } : one
-  );
-  return { ...step, state, effects };
+  return withState(step, turn === undefined ? rest : { ...rest, turn });
 }
 
 /** Jobs in a commit that has no room for the entry join when they would start. */

@@ -6,6 +6,7 @@ import { calendarFeature } from "../calendar/feature.ts";
 import { type Feature, idsEndingIn } from "../feature.ts";
 import { FLOW_KIND } from "../flow/codec.ts";
 import { JOB_KIND } from "../job/codec.ts";
+import { withRoutedJobs } from "../job/worker_lanes.ts";
 import { withOrderedJobs } from "../order/turns.ts";
 import { scheduleBehaviour } from "./behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "./codec.ts";
@@ -29,7 +30,7 @@ export const scheduleFeature = {
     { has: (id) => FIRE_ID.test(id), rule: "must not end in @ and a time", ofJobs: true },
     { has: (id) => TRIGGER_ID.test(id), rule: "must not end in @trigger-…", ofJobs: true },
   ],
-  install({ host, report, beginTrace, quotas, isOrdered, partsOf }) {
+  install({ host, report, beginTrace, quotas, isOrdered, isForWorkers, partsOf }) {
     const { system, clock } = host;
     const recurrences = new Recurrences(partsOf(calendarFeature).cache.isExcluded);
     const driver = new ScheduleDriver({
@@ -51,7 +52,7 @@ export const scheduleFeature = {
       { report, beginTrace, quotas },
     );
     host.register({
-      behaviour: withOrderedJobs(behaviour, isOrdered),
+      behaviour: withOrderedJobs(withRoutedJobs(behaviour, isForWorkers), isOrdered),
       perform: (effect, snapshot) => driver.perform(effect, snapshot),
       admission: AWAKE_MAX,
     });

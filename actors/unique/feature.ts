@@ -4,6 +4,7 @@
  */
 import { type Feature, idsEndingIn } from "../feature.ts";
 import { JOB_KIND } from "../job/codec.ts";
+import { withRoutedJobs } from "../job/worker_lanes.ts";
 import { withOrderedJobs } from "../order/turns.ts";
 import {
   decodeUniqueKey,
@@ -19,7 +20,7 @@ const AWAKE_MAX = 64;
 export const uniqueKeyFeature = {
   kinds: { [UNIQUE_KEY_KIND]: { read: decodeUniqueKey, busy: true } },
   reservedIds: [idsEndingIn(UNIQUE_KEY_ID_SUFFIX)],
-  install({ host, isOrdered }) {
+  install({ host, isOrdered, isForWorkers }) {
     const { system } = host;
     const perform = performUniqueKeys({
       read: (id) => system.read(id),
@@ -32,7 +33,7 @@ export const uniqueKeyFeature = {
           (settled) => settle(settled as never),
         ),
     });
-    const behaviour = withOrderedJobs(uniqueKeyBehaviour, isOrdered);
+    const behaviour = withOrderedJobs(withRoutedJobs(uniqueKeyBehaviour, isForWorkers), isOrdered);
     host.register({ behaviour, perform, admission: AWAKE_MAX });
   },
 } satisfies Feature;

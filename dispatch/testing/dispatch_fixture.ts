@@ -9,6 +9,7 @@ import { fakeNodes } from "../../runtime/cluster/testing/fake_nodes.ts";
 import { actorId, type InstanceId, type NodeName, type ShardId } from "../../runtime/ids.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { NearWindow } from "../../runtime/wakeups/near_window.ts";
 import type { AttemptOrder, KeptStep } from "../../actors/job/attempt/attempt.ts";
 import { draftOfJob } from "../../actors/job/codec.ts";
 import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
@@ -62,6 +63,7 @@ export function setup(
     journal: (): Promise<readonly string[]> => Promise.resolve([]),
   };
   const capacityFreed = () => void events.push("pump");
+  slots.onFreed(capacityFreed);
   const attempts = new Attempts({
     clock,
     system: {
@@ -72,7 +74,6 @@ export function setup(
     isInCluster: true,
     whyNoWaits,
     hasRevision: () => !whyNoWaits?.(),
-    capacityFreed,
     log: (_level, message) => void events.push(message),
   });
   const peers: Peer[] = [];
@@ -85,12 +86,11 @@ export function setup(
     },
     serve: (channel, handle) => void served.set(channel, handle),
   });
-  const wakeups = { mayWork: true, capacityFreed, rescan() {}, enqueue() {}, dequeue() {} };
+  const wakeups = { mayWork: true, capacityFreed, regroup() {}, enqueue() {}, dequeue() {} };
   const dispatcher = new Dispatcher({
     clock,
     slots,
     attempts,
-    capacityFreed,
     boot: HERE,
     chance: () => 0,
     nodes: isInCluster ? nodes : new Nodes(HERE),
@@ -111,9 +111,15 @@ export function setup(
   const draft = draftOfJob(job.spec, { id: ID, nowMs: 0 });
   const snapshot: Snapshot = { ...draft, shard: 0 as ShardId, version: 2 };
   const perform = (effect: JobEffect) => dispatcher.perform(effect, snapshot);
+  /** How many of these due jobs the dispatcher takes. */
+  const match = (entries: readonly DueEntry[]) => {
+    const window = new NearWindow(0, undefined, (lane) => dispatcher.poolOf(lane));
+    for (const entry of entries) window.step({ kind: "scheduled", entry }, 0);
+    return window.take(0, (due) => dispatcher.match(due)).length;
+  };
   /** Wakes the job, whose start is committed. */
   const run = (repeated = false, token = KEY.token) => {
-    dispatcher.reserve([ENTRY]);
+    match([ENTRY]);
     perform({ kind: "run", boot: HERE, order: orderOf(token), repeated });
     dispatcher.wakeEnded(ENTRY);
   };
@@ -126,5 +132,5 @@ export function setup(
   };
   const fromPeer = (channel: string, body: unknown) => served.get(channel)!(body, PEER.boot);
   const parts = { clock, slots, store, attempts, dispatcher };
-  return { ...parts, sent, events, steps, job, peers, perform, run, answer, fromPeer };
+  return { ...parts, sent, events, steps, job, peers, perform, match, run, answer, fromPeer };
 }

@@ -43,6 +43,7 @@ import {
   workerToken,
 } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
+import type { Trial } from "./trials_driver.ts";
 
 const OK: Verdict = { verdict: "ok" };
 const NOT_CANCELLED: Verdict = {
@@ -87,8 +88,8 @@ export interface LeaseHost {
   readonly hasRevision?: (() => boolean) | undefined;
   hooks: AttemptHooks | undefined;
   reports: AttemptReports;
-  /** The attempt of this job has ended. */
-  readonly onEnd: (jobId: string) => void;
+  /** A lease has run out. */
+  readonly onLoss: () => void;
   /** A lease has begun to run. */
   readonly held: () => void;
   /** The job has handled the attempt's end. `answer`: that end came from its worker, and was stored. */
@@ -104,6 +105,7 @@ export interface LeaseTerms {
   readonly takeId: string | undefined;
   /** Called once for each: when it is due and its steps are known to be readable, or it has ended before. */
   readonly ready: (attempt?: HandedAttempt) => void;
+  readonly trial?: Pick<Trial, "heard" | "end"> | undefined;
 }
 
 export class Lease implements Execution {
@@ -219,6 +221,7 @@ export class Lease implements Execution {
 
   renew(nowMs: number): void {
     this.isReceived = true;
+    this.terms.trial?.heard(false);
     this.#renewedMs = nowMs;
   }
 
@@ -391,6 +394,7 @@ export class Lease implements Execution {
       return answer(NOT_CANCELLED);
     }
     this.#reportedEnd = outcome.kind;
+    if (outcome.kind === "ok") this.terms.trial?.heard(true);
     this.whenEnded(answer);
     if (outcome.kind === "timeout") this.end(this.#timedOut());
     else if (outcome.kind === "interrupted" && outcome.waits !== undefined) {
@@ -411,7 +415,8 @@ export class Lease implements Execution {
 
   /** The lease has run out (worker.L6). */
   async #expire(): Promise<void> {
-    const { clock, neighbours, hasRevision, reports } = this.#host;
+    const { clock, neighbours, hasRevision, reports, onLoss } = this.#host;
+    onLoss();
     const { terms: { worker: { id: workerId, leaseMs } }, order: { key }, startedAtMs } = this;
     const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms`);
     // An older node wouldn't find a suspect in its lane.
@@ -433,12 +438,12 @@ export class Lease implements Execution {
 
   /** `mayRun`: the worker hasn't said that the handler has ended. */
   #close({ mayRun }: { mayRun: boolean }): void {
-    const { clock, neighbours, onEnd } = this.#host;
+    const { clock, neighbours } = this.#host;
     const { terms: { worker: { id: workerId, leaseMs } }, order: { key: { jobId } } } = this;
     this.state = "ending";
     this.#tellReady();
     if (mayRun) neighbours.endedUnreported({ workerId, jobId, atMs: clock.wallMs() }, leaseMs);
-    onEnd(jobId);
+    this.terms.trial?.end();
   }
 
   #lookAtStop({ nowMs, deafMs }: { nowMs: number; deafMs: number }): void {

@@ -67,7 +67,8 @@ export interface Sender {
 }
 
 export interface LeasesOptions
-  extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onEnd"> {
+  extends
+    Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
   readonly signal: SignalJob;
@@ -97,7 +98,7 @@ export class Leases {
   #isLooking = false;
 
   constructor(options: LeasesOptions) {
-    const { clock, slots, registry, neighbours, hasRevision, onEnd } = options;
+    const { clock, slots, registry, neighbours, hasRevision, onLoss } = options;
     this.#options = options;
     this.#host = {
       clock,
@@ -105,7 +106,7 @@ export class Leases {
       registry,
       neighbours,
       hasRevision,
-      onEnd,
+      onLoss,
       supervisor: options.self.boot,
       hooks: undefined,
       reports: options.attempts,

@@ -1,13 +1,14 @@
 /**
  * Polls: the polls of remote workers that wait at this node, and the nodes that have announced jobs for them.
  *
- * Intuition: a waiting poll costs nothing. An announcement is passed to the poll that has waited longest, which takes
- * from that node; if more jobs are due there, the node announces them again (takes_driver.ts).
+ * Intuition: a waiting poll costs nothing. An announcement is passed to the polls that have waited longest, which take
+ * from that node; if more jobs are due there, the node announces them again (takes_driver.ts). Nodes that have jobs take
+ * turns.
  *
  * Invariants: worker.P1. A poll takes from one node at a time. worker.P2. A take whose attempts may not reach their
  * worker is abandoned, so that they are given back at once. worker.P3. A worker may go without closing its
  * poll. So a library's poll that has waited gets no job that a loss could fail: it is answered without attempts, and
- * the job goes to the poll that follows it.
+ * the job goes to the poll that follows it. worker.P4. Not every worker has room for suspects, so every new poll asks for them once.
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
@@ -15,13 +16,20 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
 import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
-import { type DueJobs, type HandedAttempt, processOf, takes, type WorkerInfo } from "./protocol.ts";
+import {
+  type Announcement,
+  type HandedAttempt,
+  processOf,
+  takes,
+  type WorkerInfo,
+} from "./protocol.ts";
 import type { Reservations } from "./reservations_driver.ts";
-import type { TakeRequest } from "./takes_driver.ts";
+import type { TakeRequest } from "./take_driver.ts";
 
 /** An announcement that isn't repeated for this long is outdated, ms. */
-const ANNOUNCEMENT_KEPT_MS = 5_000;
-const DROP_EVERY_MS = 100;
+const ANNOUNCEMENT_KEPT_MS = 2_500;
+/** The same after a take has followed it: its node has no more jobs, or hangs. */
+const FOLLOWED_KEPT_MS = 100;
 /** Takes that a poll may still try after its time is up: one for each node that may have jobs. */
 const LATE_TAKES_MAX = 8;
 /** If no new poll has come after this long, twice as many are ended, ms (worker.P3). */
@@ -58,13 +66,21 @@ interface Poll extends PollRequest {
   takesLeft: number;
   /** It has waited, and its worker is a library, which polls again after any answer (worker.P3). */
   isOld: boolean;
+  hasWaited: boolean;
+  /** The nodes that it has taken from (worker.P4). */
+  readonly asked: InstanceId[];
   /** The take that is under way, or that brought its attempts. */
   take: { readonly from: InstanceId; readonly request: TakeRequest } | null;
 }
 
-interface Announcement extends DueJobs {
+/** An announcement that this node has got. */
+interface Call {
+  readonly jobs: Announcement;
   readonly from: InstanceId;
-  atMs: number;
+  /** Polls that may still follow it. */
+  polls: number;
+  /** Monotonic, ms. */
+  untilMs: number;
 }
 
 /** One per node. */
@@ -72,11 +88,10 @@ export class Polls {
   readonly #options: PollsOptions;
   /** Polls without a take under way, the longest waiting first. */
   readonly #idle = new Set<Poll>();
-  /** Announcements that no poll has followed yet, oldest first. */
-  readonly #announced = new Map<string, Announcement>();
+  /** Those that were followed longest ago come first. */
+  readonly #calls = new Map<string, Call>();
   readonly #open = new KeyShares(POLLS_MAX);
   #takes = 0;
-  #droppedAtMs = -Infinity;
 
   constructor(options: PollsOptions) {
     this.#options = options;
@@ -99,6 +114,8 @@ export class Polls {
       answer,
       takesLeft: Infinity,
       isOld: false,
+      hasWaited: false,
+      asked: [],
       take: null,
     };
     this.#open.add(worker.key.name, 1);
@@ -115,26 +132,22 @@ export class Polls {
   }
 
   /** The node `from` has jobs of this kind that could start. */
-  announced({ queue, name, level, needsNewPoll }: DueJobs, from: InstanceId): void {
-    const atMs = this.#options.clock.monotonicMs();
-    const key = `${from} ${name} ${queue}${needsNewPoll ? ` ${level}` : ""}`;
-    const known = this.#announced.get(key);
-    if (known !== undefined) return void (known.atMs = atMs);
-    const announcement = { queue, name, level, needsNewPoll, from, atMs };
-    for (const poll of this.#idle) {
-      if (!this.#isFor(poll, announcement)) continue;
-      if (needsNewPoll && poll.isOld) break;
-      return void this.#take(poll, from);
-    }
-    this.#dropOutdated(atMs);
-    this.#announced.set(key, announcement);
-    if (needsNewPoll) this.#renewPolls(key, announcement, 1);
+  announced(jobs: Announcement, from: InstanceId): void {
+    const { queue, name, level, needsNewPoll, polls = 1, process } = jobs;
+    const nowMs = this.#options.clock.monotonicMs();
+    const key = `${from} ${name} ${queue}${needsNewPoll ? ` ${level} ${process}` : ""}`;
+    const call = { jobs, from, polls, untilMs: nowMs + ANNOUNCEMENT_KEPT_MS };
+    if (!this.#calls.has(key)) this.#dropOutdated(nowMs);
+    this.#calls.set(key, call);
+    this.#wake(key, call, polls);
   }
 
   /** The process is no longer held back, so its polls follow the announcements that they have let pass. */
   released(process: string): void {
     for (const poll of [...this.#idle]) {
-      if (processOf(poll.worker.id) === process && this.#idle.delete(poll)) this.#continue(poll);
+      if (processOf(poll.worker.id) !== process || !this.#idle.delete(poll)) continue;
+      poll.asked.length = 0;
+      this.#continue(poll);
     }
   }
 
@@ -145,21 +158,24 @@ export class Polls {
     }
   }
 
-  /** Ends `count` of the polls that could follow the announcement, and more until a new one has (worker.P3). */
-  #renewPolls(key: string, announcement: Announcement, count: number): void {
-    if (this.#announced.get(key) !== announcement) return;
-    const polls = this.#idle.values().filter((poll) => this.#isFor(poll, announcement))
-      .take(count).toArray();
-    if (polls.length === 0) return;
-    for (const poll of polls) if (this.#idle.delete(poll)) this.#continue(poll);
-    this.#options.clock.after(NEW_POLL_MS, () => this.#renewPolls(key, announcement, 2 * count));
+  /** Lets `count` waiting polls follow the call. If it needs new ones, it ends more until one has come (worker.P3). */
+  #wake(key: string, call: Call, count: number): void {
+    const woken: Poll[] = [];
+    for (const poll of this.#idle) if (this.#isFor(poll, call) && woken.push(poll) === count) break;
+    const { polls } = call;
+    for (const poll of woken) if (this.#idle.delete(poll)) this.#follow(poll, call);
+    if (woken.length === 0 || call.polls < polls) return;
+    this.#options.clock.after(NEW_POLL_MS, () => {
+      if (this.#calls.get(key) === call && call.polls === polls) this.#wake(key, call, 2 * count);
+    });
   }
 
-  #isFor({ worker }: Poll, announcement: Announcement): boolean {
-    if (!takes(worker, announcement)) return false;
+  #isFor({ worker }: Poll, { jobs, from }: Call): boolean {
+    if (!takes(worker, jobs)) return false;
     const { reservations } = this.#options;
-    const { from, level = 0 } = announcement;
-    if (level < ALONE_LEVEL) return !reservations.withholds(worker.id, announcement);
+    const { level = 0, process } = jobs;
+    if (process !== undefined && process !== processOf(worker.id)) return false;
+    if (level < ALONE_LEVEL) return !reservations.withholds(worker.id, jobs);
     return (reservations.holderOf(worker.id) ?? from) === from;
   }
 
@@ -174,28 +190,36 @@ export class Polls {
   /** Follows the oldest announcement for the poll, or lets it wait, or ends it. */
   #continue(poll: Poll): void {
     this.#dropOutdated(this.#options.clock.monotonicMs());
-    for (const announcement of poll.takesLeft > 0 ? this.#announced.values() : []) {
-      if (!this.#isFor(poll, announcement)) continue;
-      if (announcement.needsNewPoll && poll.isOld) return poll.answer([]); // (worker.P3)
-      return void this.#take(poll, announcement.from);
+    for (const call of poll.takesLeft > 0 ? this.#calls.values() : []) {
+      const isOpen = call.jobs.level ? !poll.asked.includes(call.from) : true; // (worker.P4)
+      if (isOpen && this.#isFor(poll, call)) return this.#follow(poll, call);
     }
     if (poll.takesLeft !== Infinity) return poll.answer([]);
     poll.isOld = poll.waits && poll.worker.sdk !== null;
+    poll.hasWaited = poll.waits;
     this.#idle.add(poll);
+  }
+
+  #follow(poll: Poll, { jobs, from }: Call): void {
+    if (jobs.needsNewPoll && poll.isOld) poll.answer([]); // (worker.P3)
+    else void this.#take(poll, from);
   }
 
   /** (worker.P1) */
   async #take(poll: Poll, from: InstanceId): Promise<void> {
-    const { self, take, abandon } = this.#options;
-    const { worker, number, isOld } = poll;
-    this.#idle.delete(poll);
-    for (const [key, announcement] of this.#announced) {
-      if (announcement.from !== from || announcement.needsNewPoll && isOld) continue;
-      if (this.#isFor(poll, announcement)) this.#announced.delete(key);
+    const { clock, self, take, abandon } = this.#options;
+    const { worker, number, isOld, hasWaited } = poll;
+    for (const [key, call] of [...this.#calls]) {
+      const { needsNewPoll, level } = call.jobs;
+      if (call.from !== from || needsNewPoll && isOld || !this.#isFor(poll, call)) continue;
+      this.#calls.delete(key);
+      if (--call.polls > 0 || level) this.#calls.set(key, call);
+      if (!level) call.untilMs = Math.min(call.untilMs, clock.monotonicMs() + FOLLOWED_KEPT_MS);
     }
+    if (!isOld && !poll.asked.includes(from)) poll.asked.push(from);
     const free = Math.min(poll.free, POLL_ATTEMPTS_MAX);
     const id = `${self}.${++this.#takes}`;
-    const request = { id, workerId: worker.id, poll: number, free, isOld };
+    const request = { id, workerId: worker.id, poll: number, free, isOld, hasWaited };
     poll.takesLeft--;
     poll.take = { from, request };
     try {
@@ -208,12 +232,7 @@ export class Polls {
     this.#continue(poll);
   }
 
-  /** Not at every call: hundreds of queues may be announced after each take. */
   #dropOutdated(nowMs: number): void {
-    if (nowMs - this.#droppedAtMs < DROP_EVERY_MS) return;
-    this.#droppedAtMs = nowMs;
-    for (const [key, { atMs }] of this.#announced) {
-      if (nowMs - atMs > ANNOUNCEMENT_KEPT_MS) this.#announced.delete(key);
-    }
+    for (const [key, { untilMs }] of this.#calls) if (untilMs < nowMs) this.#calls.delete(key);
   }
 }

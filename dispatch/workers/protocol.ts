@@ -156,6 +156,14 @@ export interface DueJobs extends JobKind {
   readonly needsNewPoll?: true | undefined;
 }
 
+/** Tells a node that its polls can take such jobs from the sender. Nodes up to 0.4.0 send and read only the jobs. */
+export interface Announcement extends DueJobs {
+  /** How many of its polls should follow; absent: one. */
+  readonly polls?: number;
+  /** Present: only those of the workers of this process. */
+  readonly process?: string;
+}
+
 /** Suspects never are: a loss fails such a job. */
 export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
   return needsNewPoll === true && !level;

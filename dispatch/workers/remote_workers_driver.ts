@@ -10,9 +10,9 @@ import { covers } from "../../actors/queue/namespaces.ts";
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
+import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
-import type { AbortEffect, ConfirmEffect, Reservation, Runner } from "../runner.ts";
+import type { AbortEffect, ConfirmEffect, Matching, Runner } from "../runner.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply } from "../../actors/limiter/messages.ts";
@@ -24,15 +24,18 @@ import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Polls } from "./polls_driver.ts";
 import {
-  type DueJobs,
+  type Announcement,
   type Heartbeat,
   isAtMostOnce,
+  processOf,
   type Report,
   type StopOrder,
+  type WorkerInfo,
 } from "./protocol.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
 import { Reservations } from "./reservations_driver.ts";
-import { type TakeRequest, Takes } from "./takes_driver.ts";
+import type { TakeRequest } from "./take_driver.ts";
+import { Takes } from "./takes_driver.ts";
 import { Trials } from "./trials_driver.ts";
 
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
@@ -40,12 +43,12 @@ export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 
 export interface RemoteWorkersOptions
   extends
-    Omit<LeasesOptions, "registry" | "neighbours" | "onEnd" | "mayWork" | "endPolls">,
-    Pick<AttemptsOptions, "capacityFreed" | "log"> {
+    Omit<LeasesOptions, "registry" | "neighbours" | "onLoss" | "mayWork" | "endPolls">,
+    Pick<AttemptsOptions, "log"> {
   readonly system: Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
-    capacityFreed(lane?: string): void;
-    rescan(): void;
+    capacityFreed(): void;
+    regroup(): void;
   };
   readonly nodes: Nodes;
 }
@@ -64,6 +67,7 @@ export class RemoteWorkers implements Runner {
   readonly nodes: Nodes;
   readonly registry: WorkerRegistry;
   readonly polls: Polls;
+  readonly takes: Takes;
   readonly leases: Leases;
   readonly orphans: Orphans;
   /** Calls to the leases of any node. */
@@ -76,7 +80,7 @@ export class RemoteWorkers implements Runner {
   readonly returns: Channel<{ workerId: string; token: string }, void>;
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
-  readonly #takes: Takes;
+  readonly #announcements: Channel<Announcement, void>;
   readonly #cancels: Channel<AttemptKey, void>;
   readonly #confirms: Channel<AttemptKey, void>;
 
@@ -91,41 +95,43 @@ export class RemoteWorkers implements Runner {
       (id: string): void => this.polls.finished(id, Infinity),
     );
     const reservations = this.#reservations();
-    const vacated = () => this.#takes.announceSuspects();
+    const vacated = (worker: WorkerInfo) => this.#announceSuspects(worker);
     const trials = new Trials({ clock, nodes, reservations, vacated });
     const hasNeighbour = (lost: LostAttempt): boolean => this.leases.hasNeighbour(lost);
     const leases = this.leases = new Leases({
       ...options,
       registry,
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
-      onEnd: (jobId) => trials.end(jobId),
+      onLoss: () => trials.lost(),
       mayWork: () => system.mayWork,
       endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
     });
-    const announcements = nodes.channel(
+    this.#announcements = nodes.channel(
       "workers/due",
-      (jobs: DueJobs, from): void => this.polls.announced(jobs, from),
+      (jobs: Announcement, from): void => this.polls.announced(jobs, from),
     );
-    const takes = this.#takes = new Takes({
+    const takes = this.takes = new Takes({
       clock,
+      nodes,
       slots,
       registry,
       trials,
-      reservations,
-      capacityFreed: (lane) => system.capacityFreed(lane),
-      slotFreed: options.capacityFreed,
-      started: (effect, terms) => leases.start(effect, terms),
-      announce: (jobs) => nodes.all().forEach((node) => announcements.tell(node, jobs)),
-      giveBack: (workerId, token) => leases.giveBack(workerId, { token }),
-      giveBackUnready: (workerId, takeId) => leases.giveBackUnready(workerId, takeId),
+      leases,
+      system,
+      mayWork: () => system.mayWork && !this.orphans.holdsBack,
+      announce: this.#announcements.tell,
     });
     this.returns = nodes.channel(
       "workers/return",
       ({ workerId, token }) => leases.giveBack(workerId, { token }),
     );
-    const take = nodes.channel("workers/take", async (request: TakeRequest) => {
+    const take = nodes.channel("workers/take", async (request: TakeRequest, from) => {
       const { workerId, isOld = false } = request;
-      return leases.handOut(await takes.take(request), { workerId, isOld, nodes: nodes.all() });
+      return leases.handOut(await takes.take(request, from), {
+        workerId,
+        isOld,
+        nodes: nodes.all(),
+      });
     });
     const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
       takes.abandon(id);
@@ -157,12 +163,14 @@ export class RemoteWorkers implements Runner {
       "workers/confirm",
       (key: AttemptKey) => attempts.confirm(key, self.boot),
     );
-    // Lanes that no worker served are shut.
-    registry.onChange(({ state }) => state === "working" && system.mayWork && system.rescan());
   }
 
-  reserve(run: Run, handler: string | undefined): Reservation | NoRoom | undefined {
-    return handler === undefined ? undefined : this.#takes.reserve(run, handler);
+  poolOf(lane: string, handler: string | undefined): string | undefined {
+    return handler === undefined ? undefined : this.takes.poolOf(lane, handler);
+  }
+
+  match(due: Matching): void {
+    this.takes.match(due);
   }
 
   abort({ boot, key }: AbortEffect): void {
@@ -212,17 +220,26 @@ export class RemoteWorkers implements Runner {
       registry: this.registry,
       occupancyOf: (process) => {
         const { attempts, atMostOnceSinceMs } = this.leases.occupancyOf(process);
-        const woken = this.#takes.wokenFor(process);
+        const woken = this.takes.wokenFor(process);
         return {
           attempts: attempts + woken.length,
           atMostOnceSinceMs: atMostOnceSinceMs ??
             (woken.some(isAtMostOnce) ? clock.wallMs() : null),
         };
       },
-      waitingFor: (worker) => this.registry.get(worker.id) && this.#takes.aloneFor(worker),
-      ready: () => this.#takes.announceSuspects(),
+      waitingFor: (worker) =>
+        this.takes.suspectsFor(worker).find(({ level }) => level! >= ALONE_LEVEL),
+      ready: (worker) => this.#announceSuspects(worker),
       released: (process) => this.polls.released(process),
     });
+  }
+
+  /** The worker's process has room for a suspect now. */
+  #announceSuspects(worker: WorkerInfo): void {
+    const process = processOf(worker.id);
+    for (const jobs of this.takes.suspectsFor(worker)) {
+      for (const node of this.nodes.all()) this.#announcements.tell(node, { ...jobs, process });
+    }
   }
 
   #loads(namespaces: readonly string[] | null): WorkerLoad[] {

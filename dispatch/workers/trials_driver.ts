@@ -5,73 +5,131 @@
  * it. A job that must be alone needs a reserved process (reservations_driver.ts). All this only brings a guilty job
  * nearer to its end: whether it was alone is found out after the loss (neighbours_driver.ts).
  *
- * Invariant: worker.TR1. A suspect keeps its place until its attempt or its trial ends, whichever is first.
+ * Invariants: worker.TR1. A suspect keeps its place until its attempt or its trial ends, whichever is first.
+ * worker.TR2. If more jobs pass their trials alone than a guilty one had neighbours, their workers died of something else,
+ * such as a bad deploy. Then the other suspects are treated as of a lower level, until the next loss.
+ * worker.TR3. While workers keep dying, jobs whose next loss may fail them are tried one at a time.
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { ALONE_LEVEL, groupSizeOf } from "../../actors/job/suspicion.ts";
 import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
-import { type DueJobs, processOf } from "./protocol.ts";
-import type { Reservations } from "./reservations_driver.ts";
+import { type DueJobs, processOf, type WorkerInfo } from "./protocol.ts";
+import type { Candidate, Reservations } from "./reservations_driver.ts";
+
+/** Passed trials that lower the suspicion by one level (worker.TR2). */
+const PASSES_PER_LEVEL = groupSizeOf(ALONE_LEVEL - 1);
 
 export interface TrialsOptions {
   readonly clock: Clock;
   readonly nodes: Pick<Nodes, "all">;
-  readonly reservations: Pick<Reservations, "withholds" | "isReady" | "enter" | "leave">;
-  /** A suspect has left its place in a group. */
-  readonly vacated: () => void;
+  readonly reservations: Pick<Reservations, "withholds" | "mayEnter" | "enter">;
+  /** A suspect has left its place in a group at this worker. */
+  readonly vacated: (worker: WorkerInfo) => void;
 }
 
-interface Trial {
-  readonly workerId: string;
-  readonly level: number;
-  timer?: Timer;
+/** A poll that asks for jobs, and how many it has got so far. */
+export interface Asker {
+  readonly worker: WorkerInfo;
+  readonly request: { readonly free: number };
+  readonly woken: number;
+}
+
+/** A suspect's place at a worker. */
+export interface Trial {
+  /** Present: the job may start only if this says that the worker's process is ready for it. */
+  readonly isReady: Promise<boolean> | undefined;
+  /** The job's start is committed. */
+  begin(trialMs: number): void;
+  /** Its worker is still there; `hasEnded`: and has completed the job. */
+  heard(hasEnded: boolean): void;
+  end(): void;
 }
 
 /** One per node. */
 export class Trials {
   readonly #options: TrialsOptions;
-  /** By job. */
-  readonly #trials = new Map<string, Trial>();
+  /** The number of suspects in each group, by level and process. */
+  readonly #groups = new Map<string, number>();
+  /** Jobs that had to run alone, and have passed their trials since the last loss. */
+  #passed = 0;
 
   constructor(options: TrialsOptions) {
     this.#options = options;
   }
 
-  /** Tells whether the worker may get one of these jobs now. */
-  allows(workerId: string, jobs: DueJobs): boolean {
-    const { level = 0 } = jobs;
+  /** The jobs with the level that applies to them now (worker.TR2). */
+  treatmentOf(jobs: DueJobs): DueJobs {
+    const lower = Math.floor(this.#passed / PASSES_PER_LEVEL);
+    return jobs.level && lower > 0 ? { ...jobs, level: Math.max(1, jobs.level - lower) } : jobs;
+  }
+
+  /** A worker has died with an attempt. */
+  lost(): void {
+    this.#passed = 0;
+  }
+
+  /** Tells whether the poll may get one of these jobs now. */
+  allows(asker: Asker, stored: DueJobs): boolean {
     const { reservations, nodes } = this.#options;
-    if (level >= ALONE_LEVEL) return reservations.isReady(workerId, level);
-    if (reservations.withholds(workerId, jobs)) return false;
-    if (groupSizeOf(level) === Infinity) return true;
-    let room = Math.ceil(groupSizeOf(level) / nodes.all().length);
-    for (const one of this.#trials.values()) {
-      if (one.level === level && processOf(one.workerId) === processOf(workerId)) room--;
+    const jobs = this.treatmentOf(stored);
+    const { level = 0 } = jobs;
+    if (level >= ALONE_LEVEL) {
+      return asker.woken === 0 && reservations.mayEnter(this.#candidate(asker, jobs));
     }
-    return room > 0;
+    if (reservations.withholds(asker.worker.id, jobs)) return false;
+    const size = groupSizeOf(level);
+    return size === Infinity ||
+      (this.#groups.get(groupOf(asker.worker, level)) ?? 0) < size / nodes.all().length;
   }
 
-  /** The job is being woken for the worker, which {@link allows} it. */
-  admit(jobId: string, { workerId, level }: Trial): void {
-    if (groupSizeOf(level) === Infinity) return;
-    this.end(jobId);
-    this.#trials.set(jobId, { workerId, level });
-    if (level >= ALONE_LEVEL) this.#options.reservations.enter(jobId);
+  /** One of these jobs is being woken for the poll, which {@link allows} it. Undefined: it needs no trial. */
+  admit(asker: Asker, stored: DueJobs): Trial | undefined {
+    const { clock, reservations } = this.#options;
+    const jobs = this.treatmentOf(stored);
+    const { level = 0 } = jobs;
+    if (groupSizeOf(level) === Infinity) return undefined;
+    const { isReady, leave } = level >= ALONE_LEVEL
+      ? reservations.enter(this.#candidate(asker, jobs))
+      : { isReady: undefined, leave: this.#joinGroup(asker.worker, level) };
+    let timer: Timer | undefined;
+    let isOver = false;
+    let counts = stored.level! >= ALONE_LEVEL;
+    const end = () => {
+      timer?.cancel();
+      if (!isOver) leave();
+      isOver = true;
+    };
+    return {
+      isReady,
+      begin: (trialMs) => void (timer = clock.after(trialMs, end)), // (worker.TR1)
+      heard: (hasEnded) => {
+        if (!counts || !hasEnded && !isOver) return;
+        counts = false;
+        this.#passed++;
+      },
+      end,
+    };
   }
 
-  /** The job's start is committed (worker.TR1). */
-  begin(jobId: string, trialMs: number): void {
-    const trial = this.#trials.get(jobId);
-    if (trial) trial.timer = this.#options.clock.after(trialMs, () => this.end(jobId));
+  #candidate({ worker, request: { free } }: Asker, jobs: DueJobs): Candidate {
+    const isOneOfMany = jobs.level === ALONE_LEVEL || this.#passed > 0; // (worker.TR3)
+    return { worker, jobs, attempts: (worker.concurrency ?? free) - free, isOneOfMany };
   }
 
-  end(jobId: string): void {
-    const trial = this.#trials.size === 0 ? undefined : this.#trials.get(jobId);
-    if (trial === undefined) return;
-    this.#trials.delete(jobId);
-    trial.timer?.cancel();
-    if (trial.level >= ALONE_LEVEL) this.#options.reservations.leave(jobId);
-    else this.#options.vacated();
+  /** Returns the function that leaves the group. */
+  #joinGroup(worker: WorkerInfo, level: number): () => void {
+    const group = groupOf(worker, level);
+    this.#groups.set(group, (this.#groups.get(group) ?? 0) + 1);
+    return () => {
+      const left = this.#groups.get(group)! - 1;
+      if (left > 0) this.#groups.set(group, left);
+      else this.#groups.delete(group);
+      this.#options.vacated(worker);
+    };
   }
+}
+
+function groupOf({ id }: WorkerInfo, level: number): string {
+  return `${level} ${processOf(id)}`;
 }

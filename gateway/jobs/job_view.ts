@@ -169,6 +169,7 @@ export const jobResponseSchema = z.strictObject({
       "rate-limit",
       "no-free-slot",
       "key-order",
+      "kept-apart",
     ]),
     detail: z.string(),
     blockedBy: z.string().optional().meta({

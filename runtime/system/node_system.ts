@@ -180,15 +180,20 @@ export class NodeSystem implements ActorSystem {
     return this.mayWork ? this.#wakeups.dueSoon(untilMs) : [];
   }
 
-  /** Capacity is free again: wakes what waited for it, also in this lane, or in all lanes of this queue. */
-  capacityFreed(name?: string): void {
-    if (name !== undefined) this.#wakeups.capacityFreed(name);
+  /** Capacity is free again: wakes what waited for it, also under the limits of this lane's key and queue. */
+  capacityFreed(lane?: string): void {
+    if (lane !== undefined) this.#wakeups.capacityFreed(lane);
     else this.#wakeups.pump();
   }
 
-  /** Tries again all that was refused, and reads the due index again. */
-  rescan(): void {
-    this.#wakeups.rescan();
+  /** The admission control puts lanes into other pools now. */
+  regroup(): void {
+    this.#wakeups.regroup();
+  }
+
+  /** The same, and everything that limits have refused is tried again. */
+  limitsChanged(): void {
+    this.#wakeups.limitsChanged();
   }
 
   /**

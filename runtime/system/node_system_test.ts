@@ -10,6 +10,7 @@ import {
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { claimantOf, ControlledStore } from "../testing/controlled_store.ts";
 import { NodeSystem } from "./node_system.ts";
+import { forAllKinds } from "../testing/due_model.ts";
 
 const SHARDS = 4;
 const RIVAL = claimantOf("b1");
@@ -26,10 +27,10 @@ function setup() {
     claimant: claimantOf("a1"),
     shards: SHARDS,
     chance: () => 0.5,
-    admission: {
-      reserve: () => room.free > 0 && room.free-- > 0 ? 1 : "no-queue",
+    admission: forAllKinds({
+      reserve: () => room.free > 0 && room.free-- > 0 ? 1 : "no-slot",
       wakeEnded: () => void room.free++,
-    },
+    }),
     log: (_level, message) => void logs.push(message),
   });
   system.register(counter, (effect, { id }) => void effects.push(`${id} ${effect}`));

@@ -6,7 +6,15 @@ import { ARM_AHEAD_MS } from "../limits.ts";
 import type { ActorId } from "../ids.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
 import type { LanesPage } from "../store/port.ts";
-import type { AdmissionResult, NoRoom, Run } from "../wakeups/wake_admission.ts";
+import {
+  type AdmissionResult,
+  type DueActors,
+  type NoRoom,
+  type Run,
+  type WakeAdmission,
+  type WakeLimit,
+  WAKES_AT_ONCE_MAX,
+} from "../wakeups/wake_admission.ts";
 import type { WindowEvent, WindowRead } from "../wakeups/window_events.ts";
 
 /** An entry with short names: by default of rank 0 and lane `job/a`. */
@@ -75,6 +83,16 @@ export class DueModel {
       }
     }
   }
+}
+
+/** Takes up to `count` entries of any pool. */
+export function upTo(count: number, reserve: WakeLimit["reserve"]): (due: DueActors) => void {
+  return (due) => due.take({ pools: due.pools(), count, reserve });
+}
+
+/** An admission control with one capacity for all kinds of actors. */
+export function forAllKinds(limit: WakeLimit): WakeAdmission {
+  return { ...limit, poolOf: () => "all", match: upTo(WAKES_AT_ONCE_MAX, limit.reserve) };
 }
 
 /** An admission control that decides about the first entry of each run. */

@@ -7,23 +7,49 @@
  */
 import type { ActorId } from "../ids.ts";
 import { type DueEntry, hasKey, kindOfLane } from "../snapshot.ts";
-import type { NoRoom, Run, WakeAdmission, WakeDecision } from "./wake_admission.ts";
+import {
+  type DueActors,
+  type NoRoom,
+  type Run,
+  type WakeAdmission,
+  type WakeDecision,
+  type WakeLimit,
+  WAKES_AT_ONCE_MAX,
+} from "./wake_admission.ts";
+
+/** Of one kind. The names of its pools, if it has its own, begin with the kind and a slash. */
+export type KindAdmission = WakeAdmission | WakeLimit;
 
 /** Actors of kinds without an admission control are woken at once. */
 export class AdmissionByKind implements WakeAdmission {
   /** Of the latest call: a batch asks about few lanes. */
   #lane = "";
-  #gate: WakeAdmission | undefined;
+  #gate: KindAdmission | undefined;
+  readonly #withPools = new Map<string, WakeAdmission>();
+  readonly #limits = new Map<string, WakeLimit>();
 
-  constructor(private readonly gates: Record<string, WakeAdmission> = {}) {}
-
-  /** Before the first wake-up. */
-  set(kind: string, gate: WakeAdmission): void {
-    this.gates[kind] = gate;
+  constructor(gates: Readonly<Record<string, KindAdmission>> = {}) {
+    for (const [kind, gate] of Object.entries(gates)) this.set(kind, gate);
   }
 
-  reserve(run: Run): number | NoRoom {
-    return this.#gateOf(run[0])?.reserve(run) ?? run.length;
+  /** Before the first wake-up. */
+  set(kind: string, gate: KindAdmission): void {
+    if ("match" in gate) this.#withPools.set(kind, gate);
+    else this.#limits.set(kind, gate);
+  }
+
+  poolOf(lane: string): string {
+    const kind = kindOfLane(lane);
+    return this.#withPools.get(kind)?.poolOf(lane) ?? kind;
+  }
+
+  match(due: DueActors): void {
+    for (const kind of due.pools()) {
+      if (kind.includes("/")) continue;
+      const reserve = (run: Run) => this.#limits.get(kind)?.reserve(run) ?? run.length;
+      due.take({ pools: [kind], count: WAKES_AT_ONCE_MAX, reserve });
+    }
+    for (const gate of this.#withPools.values()) gate.match(due);
   }
 
   beforeWake(entry: DueEntry): Promise<WakeDecision> | undefined {
@@ -38,14 +64,15 @@ export class AdmissionByKind implements WakeAdmission {
     this.#gateOf(entry)?.wakeEnded(entry);
   }
 
-  #gateOf({ lane }: DueEntry): WakeAdmission | undefined {
-    if (lane !== this.#lane) [this.#lane, this.#gate] = [lane, this.gates[kindOfLane(lane)]];
-    return this.#gate;
+  #gateOf({ lane }: DueEntry): KindAdmission | undefined {
+    if (lane === this.#lane) return this.#gate;
+    const kind = kindOfLane(this.#lane = lane);
+    return this.#gate = this.#withPools.get(kind) ?? this.#limits.get(kind);
   }
 }
 
 /** Allows `max` wake-ups at once. */
-export class BoundedAdmission implements WakeAdmission {
+export class BoundedAdmission implements WakeLimit {
   #awake = 0;
 
   constructor(private readonly max: number) {}
@@ -53,7 +80,7 @@ export class BoundedAdmission implements WakeAdmission {
   reserve(run: Run): number | NoRoom {
     const held = Math.min(run.length, this.max - this.#awake);
     this.#awake += held;
-    return held || "no-queue";
+    return held || "no-slot";
   }
 
   wakeEnded(): void {
@@ -65,7 +92,7 @@ export class BoundedAdmission implements WakeAdmission {
  * Limits how many actors have work under way that their wake-up began outside of them. Until that work has ended they
  * stay due, and must not be woken again.
  */
-export class WorkAdmission implements WakeAdmission {
+export class WorkAdmission implements WakeLimit {
   #waking = 0;
   readonly #atWork = new Set<ActorId>();
 
@@ -73,9 +100,9 @@ export class WorkAdmission implements WakeAdmission {
   constructor(private readonly max: number, private readonly freed: (id: ActorId) => void) {}
 
   reserve([{ id, lane }]: Run): number | NoRoom {
-    if (this.#waking + this.#atWork.size >= this.max) return "no-queue";
+    if (this.#waking + this.#atWork.size >= this.max) return "no-slot";
     // In a lane of its own, an actor with work under way doesn't keep others waiting.
-    if (this.#atWork.has(id)) return hasKey(lane) ? "no-lane" : "no-queue";
+    if (this.#atWork.has(id)) return hasKey(lane) ? "no-lane" : "pass";
     this.#waking++;
     return 1;
   }

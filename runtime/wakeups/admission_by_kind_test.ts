@@ -2,8 +2,22 @@ import assert from "node:assert/strict";
 import { actorId } from "../ids.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { AdmissionByKind, BoundedAdmission, WorkAdmission } from "./admission_by_kind.ts";
+import type { Run } from "./wake_admission.ts";
 
 const entryIn = (lane: string) => ({ id: actorId("a"), wakeAtMs: 0, lane, rank: 0 });
+
+/** What the gates answer when these entries are due. */
+function offer(gates: AdmissionByKind, run: Run) {
+  const pool = gates.poolOf(run[0].lane);
+  let answer;
+  gates.match({
+    pools: () => [pool],
+    sizeOf: () => run.length,
+    take: ({ reserve }) => answer = reserve(run, pool),
+    reconsider: () => false,
+  });
+  return answer;
+}
 
 Deno.test("each kind has capacity of its own, and gets it back when a wake-up has ended", () => {
   const gates = new AdmissionByKind({
@@ -12,21 +26,21 @@ Deno.test("each kind has capacity of its own, and gets it back when a wake-up ha
   });
   const job = entryIn("job/default");
   const schedule = entryIn("schedule/due");
-  assert.deepEqual([gates.reserve([job]), gates.reserve([job])], [1, "no-queue"]);
-  assert.deepEqual([1, 2, 3].map(() => gates.reserve([schedule])), [1, 1, "no-queue"]);
+  assert.deepEqual([offer(gates, [job]), offer(gates, [job])], [1, "no-slot"]);
+  assert.deepEqual([1, 2, 3].map(() => offer(gates, [schedule])), [1, 1, "no-slot"]);
   gates.wakeEnded(schedule);
-  assert.deepEqual([gates.reserve([schedule]), gates.reserve([job])], [1, "no-queue"]);
+  assert.deepEqual([offer(gates, [schedule]), offer(gates, [job])], [1, "no-slot"]);
 });
 
 Deno.test("of a run, as many are admitted as there is capacity for", () => {
   const gates = new AdmissionByKind({ schedule: new BoundedAdmission(3) });
   const entry = entryIn("schedule/due");
-  assert.deepEqual([1, 2, 3].map(() => gates.reserve([entry, entry])), [2, 1, "no-queue"]);
+  assert.deepEqual([1, 2, 3].map(() => offer(gates, [entry, entry])), [2, 1, "no-slot"]);
 });
 
 Deno.test("a kind without an admission control is woken at once", () => {
   const gates = new AdmissionByKind({});
-  assert.equal(gates.reserve([entryIn("counter/a")]), 1);
+  assert.equal(offer(gates, [entryIn("counter/a")]), 1);
   gates.wakeEnded(entryIn("counter/a"));
 });
 
@@ -41,9 +55,9 @@ Deno.test("WorkAdmission: an actor with work under way takes capacity and is not
   assert.deepEqual([gate.begin(one.id), gate.begin(one.id)], [true, false]);
   gate.wakeEnded();
   assert.deepEqual([gate.reserve([one]), gate.reserve([two]), gate.reserve([three])], [
-    "no-queue",
+    "pass",
     1,
-    "no-queue",
+    "no-slot",
   ]);
   gate.wakeEnded();
   assert.equal(freed, 0);

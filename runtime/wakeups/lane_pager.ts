@@ -67,7 +67,7 @@ export class LanePager {
 
   /** Tells whether a page is that of an ordinary rescan, for which a glance at a backlog is enough. Before {@link read}. */
   isRoutine({ after }: Pick<LanesRead, "after">): boolean {
-    return after === null && this.#round !== "wanted";
+    return after === null ? this.#round !== "wanted" : this.#round === "none";
   }
 
   /** Which lanes of a page are to be read (wakeups.LR3). Before {@link read}. */
@@ -75,7 +75,7 @@ export class LanePager {
     { after, lanes }: Pick<LanesPage, "lanes"> & Pick<LanesRead, "after">,
     hasBacklog: (lane: string) => boolean,
   ): readonly string[] {
-    if (!this.isRoutine({ after })) return lanes;
+    if (after !== null || !this.isRoutine({ after })) return lanes;
     const busy = new Set(lanes.filter(hasBacklog));
     const turns = [...new Set([...this.#backlogs.filter((lane) => busy.has(lane)), ...busy])];
     const chosen = turns.splice(0, BACKLOGS_RESCAN_MAX);

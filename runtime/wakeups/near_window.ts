@@ -21,14 +21,14 @@ import { ChurnMap } from "../memory/churn_map.ts";
 import { ARM_AHEAD_MS, OVERDUE_EVERY_MS, WINDOW_AHEAD_MS, WINDOW_RECENT_MS } from "../limits.ts";
 import { unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
-import type { DueEntry } from "../snapshot.ts";
+import { type DueEntry, kindOfLane } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
-import type { NoRoom, Run } from "./wake_admission.ts";
+import type { DueActors } from "./wake_admission.ts";
 import { LanePace } from "./lane_pace.ts";
 import { LanePager } from "./lane_pager.ts";
 import { ReadyQueues } from "./ready_queues.ts";
-import type { OrderedEntry, ReadyLane } from "./ready_lane.ts";
+import type { OrderedEntry } from "./ready_lane.ts";
 import { ReadsUnderWay } from "./reads_under_way.ts";
 import {
   WINDOW_BOUNDS,
@@ -80,9 +80,13 @@ export class NearWindow {
   /** Entries that wake before this may have become due while no window held them. */
   #unwatchedUntilMs: number;
 
-  constructor(nowMs: number, private readonly bounds: WindowBounds = WINDOW_BOUNDS) {
+  constructor(
+    nowMs: number,
+    private readonly bounds: WindowBounds = WINDOW_BOUNDS,
+    poolOf = kindOfLane,
+  ) {
     this.#horizonMs = this.#unwatchedUntilMs = nowMs;
-    this.#queues = new ReadyQueues({ bounds, isLive, left: ({ id }) => this.#drop(id) });
+    this.#queues = new ReadyQueues({ bounds, poolOf, isLive, left: ({ id }) => this.#drop(id) });
   }
 
   /** Entries held: future and ready. */
@@ -121,8 +125,15 @@ export class NearWindow {
       case "read-failed":
         this.#readFailed(event.read);
         break;
-      case "opened":
-        this.#queues.capacityFreed(event.name);
+      case "freed":
+        this.#queues.capacityFreed(event.lane);
+        return NO_READS;
+      case "limits-changed":
+        this.#queues.retryAll();
+        this.#queues.regroup();
+        return NO_READS;
+      case "regrouped":
+        this.#queues.regroup();
         return NO_READS;
       case "gained":
         this.#rounds.wantAll();
@@ -149,27 +160,24 @@ export class NearWindow {
     this.retryRefused();
   }
 
-  /** Tries the lanes again that had no capacity. */
+  /** Tries some of the lanes again that had no capacity. */
   retryRefused(): void {
-    this.#queues.capacityFreedInAll();
+    this.#queues.retrySome();
   }
 
   /**
-   * Takes up to `count` entries whose time has come, by turns, as long as `reserve` admits the next ones (wakeups.W2,
-   * wakeups.W3, wakeups.R1, wakeups.L1). Each must be followed by a `woken`.
+   * Lets `match` take entries whose time has come, and returns them (wakeups.W2, wakeups.W3). Each must be followed by a
+   * `woken`.
    */
-  take(
-    { nowMs, count }: { nowMs: number; count: number },
-    reserve: (run: Run) => number | NoRoom,
-  ): DueEntry[] {
+  take(nowMs: number, match: (due: DueActors) => void): DueEntry[] {
     this.#advance(nowMs);
-    const taken = this.#queues.take({
-      count,
-      best: (lane) => this.#best(lane, nowMs),
+    const taken: Held[] = [];
+    match(this.#queues.due({
       untilMs: nowMs + ARM_AHEAD_MS,
-      reserve,
+      early: (entry) => this.#future.push(entry),
+      taken: (entry) => taken.push(entry),
       perSecond: this.#pace.total * 1_000 / OVERDUE_EVERY_MS,
-    });
+    }));
     for (const held of taken) {
       const { id, lane } = held;
       held.live = false;
@@ -224,6 +232,7 @@ export class NearWindow {
     const announced = this.#waking.get(id) ?? (again ? taken : null);
     this.#waking.delete(id);
     if (announced) this.#schedule(announced, nowMs, taken);
+    if (announced && again) this.#queues.returnTurn(announced.lane);
   }
 
   /** `before`: the actor's entry that was taken. An actor whose wake time stays keeps its place among equals. */
@@ -413,16 +422,6 @@ export class NearWindow {
       default:
         unreachable(read);
     }
-  }
-
-  /** The lane's best entry whose time has come; after the clock went back, others return to the future (wakeups.W2). */
-  #best(lane: ReadyLane<Held>, nowMs: number): Held | undefined {
-    for (let entry = lane.peek(); entry; entry = lane.peek()) {
-      if (entry.wakeAtMs <= nowMs + ARM_AHEAD_MS) return entry;
-      lane.pop();
-      this.#future.push(entry);
-    }
-    return undefined;
   }
 
   #peekFuture(): Held | undefined {

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { fc } from "../testing/fast_check.ts";
 import { ARM_AHEAD_MS } from "../limits.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
-import { dueEntry, DueModel } from "../testing/due_model.ts";
+import { dueEntry, DueModel, upTo } from "../testing/due_model.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
 
@@ -149,11 +149,14 @@ class World {
   }
 
   take(count: number, closed?: string): DueEntry[] {
-    const taken = this.window.take({ nowMs: this.nowMs, count }, ([{ lane }, ...more]) => {
-      if (lane !== closed) return 1 + more.length;
-      return hasKey(lane) ? "no-lane" : "no-queue";
-    });
-    if (closed !== undefined) this.feed({ kind: "opened", name: closed });
+    const taken = this.window.take(
+      this.nowMs,
+      upTo(count, ([{ lane }, ...more]) => {
+        if (lane !== closed) return 1 + more.length;
+        return hasKey(lane) ? "no-lane" : "no-queue";
+      }),
+    );
+    if (closed !== undefined) this.feed({ kind: "freed", lane: closed });
     for (const entry of taken) {
       assert.ok(entry.wakeAtMs <= this.nowMs + ARM_AHEAD_MS, `${entry.id} is early (wakeups.W2)`);
       assert.ok(!this.#waking.has(entry.id), `${entry.id} is taken twice (wakeups.W3)`);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ActorId } from "../ids.ts";
 import { ARM_AHEAD_MS, WINDOW_AHEAD_MS } from "../limits.ts";
-import { dueEntry, DueModel } from "../testing/due_model.ts";
+import { dueEntry, DueModel, upTo } from "../testing/due_model.ts";
 import type { Run } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
@@ -30,7 +30,7 @@ function setup() {
   };
   /** Takes, starts and settles. */
   const run = (count = 100) => {
-    const taken = window.take({ nowMs: clock.nowMs, count }, OPEN);
+    const taken = window.take(clock.nowMs, upTo(count, OPEN));
     for (const { id } of taken) {
       model.entries.delete(id);
       feed({ kind: "unscheduled", id });
@@ -112,7 +112,7 @@ Deno.test("take() finds entries that a jump of the clock made due beyond the hor
 Deno.test("take() gives an entry once, until its wake-up ended and it is announced again (wakeups.W3)", () => {
   const { window, announce, feed, clock, started } = setup();
   started();
-  const take = () => window.take({ nowMs: clock.nowMs, count: 9 }, OPEN).map(({ id }) => id);
+  const take = () => window.take(clock.nowMs, upTo(9, OPEN)).map(({ id }) => id);
   announce(dueEntry("job", NOW_MS));
   assert.deepEqual(take(), ["job"]);
   assert.deepEqual(take(), []);
@@ -125,7 +125,7 @@ Deno.test("take() gives an entry once, until its wake-up ended and it is announc
 Deno.test("take() is not delayed by an entry whose wake-up is under way (wakeups.W3)", () => {
   const { window, announce, clock, started } = setup();
   started();
-  const take = () => window.take({ nowMs: clock.nowMs, count: 1 }, OPEN).map(({ id }) => id);
+  const take = () => window.take(clock.nowMs, upTo(1, OPEN)).map(({ id }) => id);
   announce(dueEntry("first", NOW_MS - 2));
   assert.deepEqual(take(), ["first"]);
   announce(dueEntry("first", NOW_MS - 2));
@@ -140,7 +140,7 @@ Deno.test("take() never gives an unscheduled entry, even while it was being woke
   feed({ kind: "unscheduled", id: "gone" as ActorId });
   assert.deepEqual(run(), []);
   announce(dueEntry("job", NOW_MS));
-  window.take({ nowMs: clock.nowMs, count: 1 }, OPEN);
+  window.take(clock.nowMs, upTo(1, OPEN));
   announce(dueEntry("job", NOW_MS, { rank: 3 }));
   feed({ kind: "unscheduled", id: "job" as ActorId });
   feed({ kind: "woken", id: "job" as ActorId });
@@ -166,7 +166,7 @@ Deno.test("take() lets no closed lane delay others, however big its backlog", ()
   }
   announce(dueEntry("open", NOW_MS));
   const notPaused = ([{ lane }]: Run) => lane === "job/paused" ? "no-queue" : 1;
-  const taken = window.take({ nowMs: clock.nowMs, count: 9 }, notPaused);
+  const taken = window.take(clock.nowMs, upTo(9, notPaused));
   assert.deepEqual(taken.map(({ id }) => id), ["open"]);
   assert.ok(window.size <= 2 * BOUNDS.laneReadyMax, "the rest stays in the store (wakeups.R3)");
   tick();
@@ -314,7 +314,7 @@ Deno.test("a stale lane read does not bring back an entry that is held or being 
   tick();
   feed(model.answer(reads.splice(0)[0]!, clock.nowMs));
   const stale = reads.splice(0).map((read) => model.answer(read, clock.nowMs));
-  const take = () => window.take({ nowMs: clock.nowMs, count: 9 }, OPEN).map(({ id }) => id);
+  const take = () => window.take(clock.nowMs, upTo(9, OPEN)).map(({ id }) => id);
   assert.deepEqual(take(), ["job"]);
   stale.forEach(feed);
   assert.deepEqual(take(), []);
@@ -419,7 +419,7 @@ function withBacklog() {
     const entry = { ...dueEntry(`job-${at}`, NOW_MS - 1_000), delayed: true } as const;
     window.step({ kind: "scheduled", entry }, NOW_MS);
   }
-  const take = (count: number) => window.take({ nowMs: NOW_MS, count }, OPEN).map(({ id }) => id);
+  const take = (count: number) => window.take(NOW_MS, upTo(count, OPEN)).map(({ id }) => id);
   return { window, take };
 }
 
@@ -449,6 +449,6 @@ Deno.test("a rescan glances at a backlog, and reads all of it if it finds someth
   assert.deepEqual([rescan(), rescan()], [[1_000], [64]]);
   model.put(dueEntry("unannounced", 5), dueEntry("far back", 1_501));
   assert.deepEqual(rescan(), [64, 1_002]);
-  const taken = window.take({ nowMs: NOW_MS, count: 2_000 }, OPEN);
+  const taken = window.take(NOW_MS, upTo(2_000, OPEN));
   assert.deepEqual(taken.map(({ id }) => id), model.due(NOW_MS).map(({ id }) => id));
 });

@@ -17,6 +17,7 @@
  *       otherwise it changes nothing.
  * @module
  */
+import type { ActorId } from "../ids.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { SortedList } from "./sorted_list.ts";
 import type { Run } from "./wake_admission.ts";
@@ -36,6 +37,8 @@ export function goesBefore(left: OrderedEntry, right: OrderedEntry): boolean {
 }
 
 const NONE: readonly never[] = [];
+/** Goes before every entry. */
+const BEST: DueEntry = { id: "" as ActorId, wakeAtMs: 0, lane: "", rank: Infinity };
 
 /** One lane's due entries. `isLive` tells whether an entry is still valid (its actor may have moved since). */
 export class ReadyLane<Entry extends DueEntry = DueEntry> {
@@ -44,6 +47,8 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
   #cutoff: DueEntry | null = null;
   /** The store may hold entries before the cutoff that were not announced: a scan must find them. */
   #unsure = false;
+  /** Such entries are likely, until a scan has ended. */
+  #expectsUnknown = false;
   #scanning = false;
   #glance: "none" | "wanted" | "under-way" = "none";
   /** The best entry that the last scan left out. */
@@ -91,9 +96,15 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
     return this.#best() === undefined;
   }
 
-  /** There may be entries that were not announced. */
-  markStale(): void {
+  /** While `peek` has none: the best entry that a scan is expected to bring, if any. */
+  get unread(): DueEntry | undefined {
+    return this.#expectsUnknown ? BEST : this.#cutoff ?? undefined;
+  }
+
+  /** There may be entries that were not announced. `isExpected`: there is a reason to think so. */
+  markStale({ isExpected } = { isExpected: true }): void {
     this.#unsure = true;
+    this.#expectsUnknown ||= isExpected;
   }
 
   /** Its first entries are to be compared with the store's (wakeups.R5). */
@@ -121,7 +132,7 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
    * `passedOver`: the best entry that it left out, which may be due again when its actor has left memory.
    */
   scanDone(last: DueEntry | undefined, whole: boolean, passedOver: DueEntry | null = null): void {
-    this.#scanning = false;
+    this.#scanning = this.#expectsUnknown = false;
     const wasGlance = this.#glance === "under-way";
     if (wasGlance) this.#glance = "none";
     this.#passedOver = wasGlance ? better(this.#passedOver, passedOver) : passedOver;

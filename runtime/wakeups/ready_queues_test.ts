@@ -3,7 +3,7 @@ import { fc } from "../testing/fast_check.ts";
 import { LANE_READS_MAX } from "../limits.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { dueEntry, firstOnly } from "../testing/due_model.ts";
-import type { AdmissionResult, Run } from "./wake_admission.ts";
+import type { AdmissionResult, NoRoom, Run } from "./wake_admission.ts";
 import { ReadyQueues } from "./ready_queues.ts";
 
 const BOUNDS = { futureMax: 9, laneReadyMax: 4, queueReadyMax: 8, lanesMax: 6 };
@@ -12,6 +12,7 @@ function setup(bounds = BOUNDS) {
   const left: string[] = [];
   const lines = new ReadyQueues<DueEntry>({
     bounds,
+    poolOf: () => "all",
     isLive: () => true,
     left: ({ id }) => void left.push(id),
   });
@@ -21,11 +22,17 @@ function setup(bounds = BOUNDS) {
       lines.offer(dueEntry(`${lane}#${made}`, made++, { lane }), { scanned: false });
     }
   };
-  /** Lanes of the taken entries, given the capacity. */
+  /** Lanes of the taken entries. */
+  const takeRuns = (count: number, reserve: (run: Run) => number | NoRoom, perSecond = 0) => {
+    const lanes: string[] = [];
+    const taken = ({ lane }: DueEntry) => lanes.push(lane);
+    lines.due({ untilMs: Infinity, early: () => {}, taken, perSecond })
+      .take({ pools: ["all"], count, reserve });
+    return lanes;
+  };
   const take = (count: number, room: (lane: string) => AdmissionResult = () => "held") =>
-    lines.take({ count, best: (lane) => lane.peek(), reserve: firstOnly(({ lane }) => room(lane)) })
-      .map(({ lane }) => lane);
-  return { lines, left, announce, take };
+    takeRuns(count, firstOnly(({ lane }) => room(lane)));
+  return { lines, left, announce, take, takeRuns };
 }
 
 Deno.test("take() gives queues turns, and the lanes within each queue (wakeups.L1)", () => {
@@ -45,7 +52,7 @@ Deno.test("a busy key does not make a rare one wait for more than its turn (wake
   assert.ok(take(2).includes("job/a/rare"));
 });
 
-Deno.test("a lane without capacity is shut, and tried again when it is opened (wakeups.L2)", () => {
+Deno.test("a key without capacity is blocked until its capacity is freed (wakeups.L2)", () => {
   const { lines, announce, take } = setup();
   announce("job/a/full", 2);
   announce("job/a/free", 2);
@@ -61,16 +68,18 @@ Deno.test("a lane without capacity is shut, and tried again when it is opened (w
   lines.capacityFreed("job/a/full");
   assert.deepEqual(take(1), ["job/a/full"]);
   take(1, () => "no-lane");
-  lines.capacityFreed("job/a");
-  assert.deepEqual(take(1), ["job/a/full"], "the whole line was opened");
+  lines.retryAll();
+  assert.deepEqual(take(1), ["job/a/full"], "its limit has changed");
 });
 
 Deno.test("a queue without capacity delays no other, and keeps its turn", () => {
-  const { announce, take } = setup();
+  const { lines, announce, take } = setup();
   announce("job/a/x");
   announce("job/b");
   assert.deepEqual(take(9, (lane) => lane === "job/b" ? "held" : "no-queue"), ["job/b"]);
-  assert.deepEqual(take(9), ["job/a/x"]);
+  announce("job/b");
+  lines.capacityFreed("job/a");
+  assert.deepEqual(take(9), ["job/a/x", "job/b"]);
 });
 
 Deno.test("reads() begins no more reads than are answered (wakeups.L4)", () => {
@@ -130,18 +139,33 @@ Deno.test("listed lanes wait until there is room (wakeups.L3)", () => {
   assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a/new"]);
 });
 
-Deno.test("capacityFreedInAll() drops shut lanes when others find no room (wakeups.L3)", () => {
+Deno.test("a blocked key makes room for a new one, and is read only when it is unblocked (wakeups.L3)", () => {
   const { lines, left, announce, take } = setup();
-  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a/${key}`);
-  take(9, (lane) => lane === "job/a/0" ? "no-lane" : "no-queue");
-  lines.capacityFreedInAll();
-  assert.deepEqual(left, [], "all have place");
-  take(9, (lane) => lane === "job/a/0" ? "no-queue" : "no-lane");
+  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a%40x/${key}`);
+  take(9, () => "no-lane");
   announce("job/a/late");
-  left.length = 0;
-  lines.capacityFreedInAll();
-  assert.equal(left.length, BOUNDS.lanesMax - 1);
-  assert.deepEqual(take(9), ["job/a/0"]);
+  assert.deepEqual([take(9), left], [["job/a/late"], ["job/a%40x/0#0"]]);
+  lines.lanesFound(["job/a%40x/0", "job/a%40x/1"], { first: true, isRoutine: true });
+  assert.deepEqual(lines.reads(), []);
+  lines.capacityFreed("job/a/0");
+  assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a%40x/0"]);
+});
+
+Deno.test("lanes that nobody takes are dropped at a rescan when others find no room (wakeups.L3)", () => {
+  const { lines, left, announce } = setup();
+  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a/${key}`);
+  lines.retrySome();
+  assert.deepEqual(left, [], "all have place");
+  announce("job/a/late");
+  lines.retrySome();
+  assert.ok(lines.hasPlaceForOthers);
+});
+
+Deno.test("the keys of a paused queue don't keep those of another out of memory (wakeups.L3)", () => {
+  const { announce, take } = setup({ ...BOUNDS, lanesMax: 1_024 });
+  for (let key = 0; key < 2_000; key++) announce(`job/paused/${key}`);
+  announce("job/b/key", 2);
+  assert.equal(take(9, (lane) => lane === "job/b/key" ? "held" : "no-queue").length, 2);
 });
 
 Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => {
@@ -169,10 +193,7 @@ Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => 
         announce(step.lane);
       } else if (step.kind === "open") {
         lines.capacityFreed(step.lane);
-        const opened = (name: string) => name === step.lane || name.startsWith(`${step.lane}/`);
-        for (const name of names.filter(opened)) {
-          if (shut.delete(name)) passed.set(name, 0);
-        }
+        if (shut.delete(step.lane)) passed.set(step.lane, 0);
       } else {
         const [taken] = take(1, (lane) => {
           if (lane !== step.full) return "held";
@@ -192,7 +213,7 @@ Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => 
         }
       }
     }
-    lines.capacityFreedInAll();
+    lines.retryAll();
     const left = [...waiting.values()].reduce((sum, count) => sum + count, 0);
     assert.equal(take(999).length, left);
   }));
@@ -204,7 +225,7 @@ Deno.test("a short queue doesn't wait for a round of long ones, which all go on 
   assert.deepEqual(take(1), ["job/0"]);
   announce("job/paused");
   announce("job/small", 3);
-  assert.deepEqual(take(9, () => "no-queue"), []);
+  assert.deepEqual(take(9, () => "no-slot"), []);
   const room = (lane: string) => lane === "job/paused" ? "no-queue" : "held";
   assert.deepEqual(
     [1, 1, 5].flatMap((count) => take(count, room)),
@@ -216,11 +237,9 @@ Deno.test("a short queue doesn't wait for a round of long ones, which all go on 
 Deno.test("while the shared slots are taken, one queue asks for all, and each keeps its place", () => {
   const { announce, take } = setup();
   for (const lane of ["job/a", "job/b", "job/c"]) announce(lane);
-  take(9, () => "no-slot");
-  announce("flow/due");
   const asked: string[] = [];
-  take(9, (lane) => asked.push(lane) && lane === "flow/due" ? "held" : "no-slot");
-  assert.deepEqual(asked, ["job/a", "flow/due"]);
+  take(9, (lane) => (asked.push(lane), "no-slot"));
+  assert.deepEqual(asked, ["job/a"]);
   assert.deepEqual(take(9), ["job/a", "job/b", "job/c"]);
 });
 
@@ -241,18 +260,6 @@ Deno.test("a lane and its sub-lanes have one turn, for the oldest entry among th
   ]);
 });
 
-Deno.test("a sub-lane that is refused holds up no other, and is opened with its lane (wakeups.L6)", () => {
-  for (const refusal of ["no-lane", "no-queue"] as const) {
-    const { lines, announce, take } = setup();
-    announce("job/a%40x/key", 2);
-    announce("job/a/key");
-    assert.deepEqual(take(9, (lane) => lane.includes("%40") ? refusal : "held"), ["job/a/key"]);
-    lines.reads();
-    lines.capacityFreed("job/a/key");
-    assert.deepEqual(take(9), ["job/a%40x/key", "job/a%40x/key"]);
-  }
-});
-
 Deno.test("a lane waits while its sub-lane is being read, and goes on if that was empty (wakeups.L6)", () => {
   const { lines, announce, take } = setup();
   announce("job/a");
@@ -264,13 +271,19 @@ Deno.test("a lane waits while its sub-lane is being read, and goes on if that wa
   assert.deepEqual(take(9), ["job/a"]);
 });
 
+Deno.test("a routine look at a sub-lane holds up no other (wakeups.L6)", () => {
+  const { lines, announce, take } = setup();
+  announce("job/a");
+  lines.lanesFound(["job/a%40x"], { first: true, isRoutine: true });
+  assert.deepEqual([lines.reads().length, take(9)], [1, ["job/a"]]);
+});
+
 Deno.test("many queues that take turns fast give runs, and each gets the same (wakeups.L7)", () => {
   const bounds = { ...BOUNDS, laneReadyMax: 100, queueReadyMax: 100 };
   const runsOf = ({ queues, perSecond }: { queues: number; perSecond: number }) => {
-    const { lines, announce } = setup(bounds);
+    const { takeRuns, announce } = setup(bounds);
     for (let queue = 0; queue < queues; queue++) announce(`job/${queue}`, 100);
-    const options = { count: queues * 8, perSecond, reserve: (run: Run) => run.length };
-    const taken = lines.take({ ...options, best: (lane) => lane.peek() }).map(({ lane }) => lane);
+    const taken = takeRuns(queues * 8, (run) => run.length, perSecond);
     assert.equal(new Set(taken).size, queues);
     return taken.findIndex((lane) => lane !== taken[0]);
   };
@@ -281,7 +294,7 @@ Deno.test("many queues that take turns fast give runs, and each gets the same (w
 });
 
 Deno.test("a lane is admitted in runs only while no other waits for its turn (wakeups.L7)", () => {
-  const { lines, announce } = setup({ ...BOUNDS, laneReadyMax: 100, queueReadyMax: 100 });
+  const { takeRuns, announce } = setup({ ...BOUNDS, laneReadyMax: 100, queueReadyMax: 100 });
   announce("job/a/k", 9);
   announce("job/a/l", 1);
   announce("job/b", 1);
@@ -289,25 +302,9 @@ Deno.test("a lane is admitted in runs only while no other waits for its turn (wa
   const reserve = (
     run: Run,
   ) => (runs.push(`${run[0].lane} ${run.length}`), Math.min(4, run.length));
-  assert.equal(lines.take({ count: 10, best: (lane) => lane.peek(), reserve }).length, 10);
+  assert.equal(takeRuns(10, reserve).length, 10);
   assert.deepEqual(runs.slice(0, 3), ["job/a/k 1", "job/b 1", "job/a/l 1"]);
-  assert.deepEqual(runs.slice(3), ["job/a/k 1", "job/a/k 6", "job/a/k 2"]);
-});
-
-Deno.test("without slots, only the sub-lanes that may need none are tried", () => {
-  const { lines, announce, take } = setup();
-  for (const lane of ["job/a", "job/b", "job/b%40here", "job/c"]) announce(lane);
-  const tried: string[] = [];
-  const room = (lane: string) => (tried.push(lane), lane.endsWith("away") ? "held" : "no-slot");
-  assert.deepEqual(take(9, room), []);
-  announce("job/c%40away");
-  tried.length = 0;
-  assert.deepEqual(take(9, room), ["job/c%40away"]);
-  assert.deepEqual(new Set(tried), new Set(["job/a", "job/c", "job/c%40away"]));
-  // Its handler may be elsewhere by now.
-  lines.capacityFreedInAll();
-  take(9, room);
-  assert.ok(tried.includes("job/b%40here"));
+  assert.deepEqual(runs.slice(3), ["job/a/k 7", "job/a/k 3"]);
 });
 
 Deno.test("the more queues have a backlog, the less of each is read (wakeups.L3)", () => {

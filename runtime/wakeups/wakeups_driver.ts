@@ -27,12 +27,10 @@ import {
 } from "../limits.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
 import type { LanesPage, LanesQuery, Store } from "../store/port.ts";
-import type { WakeAdmission, WakeDecision } from "./wake_admission.ts";
+import { type WakeAdmission, type WakeDecision, WAKES_AT_ONCE_MAX } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_events.ts";
 
-/** Wake-ups begun in one pump; the rest follow in the next turn of the event loop, so that requests don't wait. */
-const PUMP_WAKES_MAX = 128;
 /** Rescans without a write, a wake-up or an incomplete read after which a node counts as idle. */
 const IDLE_AFTER_RESCANS = 3;
 const IDLE_RESCANS_PER_READ = 10;
@@ -84,7 +82,11 @@ export class WakeupsDriver {
 
   constructor(options: WakeupsOptions) {
     this.#options = options;
-    this.#window = new NearWindow(options.clock.wallMs(), options.bounds);
+    this.#window = new NearWindow(
+      options.clock.wallMs(),
+      options.bounds,
+      (lane) => options.admission.poolOf(lane),
+    );
     this.#readMax = options.bounds?.laneReadyMax ?? WINDOW_READ_MAX;
   }
 
@@ -125,9 +127,19 @@ export class WakeupsDriver {
     this.#announce(ids.map((id) => ({ kind: "unscheduled", id })));
   }
 
-  /** There may be capacity in a lane that had none, or in all lanes of a queue: wakes what can be woken, soon. */
-  capacityFreed(name: string): void {
-    this.#feed({ kind: "opened", name });
+  /** There may be capacity for the key and the queue of this lane: wakes what can be woken, soon. */
+  capacityFreed(lane: string): void {
+    this.#feed({ kind: "freed", lane });
+  }
+
+  /** The admission control puts lanes into other pools now. */
+  regroup(): void {
+    this.#feed({ kind: "regrouped" });
+  }
+
+  /** The same, and everything that was refused is tried again. */
+  limitsChanged(): void {
+    this.#feed({ kind: "limits-changed" });
   }
 
   /** There may be capacity, or another reason to check: wakes what can be woken, soon. */
@@ -180,11 +192,8 @@ export class WakeupsDriver {
     const { clock, admission: gate, mayWake } = this.#options;
     if (this.#closed || !mayWake()) return;
     const nowMs = clock.wallMs();
-    const taken = this.#window.take(
-      { nowMs, count: PUMP_WAKES_MAX },
-      (run) => gate.reserve(run),
-    );
-    if (taken.length === PUMP_WAKES_MAX) this.#pumpInNextTurn();
+    const taken = this.#window.take(nowMs, (due) => gate.match(due));
+    if (taken.length >= WAKES_AT_ONCE_MAX) this.#pumpInNextTurn();
     const now = taken.filter((entry) => !this.#isPutOff(entry, gate.beforeWake?.(entry)));
     this.#options.wake(now, this.#ended);
     this.#feed({ kind: "tick" }, { pump: false });

@@ -8,7 +8,7 @@ import {
   WINDOW_RESCAN_MS,
 } from "../limits.ts";
 import type { DueEntry } from "../snapshot.ts";
-import { dueEntry, DueModel } from "../testing/due_model.ts";
+import { dueEntry, DueModel, forAllKinds } from "../testing/due_model.ts";
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { BACKLOGS_RESCAN_MAX } from "./lane_pager.ts";
 import type { WakeEnd, WindowRead } from "./window_events.ts";
@@ -54,11 +54,11 @@ function setup(
         return event;
       },
     },
-    admission: {
-      reserve: () => state.room > 0 && state.room-- > 0 ? 1 : "no-queue",
+    admission: forAllKinds({
+      reserve: () => state.room > 0 && state.room-- > 0 ? 1 : "no-slot",
       wakeEnded: () => void state.room++,
       ...beforeWake && { beforeWake },
-    },
+    }),
     ...writes && { writes },
     mayWake: () => state.mayWake,
     isActive: (id) => active.has(id),

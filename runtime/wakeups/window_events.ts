@@ -56,8 +56,12 @@ export type WindowEvent =
   | { readonly kind: "recent-read"; readonly entries: readonly DueEntry[] }
   /** A read failed; it is repeated. */
   | { readonly kind: "read-failed"; readonly read: WindowRead }
-  /** There may be capacity in this lane, or in all lanes of this queue, where there was none before. */
-  | { readonly kind: "opened"; readonly name: string }
+  /** There may be capacity for the key and the queue of this lane, where there was none before. */
+  | { readonly kind: "freed"; readonly lane: string }
+  /** Lanes may belong to other pools now. */
+  | { readonly kind: "regrouped" }
+  /** The same, and whatever is blocked may have capacity. */
+  | { readonly kind: "limits-changed" }
   /** This node gained shards: what was read of the time ahead is no longer complete. */
   | { readonly kind: "gained" }
   /** This node no longer wakes these actors. */

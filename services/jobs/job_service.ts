@@ -23,6 +23,7 @@ import {
   updatedQueue,
 } from "../../actors/queue/state.ts";
 import type { HandlerInfo } from "../../dispatch/executor.ts";
+import type { WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -45,7 +46,7 @@ import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
 import { readQueueUse } from "./queue_use.ts";
-import { type RecordContext, recordOf, recordOfState } from "./record.ts";
+import { type RecordContext, recordOf, recordOfState, withOwnersReasons } from "./record.ts";
 import { reserveChange } from "./reserve_quota.ts";
 import { type FailureGroups, type FailureQuery, Failures } from "./find/failures.ts";
 import { findJobs } from "./find/find_jobs.ts";
@@ -71,8 +72,8 @@ export interface JobServiceDeps extends OrderedSubmissionDeps {
   readonly system: ActorSystem;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
-  readonly refusalOf?: RecordContext["refusalOf"];
-  readonly sandboxShortageOf?: RecordContext["sandboxShortageOf"];
+  /** Absent: nobody knows why due jobs wait for room. */
+  readonly waitCauses?: WaitCauses;
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing?: (() => NonNullable<RecordContext["explainMissingHandler"]>) | undefined;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
@@ -119,7 +120,7 @@ class Jobs implements JobService {
     const snapshot = await this.#system.read(id);
     if (snapshot?.kind === UNKNOWN_KIND) throw new UnreadableRecord(snapshot.id, "a job");
     const record = snapshot && recordOf(snapshot, this.#recordContext());
-    return record?.job.turn ? (await withBlockingJobs(this.#system, [record]))[0] : record;
+    return record?.waiting ? (await this.#explained([record]))[0] : record;
   }
 
   async list(
@@ -142,7 +143,15 @@ class Jobs implements JobService {
     const { snapshots, cursor } = await findJobs(this.#system, query);
     const context = this.#recordContext();
     const records = snapshots.flatMap((one) => recordOf(one, context) ?? []);
-    return { records: await withBlockingJobs(this.#system, records), cursor };
+    return { records: await this.#explained(records), cursor };
+  }
+
+  /** Adds what other actors and nodes know about why these jobs wait. */
+  async #explained(records: readonly JobRecord[]): Promise<readonly JobRecord[]> {
+    const { waitCauses: causes } = this.#deps;
+    const told = causes &&
+      await withOwnersReasons(records, { causes, context: this.#recordContext() });
+    return await withBlockingJobs(this.#system, told ?? records);
   }
 
   matches(query: MatchQuery): Promise<MatchCounts> {
@@ -318,12 +327,11 @@ class Jobs implements JobService {
   }
 
   #recordContext(): RecordContext {
-    const { clock, queues, refusalOf, sandboxShortageOf, missing } = this.#deps;
+    const { clock, queues, waitCauses, missing } = this.#deps;
     return {
       nowMs: clock.wallMs(),
       queues,
-      refusalOf,
-      sandboxShortageOf,
+      causeOf: waitCauses && ((lane) => waitCauses.here(lane)),
       explainMissingHandler: missing?.(),
     };
   }

@@ -2,12 +2,13 @@
  * Record: a stored job as the gateway shows it: with its misses up to now, and why it waits.
  * @module
  */
-import type { SandboxNeed } from "../../actors/job/attempt/attempt.ts";
-import { decodeJob, JOB_KIND, laneOf } from "../../actors/job/codec.ts";
+import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { limitsOfKey, ownLimits, type Refusal } from "../../actors/limiter/limits.ts";
+import { limitsOfKey, ownLimits } from "../../actors/limiter/limits.ts";
 import { namespaceOfPattern } from "../../actors/queue/pauses.ts";
+import type { WaitCause, WaitCauses } from "../../dispatch/wait_causes_driver.ts";
+import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
 import type { JobRecord, JobWaitReason } from "./requests.ts";
@@ -19,10 +20,8 @@ const SLOT_WAIT_SHOWN_MS = 1_000;
 export interface RecordContext {
   readonly nowMs: number;
   readonly queues: QueueSettingsCache;
-  /** Which limit jobs of this lane have been refused for lately, as far as this node knows; absent: it does not. */
-  readonly refusalOf?: ((lane: string) => Refusal | null) | undefined;
-  /** Why this node has no sandbox for such jobs, or null; absent: nobody knows. */
-  readonly sandboxShortageOf?: ((need: SandboxNeed) => string | null) | undefined;
+  /** What keeps the due jobs of a lane from starting; absent: nobody knows. */
+  readonly causeOf?: ((lane: string) => WaitCause) | undefined;
   /** Why no handler of this name is loaded, or null if a node has one; absent: nobody knows. */
   readonly explainMissingHandler?: ((handler: string, queue: string) => string | null) | undefined;
 }
@@ -58,9 +57,8 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     return { reason: "key-order", detail };
   }
   if (job.waiting === "handler" && job.runAtMs <= nowMs) {
-    const { explainMissingHandler = () => `no handler named "${name}" is loaded` } = context;
-    const detail = explainMissingHandler(name, queue);
-    if (detail !== null) return { reason: "handler-unknown", detail };
+    const detail = context.explainMissingHandler?.(name, queue);
+    if (detail) return { reason: "handler-unknown", detail };
   }
   if (job.waiting === "key") {
     return {
@@ -77,11 +75,25 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   if (queues.isPaused(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
-  const need = { name, exclusive: job.spec.delivery === "at-most-once" };
-  const shortage = job.waiting === "handler" ? context.sandboxShortageOf?.(need) : null;
-  if (shortage) return { reason: "no-free-slot", detail: shortage };
-  if (nowMs - job.runAtMs <= SLOT_WAIT_SHOWN_MS) return null;
-  return waitingForRoom(job, context);
+  const cause = context.causeOf?.(laneOfJob(job));
+  const isShown = cause?.kind === "sandbox" || nowMs - job.runAtMs > SLOT_WAIT_SHOWN_MS;
+  return cause !== undefined && isShown ? reasonOf(cause, job, queues) : null;
+}
+
+/** The records, with the reasons for waiting that the owners of their jobs give. */
+export async function withOwnersReasons(
+  records: readonly JobRecord[],
+  { context, causes }: { context: RecordContext; causes: Pick<WaitCauses, "elsewhere"> },
+): Promise<readonly JobRecord[]> {
+  const told = await causes.elsewhere(
+    records.filter(({ waiting }) => waiting !== null)
+      .map(({ id, job }) => ({ id: id as ActorId, lane: laneOfJob(job) })),
+  );
+  return records.map((record) => {
+    const cause = told.get(record.id);
+    if (cause === undefined) return record;
+    return { ...record, waiting: waitingOf(record.job, { ...context, causeOf: () => cause }) };
+  });
 }
 
 function pauseDetail(queue: string, pattern: string | undefined): string {
@@ -92,14 +104,32 @@ function pauseDetail(queue: string, pattern: string | undefined): string {
     : `all queues of namespace "${namespace}" are paused`;
 }
 
-/** What was refused here lately says it; else the limits that there are. */
-function waitingForRoom(
-  { spec, waiting }: JobState,
-  { queues, refusalOf }: RecordContext,
-): JobWaitReason {
+function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): JobWaitReason {
+  switch (cause.kind) {
+    case "rate":
+      return { reason: "rate-limit", detail: "the rate limit is reached" };
+    case "concurrency":
+      return { reason: "concurrency-limit", detail: concurrencyDetail(job, queues) };
+    case "slot":
+      return { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" };
+    case "worker":
+      return { reason: "no-free-slot", detail: "every worker that has its handler is busy" };
+    case "sandbox":
+      return { reason: "no-free-slot", detail: cause.shortage };
+    case "suspect": {
+      const room = cause.groupSize === 1
+        ? "no other job"
+        : `fewer than ${cause.groupSize} such jobs`;
+      const detail = `workers have died while running it, so it waits for one that runs ${room}`;
+      return { reason: "kept-apart", detail };
+    }
+  }
+}
+
+function concurrencyDetail({ spec }: JobState, queues: QueueSettingsCache): string {
   const { queue, concurrencyKey: key } = spec;
   const settings = queues.settings(queue);
-  const { concurrency, rate, keys } = settings;
+  const { concurrency, keys } = settings;
   const perKey = limitsOfKey(settings, key ?? "");
   const whose = ownLimits(keys, key ?? "").concurrency === null ? "each key" : `key "${key}"`;
   const atOnce = [
@@ -110,21 +140,5 @@ function waitingForRoom(
     ...queues.namespaceSlotsOf(queue)
       .map(({ name, slots }) => `the queues of namespace "${name}" together run at most ${slots}`),
   ];
-  const paced = rate !== null || (key !== null && perKey.rate !== null);
-  const why = refusalOf?.(laneOf(queue, key)) ??
-    (atOnce.length > 0 ? "concurrency" : paced ? "rate" : null);
-  if (why === "rate") {
-    return { reason: "rate-limit", detail: "the rate limit is reached" };
-  }
-  if (why === "concurrency") {
-    const detail = `${
-      atOnce.join(", ") || "a concurrency limit is reached"
-    }, or all slots are busy`;
-    return { reason: "concurrency-limit", detail };
-  }
-  // In a cluster, only the job's own node knows whether its handler has a sandbox.
-  const taken = waiting === "handler"
-    ? "every slot, or every sandbox for its handler,"
-    : "every slot";
-  return { reason: "no-free-slot", detail: `${taken} is busy with earlier jobs` };
+  return atOnce.join(", ") || "a concurrency limit is reached";
 }

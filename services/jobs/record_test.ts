@@ -3,12 +3,18 @@ import { draftOfJob } from "../../actors/job/codec.ts";
 import { JOB_STATES } from "../../actors/job/state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { draftOfQueue } from "../../actors/queue/behaviour.ts";
+import type { WaitCause } from "../../dispatch/wait_causes_driver.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache.ts";
 import { recordOf, recordOfState, waitingOf } from "./record.ts";
 
 const { id } = contextOf();
-const open = { nowMs: NOW_MS, queues: new QueueSettingsCache() };
+const open = {
+  nowMs: NOW_MS,
+  queues: new QueueSettingsCache(),
+  causeOf: (): WaitCause => ({ kind: "slot" }),
+};
+const atLimit = { nowMs: NOW_MS, causeOf: (): WaitCause => ({ kind: "concurrency" }) };
 const paused = {
   nowMs: NOW_MS,
   queues: new QueueSettingsCache([{ ...defaultQueueSettings("default"), paused: true }]),
@@ -23,7 +29,9 @@ Deno.test("waitingOf() is null for a job that is not due, runs or is finished", 
 });
 
 Deno.test("waitingOf() names the handler that nobody has", () => {
-  const waiting = waitingOf(jobIn("pending", { waiting: "handler" }), open);
+  const job = jobIn("pending", { waiting: "handler" });
+  assert.equal(waitingOf(job, open), null, "a worker may have it");
+  const waiting = waitingOf(job, { ...open, explainMissingHandler: (name) => `no "${name}"` });
   assert.equal(waiting?.reason, "handler-unknown");
   assert.match(waiting.detail, /"noop"/);
 });
@@ -42,7 +50,7 @@ Deno.test("waitingOf() speaks of slots only after a second", () => {
 
 Deno.test("waitingOf() names the queue's limit where it has one", () => {
   const queues = new QueueSettingsCache([{ ...defaultQueueSettings("default"), concurrency: 5 }]);
-  const waiting = waitingOf(jobIn("pending", late), { nowMs: NOW_MS, queues });
+  const waiting = waitingOf(jobIn("pending", late), { ...atLimit, queues });
   assert.equal(waiting?.reason, "concurrency-limit");
   assert.match(waiting?.detail ?? "", /at most 5 jobs at once/);
 });
@@ -52,12 +60,12 @@ Deno.test("waitingOf() names the slots that the queue shares with others of its 
     name: "mail",
     slots: 1,
   }]);
-  const waiting = waitingOf(jobIn("pending", late), { nowMs: NOW_MS, queues });
+  const waiting = waitingOf(jobIn("pending", late), { ...atLimit, queues });
   assert.equal(waiting?.reason, "concurrency-limit");
-  assert.match(waiting?.detail ?? "", /^the queues of namespace "default" together run at most 3,/);
+  assert.match(waiting?.detail ?? "", /^the queues of namespace "default" together run at most 3$/);
 });
 
-Deno.test("waitingOf() says what jobs of its key were refused for, where that is known", () => {
+Deno.test("waitingOf() says what jobs of its key were refused for, and names no limit that has room", () => {
   const rate = { limit: 5, perMs: 1_000 };
   const queues = new QueueSettingsCache([{
     ...defaultQueueSettings("default"),
@@ -66,15 +74,15 @@ Deno.test("waitingOf() says what jobs of its key were refused for, where that is
   }]);
   const spec = specOf({ concurrencyKey: "k" });
   const asked: string[] = [];
-  const reason = (why: "rate" | "concurrency" | null) =>
+  const reason = (why: "rate" | "concurrency" | "worker") =>
     waitingOf(jobIn("pending", { ...late, spec }), {
       nowMs: NOW_MS,
       queues,
-      refusalOf: (lane) => (asked.push(lane), why),
+      causeOf: (lane) => (asked.push(lane), { kind: why }),
     })?.reason;
   assert.deepEqual(
-    [reason("rate"), reason("concurrency"), reason(null)],
-    ["rate-limit", "concurrency-limit", "concurrency-limit"],
+    [reason("rate"), reason("concurrency"), reason("worker")],
+    ["rate-limit", "concurrency-limit", "no-free-slot"],
   );
   assert.equal(asked[0], "job/default/k");
 });

@@ -33,6 +33,7 @@ export interface JobWaitReason {
     | "concurrency-limit"
     | "rate-limit"
     | "no-free-slot"
+    | "kept-apart"
     | "key-order";
   readonly detail: string;
   /** With `key-order`: the job that has the key's turn, if it is known. */

@@ -20,7 +20,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
-import type { WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
+import type { WakeLimit } from "../../runtime/wakeups/wake_admission.ts";
 
 /** The job's behaviour, as composed. */
 export type JobBehaviour = Behaviour<JobState, JobMessage, JobReply, JobEffect>;
@@ -57,7 +57,7 @@ export interface Mutation {
   readonly perform?: (perform: Perform<JobEffect>) => Perform<JobEffect>;
   /** Breaks the way from the dispatcher to the executor. */
   readonly order?: (run: Executor["run"]) => Executor["run"];
-  readonly admission?: (gate: WakeAdmission) => WakeAdmission;
+  readonly admission?: (gate: WakeLimit) => WakeLimit;
   readonly limits?: (limits: QueueSlotLimits) => QueueSlotLimits;
   readonly signal?: (signal: Signal) => Signal;
   readonly draft?: (draft: Omit<Draft, "shard">) => Omit<Draft, "shard">;

@@ -147,7 +147,7 @@ export class Machine {
     this.#options.observe({ kind: "limited", lane, limits });
     this.#limits.set(lane, limits);
     process?.limit(lane, limits);
-    process?.life.enter(() => process.system.capacityFreed());
+    process?.life.enter(() => process.system.limitsChanged());
   }
 
   /** Loads the handler that was missing so far. */

@@ -41,7 +41,7 @@ import { baseLane } from "../../runtime/snapshot.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
-import type { WakeAdmission } from "../../runtime/wakeups/wake_admission.ts";
+import type { Demand, WakeAdmission, WakeLimit } from "../../runtime/wakeups/wake_admission.ts";
 import type { WindowBounds } from "../../runtime/wakeups/window_events.ts";
 import type { Observe } from "../record/events.ts";
 import type { Mutation, Signal } from "../mutations/mutation.ts";
@@ -313,19 +313,27 @@ export class SimProcess {
   #gate(): WakeAdmission {
     const { mutation, observe } = this.#options;
     const { boot } = this;
-    const real: WakeAdmission = {
-      reserve: (run) => this.#dispatcher.reserve(run),
+    let asked: WakeLimit["reserve"];
+    const real: WakeLimit = {
+      reserve: (run) => asked(run),
       wakeEnded: (entry) => this.#dispatcher.wakeEnded(entry),
     };
     const gate = mutation?.admission?.(real) ?? real;
-    return {
-      reserve: (run) => {
+    const observed = (demand: Demand): Demand => ({
+      ...demand,
+      reserve: (run, pool) => {
+        asked = (run) => demand.reserve(run, pool);
         const room = this.life.dead ? "no-queue" : gate.reserve(run);
         for (const entry of typeof room === "string" ? [] : run.slice(0, room)) {
           observe({ kind: "reserved", boot, entry: { ...entry, lane: baseLane(entry.lane) } });
         }
         return room;
       },
+    });
+    return {
+      poolOf: (lane) => this.#dispatcher.poolOf(lane),
+      match: (due) =>
+        this.#dispatcher.match({ ...due, take: (demand) => due.take(observed(demand)) }),
       beforeWake: (entry) => this.#dispatcher.beforeWake(entry),
       wakeEnded: (entry) => {
         if (this.life.dead) return;

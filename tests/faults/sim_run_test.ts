@@ -11,6 +11,7 @@ Deno.test("runSeeds() runs each seed once, and run() does exactly the same on an
     threads: 2,
     ticksMax: Infinity,
     cluster: false,
+    fleet: false,
     told: (verdict) => verdicts.push(verdict),
   });
   assert.deepEqual(verdicts.map(({ seed }) => seed).sort(), [2, 3, 4]);

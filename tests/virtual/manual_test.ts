@@ -57,9 +57,12 @@ function failing<Result>(times: number, result?: Result) {
 }
 
 /** The seconds between a job's attempts. */
-function delaysOf({ attempts = [] }: { attempts?: readonly { startedAt: string }[] }): number[] {
-  const starts = attempts.map(({ startedAt }) => Date.parse(startedAt) / 1_000);
-  return starts.slice(1).map((start, at) => start - starts[at]!);
+function delaysOf(
+  { attempts = [] }: { attempts?: readonly { startedAt: string; finishedAt: string | null }[] },
+): number[] {
+  return attempts.slice(1).map(({ startedAt }, at) =>
+    (Date.parse(startedAt) - Date.parse(attempts[at]!.finishedAt!)) / 1_000
+  );
 }
 
 /** Allows for the default jitter. */

@@ -73,7 +73,7 @@ export function levelOfLane(lane: string): number {
   return at < 0 ? 0 : Number(name.slice(at + SUSPECTS.length));
 }
 
-function laneOfJob({ spec, waiting, suspicion }: JobState): string {
+export function laneOfJob({ spec, waiting, suspicion }: JobState): string {
   const { name, delivery } = spec;
   const base = laneOf(spec.queue, spec.concurrencyKey);
   if (waiting !== "handler") return base;

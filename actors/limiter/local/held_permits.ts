@@ -55,9 +55,14 @@ export class HeldPermits {
     return this.#held === 0 && !this.#wished;
   }
 
-  /** Tells whether one more attempt can be admitted (limiter.PG1, limiter.PG2). */
-  hasRoom({ taken }: LimitUsage): boolean {
-    return this.#confirmed && taken < Math.min(this.#held, this.#share ?? Infinity);
+  /** True when the limiter has said that there are no more for this node. It calls when there are. */
+  get isDenied(): boolean {
+    return this.#unsatisfied;
+  }
+
+  /** How many more attempts can be admitted beside `taken` (limiter.PG1, limiter.PG2). */
+  room(taken: number): number {
+    return this.#confirmed ? Math.max(0, Math.min(this.#held, this.#share ?? Infinity) - taken) : 0;
   }
 
   /** An attempt was admitted, and is included in `taken`. */
@@ -103,14 +108,12 @@ export class HeldPermits {
     return { keep, want: wishes ? Math.max(keep + 1, 2 * taken, this.firstWish) : keep };
   }
 
-  /** Takes the answer to the last claim; true when there are more permits than before. */
-  granted({ held, share }: PermitGrant): boolean {
-    const isMore = held > this.#held || (this.#share !== null && share === null);
+  /** Takes the answer to the last claim. */
+  granted({ held, share }: PermitGrant): void {
     this.#unsatisfied = this.#wished && held <= this.#held;
     this.#confirmed = true;
     this.#held = held;
     this.#share = share;
-    return isMore;
   }
 
   #inDemand(nowMs: number): boolean {

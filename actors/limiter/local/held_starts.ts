@@ -3,7 +3,8 @@
  *
  * Invariants: limiter.HS1. A start admits one attempt, from its time on, for `RATE_START_KEPT_MS`. limiter.HS2. A node
  * claims twice as many as before while it uses them up, and starts again with one after a pause, so that few are
- * withheld from other nodes.
+ * withheld from other nodes. limiter.HS3. A start that is not used is returned. limiter.HS4. If the rate has a `burst`,
+ * starts that were not used in time don't add up to a larger one.
  * @module
  */
 import {
@@ -12,6 +13,7 @@ import {
   RATE_IDLE_MS,
   RATE_START_KEPT_MS,
 } from "../../../runtime/limits.ts";
+import type { Rate } from "../limits.ts";
 import type { PermitClaim, PermitGrant } from "../messages.ts";
 import type { Starts } from "../rate_window.ts";
 
@@ -26,44 +28,75 @@ interface Granted {
 
 /** The most that is claimed at once; the limiter grants enough for some 200 ms. */
 const PORTION_MAX = 1_000_000;
+/** With a `burst`: how long a start is kept at least, and how late it may be used without delaying the next, ms. */
+const KEPT_MS_MIN = 50;
+const JITTER_MS = 5;
+/** A rate is low if its starts are this far apart, ms: then it loses nothing while one waits for the right runner. */
+const LOW_RATE_PACE_MS = 50;
 
 /** The starts of one limit. */
 export class HeldStarts {
   #granted: Granted[] = [];
+  /** To be returned (limiter.HS3). */
+  #unused: Starts[] = [];
   #portion = 1;
   #refusedMs = -Infinity;
   /** The time of the last used start, by the limiter's clock. */
   #usedAtMs = 0;
   /** The limiter has no more before this time. */
   #moreAtMs = -Infinity;
+  /** When the next start would be at an even pace, by those that were used here (limiter.HS4). */
+  #evenMs = -Infinity;
 
-  /** True when it can be dropped. */
-  get isIdle(): boolean {
-    return this.#granted.length === 0;
+  constructor(private rate: Rate) {}
+
+  /** The settings have changed: what the limiter said about its next start no longer holds. */
+  reset(rate: Rate): void {
+    this.#evenMs = -Infinity;
+    this.rate = rate;
+    this.#moreAtMs = -Infinity;
   }
 
-  /** When the next start can be used, ms; Infinity: there is none. */
+  /** True when it can be dropped: it has no starts, and no job will need one in a moment. */
+  isIdle(nowMs: number): boolean {
+    return this.#granted.length + this.#unused.length === 0 && !this.#inDemand(nowMs);
+  }
+
+  get isLow(): boolean {
+    return this.#paceMs >= LOW_RATE_PACE_MS;
+  }
+
+  /** No start can be used before this time, ms. After it, one may still have to be claimed. */
   get nextMs(): number {
-    return this.#granted[0]?.fromMs ?? Infinity;
+    const { burst = 1 } = this.rate;
+    const pacedMs = this.#evenMs - (burst - 1) * this.#paceMs - JITTER_MS;
+    return Math.max(pacedMs, this.#granted[0]?.fromMs ?? this.#moreAtMs);
   }
 
-  /** Tells whether an attempt can be admitted (limiter.HS1). */
-  hasRoom(nowMs: number): boolean {
+  /** How many starts it has whose time has come (limiter.HS1). */
+  room(nowMs: number): number {
     this.#dropOld(nowMs);
-    return this.nextMs <= nowMs;
+    let room = 0;
+    for (const { fromMs, count } of this.nextMs > nowMs ? [] : this.#granted) {
+      if (fromMs > nowMs) break;
+      room += count;
+    }
+    return room;
   }
 
   /** An attempt was admitted. */
-  admitted(): void {
+  admitted(nowMs: number): void {
     const first = this.#granted[0];
     if (first === undefined) return;
     this.#usedAtMs = first.atMs;
     if (--first.count === 0) this.#granted.shift();
+    if (this.rate.burst !== undefined) this.#evenMs = Math.max(this.#evenMs, nowMs) + this.#paceMs;
   }
 
   /** An admitted attempt did not start: its start can be used again. */
   returned(nowMs: number): void {
     this.#granted.unshift({ fromMs: nowMs, atMs: this.#usedAtMs, count: 1 });
+    this.#evenMs -= this.#paceMs;
   }
 
   /** An attempt was refused; returns when to claim, ms, Infinity: there will be starts. */
@@ -77,7 +110,8 @@ export class HeldStarts {
   /** When to claim at the latest, ms: unneeded starts are returned, needed ones are claimed in time. */
   review(nowMs: number): number {
     this.#dropOld(nowMs);
-    if (this.isIdle && this.#inDemand(nowMs)) {
+    if (this.#unused.length > 0) return nowMs;
+    if (this.#granted.length === 0 && this.#inDemand(nowMs)) {
       return Math.max(nowMs, this.#moreAtMs - RATE_AHEAD_MS / 2);
     }
     return this.#isUnneeded(nowMs) ? nowMs : Infinity;
@@ -85,34 +119,38 @@ export class HeldStarts {
 
   /** This node's clock may be behind. */
   suspend(): void {
-    this.#granted = [];
+    this.#giveUp(this.#granted.length);
   }
 
   /** The fields of a claim now (limiter.HS2). */
   claim(nowMs: number): Pick<PermitClaim, "starts" | "unused"> {
     this.#dropOld(nowMs);
-    if (this.#inDemand(nowMs) && !this.#isUnneeded(nowMs)) {
-      return { starts: this.#portion, unused: [] };
+    const isWanted = this.#inDemand(nowMs) && !this.#isUnneeded(nowMs);
+    if (!isWanted) {
+      this.#giveUp(this.#granted.length);
+      this.#portion = 1;
     }
-    const unused = this.#granted.map(({ atMs, count }): Starts => [atMs, count]);
-    this.#granted = [];
-    this.#portion = 1;
-    return { starts: 0, unused };
+    if (this.#unused.length > 0) this.#moreAtMs = -Infinity;
+    return { starts: isWanted ? this.#portion : 0, unused: this.#unused.splice(0) };
   }
 
-  /** Takes the answer to a claim; true when there are more starts. */
-  granted({ starts, nextInMs }: PermitGrant, nowMs: number): boolean {
+  /** Takes the answer to a claim. */
+  granted({ starts, nextInMs }: PermitGrant, nowMs: number): void {
     for (const { inMs, atMs, count } of starts) {
       this.#granted.push({ fromMs: nowMs + inMs, atMs, count });
     }
     this.#granted.sort((one, other) => one.fromMs - other.fromMs);
     this.#moreAtMs = nextInMs === null ? -Infinity : nowMs + nextInMs;
     if (starts.length > 0) this.#portion = Math.min(PORTION_MAX, 2 * this.#portion);
-    return starts.length > 0;
   }
 
+  get #paceMs(): number {
+    return this.rate.perMs / this.rate.limit;
+  }
+
+  /** A job was refused lately, and its start is near. */
   #inDemand(nowMs: number): boolean {
-    return nowMs - this.#refusedMs < PERMIT_DEMAND_MS;
+    return Math.max(nowMs, this.nextMs - RATE_AHEAD_MS / 2) - this.#refusedMs < PERMIT_DEMAND_MS;
   }
 
   /** There are some, and no job waits for them, although one could be used. */
@@ -122,7 +160,15 @@ export class HeldStarts {
   }
 
   #dropOld(nowMs: number): void {
-    const first = this.#granted.findIndex(({ fromMs }) => fromMs >= nowMs - RATE_START_KEPT_MS);
-    if (first !== 0) this.#granted = first < 0 ? [] : this.#granted.slice(first);
+    const burstMs = Math.max(KEPT_MS_MIN, (this.rate.burst ?? Infinity) * this.#paceMs);
+    const oldestMs = nowMs - Math.min(RATE_START_KEPT_MS, burstMs);
+    const first = this.#granted.findIndex(({ fromMs }) => fromMs >= oldestMs);
+    this.#giveUp(first < 0 ? this.#granted.length : first);
+  }
+
+  /** The first `count` of the granted ones will be returned (limiter.HS3). */
+  #giveUp(count: number): void {
+    if (count === 0) return;
+    for (const one of this.#granted.splice(0, count)) this.#unused.push([one.atMs, one.count]);
   }
 }

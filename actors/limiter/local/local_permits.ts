@@ -10,21 +10,24 @@
  * way; each has a higher turn than those before.
  * limiter.PB3. Keys without permits and requests are dropped; there are at most `PERMIT_GATES_MAX` limits.
  * limiter.PB4. Returned permits are reported until the limiter has confirmed it.
+ * limiter.PB5. A queue or key whose job was refused is reported when it has room, or a claim may bring some. Of one that
+ * waits for its rate, only the time of its next start is kept.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
 import type { ActorId } from "../../../runtime/ids.ts";
 import {
   CLAIM_GATES_MAX,
-  PERMIT_DEMAND_MS,
+  CLAIM_WAIT_MS,
   PERMIT_GATES_MAX,
   PERMIT_IDLE_WANTED_MS,
   PERMIT_TRUST_MS,
 } from "../../../runtime/limits.ts";
 import { laneWithoutKey } from "../../../runtime/snapshot.ts";
-import type { AdmissionResult } from "../../../runtime/wakeups/wake_admission.ts";
+import type { JobsAhead, PermitAnswer } from "./admission.ts";
 import { HeldPermits } from "./held_permits.ts";
 import { HeldStarts } from "./held_starts.ts";
+import { NextStarts } from "./next_starts.ts";
 import { limiterId } from "../ids.ts";
 import {
   hasAnyLimit,
@@ -67,11 +70,13 @@ interface LocalLimit {
   claimAtMs: number;
   /** Its last claim had no answer: the limiter may still count returned permits as held. */
   unconfirmed: boolean;
-  refusal: { readonly why: Refusal; readonly atMs: number } | null;
+  /** A job was refused, and waits to hear of room (limiter.PB5). */
+  isAwaited: boolean;
 }
 
 /** Permits requested at first, for a queue and for a key. */
 const FIRST_WISH = { queue: 8, key: 2 } as const;
+const NONE_AHEAD: JobsAhead = () => 0;
 
 /** All times are of the node's monotonic clock. */
 export class LocalPermits {
@@ -82,9 +87,12 @@ export class LocalPermits {
   /** Limits that have to claim now. */
   readonly #due = new Set<LocalLimit>();
   /** Limits of the claim under way, by limiter (limiter.PB2). */
-  readonly #asking = new Map<ActorId, readonly LocalLimit[]>();
-  /** Lanes and queues that wait for the time of a start. */
-  readonly #wakes = new Map<string, number>();
+  readonly #asking = new Map<ActorId, { gates: readonly LocalLimit[]; sinceMs: number }>();
+  /** Limiters whose last claim had no answer. */
+  readonly #silent = new Set<ActorId>();
+  readonly #nextStarts = new NextStarts();
+  /** Lanes that were refused because there are too many limits (limiter.PB3). */
+  readonly #surplus = new Set<string>();
   #turn = 0;
   #trustedMs = -Infinity;
 
@@ -102,33 +110,60 @@ export class LocalPermits {
       this.#lines.set(line, limits);
       this.#keys.set(limits, keysByLimiter(limits));
     } else this.#lines.delete(line);
+    for (const name of this.#nextStarts.names()) {
+      if (laneWithoutKey(name) === line) this.#nextStarts.delete(name);
+    }
     for (const gate of [...this.#limits.values()]) {
       if (gate.line !== line) continue;
       const { concurrency = null, rate = null } = limitsOf(gate.key, limits) ?? {};
       const same = (concurrency === null) === (gate.permits === null) &&
         (rate === null) === (gate.starts === null);
+      if (rate !== null) gate.starts?.reset(rate);
       if (same && this.#lines.has(line)) this.#claimBy(gate, nowMs, nowMs);
       else this.#forget(gate);
     }
   }
 
   /** Admits a job of this lane, if its limits allow it (limiter.PB1). */
-  admit(lane: string, nowMs: number): AdmissionResult {
+  admit(lane: string, nowMs: number, ahead = NONE_AHEAD): PermitAnswer {
     const line = laneWithoutKey(lane);
     const limits = this.#lines.get(line);
     if (limits === undefined) return "held";
     this.#distrust(nowMs);
-    const queue = isLimited(limits) ? this.#limitOf(line, limits) : null;
-    const isKeyLimited = line !== lane &&
-      isLimited(limitsOfKey(limits, lane.slice(line.length + 1)));
-    const key = isKeyLimited ? this.#limitOf(lane, limits) : null;
-    if (queue === undefined || (queue && this.#refuses(queue, nowMs))) return "no-queue";
-    if (key === undefined || (key && this.#refuses(key, nowMs))) return "no-lane";
-    for (const gate of [queue, key]) {
-      gate?.permits?.admitted(this.taken(gate.name) + 1);
-      gate?.starts?.admitted();
+    const names = (line === lane ? [line] : [line, lane]).filter((name) => this.#isLimited(name));
+    // Nothing is claimed for a job that another limit is known to refuse.
+    const reached = names.find((name) => this.#refusalBy(name, nowMs) !== null);
+    let answer: PermitAnswer = "held";
+    for (const name of reached === undefined ? names : [reached]) {
+      const refusal = name === line ? "no-queue" : "no-lane";
+      const gate = name === reached ? this.#limits.get(name) : this.#limitOf(name, limits);
+      if (gate === undefined) {
+        if (name !== reached) this.#surplus.add(name);
+        return refusal;
+      }
+      if (!this.#refuses(gate, { ahead: ahead(name), nowMs })) continue;
+      if (name === reached || ahead(name) > 0 || !this.#isClaiming(gate, nowMs)) return refusal;
+      answer = "claiming";
     }
-    return "held";
+    for (const gate of answer === "held" ? this.#limitsOfLane(lane) : []) {
+      gate.permits?.admitted(this.taken(gate.name) + 1);
+      gate.starts?.admitted(nowMs);
+    }
+    return answer;
+  }
+
+  /** Tells whether a job of this lane lacks a permit about which a limiter will answer in a moment. */
+  isClaiming(lane: string, nowMs: number): boolean {
+    return this.refusalOf(lane, nowMs) === null &&
+      this.#limitsOfLane(lane)
+        .some((gate) => this.#roomOf(gate, nowMs) === 0 && this.#isClaiming(gate, nowMs));
+  }
+
+  /** As in `Admission`. */
+  roomIn(name: string, nowMs: number): number {
+    const gate = this.#limits.get(name);
+    if (gate === undefined) return this.#isLimited(name) ? 0 : Infinity;
+    return Math.min(this.#roomOf(gate, nowMs), gate.starts?.isLow ? 1 : Infinity);
   }
 
   /** An admitted job did not start. */
@@ -142,26 +177,35 @@ export class LocalPermits {
     for (const gate of this.#limitsOfLane(lane)) this.#check(gate, nowMs);
   }
 
-  /** The limit that has lately refused jobs of this lane; null: none. */
+  /** The limit of this lane that is known to be reached; null: none. */
   refusalOf(lane: string, nowMs: number): Refusal | null {
-    for (const { refusal } of this.#limitsOfLane(lane)) {
-      if (refusal !== null && nowMs - refusal.atMs < PERMIT_DEMAND_MS) return refusal.why;
-    }
-    return null;
+    return this.#refusalBy(laneWithoutKey(lane), nowMs) ?? this.#refusalBy(lane, nowMs);
   }
 
-  /** Checks all limits, and returns unneeded permits. `trusted`: this node's lease is valid. */
-  review(nowMs: number, { trusted }: { trusted: boolean }): void {
+  /**
+   * Checks all limits, and gives up unneeded permits. `trusted`: this node's lease is valid. Returns the queues and
+   * lanes that may have capacity now.
+   */
+  review(nowMs: number, { trusted }: { trusted: boolean }): string[] {
+    const opened: string[] = [];
     if (trusted) {
       this.#distrust(nowMs);
       this.#trustedMs = nowMs;
     }
     for (const gate of [...this.#limits.values()]) {
-      const idle = (gate.permits?.isIdle ?? true) && (gate.starts?.isIdle ?? true);
-      if (idle && this.#isConfirmed(gate)) this.#forget(gate); // (limiter.PB4)
-      else this.#check(gate, nowMs);
-      if (gate.claimAtMs <= nowMs) this.#due.add(gate);
+      if (this.#opens(gate, nowMs)) opened.push(gate.name);
+      if (this.#isIdle(gate, nowMs)) {
+        this.#forget(gate);
+        const nextMs = gate.starts?.nextMs ?? nowMs;
+        if (nextMs > nowMs) this.#nextStarts.set(gate.name, nextMs); // (limiter.PB5)
+      } else this.#check(gate, nowMs);
     }
+    for (const name of this.#surplus) {
+      if (this.#limits.size + opened.length >= PERMIT_GATES_MAX) break;
+      this.#surplus.delete(name);
+      opened.push(name);
+    }
+    return opened;
   }
 
   /** A limiter has permits for these limits of a queue, or asks what this node holds. */
@@ -202,16 +246,18 @@ export class LocalPermits {
 
   /** Takes a limiter's answer; returns the queues and lanes that may have capacity now. */
   answered(limiter: ActorId, grants: readonly PermitGrant[], nowMs: number): string[] {
-    const gates = this.#asking.get(limiter) ?? [];
+    const gates = this.#asking.get(limiter)?.gates ?? [];
     this.#asking.delete(limiter);
+    this.#silent.delete(limiter);
     const byKey = new Map(grants.map((grant) => [grant.gate, grant]));
     const opened: string[] = [];
     for (const gate of gates) {
       gate.unconfirmed = false;
       const grant = byKey.get(gate.key);
       if (grant === undefined || this.#limits.get(gate.name) !== gate) continue;
-      const more = [gate.permits?.granted(grant), gate.starts?.granted(grant, nowMs)];
-      if (more.includes(true)) opened.push(gate.name);
+      gate.permits?.granted(grant);
+      gate.starts?.granted(grant, nowMs);
+      if (this.#opens(gate, nowMs)) opened.push(gate.name);
       this.#check(gate, nowMs);
     }
     return opened;
@@ -219,8 +265,9 @@ export class LocalPermits {
 
   /** No answer came to the claim. */
   failed(limiter: ActorId, nowMs: number): void {
-    const gates = this.#asking.get(limiter) ?? [];
+    const gates = this.#asking.get(limiter)?.gates ?? [];
     this.#asking.delete(limiter);
+    this.#silent.add(limiter);
     for (const gate of gates) {
       if (this.#limits.get(gate.name) !== gate) continue;
       gate.unconfirmed = true;
@@ -230,9 +277,7 @@ export class LocalPermits {
 
   /** The queues and lanes whose time has come. */
   woken(nowMs: number): string[] {
-    const names = [...this.#wakes].filter(([, atMs]) => atMs <= nowMs).map(([name]) => name);
-    for (const name of names) this.#wakes.delete(name);
-    return names;
+    return this.#nextStarts.takeDue(nowMs);
   }
 
   /** True when there is a claim to send. */
@@ -243,7 +288,7 @@ export class LocalPermits {
 
   /** When `woken` returns something next, ms; Infinity: not before a job is refused. */
   get wakeAtMs(): number {
-    return Math.min(Infinity, ...this.#wakes.values());
+    return this.#nextStarts.firstMs;
   }
 
   /** Permits held for a queue's concurrency, and for all its keys together; absent: without such a limit. */
@@ -263,33 +308,69 @@ export class LocalPermits {
     return this.#limits.size;
   }
 
-  #refuses(gate: LocalLimit, nowMs: number): boolean {
+  #isLimited(name: string): boolean {
+    const line = laneWithoutKey(name);
+    const limits = this.#lines.get(line);
+    return limits !== undefined && isLimited(limitsOf(name.slice(line.length + 1), limits)!);
+  }
+
+  #roomOf({ name, permits, starts }: LocalLimit, nowMs: number): number {
+    return Math.min(permits?.room(this.taken(name)) ?? Infinity, starts?.room(nowMs) ?? Infinity);
+  }
+
+  /** The limit of a queue, or of a key alone, for which a claim would bring nothing now. */
+  #refusalBy(name: string, nowMs: number): Refusal | null {
+    const gate = this.#limits.get(name);
+    if (gate === undefined) return (this.#nextStarts.of(name) ?? nowMs) > nowMs ? "rate" : null;
     const { permits, starts } = gate;
-    if (permits && !permits.hasRoom({ taken: this.taken(gate.name), nowMs })) {
-      this.#refused(gate, "concurrency", { claimAtMs: permits.refused(nowMs), nowMs });
-      return true;
-    }
-    if (starts === null || starts.hasRoom(nowMs)) return false;
-    this.#refused(gate, "rate", { claimAtMs: starts.refused(nowMs), nowMs });
-    if (starts.nextMs < Infinity) this.#wakes.set(gate.name, starts.nextMs);
+    if (starts?.room(nowMs) === 0 && starts.nextMs > nowMs) return "rate";
+    return permits?.isDenied && permits.room(this.taken(name)) === 0 ? "concurrency" : null;
+  }
+
+  /** Tells whether the limit has no room beyond that for the jobs `ahead`, and then asks for more. */
+  #refuses(gate: LocalLimit, { ahead, nowMs }: { ahead: number; nowMs: number }): boolean {
+    if (this.#roomOf(gate, nowMs) > ahead) return false;
+    const { name, permits, starts } = gate;
+    const why = this.#refusalBy(name, nowMs);
+    const lacksPermit = why !== "rate" && permits && permits.room(this.taken(name)) <= ahead;
+    const lacksStart = why !== "concurrency" && starts && starts.room(nowMs) <= ahead;
+    const claimAtMs = Math.min(
+      lacksPermit ? permits.refused(nowMs) : Infinity,
+      lacksStart ? starts.refused(nowMs) : Infinity,
+    );
+    gate.isAwaited = true;
+    if (why === "rate") this.#nextStarts.set(name, starts!.nextMs);
+    // While a claim is under way, its answer says when to claim again.
+    if (!this.#isAsking(gate)) this.#claimBy(gate, claimAtMs, nowMs);
     return true;
   }
 
-  /** While a claim is under way, its answer says when to claim again. */
-  #refused(
-    gate: LocalLimit,
-    why: Refusal,
-    { claimAtMs, nowMs }: { readonly claimAtMs: number; readonly nowMs: number },
-  ): void {
-    gate.refusal = { why, atMs: nowMs };
-    if (!this.#isAsking(gate)) this.#claimBy(gate, claimAtMs, nowMs);
+  /** True once when a refused job may try again; until then, the limit goes on asking for it (limiter.PB5). */
+  #opens(gate: LocalLimit, nowMs: number): boolean {
+    if (!gate.isAwaited) return false;
+    const why = this.#refusalBy(gate.name, nowMs);
+    if (why === "rate") this.#nextStarts.set(gate.name, gate.starts!.nextMs);
+    else if (why === "concurrency") this.#refuses(gate, { ahead: 0, nowMs });
+    else if (this.#isConfirmed(gate) || this.#roomOf(gate, nowMs) > 0) gate.isAwaited = false;
+    return !gate.isAwaited;
+  }
+
+  /** (limiter.PB3, limiter.PB4) While a job is counted, its start may still come back. */
+  #isIdle(gate: LocalLimit, nowMs: number): boolean {
+    const { name, permits, starts } = gate;
+    return (permits?.isIdle ?? true) && (starts?.isIdle(nowMs) ?? true) &&
+      this.#isConfirmed(gate) && this.taken(name) === 0;
+  }
+
+  #isClaiming(gate: LocalLimit, nowMs: number): boolean {
+    const sinceMs = this.#asking.get(gate.limiter)?.sinceMs ?? nowMs;
+    const isPrompt = nowMs - sinceMs < CLAIM_WAIT_MS && !this.#silent.has(gate.limiter);
+    return isPrompt && (this.#due.has(gate) || this.#isAsking(gate));
   }
 
   #check(gate: LocalLimit, nowMs: number): void {
     const permits = gate.permits?.review({ taken: this.taken(gate.name), nowMs }) ?? Infinity;
     this.#claimBy(gate, Math.min(permits, gate.starts?.review(nowMs) ?? Infinity), nowMs);
-    const next = gate.starts?.nextMs ?? Infinity;
-    if (next < Infinity && gate.refusal?.why === "rate") this.#wakes.set(gate.name, next);
   }
 
   #claimBy(gate: LocalLimit, atMs: number, nowMs: number): void {
@@ -301,7 +382,7 @@ export class LocalPermits {
     const limits = this.#lines.get(gates[0]!.line)!;
     const { concurrency, rate } = gates[0]!.key === "" ? limits : limits.perKey;
     const keys = this.#keys.get(limits)?.get(limiter);
-    this.#asking.set(limiter, gates);
+    this.#asking.set(limiter, { gates, sinceMs: nowMs });
     return {
       limiter,
       queue: limits.queue,
@@ -326,9 +407,9 @@ export class LocalPermits {
   #limitOf(name: string, limits: SharedLimits): LocalLimit | undefined {
     const known = this.#limits.get(name);
     if (known !== undefined) return known;
-    if (this.#limits.size >= PERMIT_GATES_MAX) return undefined;
     const line = laneWithoutKey(name);
     const isQueue = line === name;
+    if (!isQueue && this.#limits.size >= PERMIT_GATES_MAX) return undefined;
     const key = isQueue ? "" : name.slice(line.length + 1);
     const { concurrency, rate } = limitsOf(key, limits)!;
     const gate: LocalLimit = {
@@ -339,10 +420,10 @@ export class LocalPermits {
       permits: concurrency === null
         ? null
         : new HeldPermits(isQueue ? FIRST_WISH.queue : FIRST_WISH.key),
-      starts: rate === null ? null : new HeldStarts(),
+      starts: rate === null ? null : new HeldStarts(rate),
       claimAtMs: Infinity,
       unconfirmed: false,
-      refusal: null,
+      isAwaited: this.#nextStarts.delete(name),
     };
     this.#limits.set(name, gate);
     return gate;
@@ -359,13 +440,12 @@ export class LocalPermits {
   }
 
   #isAsking(gate: LocalLimit): boolean {
-    return this.#asking.get(gate.limiter)?.includes(gate) === true;
+    return this.#asking.get(gate.limiter)?.gates.includes(gate) === true;
   }
 
   #forget(gate: LocalLimit): void {
     this.#limits.delete(gate.name);
     this.#due.delete(gate);
-    this.#wakes.delete(gate.name);
   }
 
   /** A node whose lease was invalid for a while may have lost all permits (limiter.PG2). */

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import {
   CLAIM_GATES_MAX,
+  CLAIM_WAIT_MS,
+  PERMIT_GATES_MAX,
   PERMIT_IDLE_MS,
   PERMIT_POLL_MS,
   PERMIT_TRUST_MS,
@@ -64,13 +66,13 @@ Deno.test("a queue without limits needs no permits", () => {
 
 Deno.test("refused jobs lead to a claim, are admitted with its permits, and these are reused (limiter.PG1)", () => {
   const { admit, end, granted } = setup({ concurrency: 5 });
-  assert.equal(admit(), "no-queue");
+  assert.equal(admit(), "claiming");
   const { claims, opened } = granted({ held: 2 });
   assert.deepEqual(claims.map(({ limiter, gates }) => [limiter, gates[0]?.want]), [
     ["q~all@limiter", 8],
   ]);
   assert.deepEqual(opened, [LINE]);
-  assert.deepEqual([admit(), admit(), admit()], ["held", "held", "no-queue"]);
+  assert.deepEqual([admit(), admit(), admit()], ["held", "held", "claiming"]);
   end();
   assert.equal(admit(), "held");
 });
@@ -111,16 +113,17 @@ Deno.test("a limiter gets one claim at a time; after an empty answer the next on
 });
 
 Deno.test("a job needs permits of its queue and of its key, and takes neither without the other (limiter.PB1)", () => {
-  const { admit, granted, taken } = setup({
+  const { permits, clock, admit, granted, taken } = setup({
     concurrency: 5,
     perKey: { concurrency: 1, rate: null },
   });
-  assert.equal(admit(KEY), "no-queue");
-  granted({ held: 5 });
+  assert.equal(admit(KEY), "claiming");
+  granted(({ gates }) => ({ held: gates[0]!.gate === "" ? 5 : 0 }));
   assert.equal(admit(KEY), "no-lane");
-  granted({ held: 1 });
+  permits.called(LINE, ["k"], clock.nowMs);
+  assert.deepEqual(granted({ held: 1 }).opened, [KEY]);
   assert.equal(admit(KEY), "held");
-  assert.equal(admit(KEY), "no-lane");
+  assert.equal(admit(KEY), "claiming");
   assert.equal(admit(), "held", "without a key the queue alone counts");
   assert.deepEqual([taken.get(LINE), taken.get(KEY)], [2, 1]);
 });
@@ -171,7 +174,7 @@ Deno.test("after a time without a valid lease unconfirmed permits are not used (
   granted({ held: 4 });
   assert.equal(admit(), "held");
   clock.nowMs += PERMIT_TRUST_MS + 1;
-  assert.equal(admit(), "no-queue");
+  assert.equal(admit(), "claiming");
   assert.deepEqual(granted({ held: 3 }).claims[0]?.gates[0]?.keep, 1, "what runs is there");
   assert.equal(admit(), "held");
   permits.review(clock.nowMs, { trusted: false });
@@ -179,7 +182,7 @@ Deno.test("after a time without a valid lease unconfirmed permits are not used (
 
 Deno.test("a start admits one attempt, from its time on; a waiting job is woken then (limiter.HS1)", () => {
   const { permits, admit, granted, clock } = setup({ rate: { limit: 10, perMs: 1_000 } });
-  assert.equal(admit(), "no-queue");
+  assert.equal(admit(), "claiming");
   const starts = [{ inMs: 0, atMs: 7, count: 1 }, { inMs: 50, atMs: 57, count: 1 }];
   assert.deepEqual(granted({ starts, nextInMs: 100 }).opened, [LINE]);
   assert.deepEqual([admit(), admit()], ["held", "no-queue"]);
@@ -199,6 +202,44 @@ Deno.test("starts that no job waits for are returned", () => {
   admit();
   pass(300);
   assert.deepEqual(granted({}).claims[0]?.gates[0]?.unused, [[7, 1], [27, 1]]);
+});
+
+Deno.test("throttled keys need no claims and no limits until their next starts (limiter.PB5)", () => {
+  const HOUR_MS = 3_600_000;
+  const perKey = { concurrency: null, rate: { limit: 1, perMs: HOUR_MS } };
+  const { permits, admit, granted, pass, clock } = setup({ perKey });
+  const keys = Array.from({ length: PERMIT_GATES_MAX + 1 }, (_, at) => `${KEY}${at}`);
+  const nextMs = clock.nowMs + HOUR_MS;
+  assert.deepEqual(keys.map((key) => admit(key)).slice(-2), ["claiming", "no-lane"]);
+  while (permits.hasClaims) assert.deepEqual(granted({ nextInMs: HOUR_MS }).opened, []);
+  assert.deepEqual(permits.review(clock.nowMs, { trusted: true }), [keys.pop()]);
+  pass(5_000);
+  assert.ok(keys.every((key) => admit(key) === "no-lane"));
+  assert.deepEqual([permits.size, permits.hasClaims, permits.wakeAtMs], [0, false, nextMs]);
+  assert.equal(permits.refusalOf(keys[0]!, clock.nowMs), "rate");
+
+  permits.called(LINE, ["k0"], clock.nowMs);
+  assert.deepEqual(granted({ nextInMs: 0 }).opened, [keys.shift()], "a start was returned");
+  assert.deepEqual(permits.woken(nextMs).sort(), keys.sort());
+});
+
+Deno.test("no job waits with its slot for a limiter that is slow, or has not answered", () => {
+  const { permits, admit, pass, clock } = setup({ concurrency: 5 });
+  assert.equal(admit(), "claiming");
+  const [claim] = permits.claims(clock.nowMs);
+  pass(CLAIM_WAIT_MS);
+  assert.deepEqual([permits.isClaiming(LINE, clock.nowMs), admit()], [false, "no-queue"]);
+  permits.failed(claim!.limiter, clock.nowMs);
+  assert.equal(admit(), "no-queue");
+});
+
+Deno.test("starts that were not used in time are returned, and make no larger burst (limiter.HS3, limiter.HS4)", () => {
+  const { admit, granted, clock } = setup({ rate: { limit: 10, perMs: 1_000, burst: 1 } });
+  admit();
+  granted({ starts: [0, 100, 200, 300].map((ms) => ({ inMs: ms, atMs: ms, count: 1 })) });
+  const answers = [190, 20, 80].map((ms) => (clock.nowMs += ms, admit()));
+  assert.deepEqual(answers, ["held", "no-queue", "held"]);
+  assert.deepEqual(granted({}).claims[0]?.gates[0]?.unused, [[0, 1]]);
 });
 
 Deno.test("new limits keep held permits; without limits all are dropped", () => {

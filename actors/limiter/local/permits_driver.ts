@@ -11,11 +11,10 @@ import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { InstanceId } from "../../../runtime/ids.ts";
 import { CLAIM_DEADLINE_MS, PERMIT_REVIEW_MS } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import type { AdmissionResult } from "../../../runtime/wakeups/wake_admission.ts";
 import { draftOfLimiter, LIMITER_KIND } from "../codec.ts";
 import type { Refusal } from "../limits.ts";
 import type { LimiterMessage, LimiterReply } from "../messages.ts";
-import type { Admission } from "./admission.ts";
+import type { Admission, JobsAhead, PermitAnswer } from "./admission.ts";
 import { type Claim, LocalPermits, type SharedLimits } from "./local_permits.ts";
 
 export interface PermitsOptions {
@@ -35,6 +34,8 @@ export class PermitsDriver implements Admission {
   readonly #options: PermitsOptions;
   readonly #permits: LocalPermits;
   readonly #lines = new Set<string>();
+  /** Jobs that wait for the answers to claims. */
+  readonly #waiting: { readonly lanes: readonly string[]; readonly resume: () => void }[] = [];
   #review: Timer | null = null;
   #wake: { readonly timer: Timer; readonly atMs: number } | null = null;
   #flushing = false;
@@ -54,10 +55,19 @@ export class PermitsDriver implements Admission {
     this.#flushSoon();
   }
 
-  admit(lane: string): AdmissionResult {
-    const room = this.#permits.admit(lane, this.#nowMs);
+  admit(lane: string, ahead?: JobsAhead): PermitAnswer {
+    const room = this.#permits.admit(lane, this.#nowMs, ahead);
     if (room !== "held") this.#flushSoon();
     return room;
+  }
+
+  afterClaims(lanes: readonly string[], resume: () => void): void {
+    this.#waiting.push({ lanes, resume });
+    this.#flushSoon();
+  }
+
+  roomIn(name: string): number {
+    return this.#permits.roomIn(name, this.#nowMs);
   }
 
   returned(lane: string): void {
@@ -70,7 +80,6 @@ export class PermitsDriver implements Admission {
     this.#flushSoon();
   }
 
-  /** The limit that has lately refused jobs of this lane; null: none. */
   refusalOf(lane: string): Refusal | null {
     return this.#permits.refusalOf(lane, this.#nowMs);
   }
@@ -118,6 +127,11 @@ export class PermitsDriver implements Admission {
     if (this.#permits.hasClaims) {
       for (const claim of this.#permits.claims(this.#nowMs)) void this.#send(claim);
     }
+    const nowMs = this.#nowMs;
+    for (const job of this.#waiting.splice(0)) {
+      if (job.lanes.some((lane) => this.#permits.isClaiming(lane, nowMs))) this.#waiting.push(job);
+      else job.resume();
+    }
     this.#setWake();
   }
 
@@ -156,7 +170,8 @@ export class PermitsDriver implements Admission {
     this.#review = this.#options.clock.after(PERMIT_REVIEW_MS, () => {
       this.#review = null;
       if (this.#closed) return;
-      this.#permits.review(this.#nowMs, { trusted: this.#options.trusted() });
+      const opened = this.#permits.review(this.#nowMs, { trusted: this.#options.trusted() });
+      for (const name of opened) this.#options.capacityFreed(name);
       this.#flush();
       if (this.#lines.size > 0 || this.#permits.size > 0) this.#reviewLater();
     });

@@ -20,6 +20,7 @@ import { VirtualClock } from "../../testing/virtual_clock.ts";
 import { MemoryHub } from "../../transport/memory.ts";
 import type { Transport } from "../../transport/port.ts";
 import { Cluster } from "../cluster_driver.ts";
+import { forAllKinds } from "../../testing/due_model.ts";
 
 /** Number of shards. */
 export const SHARDS = 32;
@@ -88,7 +89,10 @@ export class TestCluster {
       claimant: { node, boot },
       shards: SHARDS,
       chance,
-      admission: { reserve: () => this.#dead.has(boot) ? "no-queue" : 1, wakeEnded: () => {} },
+      admission: forAllKinds({
+        reserve: () => this.#dead.has(boot) ? "no-slot" : 1,
+        wakeEnded: () => {},
+      }),
       remoteNodes: cluster,
       log: () => {},
     });

@@ -3,7 +3,7 @@
  * @module
  */
 import type { QuotaAccount } from "../../../actors/job/quota/quota_counter.ts";
-import type { JobSpec } from "../../../actors/job/spec.ts";
+import type { IsForWorkers } from "../../../actors/job/worker_lanes.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -20,5 +20,5 @@ export interface SubmissionDeps {
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
   /** Tells whether remote workers run such a job: it enters their lane at once. Absent: they run none. */
-  readonly isForWorkers?: (spec: JobSpec) => boolean;
+  readonly isForWorkers?: IsForWorkers;
 }

@@ -15,6 +15,7 @@ import { draftOfState, newJob } from "../../../actors/job/codec.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { routed } from "../../../actors/job/worker_lanes.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -82,8 +83,7 @@ export class UnorderedSubmissions {
     const { clock, ids, isForWorkers } = this.deps;
     const nowMs = clock.wallMs();
     const id = namedId(naming) as ActorId | undefined ?? ids.next(nowMs);
-    const fresh = newJob(spec, nowMs);
-    const job: JobState = isForWorkers?.(spec) ? { ...fresh, waiting: "handler" } : fresh;
+    const job = routed(newJob(spec, nowMs), isForWorkers);
     const draft = draftOfState(job, id);
     const { receipt } = naming;
     const insert = {
@@ -138,9 +138,7 @@ export class UnorderedSubmissions {
       feed.publish(
         jobChangeOf({ id: snapshot.id, version: snapshot.version, atMs: nowMs, after: job }),
       );
-      // In its workers' lane, it doesn't wait for a missing handler.
-      const shown = job.waiting === null ? job : { ...job, waiting: null };
-      return { kind: "accepted", record: recordOfState(shown, snapshot, { nowMs, queues }) };
+      return { kind: "accepted", record: recordOfState(job, snapshot, { nowMs, queues }) };
     } catch (error) {
       return errorOf(error);
     }

@@ -1,0 +1,45 @@
+/**
+ * WorkerLanes: puts the jobs of remote workers straight into their handlers' lanes.
+ *
+ * Intuition: in any other lane a job is woken only when its node has a free slot, which a worker's job doesn't need.
+ * @module
+ */
+import type { Behaviour } from "../../runtime/actor/behaviour.ts";
+import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { decodeJob, encodeJob, JOB_KIND, label, queueOfLane } from "./codec.ts";
+import type { JobSpec } from "./spec.ts";
+import { isWaiting } from "./start.ts";
+import type { JobState } from "./state.ts";
+
+/** Tells whether only a remote worker can run such a job. */
+export type IsForWorkers = (job: Pick<JobSpec, "name" | "queue">) => boolean;
+
+const NAME = label.name("");
+
+/** The job in its handler's lane, if it waits for a worker. */
+export function routed(job: JobState, isForWorkers: IsForWorkers | undefined): JobState {
+  const mustMove = job.waiting === null && isWaiting(job.state) && isForWorkers?.(job.spec);
+  return mustMove ? { ...job, waiting: "handler" } : job;
+}
+
+/** A behaviour whose new jobs are {@link routed}. */
+export function withRoutedJobs<State, Message, Reply, Effect>(
+  behaviour: Behaviour<State, Message, Reply, Effect>,
+  isForWorkers: IsForWorkers,
+): Behaviour<State, Message, Reply, Effect> {
+  const route = (draft: Omit<Draft, "shard">) => {
+    if (draft.kind !== JOB_KIND) return draft;
+    // By its index, so that the other jobs need not be decoded.
+    const name = draft.index.labels.find((one) => one.startsWith(NAME))!.slice(NAME.length);
+    if (!isForWorkers({ name, queue: queueOfLane(draft.index.lane)! })) return draft;
+    return { ...draft, ...encodeJob(routed(decodeJob(draft as Snapshot), isForWorkers)) };
+  };
+  return {
+    ...behaviour,
+    receive: (state, message, context) => {
+      const step = behaviour.receive(state, message, context);
+      const inserts = step.carries?.inserts?.map(route);
+      return inserts === undefined ? step : { ...step, carries: { ...step.carries, inserts } };
+    },
+  };
+}

@@ -1,0 +1,49 @@
+/**
+ * Announcer: remembers which nodes have been told that a pool of this node has jobs for workers.
+ *
+ * Invariant: worker.AN1. A node is told when a pool gets jobs, after each of its takes that leaves some, and from time to
+ * time, because announcements can be lost.
+ * @module
+ */
+import type { InstanceId } from "../../runtime/ids.ts";
+import type { WorkerPool } from "./worker_pools.ts";
+
+/** An announcement is repeated at the first match after this long, ms: there is one every second. */
+const REPEAT_AFTER_MS = 500;
+/** Workers that have not followed an announcement count as busy for this long, ms. */
+const BUSY_MS = 1_000;
+
+/** One per node. Times are of the monotonic clock. */
+export class Announcer {
+  readonly #toldAtMs = new Map<WorkerPool, Map<InstanceId, number>>();
+  /** The first announcement of each pool that no take has followed. */
+  readonly #calledAtMs = new WeakMap<WorkerPool, number>();
+
+  /** Only these pools have jobs now. */
+  keepOnly(pools: readonly WorkerPool[]): void {
+    for (const pool of this.#toldAtMs.keys()) {
+      if (!pools.includes(pool)) this.#toldAtMs.delete(pool);
+    }
+  }
+
+  isDue(pool: WorkerPool, { node, nowMs }: { node: InstanceId; nowMs: number }): boolean {
+    return nowMs - (this.#toldAtMs.get(pool)?.get(node) ?? -Infinity) >= REPEAT_AFTER_MS;
+  }
+
+  told(pool: WorkerPool, { node, nowMs }: { node: InstanceId; nowMs: number }): void {
+    this.#toldAtMs.set(pool, (this.#toldAtMs.get(pool) ?? new Map()).set(node, nowMs));
+    if (this.unansweredMs(pool, nowMs) === undefined) this.#calledAtMs.set(pool, nowMs);
+  }
+
+  /** A take from that node has followed the pool's announcement. */
+  followed(pool: WorkerPool, node: InstanceId): void {
+    this.#toldAtMs.get(pool)?.delete(node);
+    this.#calledAtMs.delete(pool);
+  }
+
+  /** For how long the pool's workers have been called in vain; undefined: not lately. */
+  unansweredMs(pool: WorkerPool, nowMs: number): number | undefined {
+    const ms = nowMs - (this.#calledAtMs.get(pool) ?? -Infinity);
+    return ms < BUSY_MS ? ms : undefined;
+  }
+}
