@@ -109,7 +109,7 @@ Deno.test("orrery copy-store", {
       assert.ok(reports[0]!.journalLines > 0);
       assert.deepEqual(reports.slice(1), [reports[0], reports[0]]);
       // The first two have been sources since.
-      for (const url of LONG || version !== "0.1.0" ? stores : stores.slice(-1)) {
+      for (const url of LONG || version === RELEASES[0] ? stores : stores.slice(-1)) {
         await assertOpens(world, { url, version });
       }
     });

@@ -49,6 +49,7 @@ const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
   "0.1.0": { request: ["POST /job", { name: "echo", expires: "1h" }], title: "expiry" },
   "0.2.0": { request: ["POST /queues/pause", {}], title: "pausing all queues" },
   "0.3.0": null,
+  "0.4.0": null,
 };
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */

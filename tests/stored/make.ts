@@ -24,7 +24,7 @@ async function make(version: Release, kind: StoreKind): Promise<StoredWorld> {
   const answers = await readAll(client, additions.flatMap(({ read }) => read));
   let key: string | undefined;
   // The oldest goes last, because it makes the API key that further requests would need.
-  for (const one of additions.toReversed()) key = await one.finish(client) ?? key;
+  for (const one of additions.toReversed()) key = await one.finish(client, version) ?? key;
   await node.end("SIGKILL");
   for (const one of additions) await one.afterKill?.(store);
   return { texts: await store.dump(), answers, told, ...(key && { key }) };

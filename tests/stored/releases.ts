@@ -8,6 +8,7 @@ import type { Receiver } from "../support/receiver.ts";
 import { Workspace } from "../support/workspace.ts";
 import { SINCE_0_2 } from "./since_0_2.ts";
 import { SINCE_0_3 } from "./since_0_3.ts";
+import { SINCE_0_4 } from "./since_0_4.ts";
 import type { StoreKind, Texts } from "./stores.ts";
 import { type Addition, type Answers, configOf, type Message } from "./world.ts";
 
@@ -28,7 +29,7 @@ export function kindsOf(version: Release): StoreKind[] {
 
 /** What its stores have besides the data of `world.ts`, the oldest first. */
 export function additionsOf(version: Release): Addition[] {
-  return [SINCE_0_2, SINCE_0_3].filter(({ since }) => !isOlder(version, since));
+  return [SINCE_0_2, SINCE_0_3, SINCE_0_4].filter(({ since }) => !isOlder(version, since));
 }
 
 export function fileOf(version: Release, kind: StoreKind): URL {

@@ -3,8 +3,10 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { isOlder } from "../../runtime/version_order.ts";
 import { ask } from "../scenarios/mixed_traffic.ts";
 import type { Client } from "../support/client.ts";
+import type { Release } from "../support/previous_release.ts";
 import type { Addition, Opened } from "./world.ts";
 
 const LONG = "3650d";
@@ -65,13 +67,14 @@ async function fill(client: Client): Promise<void> {
 }
 
 /** Stores what changes the answers to all later requests. Returns the secret of an API key. */
-async function finish(client: Client): Promise<string> {
+async function finish(client: Client, version: Release): Promise<string> {
   // Version 0.2.0 stores it, answers 500, and never starts on this store again. Later versions refuse it.
   await client.send("/calendar/mistyped", {
     method: "PUT",
     json: { dates: ["0001-01-01", "2027-12-25"] },
   });
-  const key = await ask(client, "POST /key", { name: "made", scopes: ["read", "write", "admin"] });
+  const scopes = ["read", "write", "admin", ...isOlder(version, "0.4.0") ? [] : ["work"]];
+  const key = await ask(client, "POST /key", { name: "made", scopes });
   return String(key["key"]);
 }
 

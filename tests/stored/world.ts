@@ -33,7 +33,7 @@ export interface Addition {
   readonly read: readonly string[];
   fill(client: Client): Promise<void>;
   /** Stores what must come after the answers were read. May return the secret of an API key. */
-  finish(client: Client): Promise<string | undefined>;
+  finish(client: Client, version: Release): Promise<string | undefined>;
   /** Stores what a running node would consume. */
   afterKill?(store: Pick<Opened, "postgres">): Promise<void>;
   assertGoesOn(opened: Opened): Promise<void>;

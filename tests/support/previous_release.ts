@@ -5,7 +5,12 @@
 import { fileURLToPath } from "node:url";
 
 /** The commit of each released version, the latest first. */
-const COMMITS = { "0.3.0": "3ccafdcf", "0.2.0": "9041338e", "0.1.0": "09baf3a" } as const;
+const COMMITS = {
+  "0.4.0": "462a343b",
+  "0.3.0": "3ccafdcf",
+  "0.2.0": "9041338e",
+  "0.1.0": "09baf3a",
+} as const;
 
 export type Release = keyof typeof COMMITS;
 

@@ -19,6 +19,7 @@ import {
   type Release,
   RELEASES,
 } from "../support/previous_release.ts";
+import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
 
 /** No attempt is lost because the machine is slow. */
@@ -218,6 +219,8 @@ for (const version of RELEASES.filter((one) => !isOlder(one, "0.3.0"))) {
     await using workspace = await Workspace.create();
     const built = await buildAll(workspace, await folderOfRelease(version));
     for (const kind of ["redis", "postgres", "mongodb"] as const) {
+      // The libraries don't see the store, and users upgrade nodes from the latest release.
+      if (!LONG && version !== RELEASES[0] && kind !== "redis") continue;
       await test.step({
         name: `on ${kind}`,
         ignore: !STORES[kind].isInstalled,

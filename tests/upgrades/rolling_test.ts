@@ -6,11 +6,13 @@ import { LONG } from "../support/test_length.ts";
 const SIZE = LONG
   ? { ...THERE_AND_BACK, jobsPerSecond: 500 }
   : { names: ["a", "b"], upgraded: ["a"], turns: ["b"], jobsPerSecond: 5 };
+/** With the latest release, a node also goes back, so that only old nodes have what it wrote. */
+const LATEST_SIZE = LONG ? SIZE : { ...SIZE, turns: ["a", "a", "b"] };
 
 for (const from of RELEASES) {
   Deno.test(
     `nodes of ${from} and of this version are one cluster while they replace each other`,
     { ignore: !await hasRedis() || !await hasRelease(from) },
-    async () => void await upgrade({ ...SIZE, from }),
+    async () => void await upgrade({ ...from === RELEASES[0] ? LATEST_SIZE : SIZE, from }),
   );
 }

@@ -2,6 +2,9 @@
  * Stores of earlier releases with data of every kind: all of it is found unchanged, and goes on.
  * `tests/stored/make.ts` created them.
  */
+import assert from "node:assert/strict";
+import { examine } from "../../node/doctor/examine.ts";
+import { FEATURES } from "../../services/versions/features.ts";
 import { assertOpens } from "../stored/opening.ts";
 import { kindsOf, worldOf } from "../stored/releases.ts";
 import { STORES } from "../stored/stores.ts";
@@ -21,3 +24,21 @@ for (const version of RELEASES) {
     );
   }
 }
+
+Deno.test("doctor --rollback lets the store of 0.4.0 go back to that version, and no further", async () => {
+  await using store = await STORES.sqlite.start();
+  await store.restore((await worldOf("0.4.0", "sqlite")).texts);
+  const args = ["--config", "cluster.json", "--store", store.url, "--http", "127.0.0.1:0"];
+  const sources = { args, env: {}, readFile: () => '{"shards": 4}' };
+  const findingsFor = async (rollback: string) =>
+    (await Array.fromAsync(examine(sources, { rollback })))
+      .filter(({ subject }) => subject === "rollback");
+  assert.deepEqual(
+    new Set((await findingsFor("0.4.0")).map(({ level }) => level)),
+    new Set(["ok"]),
+  );
+  const text = (await findingsFor("0.3.0")).map(({ message }) => message).join("\n");
+  for (const name of ["workflows-2", "declared-pause", "suspects"] as const) {
+    assert.ok(text.includes(FEATURES[name].title), text);
+  }
+});
