@@ -12,9 +12,8 @@ import type { Clock } from "../runtime/clock.ts";
 import { baseLane, laneWithoutKey } from "../runtime/snapshot.ts";
 import type { Contest } from "../runtime/wakeups/wake_admission.ts";
 import type { Slots } from "./slots.ts";
+import { YIELD_MS } from "./workers/limits.ts";
 
-/** Many times what an announcement and a take need between two nodes, ms. */
-export const YIELD_MS = 25;
 /** Limits whose room waits at once: a runner doesn't go through thousands of keys to yield each. */
 const YIELDS_MAX = 16;
 /** For this long after it has waited in vain, the room goes to whoever asks, ms. */

@@ -28,5 +28,9 @@ export function holdSlots(
       decide(hasPermit ? "wake" : "again");
     })
   );
-  return { count: 1, decision, release: () => isReserved && slots.settled(lane) };
+  return {
+    count: 1,
+    decision,
+    release: () => isReserved ? slots.settled(lane) : slots.denied(lane),
+  };
 }

@@ -148,7 +148,10 @@ export class Slots {
     return room;
   }
 
-  /** After `claiming`: keeps one slot until the answer, and then reserves it if there is a permit (dispatch.Q5). */
+  /**
+   * After `claiming`: keeps one slot until the answer (dispatch.Q5). With a permit it is then reserved like any other;
+   * without one, {@link denied} must follow.
+   */
   claim(lane: string, done: (isReserved: boolean) => void, claims = 1): void {
     const { admission, claiming } = this.#queues;
     this.#reserved++;
@@ -159,10 +162,16 @@ export class Slots {
       const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
       if (room === "claiming" && claims < CLAIMS_MAX) return this.claim(lane, done, claims + 1);
       if (room === 1) this.force(lane);
-      // First, so that a job without a permit is back in its lane before the next one is chosen.
+      else this.#reserved++;
       done(room === 1);
       this.freed(lane);
     });
+  }
+
+  /** A job that got no permit gives up its slot. */
+  denied(lane: string): void {
+    this.#reserved--;
+    this.freed(lane);
   }
 
   /** The limit that is known to keep jobs of this lane from starting now; null: none. It changes nothing. */

@@ -179,6 +179,7 @@ Deno.test("a job keeps its slot and its queue's room while its permit is claimed
     permit = answer;
     answered();
     assert.deepEqual(results, [answer === "held"]);
+    if (answer !== "held") slots.denied("job/a/k");
     assert.deepEqual([slots.reserve(A), slots.taken], [answer === "held" ? "no-queue" : 1, 1]);
   }
 });

@@ -8,7 +8,6 @@ export interface Rate {
   readonly limit: number;
   /** ms. */
   readonly perMs: number;
-  readonly burst?: number;
 }
 
 /** Limits of a queue, or of one key of it. */

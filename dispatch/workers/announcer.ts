@@ -6,6 +6,7 @@
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
+import { YIELD_MS } from "./limits.ts";
 import type { WorkerPool } from "./worker_pools.ts";
 
 /** An announcement is repeated at the first match after this long, ms: there is one every second. */
@@ -17,12 +18,14 @@ const BUSY_MS = 1_000;
 export class Announcer {
   readonly #toldAtMs = new Map<WorkerPool, Map<InstanceId, number>>();
   /** The first announcement of each pool that no take has followed. */
-  readonly #calledAtMs = new WeakMap<WorkerPool, number>();
+  readonly #calledAtMs = new Map<WorkerPool, number>();
 
-  /** Only these pools have jobs now. */
-  keepOnly(pools: readonly WorkerPool[]): void {
+  /** Only these pools have jobs now. The workers of another are not busy if they had no time to answer. */
+  keepOnly(pools: readonly WorkerPool[], nowMs: number): void {
     for (const pool of this.#toldAtMs.keys()) {
-      if (!pools.includes(pool)) this.#toldAtMs.delete(pool);
+      if (pools.includes(pool)) continue;
+      this.#toldAtMs.delete(pool);
+      if (this.mayAnswer(pool, nowMs)) this.#calledAtMs.delete(pool);
     }
   }
 
@@ -32,18 +35,28 @@ export class Announcer {
 
   told(pool: WorkerPool, { node, nowMs }: { node: InstanceId; nowMs: number }): void {
     this.#toldAtMs.set(pool, (this.#toldAtMs.get(pool) ?? new Map()).set(node, nowMs));
-    if (this.unansweredMs(pool, nowMs) === undefined) this.#calledAtMs.set(pool, nowMs);
+    if (!this.isCalled(pool, nowMs)) this.#calledAtMs.set(pool, nowMs);
   }
 
   /** A take from that node has followed the pool's announcement. */
   followed(pool: WorkerPool, node: InstanceId): void {
     this.#toldAtMs.get(pool)?.delete(node);
-    this.#calledAtMs.delete(pool);
   }
 
-  /** For how long the pool's workers have been called in vain; undefined: not lately. */
-  unansweredMs(pool: WorkerPool, nowMs: number): number | undefined {
-    const ms = nowMs - (this.#calledAtMs.get(pool) ?? -Infinity);
-    return ms < BUSY_MS ? ms : undefined;
+  /** A worker of the pools for which `isOwn` is true has shown that it has a free slot. */
+  answered(isOwn: (pool: WorkerPool) => boolean, nowMs: number): void {
+    for (const [pool, atMs] of this.#calledAtMs) {
+      if (isOwn(pool) || nowMs - atMs >= BUSY_MS) this.#calledAtMs.delete(pool);
+    }
+  }
+
+  /** Tells whether the pool's workers were called lately, and none has answered. */
+  isCalled(pool: WorkerPool, nowMs: number): boolean {
+    return nowMs - (this.#calledAtMs.get(pool) ?? -Infinity) < BUSY_MS;
+  }
+
+  /** Tells whether an answer to that call may be on its way. */
+  mayAnswer(pool: WorkerPool, nowMs: number): boolean {
+    return nowMs - (this.#calledAtMs.get(pool) ?? -Infinity) < YIELD_MS;
   }
 }

@@ -142,6 +142,14 @@ export class Polls {
     this.#wake(key, call, polls);
   }
 
+  /** Tells whether a node has announced jobs that must run alone, and that this worker takes. */
+  hasLoneJobsFor(worker: WorkerInfo): boolean {
+    for (const { jobs } of this.#calls.values()) {
+      if ((jobs.level ?? 0) >= ALONE_LEVEL && takes(worker, jobs)) return true;
+    }
+    return false;
+  }
+
   /** The process is no longer held back, so its polls follow the announcements that they have let pass. */
   released(process: string): void {
     for (const poll of [...this.#idle]) {

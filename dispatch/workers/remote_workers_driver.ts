@@ -94,6 +94,7 @@ export class RemoteWorkers implements Runner {
       "workers/silent",
       (id: string): void => this.polls.finished(id, Infinity),
     );
+    const endPolls = (id: string) => nodes.all().forEach((node) => silences.tell(node, id));
     const reservations = this.#reservations();
     const vacated = (worker: WorkerInfo) => this.#announceSuspects(worker);
     const trials = new Trials({ clock, nodes, reservations, vacated });
@@ -104,7 +105,7 @@ export class RemoteWorkers implements Runner {
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
       onLoss: () => trials.lost(),
       mayWork: () => system.mayWork,
-      endPolls: (id) => nodes.all().forEach((node) => silences.tell(node, id)),
+      endPolls,
     });
     this.#announcements = nodes.channel(
       "workers/due",
@@ -144,10 +145,14 @@ export class RemoteWorkers implements Runner {
       abandon: abandon.deliver,
       reservations,
     });
-    this.reports = nodes.channel(
-      "workers/report",
-      (body) => leases.report(body.sender, body.reports),
-    );
+    this.reports = nodes.channel("workers/report", ({ sender, reports }) => {
+      const verdicts = leases.report(sender, reports);
+      const worker = registry.get(sender.id)?.worker;
+      // It may be idle now, which a poll that it sent before doesn't show.
+      const isWanted = worker?.sdk && this.polls.hasLoneJobsFor(worker);
+      if (isWanted && reports.some(({ kind }) => kind === "end")) endPolls(sender.id);
+      return verdicts;
+    });
     this.heartbeats = nodes.channel("workers/heartbeat", ({ sender, heartbeat }) => {
       const finishedPoll = heartbeat.state === undefined ? heartbeat.finishedPoll : Infinity;
       registry.noteHeartbeat(sender.id, heartbeat);

@@ -18,7 +18,6 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { baseLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
-import { YIELD_MS } from "../contests_driver.ts";
 import { type Hold, holdSlots } from "../hold_driver.ts";
 import type { Matching, Reservation } from "../runner.ts";
 import type { Slots } from "../slots.ts";
@@ -89,7 +88,7 @@ export class Takes {
     this.#options = options;
     options.registry.onChange(({ worker, state }) => {
       // A take that came before its worker was known here has used up an announcement.
-      this.#announcer.keepOnly([]);
+      this.#announcer.keepOnly([], options.clock.monotonicMs());
       if (!this.#pools.update(worker, state)) return options.system.capacityFreed();
       this.#suspects.clear();
       options.system.regroup();
@@ -114,6 +113,10 @@ export class Takes {
     const { clock, registry, leases, system, mayWork } = this.#options;
     const worker = registry.get(request.workerId)?.worker;
     if (worker === undefined || !mayWork()) return Promise.resolve([]);
+    this.#announcer.answered(
+      (pool) => this.#pools.partOf(worker.id, pool) > 0,
+      clock.monotonicMs(),
+    );
     return new Promise((resolve) => {
       const answer = (attempts: HandedAttempt[]) => {
         this.#takes.delete(request.id);
@@ -151,8 +154,8 @@ export class Takes {
     const nowMs = this.#options.clock.monotonicMs();
     return this.#pools.among(due.pools()).filter((pool) => {
       if (this.#groupSizeOf(pool.jobs) !== Infinity) return false;
-      const unansweredMs = this.#announcer.unansweredMs(pool, nowMs);
-      return unansweredMs === undefined || isLast && unansweredMs < YIELD_MS ||
+      return !this.#announcer.isCalled(pool, nowMs) ||
+        isLast && this.#announcer.mayAnswer(pool, nowMs) ||
         this.#open.some(({ isOpen, worker }) => isOpen && this.#pools.partOf(worker.id, pool) > 0);
     }).map(({ name }) => name);
   }
@@ -288,9 +291,9 @@ export class Takes {
   #announce(due: Matching, nodesOf: () => readonly InstanceId[]): number {
     const { clock, trials, announce } = this.#options;
     const pools = this.#pools.among(due.pools());
-    this.#announcer.keepOnly(pools);
-    if (pools.length === 0) return 0;
     const nowMs = clock.monotonicMs();
+    this.#announcer.keepOnly(pools, nowMs);
+    if (pools.length === 0) return 0;
     const nodes = nodesOf();
     let made = 0;
     for (const pool of pools) {

@@ -70,6 +70,8 @@ export class FleetChecker {
       const running = this.#count(name, 1);
       this.#starts.set(name, [...this.#starts.get(name) ?? [], time.nowMs]);
       if (running > (limits?.concurrency ?? Infinity)) fail("limits", `${name} runs ${running}`); // (sim.F4)
+      // Whoever has all that its limit allows is behind nobody.
+      if (!this.#hasRoom(name, limits)) this.#leads.forEach((leads) => leads.delete(name));
     }
     if (plan.shape === "burst" && runner.running.size > 3) {
       fail("burst", `${runner.id} got ${runner.running.size} jobs`); // (sim.F5)
