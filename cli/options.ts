@@ -139,9 +139,10 @@ export const OPTIONS = {
   "concurrency": text("N", "maximum number of jobs running at once"),
   "rate": text("N/minute", "rate limit: job starts per interval"),
   "key-concurrency": text("N", "maximum running jobs per concurrency key"),
-  "for-key": text("KEY", "apply --concurrency and --rate to this concurrency key only"),
+  "for-key": text("KEY", "apply --concurrency, --rate and --burst to this concurrency key only"),
   "ordered": text("true|false", "run the jobs of each concurrency key one at a time, in order"),
   "key-rate": text("N/minute", "rate limit per concurrency key"),
+  "key-burst": text("N", "how many jobs of a key may start at once under --key-rate"),
   "for": text("2h", "duration of the silence"),
   "status": text("firing|resolved", "filter by status"),
   "id-prefix": text(

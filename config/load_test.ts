@@ -230,3 +230,17 @@ Deno.test("loadKeys() reads the keys again, whatever else is wrong, and never on
   const text = loadKeys({ args: [], env: {}, readFile: () => "{" });
   assert.ok("problems" in text);
 });
+
+Deno.test("loadConfig() takes a burst from 1 to the rate's limit", () => {
+  const given = (burst: unknown) => ({
+    file: JSON.stringify({ queues: { mail: { rate: { limit: 10, per: "second", burst } } } }),
+  });
+  const rate = { limit: 10, perMs: 1_000 };
+  assert.deepEqual(configOf(given(undefined)).queues["mail"]?.rate, rate);
+  assert.deepEqual(configOf(given(10)).queues["mail"]?.rate, { ...rate, burst: 10 });
+  for (const burst of [0, 1.5, 11, "1"]) {
+    assert.deepEqual(problemsOf(given(burst)), [
+      "queues.mail.rate.burst: must be a whole number from 1 to the rate's limit",
+    ]);
+  }
+});

@@ -44,8 +44,17 @@ export function rate() {
     ),
     duration({ minMs: NAMED_SPANS.second, maxMs: NAMED_SPANS.day }),
   ], { error: "must be second, minute, hour, day, or a duration of 1 s to 1 day" });
-  return z.strictObject({ limit: z.int().min(1).max(1_000_000), per: span })
-    .transform(({ limit, per }) => ({ limit, perMs: per })).nullable().prefault(null);
+  const burstRule = "must be a whole number from 1 to the rate's limit";
+  const burst = field(z.int(burstRule).min(1, burstRule).optional(), {
+    description: "How many jobs may start at once after idle time, from 1 to `limit`.",
+  });
+  return z.strictObject({ limit: z.int().min(1).max(1_000_000), per: span, burst })
+    .refine(({ limit, burst = limit }) => burst <= limit, { path: ["burst"], error: burstRule })
+    .transform(({ limit, per, burst }) => ({
+      limit,
+      perMs: per,
+      ...(burst !== undefined && { burst }),
+    })).nullable().prefault(null);
 }
 
 /** `host:port`, converted to its parts. */

@@ -8,6 +8,8 @@ export interface Rate {
   readonly limit: number;
   /** ms. */
   readonly perMs: number;
+  /** How many starts may come at once after a pause, from 1 to `limit`; absent: `burstOf` chooses. */
+  readonly burst?: number;
 }
 
 /** Limits of a queue, or of one key of it. */
@@ -46,12 +48,21 @@ export function isLimited({ concurrency, rate }: RunLimits): boolean {
 /** Tells whether two limits are the same. */
 export function sameLimits(left: RunLimits, right: RunLimits): boolean {
   return left.concurrency === right.concurrency && left.rate?.limit === right.rate?.limit &&
-    left.rate?.perMs === right.rate?.perMs;
+    left.rate?.perMs === right.rate?.perMs && left.rate?.burst === right.rate?.burst;
 }
 
 /** Tells whether a queue or any of its keys is limited. */
 export function hasAnyLimit(limits: QueueLimits): boolean {
-  return [limits, limits.perKey, ...Object.values(limits.keys ?? {})].some(isLimited);
+  return everyLimitOf(limits).some(isLimited);
+}
+
+/** Tells whether the rate of a queue or of any of its keys names its burst. */
+export function hasAnyBurst(limits: QueueLimits): boolean {
+  return everyLimitOf(limits).some(({ rate }) => rate?.burst !== undefined);
+}
+
+function everyLimitOf(limits: QueueLimits): RunLimits[] {
+  return [limits, limits.perKey, ...Object.values(limits.keys ?? {})];
 }
 
 /** The limits that `key` itself has. */

@@ -31,8 +31,15 @@ export interface RateWindow {
 /** No start yet. */
 export const EMPTY_WINDOW: RateWindow = { starts: [], evenMs: 0 };
 
+/**
+ * A start may always come this much before its even time, ms. Times are whole ms, and rounding each one up would slow a
+ * rate with a small burst: 600 a second would become 500 (limiter.RW2).
+ */
+const SLACK_MS_MIN = 0.99;
+
 /** Starts that may come at once after a pause. */
-export function burstOf({ limit, perMs }: Rate): number {
+export function burstOf({ limit, perMs, burst }: Rate): number {
+  if (burst !== undefined) return burst;
   const even = Math.ceil(limit * Math.min(RATE_BURST_MS / perMs, 0.2));
   return Math.min(limit, Math.max(RATE_BURST_MIN, even));
 }
@@ -54,7 +61,7 @@ export function grantStarts(
   { nowMs, untilMs, count }: { nowMs: number; untilMs: number; count: number },
 ): RateGrant {
   const paceMs = rate.perMs / rate.limit;
-  const slackMs = (burstOf(rate) - 1) * paceMs;
+  const slackMs = Math.max(SLACK_MS_MIN, (burstOf(rate) - 1) * paceMs);
   const log = [...prune(window.starts, nowMs - rate.perMs)];
   const granted: Starts[] = [];
   // The window may stem from a slower rate (limiter.RW5).
@@ -99,7 +106,18 @@ export function giveBackStarts(
     found[1] -= back;
     evenMs -= back * rate.perMs / rate.limit;
   }
-  return { starts: log.filter(([, count]) => count > 0), evenMs: Math.max(0, evenMs) };
+  const starts = log.filter(([, count]) => count > 0);
+  // Another node may hold later starts, whose times must not be granted again (limiter.RW3).
+  if (rate.burst !== undefined) evenMs = Math.min(window.evenMs, evenAfterMs(starts, rate));
+  return { starts, evenMs: Math.max(0, evenMs) };
+}
+
+/** The time of the next start at an even pace after these. Cost: O(quanta). */
+function evenAfterMs(starts: readonly Starts[], { limit, perMs }: Rate): number {
+  return starts.reduce(
+    (evenMs, [atMs, count]) => Math.max(evenMs, atMs) + count * perMs / limit,
+    0,
+  );
 }
 
 /** Number of starts in the span that ends at `nowMs`, without those granted ahead. */

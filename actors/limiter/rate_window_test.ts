@@ -47,9 +47,15 @@ for (
     { limit: 3_000, perMs: SECOND },
     { limit: 600, perMs: MINUTE },
     { limit: 50, perMs: MINUTE },
+    { limit: 7, perMs: SECOND, burst: 1 },
+    { limit: 600, perMs: SECOND, burst: 1 },
+    { limit: 3_000, perMs: SECOND, burst: 2 },
+    { limit: 600, perMs: MINUTE, burst: 1 },
+    { limit: 600, perMs: MINUTE, burst: 600 },
   ]
 ) {
-  Deno.test(`a rate of ${rate.limit} in ${rate.perMs} ms is respected, and used up (limiter.RW1, limiter.RW2, limiter.RW3)`, () => {
+  const burst = rate.burst === undefined ? "" : ` with a burst of ${rate.burst}`;
+  Deno.test(`a rate of ${rate.limit} in ${rate.perMs} ms${burst} is respected, and used up (limiter.RW1, limiter.RW2, limiter.RW3)`, () => {
     const starts = saturate(rate, { forMs: 3 * MINUTE, everyMs: 100 });
     assert.ok(most(starts, rate.perMs) <= rate.limit, `${most(starts, rate.perMs)} in a span`);
     const minute = starts.filter(([atMs]) => atMs >= NOW_MS + MINUTE && atMs < NOW_MS + 2 * MINUTE);
@@ -120,4 +126,51 @@ Deno.test("grantStarts() drops the pace of a slower rate from a stored window (l
   assert.deepEqual(grantStarts(stored, { limit: 2, perMs: 3_600_000 }, asked).starts, []);
   const raised = grantStarts(stored, { limit: 36_000, perMs: 3_600_000 }, asked);
   assert.deepEqual(raised.starts, [[5_000, 3]]);
+});
+
+Deno.test("grantStarts() grants the rate's own burst at once, and then keeps the pace", () => {
+  for (const burst of [1, 3, 50]) {
+    const asked = { nowMs: NOW_MS, untilMs: NOW_MS + 200, count: 99 };
+    const { starts } = grantStarts(EMPTY_WINDOW, { limit: 600, perMs: MINUTE, burst }, asked);
+    assert.deepEqual(starts, [[NOW_MS, burst], [NOW_MS + 100, 1], [NOW_MS + 200, 1]]);
+  }
+});
+
+Deno.test("giveBackStarts() under a burst of 1 frees only the times after those that are still held", () => {
+  const rate = { limit: 10, perMs: SECOND, burst: 1 };
+  const asked = { nowMs: NOW_MS, untilMs: NOW_MS + SECOND, count: 4 };
+  const { window, starts } = grantStarts(EMPTY_WINDOW, rate, asked);
+  const nextWithout = (unused: readonly Starts[]) =>
+    grantStarts(giveBackStarts(window, rate, unused), rate, asked).starts[0];
+  assert.deepEqual(nextWithout(starts.slice(2)), [NOW_MS + 200, 1]);
+  assert.deepEqual(nextWithout(starts.slice(0, 2)), [NOW_MS + 400, 1]);
+});
+
+Deno.test("whichever starts are returned, no span has more than its share and the rate's own burst (limiter.RW3)", () => {
+  const step = fc.record({
+    passMs: fc.constantFrom(0, 1, 50, 333, 999),
+    count: fc.constantFrom(1, 3, 20),
+    back: fc.nat(6),
+  });
+  const rates = fc.record({
+    limit: fc.constantFrom(7, 10, 77, 600),
+    perMs: fc.constantFrom(SECOND, 10 * SECOND, MINUTE),
+    burst: fc.constantFrom(1, 2, 7),
+  });
+  fc.assert(fc.property(rates, fc.array(step, { maxLength: 40, size: "max" }), (rate, steps) => {
+    let [window, nowMs] = [EMPTY_WINDOW, NOW_MS];
+    const held: Starts[] = [];
+    for (const { passMs, count, back } of steps) {
+      nowMs += passMs;
+      const grant = grantStarts(window, rate, { nowMs, untilMs: nowMs + RATE_AHEAD_MS, count });
+      held.push(...grant.starts);
+      const isUnused = back > 0 && (held.at(-back)?.[0] ?? 0) >= nowMs;
+      window = giveBackStarts(grant.window, rate, isUnused ? held.splice(-back, 1) : []);
+    }
+    held.sort((one, other) => one[0] - other[0]);
+    for (const spanMs of [1, 90, 450]) {
+      const share = Math.floor((spanMs + 1) * rate.limit / rate.perMs);
+      assert.ok(most(held, spanMs) <= share + rate.burst, `${most(held, spanMs)} in ${spanMs} ms`);
+    }
+  }));
 });

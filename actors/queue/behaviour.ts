@@ -113,7 +113,8 @@ function areLimits(value: unknown): value is RunLimits {
   const { concurrency, rate } = value;
   return (concurrency === null || typeof concurrency === "number") &&
     (rate === null || (isObject(rate) && typeof rate.limit === "number" &&
-      typeof rate.perMs === "number"));
+      typeof rate.perMs === "number" &&
+      (rate.burst === undefined || typeof rate.burst === "number")));
 }
 
 function indexingOf({ name }: QueueState): Indexing {

@@ -40,6 +40,7 @@ export const QUEUE_COMMAND: RequestCommand = {
   examples: [
     "queue mail --concurrency 10 --rate 600/minute",
     "queue mail",
+    "queue mail --rate 10/second --burst 1",
     "queue mail --rate none",
     "queue mail --for-key acme --concurrency 2",
     "queue accounts --ordered true",
@@ -47,14 +48,17 @@ export const QUEUE_COMMAND: RequestCommand = {
   meanings: {
     concurrency: "maximum number of jobs running at once; none: no limit",
     rate: "rate limit: job starts per interval; none: no limit",
+    burst: "how many jobs may start at once under --rate; 1 spaces them evenly",
   },
   options: [
     "pause",
     "resume",
     "concurrency",
     "rate",
+    "burst",
     "key-concurrency",
     "key-rate",
+    "key-burst",
     "ordered",
     "for-key",
   ],
@@ -80,10 +84,10 @@ function settingsOf(values: Values): Record<string, unknown> {
     throw new Error("--ordered takes true or false");
   }
   const perKey = {
-    ...limitsOf(values["key-concurrency"], values["key-rate"], "key-"),
+    ...limitsOf(values, "key-"),
     ...(ordered !== undefined && { ordered: ordered === "true" }),
   };
-  const limits = limitsOf(values.concurrency, values.rate, "");
+  const limits = limitsOf(values, "");
   const key = values["for-key"];
   if (key !== undefined && Object.keys(limits).length === 0) {
     throw new Error("--for-key needs --concurrency or --rate");
@@ -109,16 +113,29 @@ function pausedOf({ pause, resume }: Values): boolean | undefined {
   return pause === true ? true : resume === true ? false : undefined;
 }
 
-function limitsOf(
-  concurrency: string | undefined,
-  rate: string | undefined,
-  prefix: string,
-): Record<string, unknown> {
-  const option = `${prefix}concurrency`;
+/** How the options for the queue and for each key begin. */
+type Prefix = "" | "key-";
+
+function limitsOf(values: Values, prefix: Prefix): Record<string, unknown> {
+  const option = `${prefix}concurrency` as const;
+  const [concurrency, rate] = [values[option], rateOf(values, prefix)];
   return {
     ...(concurrency !== undefined &&
       { concurrency: concurrency === "none" ? null : readNumber(option, concurrency) }),
-    ...(rate !== undefined && { rate: rate === "none" ? null : readRate(`${prefix}rate`, rate) }),
+    ...(rate !== undefined && { rate }),
+  };
+}
+
+/** Null: no limit; undefined: it stays as it is. */
+function rateOf(values: Values, prefix: Prefix): RateAnswer | null | undefined {
+  const [text, burst] = [values[`${prefix}rate`], values[`${prefix}burst`]];
+  if (text === undefined || text === "none") {
+    if (burst === undefined) return text === "none" ? null : undefined;
+    throw new Error(`--${prefix}burst needs a rate limit, such as --${prefix}rate 10/second`);
+  }
+  return {
+    ...readRate(`${prefix}rate`, text),
+    ...(burst !== undefined && { burst: readNumber(`${prefix}burst`, burst) }),
   };
 }
 
@@ -169,13 +186,23 @@ function queueText(answer: Answer): string {
 }
 
 function limitsText({ concurrency, rate }: LimitsAnswer): string {
-  const pace = rate === null ? "no rate limit" : `${rate.limit}/${rate.per}`;
+  const pace = rate === null ? "no rate limit" : rateText(rate);
   return `${concurrency === null ? "any number" : `at most ${concurrency}`} at once, ${pace}`;
+}
+
+function rateText({ limit, per, burst }: RateAnswer): string {
+  return `${limit}/${per}${burst === undefined ? "" : `, burst ${burst}`}`;
+}
+
+interface RateAnswer {
+  readonly limit: number;
+  readonly per: string | number;
+  readonly burst?: number;
 }
 
 interface LimitsAnswer {
   readonly concurrency: number | null;
-  readonly rate: { readonly limit: number; readonly per: string | number } | null;
+  readonly rate: RateAnswer | null;
 }
 
 /** What is shown of a queue. */

@@ -139,6 +139,18 @@ Deno.test("POST /graphql changes schedules, flows and queues as the HTTP API doe
   assert.equal((nested.data?.["schedule"]?.["next"] as unknown[]).length, 2);
 });
 
+Deno.test("POST /graphql sets and shows the burst of a rate", async () => {
+  const { data } = await send(
+    setup(),
+    `mutation {
+      setQueue(name: "mail", settings: {
+        rate: { limit: 10, per: "second", burst: 1 }, perKey: { rate: { limit: 2, per: "second" } }
+      }) { rate { burst } perKey { rate { burst } } }
+    }`,
+  );
+  assert.deepEqual(data?.["setQueue"], { rate: { burst: 1 }, perKey: { rate: { burst: null } } });
+});
+
 Deno.test("POST /graphql changes jobs, runs them again and deletes them for good", async () => {
   const test = setup();
   const job = { name: "mail", id: "j1", delay: "1h", expires: "5m", timeout: "9s" };

@@ -116,7 +116,7 @@ function setRoute(): Route {
     body: { schema: queueSettingsSchema },
     responses: {
       200: { description: "The updated settings", schema: queueResponseSchema },
-      409: { description: "A node with an older version can't store limits for individual keys" },
+      409: { description: "A node with an older version doesn't support one of these settings" },
     },
     handle: async ({ params: { name }, body }, { jobs }) => {
       const update = changed(await jobs.queue(name), body);
@@ -217,7 +217,8 @@ function limitsView({ concurrency, rate }: RunLimits) {
 
 function rateView(rate: Rate | null) {
   if (rate === null) return null;
-  const { limit, perMs } = rate;
+  const { limit, perMs, burst } = rate;
   const names = Object.keys(NAMED_SPANS) as (keyof typeof NAMED_SPANS)[];
-  return { limit, per: names.find((name) => NAMED_SPANS[name] === perMs) ?? perMs };
+  const per = names.find((name) => NAMED_SPANS[name] === perMs) ?? perMs;
+  return { limit, per, ...(burst !== undefined && { burst }) };
 }

@@ -45,12 +45,29 @@ Deno.test("PUT /queue/{name} sets rates, and limits of each key", async () => {
   assert.deepEqual(await put({ rate: null, perKey: null }), OPEN);
 });
 
+Deno.test("PUT /queue/{name} keeps a burst until its rate is replaced", async () => {
+  const { ask } = setup();
+  const ratesAfter = async (body: unknown) => {
+    const queue = queueResponseSchema.parse((await ask("PUT /queue/mail", { body })).json);
+    return [queue.rate, queue.perKey.rate, queue.keys?.["a"]?.rate];
+  };
+  const everywhere = (limits: object) => ({ ...limits, perKey: limits, keys: { a: limits } });
+  const plain = { limit: 10, per: "second" };
+  const rate = { ...plain, burst: 10 };
+  assert.deepEqual(await ratesAfter(everywhere({ rate })), [rate, rate, rate]);
+  assert.deepEqual(await ratesAfter(everywhere({ concurrency: 2 })), [rate, rate, rate]);
+  assert.deepEqual(await ratesAfter(everywhere({ rate: plain })), [plain, plain, plain]);
+});
+
 Deno.test("PUT /queue/{name} refuses what is not offered, and nothing at all", async () => {
   const { ask, jobs } = setup();
   const cases: [unknown, string][] = [
     [{ rate: { per: "1s", max: 5 } }, "rate.limit"],
     [{ rate: { per: "fortnight", limit: 5 } }, "rate.per"],
     [{ rate: { per: "10ms", limit: 5 } }, "rate.per"],
+    [{ rate: { per: "1s", limit: 5, burst: 6 } }, "rate.burst"],
+    [{ perKey: { rate: { per: "1s", limit: 5, burst: 0 } } }, "perKey.rate.burst"],
+    [{ keys: { a: { rate: { per: "1s", limit: 5, burst: 1.5 } } } }, "keys.a.rate.burst"],
     [{ perKey: { concurrency: 0 } }, "perKey.concurrency"],
     [{ concurrency: 0 }, "concurrency"],
     [{ concurrency: 1.5 }, "concurrency"],

@@ -11,6 +11,7 @@ import { duration, tagText, whole } from "../schemas/fields.ts";
 const CONCURRENCY_MAX = 100_000;
 /** Most starts in the span of a rate. */
 const RATE_LIMIT_MAX = 1_000_000;
+const BURST_RULE = "must be a whole number from 1 to the rate's limit";
 const SPAN_RULE = "must be second, minute, hour, day, or a duration of 1 s to 1 day";
 const boundedSpan = duration({ minMs: NAMED_SPANS.second, maxMs: NAMED_SPANS.day });
 const span = z.union([
@@ -29,7 +30,17 @@ const rate = z.strictObject({
     description: "The maximum number of job starts in any interval of this length.",
   }),
   per: span,
-}).transform(({ limit, per }): Rate => ({ limit, perMs: per })).nullable().optional()
+  burst: z.int(BURST_RULE).min(1, BURST_RULE).optional().meta({
+    description:
+      "How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. " +
+      "If omitted: 10, or `limit` if that is less, and more at high rates.",
+  }),
+}).refine(({ limit, burst = limit }) => burst <= limit, { path: ["burst"], error: BURST_RULE })
+  .transform(({ limit, per, burst }): Rate => ({
+    limit,
+    perMs: per,
+    ...(burst !== undefined && { burst }),
+  })).nullable().optional()
   .meta({ description: "Rate limit for starting jobs; null: no limit." });
 
 const concurrency = whole(1, CONCURRENCY_MAX).nullable().optional();

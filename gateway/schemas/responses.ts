@@ -21,6 +21,9 @@ const rate = z.strictObject({
   limit: z.int(),
   per: z.union([z.enum(["second", "minute", "hour", "day"]), z.int()])
     .meta({ description: "A named interval, or a number of milliseconds." }),
+  burst: z.int().optional().meta({
+    description: "How many jobs may start at once after idle time; absent unless it was set.",
+  }),
 }).nullable();
 
 /** A queue's settings. */

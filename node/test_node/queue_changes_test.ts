@@ -3,12 +3,13 @@ import { defineJob } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
 
 /** A node whose jobs note their payloads and start times. */
-function setup() {
+function setup(config: Record<string, unknown> = {}) {
   const starts: { payload: unknown; atMs: number }[] = [];
   const run = (_: unknown, payload: unknown): number =>
     starts.push({ payload, atMs: node.now.getTime() });
   const node = createTestNode({
     handlers: [defineJob({ name: "note", run })],
+    config,
   });
   return { node, client: node.client, starts, payloads: () => starts.map((one) => one.payload) };
 }
@@ -43,6 +44,22 @@ for (const [whose, settingsOf] of Object.entries(RATES)) {
     await client.queues.put("q", settingsOf(null));
     await node.pass("2s");
     assert.equal(starts.length, 100);
+  });
+
+  Deno.test(`the burst of ${whose} is configured, changed and removed`, async () => {
+    const rate = { limit: 10, per: "second" };
+    /** When each of six jobs starts after the first, in steps of 100 ms. */
+    const stepsAfter = async (...changes: object[]) => {
+      const { node, client, starts } = setup({ queues: { q: settingsOf({ ...rate, burst: 1 }) } });
+      for (const change of changes) await client.queues.put("q", settingsOf(change));
+      const options = { queue: "q", concurrencyKey: "acme", delay: "5s" };
+      await Promise.all(Array.from({ length: 6 }, (_, n) => client.submit("note", n, options)));
+      await node.pass("10s");
+      return starts.map(({ atMs }, _, [first]) => Math.round((atMs - first!.atMs) / 100));
+    };
+    assert.deepEqual(await stepsAfter(), [0, 1, 2, 3, 4, 5]);
+    assert.deepEqual(await stepsAfter(rate, { ...rate, burst: 3 }), [0, 0, 0, 1, 2, 3]);
+    assert.deepEqual(await stepsAfter({ ...rate, burst: 3 }, rate), [0, 0, 0, 0, 0, 0]);
   });
 }
 

@@ -18,6 +18,7 @@ import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobWaits } from "../../actors/job/waits/state.ts";
+import { hasAnyBurst } from "../../actors/limiter/limits.ts";
 import { isQueuePattern } from "../../actors/queue/pauses.ts";
 import type { QueueState } from "../../actors/queue/state.ts";
 import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
@@ -210,6 +211,11 @@ const TABLE = {
     since: "0.4.0",
     title: "a job that waits to be repeated after its worker died",
     stored: { [JOB_KIND]: ({ index }) => index.wakeAtMs !== null && levelOfLane(index.lane) > 0 },
+  },
+  "rate-burst": {
+    since: "0.5.0",
+    title: "a rate limit with a burst",
+    queue: hasAnyBurst,
   },
 } as const satisfies Record<string, Feature>;
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import { specOf as jobOf } from "../../actors/job/testing/samples.ts";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { specOf } from "../../actors/schedule/testing/samples.ts";
 import { isOlder } from "../../runtime/version_order.ts";
@@ -117,4 +118,19 @@ Deno.test("the methods that a feature's description names are refused while a no
     () => withGatedMethods({ ...services, keys: {} }, gate),
     /keys has no method create/,
   );
+});
+
+Deno.test("a burst in any rate of a queue is refused beside a node of 0.4.0", async () => {
+  const versions = new VersionGate(() => [{ node: "a", version: "0.4.0" }]);
+  const plain = { jobs: { setQueue: () => Promise.resolve("reached") }, schedules: {}, flows: {} };
+  const { jobs } = withVersionGate(plain as never, { versions, clock: new VirtualClock() });
+  const setEach = (more: { burst?: number }) => {
+    const limits = { concurrency: null, rate: { limit: 10, perMs: 1_000, ...more } };
+    return [limits, { perKey: limits }, { keyChanges: { acme: limits } }].map((change) =>
+      jobs.setQueue({ name: "q", paused: false, ...UNLIMITED, perKey: UNLIMITED, ...change })
+    );
+  };
+  assert.deepEqual(await Promise.all(setEach({})), ["reached", "reached", "reached"]);
+  const refusal = { reason: "older-nodes", message: /a burst needs version 0.5.0 on every node/ };
+  await Promise.all(setEach({ burst: 1 }).map((asked) => assert.rejects(asked, refusal)));
 });

@@ -44,12 +44,17 @@ interface NewFeature {
   readonly title: string;
 }
 
+const BURST: NewFeature = {
+  request: ["PUT /queue/even", { rate: { limit: 10, per: "second", burst: 1 } }],
+  title: "a rate limit with a burst",
+};
+
 /** For each release, a request that uses a later feature, and a part of that feature's title. Null: it reads all. */
 const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
   "0.1.0": { request: ["POST /job", { name: "echo", expires: "1h" }], title: "expiry" },
   "0.2.0": { request: ["POST /queues/pause", {}], title: "pausing all queues" },
-  "0.3.0": null,
-  "0.4.0": null,
+  "0.3.0": BURST,
+  "0.4.0": BURST,
 };
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */

@@ -80,7 +80,10 @@ const JOB_FIELDS = ["name", "queue", "payload", "priority", "tags", "concurrency
 /** Jobs in this queue never run. */
 export const STILL = "still";
 const stillJob = object({ name, queue: is(STILL) }, JOB_OPTIONS);
-const rate = object({ limit: count, per: mostly<unknown>(["second", "1001ms", "day"], [1, "2d"]) });
+const rate = object(
+  { limit: count, per: mostly<unknown>(["second", "1001ms", "day"], [1, "2d"]) },
+  { burst: mostly([1], [0, 1.5]) },
+);
 
 /** `receiver` is the address of a server that takes every request. */
 export function requestCases(receiver: string): Readonly<Record<string, RequestCase>> {

@@ -2548,6 +2548,8 @@ export interface components {
                 readonly limit: number;
                 /** @description A named interval, or a number of milliseconds. */
                 readonly per: ("second" | "minute" | "hour" | "day") | number;
+                /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                readonly burst?: number;
             } | null;
             readonly perKey: {
                 readonly concurrency: number | null;
@@ -2555,6 +2557,8 @@ export interface components {
                     readonly limit: number;
                     /** @description A named interval, or a number of milliseconds. */
                     readonly per: ("second" | "minute" | "hour" | "day") | number;
+                    /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                    readonly burst?: number;
                 } | null;
                 /** @description True if the jobs of each key run in order; otherwise absent. */
                 readonly ordered?: boolean;
@@ -2567,6 +2571,8 @@ export interface components {
                         readonly limit: number;
                         /** @description A named interval, or a number of milliseconds. */
                         readonly per: ("second" | "minute" | "hour" | "day") | number;
+                        /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                        readonly burst?: number;
                     } | null;
                 };
             };
@@ -2593,6 +2599,8 @@ export interface components {
                 /** @description The maximum number of job starts in any interval of this length. */
                 readonly limit: number;
                 readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
+                /** @description How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. If omitted: 10, or `limit` if that is less, and more at high rates. */
+                readonly burst?: number;
             } | null;
             /** @description Limits that apply to each concurrency key; null: no limits and no order. */
             readonly perKey?: {
@@ -2603,6 +2611,8 @@ export interface components {
                     /** @description The maximum number of job starts in any interval of this length. */
                     readonly limit: number;
                     readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
+                    /** @description How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. If omitted: 10, or `limit` if that is less, and more at high rates. */
+                    readonly burst?: number;
                 } | null;
                 /** @description The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted. */
                 readonly ordered?: boolean;
@@ -2616,6 +2626,8 @@ export interface components {
                         /** @description The maximum number of job starts in any interval of this length. */
                         readonly limit: number;
                         readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
+                        /** @description How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. If omitted: 10, or `limit` if that is less, and more at high rates. */
+                        readonly burst?: number;
                     } | null;
                 } | null;
             };
@@ -5596,7 +5608,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Queue"];
                 };
             };
-            /** @description A node with an older version can't store limits for individual keys */
+            /** @description A node with an older version doesn't support one of these settings */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
