@@ -11,21 +11,36 @@ import { nameField } from "./name_field.js";
 /** @import * as api from "../api_types.ts" */
 
 const RATE = /^(\d+|\d{1,3}(?:,\d{3})+) *(?:jobs? *)?(?:\/|per|an? |every) *(.+)$/i;
+const BURST = /^(.*?)[ ,]*burst[ :]*(.*)$/i;
 const NONE = { concurrency: null, rate: null };
 
 /**
  * 600 per minute.
- * @param {{limit: number, per: string | number}} rate
+ * @param {NonNullable<api.Queue["rate"]>} rate
  */
-export function rateText({ limit, per }) {
-  return `${limit} per ${durationText(per)}`;
+export function rateText(rate) {
+  return `${rate.limit} ${paceText(rate)}`;
+}
+
+/**
+ * What follows a rate's limit: "per second, burst 1".
+ * @param {NonNullable<api.Queue["rate"]>} rate
+ */
+export function paceText({ per, burst }) {
+  return `per ${durationText(per)}${burst === undefined ? "" : `, burst ${burst}`}`;
 }
 
 /** @param {string} text */
 function parseRate(text) {
-  const [, limit, per] = RATE.exec(text) ?? [];
+  const [, pace = text, burstText] = BURST.exec(text) ?? [];
+  const [, limit, per] = RATE.exec(pace) ?? [];
   if (limit === undefined) throw new Error("must be like 100/min, 600 per hour or 5 per 10s");
-  return { limit: Number(limit.replaceAll(",", "")), per };
+  const rate = { limit: Number(limit.replaceAll(",", "")), per };
+  if (burstText === undefined) return rate;
+  // The node's refusal wouldn't say which part of this field is wrong.
+  const burst = Number(burstText.replaceAll(/,(?=\d{3})/g, ""));
+  if (Number.isInteger(burst) && burst >= 1 && burst <= rate.limit) return { ...rate, burst };
+  throw new Error(`the burst must be a whole number from 1 to ${rate.limit}`);
 }
 
 /**
@@ -40,7 +55,7 @@ function limitFields(prefix = "", whose = "") {
       hint: "Maximum jobs running at once.",
     }),
     textField(`Rate limit${whose}`, `${prefix}rate`, {
-      hint: "Jobs started, such as 100/min.",
+      hint: 'Jobs started, such as 100/min. "10/s, burst 1" spaces them evenly.',
       parse: parseRate,
       format: rateText,
     }),
@@ -113,7 +128,7 @@ export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
         if (!(error instanceof ApiError) || error.fields.length === 0) throw error;
         // The API names the fields as keys.TENANT.rate.per.
         const errors = error.fields.map(({ path, message }) => ({
-          path: /\.(concurrency|rate)(\.limit|\.per)?$/.exec(path)?.[1] ?? "key",
+          path: /\.(concurrency|rate)(\.limit|\.per|\.burst)?$/.exec(path)?.[1] ?? "key",
           message,
         }));
         throw new ApiError(400, { errors });

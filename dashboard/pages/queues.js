@@ -3,8 +3,7 @@
  * @module
  */
 import { call, get, part } from "../api.js";
-import { durationText } from "../forms/fields.js";
-import { editLimits, editTenantLimits, rateText } from "../forms/queue_limits.js";
+import { editLimits, editTenantLimits, paceText, rateText } from "../forms/queue_limits.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -37,8 +36,8 @@ const COLUMNS = [
   { label: "Scheduled", kind: "num" },
   { label: "Failed", kind: "num" },
   { label: "Concurrency", kind: "full" },
-  { label: "Rate limit", kind: "full" },
-  { label: "Per tenant" },
+  { label: "Rate limit", kind: "full phrase" },
+  { label: "Per tenant", kind: "phrase" },
   { label: "Change", kind: "full bare" },
 ];
 
@@ -128,7 +127,7 @@ function limits(settings) {
   ].filter((one) => one !== null);
   return [
     concurrency === null ? none() : use(inUse.running, concurrency),
-    rate === null ? none() : use(inUse.starts ?? 0, rate.limit, ` per ${durationText(rate.per)}`),
+    rate === null ? none() : use(inUse.starts ?? 0, rate.limit, ` ${paceText(rate)}`),
     each.length === 0 ? none() : each.join(", "),
   ];
 }

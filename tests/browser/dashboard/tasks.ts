@@ -170,6 +170,38 @@ async function limitsTenant(user: User): Promise<void> {
   await picture(user.page, "task-tenant-jobs");
 }
 
+async function spacesStarts(user: User): Promise<void> {
+  const edit = async (button: string, fields: Record<string, string>) => {
+    await user.press(button);
+    await user.fill(fields);
+    await user.press("Set");
+  };
+  await user.follow("Queues");
+  await edit("Limits of mail", {
+    "Rate limit": "10/s, burst 11",
+    "Rate limit per tenant": "5/s burst 2",
+  });
+  await user.sees("the burst must be a whole number from 1 to 10");
+  await picture(user.page, "task-burst-dialog");
+  await user.fill({ "Rate limit": "10/s, burst 1" });
+  await user.press("Set");
+  await user.sees("10 per second, burst 1");
+  await edit("Limits of acme in mail", { "Rate limit": "1,000/min, burst 3" });
+  await user.sees("1000 per minute, burst 3");
+  // Changes of other fields keep the bursts.
+  await edit("Limits of mail", { Concurrency: "77" });
+  await user.sees("of 77");
+  await edit("Limits of acme in mail", { Concurrency: "66" });
+  await user.page.getByRole("row", { name: /acme.*66/ }).waitFor();
+  await picture(user.page, "task-burst");
+  const { rate, perKey, keys } = await user.stored("/queue/mail");
+  assert.deepEqual([rate, perKey, keys], [
+    { limit: 10, per: "second", burst: 1 },
+    { concurrency: null, rate: { limit: 5, per: "second", burst: 2 } },
+    { acme: { concurrency: 66, rate: { limit: 1_000, per: "minute", burst: 3 } } },
+  ]);
+}
+
 async function pausesAll(user: User): Promise<void> {
   await user.follow("Queues");
   await user.press("Pause all…");
@@ -333,6 +365,7 @@ const TASKS = {
   "a sheet of a workbook is chosen, and a column renamed": importsWorkbook,
   "a customer's failed job is mended and runs": mendsJob,
   "one tenant is held to two at once": limitsTenant,
+  "rates get a burst, and keep it through other changes": spacesStarts,
   "all queues are paused and resumed": pausesAll,
   "Slack is told of a failure": tellsSlack,
   "a channel that can't be reached shows its error": seesBrokenChannel,
