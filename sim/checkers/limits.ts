@@ -6,6 +6,7 @@
  * @module
  */
 import { decodeLimiter, LIMITER_KIND } from "../../actors/limiter/codec.ts";
+import type { Rate } from "../../actors/limiter/limits.ts";
 import type { PermitHolder } from "../../actors/limiter/state.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import { RATE_START_KEPT_MS } from "../../runtime/limits.ts";
@@ -60,12 +61,14 @@ export const permits: Checker = {
 };
 
 /**
- * limiter.RW1, limiter.HS1: a start can be used for a while after it was granted, so a shorter span than the rate's is
- * checked. It counts when it is admitted, and commits may be slow: so only times without store faults are checked.
+ * limiter.RW1, limiter.RW3, limiter.HS1: a start can be used for a while after it was granted, so a shorter span than
+ * the rate's is checked. It counts when it is admitted, and commits may be slow: so only times without store faults are
+ * checked.
  */
 export const paces: Checker = {
   name: "paces",
-  proves: "on all nodes together no queue lets more starts in within a span than its rate",
+  proves:
+    "on all nodes together no queue lets more starts in within a span than its rate and burst",
   watch: ({ fail, plan, time }) => {
     const limits = limitsByQueue(plan.limits);
     const jumps = plan.actions.some(({ kind }) => kind === "jump");
@@ -95,10 +98,29 @@ export const paces: Checker = {
           ),
         );
         if (count > rate.limit) fail(event.id, `${count} of ${rate.limit} started in ${line}`);
+        const burst = largestBurst(known, { rate, lateMs: rate.perMs - spanMs });
+        if (burst > (rate.burst ?? Infinity)) {
+          fail(event.id, `a burst of ${burst} started in ${line}, which allows ${rate.burst}`);
+        }
       },
     };
   },
 };
+
+/** The most starts that any span has beyond its even share, if each may have come `lateMs` after its time. */
+function largestBurst(
+  times: readonly number[],
+  { rate, lateMs }: { readonly rate: Rate; readonly lateMs: number },
+): number {
+  const sorted = times.toSorted((one, other) => one - other);
+  // Granted times are rounded to whole ms.
+  const shareOf = (spanMs: number) => Math.floor((spanMs + lateMs + 1) * rate.limit / rate.perMs);
+  return Math.max(
+    ...sorted.flatMap((fromMs, first) =>
+      sorted.slice(first).map((atMs, at) => at + 1 - shareOf(atMs - fromMs))
+    ),
+  );
+}
 
 /** limiter.LG2, limiter.PG1–limiter.PG3: a holder uses its permits or returns them. */
 export const starvation: Checker = {

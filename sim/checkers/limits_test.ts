@@ -101,3 +101,14 @@ Deno.test("starvation catches a queue that starts nothing although a job waits, 
   session("a.1");
   assert.deepEqual(run.failures, ["job: nothing starts in q, and it waits"]);
 });
+
+Deno.test("paces catches more starts at once than the burst, and those that may come late", () => {
+  const rate = { limit: 10, perMs: 10_000, burst: 2 };
+  const { run, starts } = setup(paces, { ...NARROW, rate, perKey: UNLIMITED });
+  for (const name of "123") starts(name);
+  run.time.nowMs += 1_000;
+  starts("4");
+  assert.deepEqual(run.failures, []);
+  starts("5");
+  assert.deepEqual(run.failures, ["5: a burst of 3 started in job/q, which allows 2"]);
+});

@@ -48,6 +48,15 @@ export const LIMITER_MUTATIONS: readonly Mutation[] = [
       return limiter.receive(state, { ...message, limits }, context);
     }),
   },
+  {
+    name: "burst-ignored",
+    breaks: "a limiter grants the default burst, although the rate names a smaller one",
+    limiter: receiving((limiter) => (state, message, context) => {
+      const { rate } = message.limits;
+      const limits = { ...message.limits, rate: rate && { limit: rate.limit, perMs: rate.perMs } };
+      return limiter.receive(state, { ...message, limits }, context);
+    }),
+  },
 ];
 
 function receiving(broken: (limiter: Limiter) => Limiter["receive"]): Mutation["limiter"] & object {

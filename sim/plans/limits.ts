@@ -34,10 +34,15 @@ export function limitPlanOf(
     rate: null,
     perKey: random.chance(0.4) ? { concurrency: 1, rate: null } : UNLIMITED,
   };
+  const bursts = random.fork("burst");
   const paced: PlannedLimits = {
     queue: "paced",
     concurrency: null,
-    rate: { limit: random.int(4, 8), perMs: random.int(3, 5) * 1_000 },
+    rate: {
+      limit: random.int(4, 8),
+      perMs: random.int(3, 5) * 1_000,
+      ...(bursts.chance(0.5) && { burst: bursts.int(1, 2) }),
+    },
     perKey: UNLIMITED,
   };
   const limits = random.pick([[narrow], [narrow], [paced], [narrow, paced]]);
