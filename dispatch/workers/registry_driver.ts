@@ -1,11 +1,15 @@
 /**
  * WorkerRegistry: the workers that are connected to the cluster, as every node knows them.
  *
- * Intuition: nothing is stored. Each request carries its worker's declaration, and the node that gets it tells the
- * others, with how long that counts. So a node that starts knows all workers within a moment, and no attempt depends on
- * the registry: leases do that (leases_driver.ts).
+ * Intuition: nothing is stored. The node that gets a worker's declaration tells the others, with how long that counts.
+ * From then on, workers and nodes name it by its digest, and send it again to a node that doesn't know that. So a node
+ * that starts knows all workers within a moment, and no attempt depends on the registry: leases do that
+ * (leases_driver.ts).
+ *
+ * Invariant: worker.WR1. A connected worker's `worker` is the same object for as long as its declaration is unchanged.
  * @module
  */
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { KeyShares } from "./key_shares.ts";
@@ -24,6 +28,12 @@ const LOOK_EVERY_MS = 250;
 const SHARE_EVERY_MS = 1_000;
 /** Characters of declarations after which a message to another node is full. */
 const SHARE_CHARS_MAX = 512 * 1024;
+/** So many sightings without declarations are no larger. */
+const SHORT_SIGHTINGS_MAX = 2_000;
+/** The first version that reads digests. */
+const DIGESTS_SINCE = "0.5.0";
+/** 132 bits. */
+const DIGEST_CHARS = 22;
 const NO_HEARTBEAT: Heartbeat = { held: [], finishedPoll: 0 };
 const STATES: readonly WorkerState[] = ["working", "stopping", "stopped"];
 
@@ -40,10 +50,14 @@ interface Sighting extends ConnectedWorker {
   readonly validForMs: number;
 }
 
+/** The same for a node that should have the declaration. */
+interface ShortSighting extends Omit<Sighting, "worker"> {
+  readonly id: string;
+  readonly digest: string;
+}
+
 interface Entry {
   worker: WorkerInfo;
-  /** The declaration as JSON. */
-  text: string;
   state: WorkerState;
   connectedAtMs: number;
   lastSeenAtMs: number;
@@ -67,13 +81,26 @@ export class WorkerRegistry {
   readonly #informed = new Set<InstanceId>();
   readonly #listeners: ((changed: ConnectedWorker) => void)[] = [];
   readonly #sightings: Channel<readonly Sighting[], void>;
+  /** Answered with the ids of the workers whose declarations that node lacks. */
+  readonly #shortSightings: Channel<readonly ShortSighting[], string[]>;
   readonly #workers = new KeyShares(WORKERS_MAX);
   readonly #chars = new KeyShares(DECLARATIONS_CHARS_MAX);
   #isLooking = false;
+  /** Some of the informed nodes can't read digests. */
+  #hasOlderNodes = false;
 
   constructor(private readonly clock: Clock, private readonly nodes: Nodes) {
     this.#sightings = nodes.channel("workers/seen", (sightings: readonly Sighting[], from) => {
       for (const sighting of sightings) this.#heard(sighting, from);
+    });
+    this.#shortSightings = nodes.channel("workers/seen-again", (sightings, from) => {
+      const unknown: string[] = [];
+      for (const sighting of sightings) {
+        const worker = this.declaration(sighting.id, sighting.digest);
+        if (worker === undefined) unknown.push(sighting.id);
+        else this.#heard({ ...sighting, worker }, from);
+      }
+      return unknown;
     });
   }
 
@@ -84,6 +111,17 @@ export class WorkerRegistry {
 
   get(id: string): ConnectedWorker | undefined {
     return this.#entries.get(id);
+  }
+
+  /** What a worker may send in place of this declaration; undefined while some node would refuse it. */
+  digestOf(worker: WorkerInfo): string | undefined {
+    return this.#hasOlderNodes ? undefined : summaryOf(worker).digest;
+  }
+
+  /** The worker's present declaration, if it has that digest. */
+  declaration(id: string, digest: string): WorkerInfo | undefined {
+    const worker = this.#entries.get(id)?.worker;
+    return worker !== undefined && summaryOf(worker).digest === digest ? worker : undefined;
   }
 
   /** `listener` is called when a worker connects, changes its declaration or state, or is gone (`stopped`). */
@@ -124,12 +162,11 @@ export class WorkerRegistry {
       connectedAtMs: nowMs,
       lastSeenAtMs: nowMs,
     });
-    // The same object comes with its next request, and spares the comparison.
-    entry.worker = worker;
     entry.requests++;
     this.#seenHere(entry);
     if (changed) {
-      this.#share([entry], [...this.#informed]);
+      this.#noteShared(entry);
+      this.#send([entry], [...this.#informed]);
       this.#inform();
       this.#changed(entry);
     }
@@ -148,14 +185,13 @@ export class WorkerRegistry {
   #hasRoom(worker: WorkerInfo, known: Entry | undefined): boolean {
     const { name } = worker.key;
     if (known === undefined) return this.#workers.hasRoom(name) && this.#chars.hasRoom(name);
-    return this.#chars.hasRoom(name) || known.worker === worker ||
-      JSON.stringify(worker).length <= known.text.length;
+    return this.#chars.hasRoom(name) || summaryOf(worker).chars <= summaryOf(known.worker).chars;
   }
 
   /** Adds the entry to its key's shares, or takes it from them. */
-  #count({ worker: { key }, text }: Entry, sign: 1 | -1): void {
-    this.#workers.add(key.name, sign);
-    this.#chars.add(key.name, sign * text.length);
+  #count({ worker }: Entry, sign: 1 | -1): void {
+    this.#workers.add(worker.key.name, sign);
+    this.#chars.add(worker.key.name, sign * summaryOf(worker).chars);
   }
 
   #seenHere(entry: Entry): void {
@@ -172,15 +208,17 @@ export class WorkerRegistry {
   /** A state never goes back, because messages may overtake each other. */
   #update(seen: ConnectedWorker): { readonly entry: Entry; readonly changed: boolean } {
     const { worker, state, connectedAtMs, lastSeenAtMs } = seen;
-    const entry = this.#entries.get(worker.id) ?? this.#add(seen);
+    const known = this.#entries.get(worker.id);
+    const entry = known ?? this.#add(seen);
     entry.connectedAtMs = Math.min(entry.connectedAtMs, connectedAtMs);
     entry.lastSeenAtMs = Math.max(entry.lastSeenAtMs, lastSeenAtMs);
-    const text = entry.worker === worker && entry.text !== "" ? entry.text : JSON.stringify(worker);
+    const isSame = summaryOf(worker).digest === summaryOf(entry.worker).digest;
     const isLater = STATES.indexOf(state) > STATES.indexOf(entry.state);
-    if (text === entry.text && !isLater) return { entry, changed: false };
+    if (known !== undefined && isSame && !isLater) return { entry, changed: false };
     this.#unindex(entry);
     this.#count(entry, -1);
-    Object.assign(entry, { worker, text, state: isLater ? state : entry.state });
+    if (!isSame) entry.worker = worker; // (worker.WR1)
+    if (isLater) entry.state = state;
     this.#count(entry, 1);
     for (const { name } of entry.state === "working" ? worker.handlers : []) {
       this.#byHandler.set(name, (this.#byHandler.get(name) ?? new Set()).add(entry));
@@ -191,7 +229,6 @@ export class WorkerRegistry {
   #add({ worker, state, connectedAtMs, lastSeenAtMs }: ConnectedWorker): Entry {
     const entry: Entry = {
       worker,
-      text: "",
       state,
       connectedAtMs,
       lastSeenAtMs,
@@ -249,13 +286,16 @@ export class WorkerRegistry {
       if (entry.untilMs.size === 0) this.#remove(entry);
       else if (entry.hasNews && nowMs - entry.sharedAtMs >= SHARE_EVERY_MS) news.push(entry);
     }
-    this.#share(news, [...this.#informed]);
+    for (const entry of news) this.#noteShared(entry);
+    if (this.#hasOlderNodes) this.#send(news, [...this.#informed]);
+    else this.#sendShort(news);
     this.#inform();
   }
 
   /** Tells nodes that are new, or have missed a message, of all workers seen here. */
   #inform(): void {
     const others = this.nodes.others().map(({ boot }) => boot);
+    this.#hasOlderNodes = this.nodes.since(DIGESTS_SINCE).others().length < others.length;
     for (const boot of this.#informed) if (!others.includes(boot)) this.#informed.delete(boot);
     const uninformed = others.filter((boot) => !this.#informed.has(boot));
     if (uninformed.length === 0) return;
@@ -264,12 +304,25 @@ export class WorkerRegistry {
     this.#send(own, uninformed);
   }
 
-  #share(entries: readonly Entry[], to: readonly InstanceId[]): void {
-    for (const entry of entries) {
-      entry.hasNews = false;
-      entry.sharedAtMs = this.clock.monotonicMs();
+  #noteShared(entry: Entry): void {
+    entry.hasNews = false;
+    entry.sharedAtMs = this.clock.monotonicMs();
+  }
+
+  #sendShort(entries: readonly Entry[]): void {
+    if (this.#informed.size === 0) return;
+    for (let at = 0; at < entries.length; at += SHORT_SIGHTINGS_MAX) {
+      const batch = entries.slice(at, at + SHORT_SIGHTINGS_MAX).map((entry) => {
+        const { worker, ...sighting } = this.#sightingOf(entry);
+        return { id: worker.id, digest: summaryOf(worker).digest, ...sighting };
+      });
+      for (const boot of this.#informed) {
+        this.#shortSightings.ask(boot, batch).then(
+          (unknown) => this.#send(unknown.flatMap((id) => this.#entries.get(id) ?? []), [boot]),
+          () => this.#informed.delete(boot),
+        );
+      }
     }
-    this.#send(entries, to);
   }
 
   #send(entries: readonly Entry[], to: readonly InstanceId[]): void {
@@ -278,7 +331,7 @@ export class WorkerRegistry {
     let chars = 0;
     entries.forEach((entry, at) => {
       batch.push(this.#sightingOf(entry));
-      chars += entry.text.length;
+      chars += summaryOf(entry.worker).chars;
       if (chars < SHARE_CHARS_MAX && at < entries.length - 1) return;
       for (const boot of to) {
         this.#sightings.ask(boot, batch).catch(() => this.#informed.delete(boot));
@@ -295,4 +348,23 @@ export class WorkerRegistry {
     const validForMs = Math.max(0, leftMs) + SHARE_EVERY_MS + 2 * LOOK_EVERY_MS;
     return { worker, state, connectedAtMs, lastSeenAtMs, validForMs };
   }
+}
+
+/** Of a declaration's JSON. */
+interface Summary {
+  readonly digest: string;
+  readonly chars: number;
+}
+
+const summaries = new WeakMap<WorkerInfo, Summary>();
+
+/** Cost: O(1), except for the first call with an object. */
+function summaryOf(worker: WorkerInfo): Summary {
+  let summary = summaries.get(worker);
+  if (summary === undefined) {
+    const text = JSON.stringify(worker);
+    summary = { digest: sha256(text, "base64url").slice(0, DIGEST_CHARS), chars: text.length };
+    summaries.set(worker, summary);
+  }
+  return summary;
 }

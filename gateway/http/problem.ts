@@ -14,6 +14,7 @@ export const PROBLEM_KINDS = {
   "not-json": [400, "The body is not JSON"],
   "invalid": [400, "The request is not valid"],
   "body-broken": [400, "The request body is incomplete"],
+  "unknown-declaration": [400, "The worker must send its whole declaration"],
   "unauthorized": [401, "A valid API key is required"],
   "forbidden": [403, "The key does not allow this"],
   "cross-site": [403, "Cross-site requests are not allowed"],

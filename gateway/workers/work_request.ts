@@ -4,7 +4,7 @@
  * Each report is checked by itself, so that a wrong one spoils no other. Not here: what they do (services/workers/).
  * @module
  */
-import type { WorkerHandler } from "../../actors/declaration/worker_handler.ts";
+import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
@@ -42,8 +42,9 @@ import { scanJson } from "../../runtime/json/scan.ts";
 import { isDeeper } from "../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { covers, type Principal } from "../../services/access/permissions.ts";
+import type { WorkerService } from "../../services/workers/worker_service.ts";
 import { forbidden } from "../auth/access_requirements.ts";
-import { invalid, type Problem } from "../http/problem.ts";
+import { invalid, Problem } from "../http/problem.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
@@ -103,6 +104,13 @@ const workerSchema = z.strictObject({
 }).meta({ id: "WorkerDeclaration" });
 
 const declarationSchema = z.object({ worker: workerSchema });
+
+const knownWorkerSchema = z.strictObject({
+  id: workerSchema.shape.id,
+  declaration: z.string().max(100).meta({ description: "From the latest answer." }),
+}).meta({ id: "KnownWorker" });
+
+const digestSchema = z.compile(z.object({ worker: knownWorkerSchema }));
 
 /** A user's value, as JSON text. */
 function jsonText(charsMax: number) {
@@ -303,17 +311,45 @@ export const workSchema = z.compile(z.strictObject({
 
 /** The request as it is documented. */
 export const shownWorkSchema = z.strictObject({
-  worker: workerSchema,
+  worker: z.union([workerSchema, knownWorkerSchema]),
   ...envelope,
   reports: z.array(reportSchema).max(REPORTS_MAX).optional(),
 }).meta({ id: "WorkRequest" });
 
-/** Reads declarations. A worker sends the same one with every request, so they are remembered. */
+const UNKNOWN_DECLARATION = new Problem(
+  "unknown-declaration",
+  "this node doesn't know that declaration, or the key has changed; nothing was applied. " +
+    "Send the request again with the whole declaration in `worker`",
+);
+
+/** Reads the field `worker`. Some workers send their whole declaration with every request, so those are remembered. */
 export class DeclarationReader {
   #known = new Map<string, { readonly principal: Principal; readonly worker: WorkerInfo }>();
   #chars = 0;
+  /** Who has last sent a declaration's digest. A key that changes gets a new principal. */
+  readonly #senders = new WeakMap<WorkerInfo, Principal>();
+
+  constructor(private readonly digests: WorkerService["digests"] | undefined) {}
 
   read(sent: unknown, principal: Principal): WorkerInfo | Problem {
+    const hasDigest = typeof sent === "object" && sent !== null && "declaration" in sent;
+    return hasDigest ? this.#resolve(sent, principal) : this.#readWhole(sent, principal);
+  }
+
+  /** A declaration was checked against the rights of its key, so it holds only for that key with those rights. */
+  #resolve(sent: unknown, principal: Principal): WorkerInfo | Problem {
+    const checked = check(digestSchema, { worker: sent });
+    if (!checked.ok) return invalid(checked.errors);
+    const { id, declaration } = checked.value.worker;
+    const worker = this.digests?.declaration(id, declaration);
+    if (worker === undefined) return UNKNOWN_DECLARATION;
+    if (this.#senders.get(worker) === principal) return worker;
+    if (JSON.stringify(worker.key) !== JSON.stringify(keyOf(principal))) return UNKNOWN_DECLARATION;
+    this.#senders.set(worker, principal);
+    return worker;
+  }
+
+  #readWhole(sent: unknown, principal: Principal): WorkerInfo | Problem {
     const text = JSON.stringify(sent ?? null);
     const known = this.#known.get(text);
     if (known?.principal === principal) return known.worker;
@@ -335,7 +371,6 @@ export class DeclarationReader {
 }
 
 function workerOf(declared: z.output<typeof workerSchema>, principal: Principal): WorkerInfo {
-  const { namespaces, limits } = principal;
   const handlers = declared.handlers.map(({ name, queue, retry, timeout, grace, schedule }) => ({
     name,
     ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace }),
@@ -346,17 +381,21 @@ function workerOf(declared: z.output<typeof workerSchema>, principal: Principal)
     handlers,
     queues: declared.queues ?? null,
     leaseMs: declared.leaseMs ?? LEASE_MS.standard,
-    key: {
-      name: principal.name,
-      namespaces,
-      handlers: limits?.handlers ?? null,
-      ...given({ queue: limits?.queue ?? undefined, waitingMax: limits?.waitingMax ?? undefined }),
-    },
+    key: keyOf(principal),
     concurrency: declared.concurrency ?? null,
     name: declared.name ?? null,
     host: declared.host ?? null,
     sdk: declared.sdk ?? null,
     pid: declared.pid ?? null,
+  };
+}
+
+function keyOf({ name, namespaces, limits }: Principal): WorkerKey {
+  return {
+    name,
+    namespaces,
+    handlers: limits?.handlers ?? null,
+    ...given({ queue: limits?.queue ?? undefined, waitingMax: limits?.waitingMax ?? undefined }),
   };
 }
 

@@ -50,7 +50,7 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
 }
 
 function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
-  const declarations = new DeclarationReader();
+  const declarations = new DeclarationReader(workers?.digests);
   const waiting = new WaitingPolls(lifecycle, clock);
   return route({
     method: "POST",
@@ -107,6 +107,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
           stop: answer.stop,
           heartbeatMs: heartbeatMsOf(worker.leaseMs),
           waitedMs: Math.round(clock.monotonicMs() - beganMs),
+          declaration: workers.digests.digestOf(worker),
         };
       });
       return watched === undefined ? answering : Promise.race([

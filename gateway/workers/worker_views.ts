@@ -81,6 +81,8 @@ export const workAnswerSchema = z.object({
   stop: z.array(z.object({ token: z.string(), reason: z.enum(["cancelled", "timeout", "stale"]) })),
   heartbeatMs: z.int(),
   waitedMs: z.int(),
+  declaration: z.string().optional()
+    .meta({ description: "The digest that the worker may send in place of its declaration." }),
 }).meta({ id: "WorkAnswer" });
 
 /** An attempt as its worker gets it. */

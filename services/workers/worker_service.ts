@@ -26,7 +26,7 @@ import {
   wasStartedOn,
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
-import type { ConnectedWorker } from "../../dispatch/workers/registry_driver.ts";
+import type { ConnectedWorker, WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
 import {
   JOBS_LISTED_MAX,
   type RemoteWorkers,
@@ -109,6 +109,11 @@ export class WorkerService {
 
   constructor(deps: WorkerServiceDeps) {
     this.#deps = deps;
+  }
+
+  /** Leads from declarations to their digests, and back. */
+  get digests(): Pick<WorkerRegistry, "digestOf" | "declaration"> {
+    return this.#deps.workers.registry;
   }
 
   /** Answers one request. Rejects with `Refused`; then nothing was applied. */

@@ -3916,9 +3916,11 @@ export interface components {
             }[];
             readonly heartbeatMs: number;
             readonly waitedMs: number;
+            /** @description The digest that the worker may send in place of its declaration. */
+            readonly declaration?: string;
         };
         readonly WorkRequest: {
-            readonly worker: components["schemas"]["WorkerDeclaration"];
+            readonly worker: components["schemas"]["WorkerDeclaration"] | components["schemas"]["KnownWorker"];
             readonly poll?: {
                 readonly number: number;
                 readonly free: number;
@@ -3951,6 +3953,11 @@ export interface components {
             readonly host?: string;
             readonly sdk?: string;
             readonly pid?: number;
+        };
+        readonly KnownWorker: {
+            readonly id: string;
+            /** @description From the latest answer. */
+            readonly declaration: string;
         };
         readonly WorkerReport: {
             readonly token: string;
@@ -4532,6 +4539,7 @@ export type Drain = components['schemas']['Drain'];
 export type WorkAnswer = components['schemas']['WorkAnswer'];
 export type WorkRequest = components['schemas']['WorkRequest'];
 export type WorkerDeclaration = components['schemas']['WorkerDeclaration'];
+export type KnownWorker = components['schemas']['KnownWorker'];
 export type WorkerReport = components['schemas']['WorkerReport'];
 export type WorkerCall = components['schemas']['WorkerCall'];
 export type WorkerError = components['schemas']['WorkerError'];
