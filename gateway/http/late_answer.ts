@@ -5,28 +5,38 @@
  * response has begun. So a handler that waits, and must not serve a client that has gone, begins its response early.
  * @module
  */
-import { jsonText } from "./reply.ts";
+import { jsonHeaders } from "./reply.ts";
+
+const ENCODER = new TextEncoder();
 
 export class LateAnswer<Value> {
   /** `gone` is called if the client leaves while it can have nothing of the value. */
   constructor(readonly value: Promise<Value>, readonly gone: () => void) {}
 }
 
-/** A response with the body of `whole`. If that rejects, the response breaks off. */
-export function lateResponse(whole: Promise<Response>, gone: () => void): Response {
-  const reading = whole.then(({ body }) => body!.getReader());
+/** A response with `whole`, which is a small text, or a large one in pieces. If that rejects, the response breaks off. */
+export function lateResponse(
+  whole: Promise<string | ReadableStream<Uint8Array>>,
+  gone: () => void,
+): Response {
+  const reading = whole.then((body) => typeof body === "string" ? body : body.getReader());
   let hasBegun = false;
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {
-      const { done, value } = await (await reading).read();
+      const source = await reading;
+      const { done, value } = typeof source === "string"
+        ? { done: true, value: ENCODER.encode(source) }
+        : await source.read();
       hasBegun = true;
+      if (value !== undefined) controller.enqueue(value);
       if (done) controller.close();
-      else controller.enqueue(value);
     },
     cancel() {
       if (!hasBegun) gone();
-      reading.then((reader) => reader.cancel()).catch(() => {});
+      reading.then((source) => typeof source === "string" ? undefined : source.cancel()).catch(
+        () => {},
+      );
     },
   });
-  return new Response(body, { headers: jsonText("").headers });
+  return new Response(body, { headers: jsonHeaders(200) });
 }

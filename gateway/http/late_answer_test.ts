@@ -7,7 +7,7 @@ Deno.test("a client that leaves counts as gone only while it has nothing of the 
   assert.equal(gone, 1);
 
   const unfinished = new ReadableStream({ start: (body) => body.enqueue(new Uint8Array(1)) });
-  const response = lateResponse(Promise.resolve(new Response(unfinished)), () => gone++);
+  const response = lateResponse(Promise.resolve(unfinished), () => gone++);
   const reader = response.body!.getReader();
   await reader.read();
   await reader.cancel();

@@ -70,7 +70,7 @@ export function authorization(guard: Guard, access: AccessRequirement): Middlewa
 export function redaction(access: AccessRequirement): Middleware {
   return async function redaction(context, next) {
     await next();
-    if (isWork(access) || mayReadResponse(context.get("caller").principal, access)) return;
+    if (mayReadResponse(context.get("caller").principal, access)) return;
     context.res = await writeOnlyResponse(context.res);
   };
 }
@@ -81,7 +81,8 @@ export function refuse(context: Context<RequestEnv>, problem: Problem): Response
   return problemResponse(problem, context.req.path);
 }
 
-function isWork(access: AccessRequirement): boolean {
+/** True for the route of workers. */
+export function isWork(access: AccessRequirement): boolean {
   return typeof access === "object" && access.scope === "work";
 }
 

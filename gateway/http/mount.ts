@@ -8,7 +8,7 @@
  * @module
  */
 import { type Context, Hono, type MiddlewareHandler } from "../../deps.ts";
-import type { MemoryBudget } from "../../runtime/memory/budget.ts";
+import { type MemoryBudget, SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { Audit } from "../audit/audit.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
 import type { Deadlines } from "./deadlines.ts";
@@ -16,6 +16,7 @@ import { LateAnswer, lateResponse } from "./late_answer.ts";
 import {
   auditLog,
   authorization,
+  isWork,
   isWrite,
   redaction,
   refuse,
@@ -23,7 +24,7 @@ import {
 } from "./middleware.ts";
 import { Problem } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
-import { responseOf } from "./reply.ts";
+import { JsonText, responseOf } from "./reply.ts";
 import { RequestMemory } from "./request_memory.ts";
 import { type BodyOptions, callHandler, type Route } from "./route.ts";
 import {
@@ -65,7 +66,7 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono<Req
     }
     if (audit !== undefined) use(auditLog(audit, route));
     use(authorization(guard, access));
-    if (isWrite(access)) use(redaction(access));
+    if (isWrite(access) && !isWork(access)) use(redaction(access));
     use(handler(route, options));
   }
 
@@ -107,7 +108,10 @@ function handler(route: Route, options: MountOptions) {
       if (result instanceof Problem) return refuse(context, result);
       if (!(result instanceof LateAnswer)) return send(result);
       isLate = true;
-      const whole = result.value.then(send).finally(() => memory.release());
+      const whole = result.value.then((value) => {
+        const text = JSON.stringify(value);
+        return text.length <= SMALL_BYTES ? text : send(new JsonText(text)).body!;
+      }).finally(() => memory.release());
       whole.catch((error) => unexpected(error, context.req.path));
       return lateResponse(whole, result.gone);
     } catch (error) {

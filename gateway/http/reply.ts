@@ -33,10 +33,19 @@ export function responseOf(answer: unknown): Response {
 }
 
 /**
- * A JSON answer from text that is JSON already; `headers` come beside those that every answer has.
- * Only a 200 must be told not to be cached: no cache keeps a 202 of its own accord, and on the way of
- * a submission every header counts.
+ * The headers of every JSON answer. Only a 200 must be told not to be cached: no cache keeps a 202 of its own accord,
+ * and on the way of a submission every header counts.
  */
+export function jsonHeaders(status: number): Record<string, string> {
+  const headers: Record<string, string> = {
+    "content-type": "application/json",
+    "x-content-type-options": "nosniff",
+  };
+  if (status === 200) headers["cache-control"] = "no-store";
+  return headers;
+}
+
+/** A JSON answer from text that is JSON already; `headers` come beside those that every answer has. */
 export function jsonText(
   text: string,
   { status = 200, headers = {} }: {
@@ -44,12 +53,10 @@ export function jsonText(
     headers?: Readonly<Record<string, string>>;
   } = {},
 ): Response {
-  const all: Record<string, string> = {
-    "content-type": "application/json",
-    "x-content-type-options": "nosniff",
-  };
-  if (status === 200) all["cache-control"] = "no-store";
-  const response = new Response(text, { status, headers: Object.assign(all, headers) });
+  const response = new Response(text, {
+    status,
+    headers: Object.assign(jsonHeaders(status), headers),
+  });
   if (text.length > SMALL_BYTES) LARGE_TEXTS.set(response, text);
   return response;
 }
