@@ -99,10 +99,6 @@ export class Attempts {
     return this.#held.size;
   }
 
-  tokens(): string[] {
-    return Array.from(this.#held.values(), ({ token }) => token);
-  }
-
   /** Calls the attempt's handler now. */
   start(attempt: Attempt): void {
     const { token, jobId, name, timeoutMs = null } = attempt;
@@ -145,7 +141,7 @@ export class Attempts {
 
   /** Signals all handlers; each attempt ends as interrupted, at the latest after its grace period. */
   interrupt(): void {
-    for (const token of this.tokens()) this.#runner.abort(token, "drain");
+    for (const { token } of [...this.#held.values()]) this.#runner.abort(token, "drain");
   }
 
   /** Gives up the attempts whose ends could not be reported. */

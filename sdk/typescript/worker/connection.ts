@@ -1,9 +1,11 @@
 /**
  * Connection: sends `POST /work` over connections that stay open, and moves on to the next address after a failure.
+ * It sends the worker's declaration only until it has a digest for it.
  *
  * It uses `node:http`: `fetch` takes several times as much processor time and memory.
  * @module
  */
+import { Buffer } from "node:buffer";
 import * as http from "node:http";
 import * as https from "node:https";
 import { checkServerIdentity } from "node:tls";
@@ -12,13 +14,27 @@ import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
 import type { Answer } from "./protocol.ts";
+import { untraced } from "./spans.ts";
 
 /** Where requests go and who sends them; plain data, because the heartbeat thread gets a copy. */
 export interface Endpoint {
   readonly urls: readonly string[];
   readonly key: string | undefined;
-  /** The `worker` field of every request, JSON text. */
-  readonly worker: string;
+  /** Shared by both threads. The index of the address in use. */
+  readonly current: Int32Array<SharedArrayBuffer>;
+  readonly id: string;
+  /** JSON text. */
+  readonly declaration: string;
+}
+
+/** It begins at a random address, so that a fleet with one list spreads over the nodes. */
+export function endpointOf(
+  { urls, key }: Pick<Endpoint, "urls" | "key">,
+  worker: { readonly id: string },
+): Endpoint {
+  const current = new Int32Array(new SharedArrayBuffer(4));
+  current[0] = Math.floor(Math.random() * urls.length);
+  return { urls, key, current, id: worker.id, declaration: JSON.stringify(worker) };
 }
 
 /** A request under way. */
@@ -35,12 +51,27 @@ interface Target {
   readonly options: http.RequestOptions & { readonly agent: http.Agent };
 }
 
-export class Connection {
-  readonly #targets: readonly Target[];
-  readonly #worker: string;
-  #current: number;
+interface OpenRequest {
+  /** The index of its address. */
+  readonly at: number;
+  readonly fields: string;
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: Error) => void;
+  readonly timer: ReturnType<typeof setTimeout>;
+  outgoing: http.ClientRequest | undefined;
+}
 
-  constructor({ urls, key, worker }: Endpoint) {
+export class Connection {
+  /** That of the latest answer. */
+  digest: string | undefined;
+  readonly #endpoint: Endpoint;
+  readonly #targets: readonly Target[];
+  readonly #open: OpenRequest[] = [];
+  readonly #onSilent: ((at: number) => void) | undefined;
+
+  /** `onSilent` gets the index of an address that is left because it didn't answer. */
+  constructor(endpoint: Endpoint, onSilent?: (at: number) => void) {
+    const { urls, key } = endpoint;
     const headers = {
       "content-type": "application/json",
       ...(key !== undefined && { authorization: `Bearer ${key}` }),
@@ -59,57 +90,92 @@ export class Connection {
       const options = { method: "POST", host: hostname, port, path, auth, agent, headers };
       return { url, request: isSecure ? https.request : http.request, options };
     });
-    this.#worker = worker;
-    this.#current = 0;
+    this.#endpoint = endpoint;
+    this.#onSilent = onSilent;
   }
 
   /** `fields`: the request's other fields as JSON text, each after a comma. */
   send(fields: string, timeoutMs: number): Exchange {
-    const at = this.#current;
-    const { url, request, options } = this.#targets[at]!;
-    let abort = () => {};
+    const at = Atomics.load(this.#endpoint.current, 0);
+    let open: OpenRequest;
     const answer = new Promise<Answer>((resolve, reject) => {
-      let settled = false;
-      const settle = () => {
-        const isFirst = !settled;
-        settled = true;
-        clearTimeout(timer);
-        return isFirst;
-      };
-      const fail = (error: unknown) => {
-        if (!settle()) return;
-        if (this.#current === at) this.#current = (at + 1) % this.#targets.length;
-        reject(error instanceof RefusedError ? error : new UnreachableError(url, causeOf(error)));
-      };
-      const timer = setTimeout(() => {
-        fail(new Error(`timed out after ${timeoutMs} ms`));
-        outgoing.destroy();
-      }, timeoutMs);
-      const outgoing = request(options);
-      outgoing.on("error", fail).on("response", (response) => {
-        let text = "";
-        response.setEncoding("utf8").on("data", (part) => text += part).on("error", fail);
-        response.on("end", () => {
-          try {
-            const read = answerOf(response, text);
-            if (settle()) resolve(read);
-          } catch (error) {
-            fail(error);
-          }
-        });
-      });
-      outgoing.end(`{"worker":${this.#worker}${fields}}`);
-      abort = () => {
-        if (!settle()) return;
-        reject(new UnreachableError(url, new Error("the request was given up")));
-        outgoing.destroy();
-      };
+      const timeOut = () => this.#fail(open, new Error(`timed out after ${timeoutMs} ms`));
+      const timer = setTimeout(timeOut, timeoutMs);
+      open = { at, fields, resolve, reject, timer, outgoing: undefined };
+      this.#open.push(open);
+      this.#post(open);
     });
-    return { answer, abort };
+    return { answer, abort: () => this.#giveUp(open, new Error("the request was given up")) };
+  }
+
+  /** Gives up the requests that hang at an address which hasn't answered another one. */
+  leave(at: number): void {
+    for (const open of this.#open.filter((one) => one.at === at)) {
+      this.#giveUp(open, new Error("it didn't answer another request, so this one was given up"));
+    }
   }
 
   close(): void {
+    for (const open of [...this.#open]) this.#giveUp(open, new Error("the worker has stopped"));
     for (const { options } of this.#targets) options.agent.destroy();
+  }
+
+  #post(open: OpenRequest): void {
+    const { request, options } = this.#targets[open.at]!;
+    const { id, declaration } = this.#endpoint;
+    const { digest } = this;
+    const fail = (error: unknown) => this.#fail(open, error);
+    const outgoing = open.outgoing = untraced(() => request(options));
+    outgoing.on("error", fail).on("response", (response) => {
+      const parts: Buffer[] = [];
+      response.on("data", (part) => parts.push(part)).on("error", fail).on("end", () => {
+        if (!this.#open.includes(open)) return;
+        try {
+          // The node doesn't know the digest, or is too old to read one. It has applied nothing.
+          if (response.statusCode === 400 && digest !== undefined) {
+            this.digest = undefined;
+            return this.#post(open);
+          }
+          const whole = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
+          const answer = answerOf(response, whole.toString());
+          this.digest = answer.declaration;
+          this.#end(open);
+          open.resolve(answer);
+        } catch (error) {
+          fail(error);
+        }
+      });
+    });
+    const worker = digest === undefined ? declaration : JSON.stringify({ id, declaration: digest });
+    outgoing.end(`{"worker":${worker}${open.fields}}`);
+  }
+
+  #fail(open: OpenRequest, error: unknown): void {
+    if (!this.#open.includes(open)) return;
+    const { at } = open;
+    const next = (at + 1) % this.#targets.length;
+    Atomics.compareExchange(this.#endpoint.current, 0, at, next);
+    if (error instanceof RefusedError) {
+      this.#end(open);
+      return open.reject(error);
+    }
+    this.#giveUp(open, causeOf(error));
+    // A single address may be a load balancer's, with the other requests at other nodes.
+    if (next === at) return;
+    this.leave(at);
+    this.#onSilent?.(at);
+  }
+
+  #giveUp(open: OpenRequest, cause: unknown): void {
+    if (!this.#open.includes(open)) return;
+    this.#end(open);
+    open.reject(new UnreachableError(this.#targets[open.at]!.url, cause));
+    open.outgoing?.destroy();
+  }
+
+  #end(open: OpenRequest): void {
+    this.#open.splice(this.#open.indexOf(open), 1);
+    clearTimeout(open.timer);
   }
 }
 

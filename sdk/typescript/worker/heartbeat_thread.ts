@@ -1,76 +1,98 @@
 /**
- * The thread that sends a worker's heartbeats, so that a handler which blocks the event loop keeps its job.
+ * The thread that sends the heartbeats of a process's workers, so that a handler which blocks the event loop keeps its job.
  *
  * A blocked main thread can't read the answer to its poll, and jobs in that answer would wait until their lease ends.
  * So this thread gives that poll up, and the node hands the jobs to another worker.
  * @module
  */
-import { parentPort, workerData } from "node:worker_threads";
+import { parentPort } from "node:worker_threads";
 import { Connection } from "./connection.ts";
-import type { FromThread, ThreadData, ToThread } from "./heartbeats.ts";
+import type { FromThread, Start, ToThread } from "./heartbeats.ts";
+import { giveUpPoll, readHoldings } from "./holdings.ts";
 
 /** How much longer than the interval a heartbeat may take, ms. */
 const SLACK_MS = 2_000;
 
-const { endpoint, intervalMs, openPoll } = workerData as ThreadData;
-const connection = new Connection(endpoint);
-const held = new Set<string>();
-let finishedPoll = 0;
-/** The latest poll whose answer was lost, until a node has been told; 0: none. */
-let lostPoll = 0;
-let state: "stopping" | "stopped" | undefined;
-/** The main thread hasn't answered the latest ping. */
-let pinged = false;
+/** Sends the heartbeats of one worker. */
+class Sender {
+  readonly #start: Start;
+  readonly #connection: Connection;
+  #timer: ReturnType<typeof setTimeout>;
+  /** Polls whose answers were lost, and how many of them a node has been told of. */
+  readonly #lostPolls = { all: 0, told: 0 };
+  #state: "stopping" | "stopped" | undefined;
+  /** The main thread hasn't answered the latest ping. */
+  #isPinged = false;
+  /** Addresses that were left since the latest tick. */
+  #moves = 0;
 
-const post = (message: FromThread) => parentPort!.postMessage(message);
+  constructor(start: Start) {
+    this.#start = start;
+    this.#connection = new Connection(start.endpoint, (at) => this.#moved(at));
+    this.#connection.digest = start.digest;
+    // Workers that start together would otherwise send their heartbeats in bursts.
+    this.#timer = setTimeout(() => this.#tick(), Math.random() * start.intervalMs);
+    this.#post({ kind: "ready" });
+  }
 
-async function beat(): Promise<void> {
-  const heartbeat = { held: [...held], finishedPoll, state };
-  try {
-    const fields = `,"heartbeat":${JSON.stringify(heartbeat)}`;
-    const { stop } = await connection.send(fields, intervalMs + SLACK_MS).answer;
-    if (heartbeat.finishedPoll >= lostPoll) lostPoll = 0;
-    if (stop.length > 0) post({ kind: "stop", orders: stop });
-  } catch (error) {
-    post({ kind: "failed", problem: (error as Error).message });
+  receive({ kind }: Exclude<ToThread, Start>): void {
+    if (kind === "pong") return void (this.#isPinged = false);
+    if (kind === "stopped") return void this.#stop();
+    if (kind === "lost") this.#lostPolls.all++;
+    else this.#state = kind;
+    void this.#beat({ isNeeded: true });
+  }
+
+  #tick(): void {
+    this.#timer = setTimeout(() => this.#tick(), this.#start.intervalMs);
+    this.#moves = 0;
+    const isBlocked = this.#isPinged;
+    if (!isBlocked) this.#post({ kind: "ping" });
+    else if (giveUpPoll(this.#start.holdings)) this.#lostPolls.all++;
+    this.#isPinged = true;
+    void this.#beat({ isNeeded: isBlocked });
+  }
+
+  /** The leases have been running meanwhile, so each other address is tried at once. */
+  #moved(at: number): void {
+    this.#post({ kind: "silent", at });
+    if (++this.#moves < this.#start.endpoint.urls.length) void this.#beat({ isNeeded: false });
+  }
+
+  async #stop(): Promise<void> {
+    this.#state = "stopped";
+    clearTimeout(this.#timer);
+    await this.#beat({ isNeeded: true });
+    this.#post({ kind: "done" });
+    this.#connection.close();
+  }
+
+  /** An idle worker sends none. If it has another address to go to, it checks that its node still answers. */
+  async #beat({ isNeeded }: { readonly isNeeded: boolean }): Promise<void> {
+    const { holdings, endpoint, intervalMs } = this.#start;
+    const { all, told } = this.#lostPolls;
+    const heartbeat = { ...readHoldings(holdings), state: this.#state };
+    const isIdle = !isNeeded && heartbeat.held.length === 0 && told === all;
+    if (isIdle && endpoint.urls.length === 1) return;
+    try {
+      const fields = isIdle ? "" : `,"heartbeat":${JSON.stringify(heartbeat)}`;
+      const { stop } = await this.#connection.send(fields, intervalMs + SLACK_MS).answer;
+      this.#lostPolls.told = Math.max(this.#lostPolls.told, all);
+      if (stop.length > 0) this.#post({ kind: "stop", orders: stop });
+    } catch (error) {
+      this.#post({ kind: "failed", problem: (error as Error).message });
+    }
+  }
+
+  #post(message: FromThread): void {
+    parentPort!.postMessage([this.#start.endpoint.id, message]);
   }
 }
 
-function giveUpPoll(): void {
-  const next = BigInt(finishedPoll + 1);
-  if (Atomics.compareExchange(openPoll, 0, next, 0n) === next) lostPoll = ++finishedPoll;
-}
+const senders = new Map<string, Sender>();
 
-const timer = setInterval(() => {
-  const isBlocked = pinged;
-  if (isBlocked) giveUpPoll();
-  else post({ kind: "ping" });
-  pinged = true;
-  if (held.size > 0 || lostPoll > 0 || isBlocked) void beat();
-}, intervalMs);
-
-parentPort!.on("message", (message: ToThread) => {
-  switch (message.kind) {
-    case "pong":
-      pinged = false;
-      return;
-    case "held":
-      for (const token of message.added) held.add(token);
-      for (const token of message.removed) held.delete(token);
-      finishedPoll = Math.max(finishedPoll, message.finishedPoll);
-      if (!message.lost) return;
-      lostPoll = finishedPoll;
-      return void beat();
-    case "stopping":
-      state = "stopping";
-      return void beat();
-    case "stopped":
-      state = "stopped";
-      clearInterval(timer);
-      return void beat().then(() => {
-        connection.close();
-        post({ kind: "done" });
-      });
-  }
+parentPort!.on("message", ([id, message]: [string, ToThread]) => {
+  if (message.kind === "start") senders.set(id, new Sender(message));
+  else senders.get(id)?.receive(message);
+  if (message.kind === "stopped") senders.delete(id);
 });
-post({ kind: "ready" });

@@ -1,117 +1,117 @@
 /**
- * Heartbeats: the main thread's side of the heartbeat thread. It tells the thread which attempts the worker holds.
+ * Heartbeats: the main thread's side of the heartbeat thread, which all workers of a process share.
  *
- * Invariant: worker.H1. The attempts of a poll are started only if no heartbeat has called that poll finished without
- * listing them. Both threads take the open poll's number out of one shared cell, so only one of them gets it.
+ * Not here: what the heartbeats list (holdings.ts).
  * @module
  */
 import process from "node:process";
 import { Worker } from "node:worker_threads";
 import type { Endpoint } from "./connection.ts";
+import type { Holdings, SharedHoldings } from "./holdings.ts";
 import type { StopOrder } from "./protocol.ts";
 import { THREAD_ENTRY } from "./thread_entry.ts";
 
 const INTERVAL_MS_MAX = 2_000;
 const RESTART_MS = 250;
 
-export interface ThreadData {
+export interface Start {
+  readonly kind: "start";
   readonly endpoint: Endpoint;
+  readonly digest: string | undefined;
   readonly intervalMs: number;
-  /** Shared. The number of the poll that is under way; 0: none, or it was given up. */
-  readonly openPoll: BigInt64Array<SharedArrayBuffer>;
+  readonly holdings: SharedHoldings;
 }
 
-export type ToThread =
-  | { readonly kind: "pong" | "stopping" | "stopped" }
-  | {
-    readonly kind: "held";
-    readonly added: readonly string[];
-    readonly removed: readonly string[];
-    readonly finishedPoll: number;
-    /** The answer to that poll was lost. */
-    readonly lost: boolean;
-  };
+/** Messages in both directions travel as `[the worker's id, message]`. `lost`: the answer to a poll. */
+export type ToThread = Start | { readonly kind: "pong" | "lost" | "stopping" | "stopped" };
 
 export type FromThread =
   | { readonly kind: "ready" | "ping" | "done" }
   | { readonly kind: "stop"; readonly orders: readonly StopOrder[] }
+  | { readonly kind: "silent"; readonly at: number }
   | { readonly kind: "failed"; readonly problem: string };
+
+type ThreadEvent = FromThread | { readonly kind: "exit"; readonly error: Error };
+
+/** Runs while it has workers. */
+class SharedThread {
+  static #current: SharedThread | undefined;
+  readonly #listeners = new Map<string, (event: ThreadEvent) => void>();
+  readonly #thread = new Worker(THREAD_ENTRY, {
+    eval: typeof THREAD_ENTRY === "string",
+    ...withoutPreloads(),
+  });
+
+  static join(id: string, listener: (event: ThreadEvent) => void): SharedThread {
+    const thread = SharedThread.#current ??= new SharedThread();
+    thread.#listeners.set(id, listener);
+    return thread;
+  }
+
+  private constructor() {
+    this.#thread
+      .on("message", ([id, message]: [string, FromThread]) => this.#listeners.get(id)?.(message))
+      .on("error", (error: Error) => this.#ended(error))
+      .on("exit", () => this.#ended(new Error("the heartbeat thread ended unexpectedly")));
+  }
+
+  post(id: string, message: ToThread): void {
+    this.#thread.postMessage([id, message]);
+  }
+
+  async leave(id: string): Promise<void> {
+    if (!this.#listeners.delete(id) || this.#listeners.size > 0) return;
+    SharedThread.#current = undefined;
+    await this.#thread.terminate();
+  }
+
+  #ended(error: Error): void {
+    if (SharedThread.#current !== this) return;
+    SharedThread.#current = undefined;
+    for (const listener of this.#listeners.values()) listener({ kind: "exit", error });
+    this.#listeners.clear();
+  }
+}
 
 export interface HeartbeatParts {
   readonly endpoint: Endpoint;
   readonly leaseMs: number;
-  /** The tokens of all attempts that are held. */
-  readonly held: () => Iterable<string>;
+  readonly holdings: Holdings;
   readonly onStopOrder: (order: StopOrder) => void;
-  /** The thread has given up the open poll. */
+  /** If a poll is under way, the thread has given it up. */
   readonly onPollGivenUp: () => void;
+  /** The address of this index didn't answer. */
+  readonly onSilent: (at: number) => void;
   readonly onProblem: (problem: string) => void;
 }
 
+/** The heartbeats of one worker. */
 export class Heartbeats {
   readonly #parts: HeartbeatParts;
-  readonly #openPoll = new BigInt64Array(new SharedArrayBuffer(8));
-  #thread: Worker | undefined;
+  #thread: SharedThread | undefined;
   #restart: ReturnType<typeof setTimeout> | undefined;
-  #polls = 0;
-  #finishedPoll = 0;
-  #removed: string[] = [];
   #state: "working" | "stopping" | "stopped" = "working";
+  /** Ends the wait of `start` or `stop`; with an error if the thread has ended. */
+  #settle: ((error?: Error) => void) | undefined;
 
   constructor(parts: HeartbeatParts) {
     this.#parts = parts;
   }
 
-  /** Resolves when the thread runs. */
-  start(): Promise<void> {
-    const { endpoint, leaseMs } = this.#parts;
+  /** Resolves when the thread runs. `digest`: that of the worker's declaration. */
+  start(digest?: string): Promise<void> {
+    const { endpoint, leaseMs, holdings } = this.#parts;
     const intervalMs = Math.min(INTERVAL_MS_MAX, Math.floor(leaseMs / 4));
-    const workerData: ThreadData = { endpoint, intervalMs, openPoll: this.#openPoll };
     return new Promise((resolve, reject) => {
-      const thread = this.#thread = new Worker(THREAD_ENTRY, {
-        eval: typeof THREAD_ENTRY === "string",
-        workerData,
-        ...withoutPreloads(),
-      });
-      thread.on("message", (message: FromThread) => {
-        if (message.kind === "ready") resolve();
-        else this.#receive(message);
-      });
-      thread.on("error", (error: Error) => {
-        reject(error);
-        this.#parts.onProblem(`the heartbeat thread failed: ${error.message}`);
-      });
-      thread.on("exit", () => {
-        reject(new Error("the heartbeat thread ended at its start"));
-        if (this.#state !== "stopped") this.#restart = setTimeout(() => this.#again(), RESTART_MS);
-      });
+      this.#settle = (error) => error === undefined ? resolve() : reject(error);
+      this.#thread = SharedThread.join(endpoint.id, (event) => this.#receive(event));
+      this.#post({ kind: "start", endpoint, digest, intervalMs, holdings: holdings.shared });
     });
   }
 
-  /** Returns the number of a new poll; the one before must be finished. */
-  openPoll(): number {
-    Atomics.store(this.#openPoll, 0, BigInt(++this.#polls));
-    return this.#polls;
-  }
-
-  /**
-   * Finishes the open poll with the tokens of its answer; undefined: the answer was lost. Tells whether its attempts may
-   * be started (worker.H1).
-   */
-  finishPoll(tokens: readonly string[] | undefined): boolean {
-    const isKept = Atomics.exchange(this.#openPoll, 0, 0n) !== 0n && tokens !== undefined;
-    this.#finishedPoll = this.#polls;
-    this.#update(isKept ? tokens : [], !isKept);
-    return isKept;
-  }
-
-  /** The attempt is no longer held. The thread learns it with the next poll's end, or at {@link flush}. */
-  release(token: string): void {
-    this.#removed.push(token);
-  }
-
-  flush(): void {
-    if (this.#removed.length > 0) this.#update([], false);
+  /** Has a node told at once that the latest poll is finished without its attempts. */
+  reportLostPoll(): void {
+    this.#post({ kind: "lost" });
   }
 
   announceStop(): void {
@@ -119,53 +119,50 @@ export class Heartbeats {
     this.#post({ kind: "stopping" });
   }
 
-  /** Sends the last heartbeat, and ends the thread. */
+  /** Sends the last heartbeat, if the thread runs, and leaves the thread. */
   async stop(): Promise<void> {
-    const thread = this.#thread;
-    this.#state = "stopped";
-    if (thread !== undefined && this.#restart === undefined) {
-      this.flush();
-      await new Promise((resolve) => {
-        thread.on("message", ({ kind }: FromThread) => kind === "done" && resolve(kind));
-        thread.on("exit", resolve);
-        this.#post({ kind: "stopped" });
-      });
-    }
-    await this.close();
-  }
-
-  /** Ends the thread at once. */
-  async close(): Promise<void> {
     this.#state = "stopped";
     clearTimeout(this.#restart);
-    await this.#thread?.terminate();
+    if (this.#thread === undefined) return;
+    await new Promise((resolve) => {
+      this.#settle = resolve;
+      this.#post({ kind: "stopped" });
+    });
+    await this.#thread?.leave(this.#parts.endpoint.id);
   }
 
   #again(): void {
-    this.#restart = undefined;
     this.start().catch(() => {}); // Its failure is reported, and leads here again.
-    this.#update([...this.#parts.held()], true);
+    this.reportLostPoll();
     if (this.#state === "stopping") this.announceStop();
   }
 
-  #receive(message: FromThread): void {
-    if (message.kind === "stop") message.orders.forEach(this.#parts.onStopOrder);
-    else if (message.kind === "failed") this.#parts.onProblem(message.problem);
-    else if (message.kind === "ping") {
-      this.#post({ kind: "pong" });
-      const isOpen = this.#polls > this.#finishedPoll;
-      if (isOpen && Atomics.load(this.#openPoll, 0) === 0n) this.#parts.onPollGivenUp();
+  #receive(event: ThreadEvent): void {
+    const parts = this.#parts;
+    switch (event.kind) {
+      case "ready":
+        return this.#state === "stopped" ? undefined : this.#settle?.();
+      case "done":
+        return this.#settle?.();
+      case "stop":
+        return event.orders.forEach(parts.onStopOrder);
+      case "silent":
+        return parts.onSilent(event.at);
+      case "failed":
+        return parts.onProblem(event.problem);
+      case "ping":
+        if (!parts.holdings.hasOpenPoll) parts.onPollGivenUp();
+        return this.#post({ kind: "pong" });
+      case "exit":
+        this.#thread = undefined;
+        if (this.#state !== "stopped") this.#restart = setTimeout(() => this.#again(), RESTART_MS);
+        parts.onProblem(`heartbeats were interrupted: ${event.error.message}`);
+        return this.#settle?.(event.error);
     }
   }
 
-  #update(added: readonly string[], lost: boolean): void {
-    const removed = this.#removed;
-    this.#removed = [];
-    this.#post({ kind: "held", added, removed, finishedPoll: this.#finishedPoll, lost });
-  }
-
   #post(message: ToThread): void {
-    this.#thread?.postMessage(message);
+    this.#thread?.post(this.#parts.endpoint.id, message);
   }
 }
 

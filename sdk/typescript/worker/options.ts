@@ -6,7 +6,7 @@ import type { DurationLike, HandlerContext, JobDefinition } from "../../../handl
 import type { Middleware } from "../../../handler/middleware.ts";
 
 export interface WorkerOptions {
-  /** The API's address, as in `http://127.0.0.1:8080`. Of several, the next is used when one fails. */
+  /** The API's address, as in `http://127.0.0.1:8080`. Of several, a random one is used, and the next when it fails. */
   readonly url: string | readonly string[];
   /** An API key with the scope `work`. */
   readonly key?: string | undefined;

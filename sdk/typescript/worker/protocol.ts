@@ -14,6 +14,7 @@ import type { Rerun, StepEffects, TakenSignal } from "../../../actors/job/attemp
 
 /** Tokens in one heartbeat. */
 export const HELD_MAX = 10_000;
+export const TOKEN_CHARS_MAX = 500;
 /** Attempts in the answer to one poll. */
 export const POLL_ATTEMPTS_MAX = 256;
 
@@ -125,4 +126,6 @@ export interface Answer {
   readonly stop: readonly StopOrder[];
   readonly heartbeatMs: number;
   readonly waitedMs: number;
+  /** The digest to send in place of the declaration; absent: send all of it. */
+  readonly declaration?: string;
 }

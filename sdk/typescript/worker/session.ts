@@ -19,20 +19,20 @@ import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { CLOCK } from "./clock.ts";
-import { Connection, type Exchange } from "./connection.ts";
+import { Connection, endpointOf, type Exchange } from "./connection.ts";
 import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
+import { Holdings } from "./holdings.ts";
 import { Outbox } from "./outbox.ts";
-import { type Answer, HELD_MAX, POLL_ATTEMPTS_MAX } from "./protocol.ts";
+import { type Answer, POLL_ATTEMPTS_MAX } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
-import { untraced } from "./spans.ts";
 import { watchRejections } from "./stray_rejections.ts";
 
 /** Less than the 15 s after which some proxies give up. */
 const POLL_WAIT_MS = 10_000;
 /** How long an answer may take, beyond a poll's wait. */
 const ANSWER_MS = 10_000;
-/** How long `start()` waits for its answer. */
+/** How long `start()` waits for the answer from an address. */
 const START_MS = 5_000;
 const BACKOFF_MS = { first: 100, max: 1_000 };
 /** The pause after the verdict `retry`. */
@@ -48,6 +48,7 @@ export class Session {
   readonly #settings: Settings;
   readonly #connection: Connection;
   readonly #heartbeats: Heartbeats;
+  readonly #holdings: Holdings;
   readonly #outbox = new Outbox(() => this.#schedule());
   readonly #attempts: Attempts;
   readonly #events: Events;
@@ -69,8 +70,8 @@ export class Session {
   #onChange: (() => void) | undefined;
 
   constructor(settings: Settings, events: Events) {
-    const { urls, key, leaseMs } = settings;
-    const endpoint = { urls, key, worker: JSON.stringify(introductionOf(settings)) };
+    const endpoint = endpointOf(settings, introductionOf(settings));
+    this.#holdings = new Holdings(settings.concurrency);
     this.#settings = settings;
     this.#events = events;
     this.#connection = new Connection(endpoint);
@@ -80,14 +81,15 @@ export class Session {
       outbox: this.#outbox,
       onEnded: () => this.#schedule(),
       onForgotten: (token) => {
-        this.#heartbeats.release(token);
+        this.#holdings.release(token);
         this.#schedule();
       },
     });
     this.#heartbeats = new Heartbeats({
       endpoint,
-      leaseMs,
-      held: () => this.#attempts.tokens(),
+      leaseMs: settings.leaseMs,
+      holdings: this.#holdings,
+      onSilent: (at) => this.#connection.leave(at),
       onStopOrder: (order) => this.#attempts.obey(order),
       onPollGivenUp: () => this.#giveUpPoll(),
       onProblem: (problem) => this.#failed(problem),
@@ -96,10 +98,11 @@ export class Session {
 
   async start(): Promise<void> {
     try {
-      await Promise.all([this.#heartbeats.start(), this.#introduce()]);
+      await this.#introduce();
+      await this.#heartbeats.start(this.#connection.digest);
     } catch (error) {
       this.#state = "stopped";
-      await this.#heartbeats.close();
+      await this.#heartbeats.stop();
       this.#connection.close();
       throw error;
     }
@@ -139,15 +142,17 @@ export class Session {
     this.#unwatchRejections?.();
   }
 
-  /** Checks the key and the declaration. */
+  /** Checks the key and the declaration, at the first address that answers. */
   async #introduce(): Promise<void> {
-    try {
-      await untraced(() => this.#connection.send("", START_MS)).answer;
-    } catch (error) {
-      const isFinal = error instanceof RefusedError && error.status < 500 &&
-        ![408, 409, 429].includes(error.status);
-      if (isFinal) throw error;
-      if (this.#state !== "stopped") this.#warn((error as Error).message);
+    for (let left = this.#settings.urls.length; left > 0; left--) {
+      try {
+        return void await this.#connection.send("", START_MS).answer;
+      } catch (error) {
+        const isFinal = error instanceof RefusedError && error.status < 500 &&
+          ![408, 409, 429].includes(error.status);
+        if (isFinal) throw error;
+        if (left === 1) this.#warn((error as Error).message);
+      }
     }
   }
 
@@ -166,12 +171,10 @@ export class Session {
 
   #sendWhatIsDue(): void {
     const reports = this.#pauses.reports === undefined ? this.#outbox.take() : undefined;
-    const { running, held } = this.#attempts;
     const mayPoll = this.#state === "working" && !this.#isPolling &&
       this.#pauses.polls === undefined;
-    const slots = this.#settings.concurrency - running; // (worker.S1)
-    const free = mayPoll ? Math.min(slots, HELD_MAX - held, POLL_ATTEMPTS_MAX) : 0;
-    this.#heartbeats.flush();
+    const slots = this.#settings.concurrency - this.#attempts.running; // (worker.S1)
+    const free = mayPoll ? Math.min(slots, this.#holdings.room, POLL_ATTEMPTS_MAX) : 0;
     if (reports !== undefined || free > 0) void this.#exchange(reports, free);
   }
 
@@ -181,10 +184,10 @@ export class Session {
     let fields = reports === undefined ? "" : `,"reports":${reports}`;
     if (free > 0) {
       this.#isPolling = true;
-      fields += `,"poll":${JSON.stringify({ number: this.#heartbeats.openPoll(), free, waitMs })}`;
+      fields += `,"poll":${JSON.stringify({ number: this.#holdings.openPoll(), free, waitMs })}`;
     }
     const sentAtMs = CLOCK.monotonicMs();
-    const exchange = untraced(() => this.#connection.send(fields, waitMs + ANSWER_MS));
+    const exchange = this.#connection.send(fields, waitMs + ANSWER_MS);
     if (reports === undefined) this.#waitingPoll = exchange;
     else this.#reporting = exchange;
     let answer: Answer | undefined;
@@ -219,7 +222,7 @@ export class Session {
     const isUsable = answer !== undefined && (answer.attempts.length === 0 ||
       this.#state === "working" && tookMs - answer.waitedMs <= this.#settings.leaseMs / 2);
     const attempts = isUsable ? answer.attempts : undefined;
-    if (!this.#heartbeats.finishPoll(attempts?.map(({ token }) => token))) return;
+    if (!this.#holdings.finishPoll(attempts)) return this.#heartbeats.reportLostPoll();
     for (const attempt of attempts ?? []) this.#attempts.start(attempt);
   }
 
@@ -275,8 +278,10 @@ export class Session {
   }
 }
 
-/** The `worker` field of the session's requests. */
-function introductionOf({ handlers, queues, leaseMs, concurrency, name }: Settings): object {
+/** The session's declaration. */
+function introductionOf(
+  { handlers, queues, leaseMs, concurrency, name }: Settings,
+): { readonly id: string; readonly [field: string]: unknown } {
   return {
     id: `${randomBytes(8).toString("hex")}_in_${processMark()}`,
     handlers: Array.from(handlers.values(), declarationOf),

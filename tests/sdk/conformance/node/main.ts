@@ -19,6 +19,7 @@ import { createWorker, defineJob, type HandlerContext } from "../../../../sdk/ty
 
 interface Settings {
   readonly url: string;
+  readonly urls?: readonly string[];
   readonly key?: string | null;
   readonly prefix: string;
   readonly queues: readonly string[];
@@ -234,7 +235,7 @@ async function work(settings: Settings): Promise<void> {
     }),
   ];
   const worker = createWorker({
-    url,
+    url: settings.urls ?? url,
     key: key ?? undefined,
     handlers,
     queues,
