@@ -302,7 +302,7 @@ async def work(settings: dict[str, Any]) -> None:
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminated.set)
     async with orrery.Worker(
         handlers,
-        url=settings["url"],
+        url=settings.get("urls", settings["url"]),
         key=settings["key"],
         queues=settings["queues"],
         concurrency=settings["concurrency"],

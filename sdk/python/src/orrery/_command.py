@@ -15,7 +15,10 @@ from ._worker import Worker
 
 _LEVELS = ("debug", "info", "warning", "error")
 _OPTIONS: dict[str, dict[str, Any]] = {
-    "url": {"help": "of any node (default: ORRERY_URL); the key comes from ORRERY_KEY"},
+    "url": {
+        "help": "of a node, or of several with commas between them (default: ORRERY_URL); "
+        "the key comes from ORRERY_KEY"
+    },
     "queues": {
         "metavar": "A,B",
         "type": lambda text: [name.strip() for name in text.split(",")],
@@ -58,9 +61,15 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
 def worker_options(namespace: argparse.Namespace) -> dict[str, Any]:
     """The arguments of `Worker` that were given."""
     options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
+    if "url" in options:
+        options["url"] = _urls(options["url"])
     if "middleware" in options:
         options["middleware"] = [load_middleware(path) for path in options["middleware"]]
     return options
+
+
+def _urls(text: str) -> list[str]:
+    return [url.strip() for url in text.split(",")]
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -94,8 +103,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         level=namespace.log_level.upper(), format="%(asctime)s %(levelname)s %(name)s: %(message)s"
     )
     if namespace.url is not None and configured("url") is None:
-        # Jobs that call `.delay` submit to the same node.
-        configure(namespace.url, configured("key"), ca_file=namespace.ca_file)
+        # Jobs that call `.delay` submit to the same node, or to the first.
+        configure(_urls(namespace.url)[0], configured("key"), ca_file=namespace.ca_file)
     try:
         worker = Worker(handlers, **worker_options(namespace))
     except (TypeError, ValueError) as error:

@@ -3,9 +3,12 @@
 A thread couldn't: one call such as `sorted()` can hold the interpreter's lock for longer than a
 lease. This process ends with its parent, and is silent while the parent is stopped.
 
-It reads lines of JSON. The first has the settings. The others have `startedPoll`, `finishedPoll`
-and any of `held` (all tokens), `add`, `drop`, `state` and `now` (send a heartbeat at once). It
-writes stop orders and problems.
+It reads lines of JSON. The first has the settings. The others have `startedPoll`, `finishedPoll`,
+`turn` (of the addresses) and any of `held` (all tokens), `add`, `drop`, `state` and `now` (send a
+heartbeat at once). It writes stop orders, problems, and the turns whose addresses have failed.
+
+Waking for each line would cost a third as much as the job. So it reads before each heartbeat, now
+and then, and when the parent rings the bell, which is a socket.
 
 The parent writes several times per lease. If it is silent for `silenceSeconds`, it is blocked and
 can't read the answers of its polls. This process then reports them as finished, so that their jobs
@@ -24,11 +27,12 @@ import time
 from pathlib import Path
 from typing import Any, NoReturn
 
-from ._errors import UnreachableError
-from ._http import Transport
+from ._errors import RefusedError, UnreachableError
 from ._json import to_bytes
+from ._link import Endpoint, Link
 
-_READ_PAUSE_SECONDS = 0.005
+_READS_PER_SILENCE = 20
+"""A line counts from when it is read, so a silence is noticed later by this part of it."""
 
 
 def is_suspended(pid: int) -> bool:
@@ -46,7 +50,12 @@ def is_suspended(pid: int) -> bool:
 class _Sender:
     def __init__(self, settings: dict[str, Any]) -> None:
         self._settings = settings
-        self._transport = Transport(settings["url"], settings["key"], settings["tls"])
+        self._link = Link(
+            Endpoint(*settings["endpoint"]),
+            settings["worker"],
+            lambda turn, is_silent: self._output.put({"turn": turn, "silent": is_silent}),
+        )
+        self._link.turn, self._link.digest = settings["turn"], settings["digest"]
         self._interval: float = min(2, settings["worker"]["leaseMs"] / 4000)
         self._lock = threading.Lock()
         self._wake = threading.Event()
@@ -76,11 +85,13 @@ class _Sender:
             if heartbeat is not None:
                 if is_suspended(self._settings["parent"]):
                     self._owed = True
-                elif not self._send(heartbeat):
+                elif not self._send(b',"heartbeat":' + to_bytes(heartbeat)):
                     self._owed = True
                     pause = min(pause, 0.5)
                 if heartbeat.get("state") == "stopped":
                     os._exit(0)
+            elif self._link.has_several and not is_suspended(self._settings["parent"]):
+                self._send(b"")  # An idle worker checks that its node still answers.
             self._wake.wait(began + pause - time.monotonic())
 
     def _next_heartbeat(self) -> dict[str, Any] | None:
@@ -99,31 +110,31 @@ class _Sender:
             heartbeat = {"held": list(self._held), "finishedPoll": self._finished_poll}
             return heartbeat | ({"state": self._state} if self._state else {})
 
-    def _send(self, heartbeat: dict[str, Any]) -> bool:
-        body = to_bytes({"worker": self._settings["worker"], "heartbeat": heartbeat})
+    def _send(self, fields: bytes) -> bool:
         try:
-            response = self._transport.send("POST", "/work", body, self._interval + 2)
-            problem = None if response.ok else str(response.refusal())
-        except UnreachableError as error:
-            problem = str(error)
-        if problem is not None and not self._failing:
-            self._output.put({"problem": problem})
-        self._failing = problem is not None
-        if self._failing:
+            answer = self._link.send("report", fields, self._interval + 2)
+        except (RefusedError, UnreachableError) as error:
+            if not self._failing:
+                self._output.put({"problem": str(error)})
+            self._failing = True
             return False
-        self._interval = response.body["heartbeatMs"] / 1000
-        for order in response.body["stop"]:
+        self._failing = False
+        self._interval = answer["heartbeatMs"] / 1000
+        for order in answer["stop"]:
             if order["token"] not in self._ordered or order["reason"] == "stale":
                 self._ordered.add(order["token"])
                 self._output.put(order)
         return True
 
     def _read_forever(self) -> None:
+        bell = os.dup(self._settings["bell"])  # `select` takes only low numbers.
+        pause = self._settings["silenceSeconds"] / _READS_PER_SILENCE
         while True:
             select.select([0], [], [])
             with self._lock:
                 self._read()
-            time.sleep(_READ_PAUSE_SECONDS)
+            if select.select([bell], [], [], pause)[0]:
+                os.read(bell, 1 << 16)
 
     def _read(self) -> None:
         """Applies everything that the parent has written."""
@@ -146,6 +157,7 @@ class _Sender:
             return
         self._held.update(message.get("add", ()))
         self._held.difference_update(message.get("drop", ()))
+        self._link.advance(message["turn"])
         self._started_poll = message["startedPoll"]
         self._finished_poll = max(self._finished_poll, message["finishedPoll"])
         self._state = message.get("state", self._state)

@@ -48,7 +48,13 @@ def check_header(value: str, what: str) -> str:
 class Transport:
     """Safe to share between threads, and to use after a fork."""
 
-    def __init__(self, url: str | None, key: str | None, tls: TlsSettings | ssl.SSLContext) -> None:
+    def __init__(
+        self,
+        url: str | None,
+        key: str | None,
+        tls: TlsSettings | ssl.SSLContext,
+        connect_seconds: float = 10,
+    ) -> None:
         self.url = url or os.environ.get("ORRERY_URL") or "http://127.0.0.1:8080"
         self.key = key if key is not None else os.environ.get("ORRERY_KEY", "")
         self.tls = tls
@@ -67,7 +73,8 @@ class Transport:
         if self.key:
             self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
         self._pool = PerProcess(Pool)
-        self._aborted = False
+        self._connect_seconds = connect_seconds
+        self.is_aborted = False
 
     def send(
         self,
@@ -125,9 +132,9 @@ class Transport:
         was_sent = False
         try:
             if connection.sock is None:
-                connection.timeout = min(timeout, 10)
+                connection.timeout = min(timeout, self._connect_seconds)
                 connection.connect()
-            if self._aborted:
+            if self.is_aborted or connection not in pool.busy:
                 raise ConnectionAbortedError("the request was given up")
             connection.sock.settimeout(timeout)
             was_sent = True
@@ -143,7 +150,11 @@ class Transport:
 
     def abort(self) -> None:
         """Makes the requests that are under way fail, and all later ones."""
-        self._aborted = True
+        self.is_aborted = True
+        self.give_up()
+
+    def give_up(self) -> None:
+        """Makes the requests that are under way fail."""
         pool = self._pool()
         for connection in list(pool.busy):
             pool.give_up(connection, connection.sock)

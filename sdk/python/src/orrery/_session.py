@@ -15,8 +15,7 @@ from ._errors import JobError, RefusedError, UnreachableError
 from ._failure import failure_report
 from ._handler import Handler
 from ._heartbeat import Heartbeat
-from ._http import Transport
-from ._json import to_bytes
+from ._link import Endpoint, Link
 from ._middleware import Hooks
 from ._outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
 from ._runners import Runners
@@ -27,7 +26,6 @@ HELD_MAX = 10_000
 _POLL_SIZE_MAX = 256
 _POLL_WAIT_MS = 10_000
 """Less than the 15 s after which some proxies give up."""
-_REQUEST_BYTES_MAX = 3 << 20
 _RESPONSE_SECONDS = 10
 _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
@@ -43,7 +41,7 @@ class _Poll(NamedTuple):
 class Session:
     def __init__(
         self,
-        transport: Transport,
+        endpoint: Endpoint,
         worker: Mapping[str, Any],
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
@@ -58,9 +56,7 @@ class Session:
         self._hooks = hooks
         self._concurrency: int = worker["concurrency"]
         self._lease_seconds: float = worker["leaseMs"] / 1000
-        self._request_head = b'{"worker":' + to_bytes(worker, "a handler's declaration")
-        self._polls = Transport(transport.url, transport.key, transport.tls)
-        self._reports = Transport(transport.url, transport.key, transport.tls)
+        self._link = Link(endpoint, worker)
         self._outbox = Outbox()
         self._held: dict[str, Attempt] = {}
         """The attempts whose leases are renewed: until their ends have a verdict."""
@@ -77,17 +73,18 @@ class Session:
 
         # First, so that child processes inherit none of the connections and threads.
         self._runners = start_runners(self)
-        settings = {
-            "url": transport.url,
-            "key": transport.key,
-            "tls": transport.tls,
-            "worker": worker,
-            "silenceSeconds": self._lease_seconds / 2,
-        }
         try:
-            self._announce()
-            self._heartbeat = Heartbeat(settings, self._obey, self._tell_all)
+            self._announce(len(endpoint.urls))
+            settings = {
+                "endpoint": list(endpoint),
+                "worker": worker,
+                "turn": self._link.turn,
+                "digest": self._link.digest,
+                "silenceSeconds": self._lease_seconds / 2,
+            }
+            self._heartbeat = Heartbeat(settings, self._obey, self._link.leave, self._tell_all)
         except BaseException:
+            self._link.close()
             self._runners.close()
             raise
         self._tell_all()
@@ -105,7 +102,7 @@ class Session:
     def stop(self, timeout: float) -> None:
         with self.lock:
             self._state = "stopping"
-            self._polls.abort()
+            self._link.abort("poll")
             self._can_poll.notify()
             self._tell(now=True)
             if not self._wait_until_idle(timeout):
@@ -115,7 +112,7 @@ class Session:
             for token in list(self._held):
                 self._forget(token)
             self._state = "stopped"
-            self._reports.abort()
+            self._link.abort("report")
             self._can_report.notify()
             self._timer_changed.notify()
             self._heartbeat.expect_exit()
@@ -128,8 +125,7 @@ class Session:
         for thread in self._threads:
             thread.join(1)
         self._runners.close()
-        self._polls.close()
-        self._reports.close()
+        self._link.close()
 
     def interrupt(self) -> None:
         with self.lock:
@@ -175,39 +171,31 @@ class Session:
             min(timeout, threading.TIMEOUT_MAX),
         )
 
-    def _announce(self) -> None:
+    def _announce(self, addresses: int) -> None:
         """Fails the start for a wrong key or declaration, but not while nodes are away."""
-        try:
-            self._request(self._reports, None, [])
-        except UnreachableError as error:
-            self._warn(error)
-        except RefusedError as error:
-            if error.status < 500 and error.status not in (408, 409, 429):
-                self._reports.close()
-                raise
-            self._warn(error)
+        for left in reversed(range(addresses)):
+            try:
+                self._request(None, [])
+                return
+            except (RefusedError, UnreachableError) as error:
+                if isinstance(error, RefusedError) and _is_final(error):
+                    raise
+                if not left:
+                    self._warn(error)
 
-    def _request(self, transport: Transport, poll: _Poll | None, reports: list[Report]) -> Any:
-        parts = [self._request_head]
+    def _request(self, poll: _Poll | None, reports: list[Report]) -> Any:
+        parts = []
         if poll is not None:
             parts.append(b',"poll":{"number":%d,"free":%d,"waitMs":%d}' % poll)
         if reports:
             parts += [b',"reports":[', b",".join([report.encoded for report in reports]), b"]"]
         timeout = _RESPONSE_SECONDS + (poll.wait_ms / 1000 if poll else 0)
-        body = b"".join([*parts, b"}"])
-        if len(body) > _REQUEST_BYTES_MAX:
-            # A node may close the connection before its 413 is read, and that would be repeated.
-            detail = f"the request has {len(body)} bytes, but a node takes {_REQUEST_BYTES_MAX}"
-            raise RefusedError(413, {"status": 413, "detail": detail})
-        response = transport.send("POST", "/work", body, timeout)
-        if not response.ok:
-            raise response.refusal()
-        answer = response.body
-        if not isinstance(answer, dict) or len(answer.get("verdicts", ())) != len(reports):
-            raise UnreachableError(f"the response from {transport.url} isn't one of Orrery")
+        answer = self._link.send("report" if reports else "poll", b"".join(parts), timeout)
+        if len(answer["verdicts"]) != len(reports):
+            raise UnreachableError(f"the response from {self._link.url} isn't one of Orrery")
         if self._warned_at is not None:
             self._warned_at = None
-            logger.info("The worker reaches %s again", transport.url)
+            logger.info("The worker reaches %s again", self._link.url)
         return answer
 
     def _warn(self, error: Exception) -> None:
@@ -226,7 +214,7 @@ class Session:
                     self._can_poll.wait()
             sent_at = time.monotonic()
             try:
-                answer = self._request(self._polls, poll, [])
+                answer = self._request(poll, [])
             except (RefusedError, UnreachableError) as error:
                 self._close_poll(poll, None, sent_at)
                 if self._state is None:
@@ -302,7 +290,7 @@ class Session:
             sent_at = time.monotonic()
             answer = None
             try:
-                answer = self._request(self._reports, poll, reports)
+                answer = self._request(poll, reports)
                 verdicts = answer["verdicts"]
                 failures = 0
                 count_max = min(REPORTS_MAX, count_max + 1)
@@ -400,7 +388,7 @@ class Session:
     def _tell(self, **message: object) -> None:
         """Brings the heartbeat process up to date."""
         finished = min(self._open_polls, default=self._last_poll + 1) - 1
-        message.update(startedPoll=self._last_poll, finishedPoll=finished)
+        message.update(startedPoll=self._last_poll, finishedPoll=finished, turn=self._link.turn)
         if self._dropped:
             message["drop"], self._dropped = self._dropped, []
         if self._state is not None:
@@ -410,6 +398,10 @@ class Session:
             if self._lost_poll <= finished:
                 self._lost_poll = 0
         self._heartbeat.tell(message)
+
+
+def _is_final(error: RefusedError) -> bool:
+    return error.status < 500 and error.status not in (408, 409, 429)
 
 
 def _backoff(failures: int) -> float:

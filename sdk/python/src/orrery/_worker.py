@@ -18,6 +18,7 @@ from ._durations import Duration, milliseconds
 from ._errors import OrreryError
 from ._handler import Handler
 from ._http import Transport
+from ._link import Endpoint
 from ._middleware import Hooks, Middleware
 from ._per_process import PerProcess
 from ._processes import Processes
@@ -47,6 +48,7 @@ class Worker:
     Args:
         handlers: functions that are decorated with `task` or `handler`.
         url: of any node. Default: that of `configure`, `ORRERY_URL` or `http://127.0.0.1:8080`.
+            Of a list, a random one is used, and the next when it fails.
         key: an API key with the scope `work`. Default: `ORRERY_KEY`.
         concurrency: how many jobs run at once, in this process. Default: 10.
         processes: instead of `concurrency`: so many child processes run one job at a time each.
@@ -68,7 +70,7 @@ class Worker:
         self,
         handlers: Iterable[Handler[Any, Any]],
         *,
-        url: str | None = None,
+        url: str | Sequence[str] | None = None,
         key: str | None = None,
         concurrency: int | None = None,
         processes: int | None = None,
@@ -123,7 +125,11 @@ class Worker:
             if ca_file is None and ssl_context is None:
                 ca_file, ssl_context = configured("ca_file"), configured("ssl_context")
         files = TlsSettings(ca_file=ca_file, cert_file=cert_file, key_file=key_file)
-        self._transport = Transport(url, key, worker_tls(files, ssl_context))
+        tls = worker_tls(files, ssl_context)
+        urls = [url] if url is None or isinstance(url, str) else url
+        if not (checked := [Transport(one, key, tls) for one in urls]):
+            raise ValueError("url is an empty list: give the address of at least one node")
+        self._endpoint = Endpoint([one.url for one in checked], checked[0].key, tls)
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
         self._lock = threading.Lock()
         self._session: Session | None = None
@@ -155,8 +161,10 @@ class Worker:
                 return Processes(session, self._handlers, hooks, threads, *counts, self._break_down)
 
             self._breakdown = None
-            self._session = Session(self._transport, worker, self._handlers, hooks, start_runners)
-        logger.info("The worker runs %s for %s", ", ".join(self._handlers), self._transport.url)
+            self._session = Session(self._endpoint, worker, self._handlers, hooks, start_runners)
+        logger.info(
+            "The worker runs %s for %s", ", ".join(self._handlers), ", ".join(self._endpoint.urls)
+        )
 
     def stop(self) -> None:
         """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""

@@ -44,8 +44,10 @@ class Command(BaseCommand):
             worker = Worker(handlers, **options)
         except (TypeError, ValueError) as error:
             raise CommandError(str(error)) from error
-        # The jobs that tasks submit go to the same node.
+        # The jobs that tasks submit go to the same node, or to the first.
         node = {name: options[name] for name in ("url", "ca_file") if name in options}
+        if flags["url"] is not None:
+            node["url"] = options["url"][0]
         configure(**configured_arguments() | node)
         prepare_connections()
         try:
