@@ -56,9 +56,9 @@ type Client struct {
 
 // NewClient checks the options. It opens no connection.
 func NewClient(options ClientOptions) (*Client, error) {
-	address, err := url.Parse(strings.TrimRight(options.URL, "/"))
-	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
-		return nil, errors.New("orrery: the URL must be like http://host:port or https://host")
+	address, err := parseURL(options.URL)
+	if err != nil {
+		return nil, err
 	}
 	if strings.ContainsFunc(options.Key, unicode.IsControl) {
 		return nil, errors.New("orrery: the key contains a line break or another control character")
@@ -78,6 +78,14 @@ func NewClient(options ClientOptions) (*Client, error) {
 		client.batcher, client.ends = &batcher{client: client}, &endWatcher{client: client}
 	}
 	return client, nil
+}
+
+func parseURL(text string) (*url.URL, error) {
+	address, err := url.Parse(strings.TrimRight(text, "/"))
+	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
+		return nil, errors.New("orrery: the URL must be like http://host:port or https://host")
+	}
+	return address, nil
 }
 
 func newHTTPClient() *http.Client {

@@ -21,11 +21,13 @@ func (w *Worker) heartbeatLoop(ctx context.Context) {
 			return
 		}
 		timer.Reset(w.heartbeatInterval())
-		beat, needed := w.nextHeartbeat()
-		if !needed {
-			continue
+		var err error
+		if beat, needed := w.nextHeartbeat(); needed {
+			err = w.sendHeartbeat(ctx, beat)
+		} else if w.link.hasSeveral() { // An idle worker checks that its node still answers.
+			_, err = w.exchange(ctx, workRequest{}, w.heartbeatInterval()+heartbeatSlack)
 		}
-		if err := w.sendHeartbeat(ctx, beat); err != nil {
+		if err != nil {
 			w.noteFailure(ctx, err)
 			failures++
 			timer.Reset(min(workBackoff(failures), w.heartbeatInterval()))

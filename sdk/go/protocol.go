@@ -33,6 +33,7 @@ type workAnswer struct {
 	Stop        []stopOrder   `json:"stop"`
 	HeartbeatMs int64         `json:"heartbeatMs"`
 	WaitedMs    float64       `json:"waitedMs"`
+	Declaration string        `json:"declaration"` // the digest to send in its place, or ""
 }
 
 // assignment is an attempt as a node hands it out.

@@ -34,6 +34,9 @@ type WorkerOptions struct {
 	Name        string        // shown in the dashboard; default: the program's name
 	Logger      *slog.Logger  // for failed attempts and problems with the connection; default: slog.Default()
 
+	// URLs are those of several nodes, in place of the client's. A random one is used, and the next when it fails.
+	URLs []string
+
 	// Middleware runs around every handler, for example to start a span. It must call next.
 	Middleware func(ctx context.Context, next func(context.Context) error) error
 
@@ -51,8 +54,7 @@ type WorkerOptions struct {
 // sends what handlers report and asks for jobs for the slots that this frees, and heartbeats.go keeps
 // the leases.
 type Worker struct {
-	client       *Client
-	declaration  json.RawMessage
+	link         *link
 	handlers     map[string]Handler
 	middleware   func(context.Context, func(context.Context) error) error
 	listeners    listeners
@@ -114,7 +116,6 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		return nil, errors.New("orrery: a worker needs at least one handler")
 	}
 	w := &Worker{
-		client:        client,
 		handlers:      map[string]Handler{},
 		middleware:    options.Middleware,
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
@@ -142,8 +143,8 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		w.handlers[handler.name] = handler
 	}
 	var err error
-	if w.declaration, err = encodeValue(w.declare(options)); err != nil {
-		return nil, fmt.Errorf("orrery: a handler's declaration can't be sent as JSON: %w", err)
+	if w.link, err = newLink(client, options.URLs, w.declare(options)); err != nil {
+		return nil, err
 	}
 	return w, nil
 }
@@ -163,7 +164,6 @@ func (w *Worker) declare(options WorkerOptions) object {
 		handlers = append(handlers, handler.declaration)
 	}
 	worker := object{
-		"id":          randomHex() + "_in_" + processMark,
 		"handlers":    handlers,
 		"leaseMs":     millis(w.lease),
 		"concurrency": w.free,
@@ -232,6 +232,9 @@ func (w *Worker) announce(ctx context.Context) error {
 		_, err := w.exchange(ctx, workRequest{}, requestTimeout)
 		if err == nil || !isTransient(err) {
 			return err
+		}
+		if failures < len(w.link.clients) {
+			continue // with the next address
 		}
 		w.noteFailure(ctx, err)
 		if sleep(ctx, workBackoff(failures)) != nil {
@@ -364,27 +367,15 @@ func (w *Worker) forget(a *attempt) {
 
 // exchange sends one request to POST /work.
 func (w *Worker) exchange(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
-	work.Worker = w.declaration
-	body, err := encode(work)
+	answer, err := w.link.send(ctx, work, timeout)
 	if err != nil {
 		return nil, err
-	}
-	res, err := w.client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body}, timeout)
-	if err != nil {
-		return nil, err
-	}
-	var answer workAnswer
-	if err := w.client.read(res, &answer); err != nil {
-		return nil, err
-	}
-	if answer.HeartbeatMs <= 0 || len(answer.Verdicts) != len(work.Reports) {
-		return nil, fmt.Errorf("orrery: the response from %s is not that of an Orrery node", w.client.url.Redacted())
 	}
 	w.heartbeatMs.Store(answer.HeartbeatMs)
 	if w.failing.Swap(false) {
 		w.log.Info("orrery: the worker is connected again")
 	}
-	return &answer, nil
+	return answer, nil
 }
 
 // noteFailure logs the first of a series of failed requests, unless it was given up on purpose.

@@ -16,7 +16,7 @@ import (
 
 type settings struct {
 	URL, Key, Prefix string
-	Queues           []string
+	URLs, Queues     []string
 	Concurrency      int
 	LeaseMs, StopMs  milliseconds
 }
@@ -66,7 +66,7 @@ func runWorker(client *orrery.Client, s settings) error {
 		queue = s.Queues[0]
 	}
 	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
-		Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(),
+		URLs: s.URLs, Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(),
 		Handlers: []orrery.Handler{
 			echoJob{Name: s.Prefix + "echo"}.Handle(echo),
 			scriptJob{Name: s.Prefix + "script", Grace: time.Second}.Handle(runScript),
