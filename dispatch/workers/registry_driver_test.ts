@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { POLLS_MAX, WORKERS_MAX } from "./limits.ts";
-import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { type Members, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Polls } from "./polls_driver.ts";
 import type { WorkerInfo } from "./protocol.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
@@ -24,8 +24,7 @@ function countOf(admits: (n: number) => boolean): number {
 
 function setup() {
   const clock = new VirtualClock();
-  const nodes = { self, channel: () => ({}), others: () => [] } as unknown as Nodes;
-  const registry = new WorkerRegistry(clock, nodes);
+  const registry = new WorkerRegistry(clock, new Nodes(self));
   const admits = (worker: WorkerInfo) => {
     if (registry.requestBegan(worker) !== "ok") return false;
     registry.requestEnded(worker.id);
@@ -33,6 +32,70 @@ function setup() {
   };
   return { clock, admits };
 }
+
+/** Two nodes, of which `here` is new. `sent` has their messages as JSON. */
+function twoNodes(otherVersion: string) {
+  const clock = new VirtualClock();
+  const boots = ["a-v0.5.0", `b-v${otherVersion}`];
+  const served = new Map<string, (body: unknown, from: object) => unknown>();
+  const sent: string[] = [];
+  const start = (at: number) => {
+    const boot = boots[at] as InstanceId;
+    const calls = {
+      serve: (name: string, handle: () => unknown) => served.set(boot + name, handle),
+      ask(to: string, name: string, body: unknown) {
+        sent.push(JSON.stringify(body));
+        return served.get(to + name)!(structuredClone(body), { boot });
+      },
+    };
+    const members = () => [{ boot }, { boot: boots[1 - at] }];
+    return new WorkerRegistry(clock, new Nodes(boot, { calls, members } as unknown as Members));
+  };
+  const [here, there] = [start(0), start(1)];
+  /** Sends requests for several leases, each with a new copy of the declaration. */
+  const work = async (worker: WorkerInfo) => {
+    for (let n = 0; n < 10; n++) {
+      here.requestBegan({ ...worker });
+      here.requestEnded(worker.id);
+      await clock.advance(500);
+    }
+  };
+  return { here, there, sent, work, emptyThere: () => start(1) };
+}
+
+Deno.test("a node gets a declaration once, and again if it lacks it or it has changed", async () => {
+  const { here, there, sent, work, emptyThere } = twoNodes("0.5.0");
+  const worker = workerOf("a", 0);
+  const digest = here.digestOf(worker)!;
+  await work(worker);
+  assert.deepEqual(there.declaration(worker.id, digest), worker);
+  assert.equal(sent.filter((text) => text.includes("handlers")).length, 1);
+
+  const emptied = emptyThere();
+  await work(worker);
+  assert.deepEqual(emptied.declaration(worker.id, digest), worker);
+  await work({ ...worker, name: "changed" });
+  assert.equal(emptied.get(worker.id)?.worker.name, "changed");
+  assert.equal(emptied.declaration(worker.id, digest), undefined);
+});
+
+Deno.test("beside an older node, there are no digests", async () => {
+  const { here, sent, work } = twoNodes("0.4.0");
+  await work(workerOf("a", 0));
+  assert.equal(here.digestOf(workerOf("a", 0)), undefined);
+  assert.ok(sent.length > 1 && sent.every((text) => text.includes("handlers")));
+});
+
+Deno.test("an unchanged declaration stays the same object (worker.WR1)", async () => {
+  const { here, there, work } = twoNodes("0.4.0");
+  const worker = workerOf("a", 0);
+  const known = () => [here, there].map((registry) => registry.get(worker.id)!.worker);
+  await work(worker);
+  const before = known();
+  await work(worker);
+  here.requestBegan({ ...worker }, "stopping");
+  known().forEach((one, at) => assert.equal(one, before[at]));
+});
 
 Deno.test("a key can have 10,000 workers, and leaves room for other keys", async () => {
   const { clock, admits } = setup();

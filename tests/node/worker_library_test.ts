@@ -167,6 +167,18 @@ nodeSuite("the worker library", {}, {
     assert.equal(await second.result(), true);
   },
 
+  "a worker keeps its heartbeats when another one of its process stops": async (context) => {
+    let signal: AbortSignal | undefined;
+    const handlers = [defineJob({ name: "held", run: (ctx) => aborted(signal = ctx.signal) })];
+    await using first = await connect(context, { handlers });
+    await using second = await connect(context, { handlers });
+    await first.worker.stop();
+    const job = await second.client.submit("held", null);
+    await eventually(() => signal, { what: "the start" });
+    await job.cancel();
+    await eventually(() => signal?.aborted || undefined, { what: "the stop order" });
+  },
+
   "start() rejects a refused declaration, and passes over an address that is down": async (
     context,
   ) => {
@@ -182,7 +194,12 @@ nodeSuite("the worker library", {}, {
     await worker.start();
     assert.equal(await (await createClient({ url }).submit("second", null)).result(), "ran");
     await worker.stop();
-    assert.match(warnings.join("\n"), /^no answer from .*keeps trying\nconnected again$/);
+    assert.deepEqual(warnings, []);
+
+    const early = createWorker({ url: [down, down], handlers, onWarning });
+    await early.start();
+    await early.stop();
+    assert.match(warnings.join("\n"), /^no answer from .*keeps trying$/);
   },
 });
 

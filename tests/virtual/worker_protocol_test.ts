@@ -57,6 +57,20 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
   assert.equal(only(await workerOf("other").report(attempt, end)).state, undefined);
 });
 
+Deno.test("a digest stands for the declaration while the node knows it; otherwise nothing is applied", async () => {
+  const { submit, send, until, pass, workerOf } = await setup();
+  const one = workerOf("one");
+  const worker = { id: "one", declaration: (await one.work({})).declaration };
+  const statusOf = async (body: Json) => (await until(send("POST /work", body))).status;
+  await submit();
+  const { token } = only((await one.work({ worker, poll: one.nextPoll() })).attempts);
+  const reports = [{ token, kind: "completed" }];
+  assert.equal(await statusOf({ worker: { ...worker, declaration: "other" }, reports }), 400);
+  assert.deepEqual((await one.work({ worker, reports })).verdicts, [okAs("completed")]);
+  await pass(5_000);
+  assert.equal(await statusOf({ worker }), 400);
+});
+
 Deno.test("a waiting poll gets a job at once, a delayed one not early, and by priority", async () => {
   const { submit, send, until, pass, world, workerOf } = await setup();
   const one = workerOf("one", { handlers: [{ name: "greet" }, { name: "wave" }] });

@@ -3,6 +3,7 @@ import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
 import { ROOT } from "../../support/node_process.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
+import { EXCHANGE_CASES, workerWithTwoAddresses } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
@@ -54,7 +55,12 @@ async function checkLanguage(
       await check(title, () => run({ scene, client, balancer }));
     }
   }
-  const faults = Object.entries({ ...FAULT_CASES, ...WAIT_FAULT_CASES, ...UNDO_CASES }).values();
+  const faults = Object.entries({
+    ...FAULT_CASES,
+    ...WAIT_FAULT_CASES,
+    ...UNDO_CASES,
+    ...EXCHANGE_CASES,
+  }).values();
   await Promise.all(Array.from({ length: FAULT_LANES }, async () => {
     for (const [title, run] of faults) {
       await check(title, async () => {
@@ -88,4 +94,20 @@ Deno.test("clients and workers of all languages", { ignore: !await hasRedis() },
     });
   }));
   await shown;
+  await test.step("idle and busy workers leave a frozen node with all their requests", async () => {
+    await using scenes = new AsyncDisposableStack();
+    const moves = await Promise.all(
+      LANGUAGES.flatMap(({ name }, at) =>
+        (["idle", "busy"] as const).map(async (state) =>
+          workerWithTwoAddresses(
+            scenes.use(new Scene(await stages[at]!, `${name}-${state}`)),
+            state,
+          )
+        )
+      ),
+    );
+    rig.nodes.at(-1)!.process.signal("SIGSTOP");
+    const takenOver = rig.untilAgreed(rig.nodes.slice(0, 1));
+    await Promise.all(moves.map((move) => move(takenOver)));
+  });
 });

@@ -58,8 +58,12 @@ export class Scene implements AsyncDisposable {
     return `${this.queue}.${handler}`;
   }
 
-  async balancer(): Promise<Balancer> {
-    return this.#owned.use(await Balancer.start(this.stage.nodes));
+  get nodes(): readonly string[] {
+    return this.stage.nodes;
+  }
+
+  async balancer(nodes = this.nodes): Promise<Balancer> {
+    return this.#owned.use(await Balancer.start(nodes));
   }
 
   /** Starts a worker, without waiting for it. */

@@ -100,7 +100,8 @@ both_modes = pytest.mark.parametrize(
 
 @both_modes
 def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> None:
-    worker = start("shop", *JOURNAL, *mode, "--url", os.environ["ORRERY_URL"], ORRERY_URL="none")
+    urls = ",".join([os.environ["ORRERY_URL"]] * 2)
+    worker = start("shop", *JOURNAL, *mode, "--url", urls, ORRERY_URL="none")
     assert result_of(orrery.default_client().job(result_of(worker.of(tasks.delegate).delay())))
     declined = worker.of(tasks.decline).delay("visa")
     order = orrery.default_client().submit(tasks.order, 4200, queue=worker.queue)

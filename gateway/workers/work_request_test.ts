@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import type { WorkerInfo } from "../../dispatch/workers/protocol.ts";
+import { WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
+import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { ANONYMOUS_FULL_ACCESS, type Principal } from "../../services/access/permissions.ts";
+import type { Problem } from "../http/problem.ts";
+import { DeclarationReader } from "./work_request.ts";
+
+Deno.test("a digest holds only for its worker, and for its key with the same rights", () => {
+  const registry = new WorkerRegistry(new VirtualClock(), new Nodes("a" as InstanceId));
+  const reader = new DeclarationReader(registry);
+  const key: Principal = { ...ANONYMOUS_FULL_ACCESS, name: "billing" };
+  const worker = reader.read({ id: "one", handlers: [{ name: "greet" }] }, key) as WorkerInfo;
+  registry.requestBegan(worker);
+  const sent = { id: "one", declaration: registry.digestOf(worker) };
+  assert.equal(reader.read(sent, { ...key }), worker);
+  assert.equal(reader.read(sent, key), worker);
+
+  const refusals = [
+    reader.read({ ...sent, id: "two" }, key),
+    reader.read(sent, { ...key, name: "shop" }),
+    reader.read(sent, { ...key, namespaces: ["shop"] }),
+    reader.read(sent, { ...key, limits: { handlers: ["wave"], queue: null, waitingMax: null } }),
+  ];
+  for (const refusal of refusals) assert.equal((refusal as Problem).kind, "unknown-declaration");
+  assert.equal((reader.read({ ...sent, queues: ["shop"] }, key) as Problem).kind, "invalid");
+});
