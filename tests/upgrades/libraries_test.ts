@@ -1,6 +1,7 @@
 /**
  * A rolling upgrade with a release's own clients and workers, in every language and on every store that a cluster can
- * use: first the nodes are replaced under load, and then the workers, while workflows wait.
+ * use: first the nodes are replaced under load, and then the workers, while workflows wait. On Redis, workers of this
+ * version hold jobs meanwhile, until one node has been rolled back.
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../runtime/version.ts";
@@ -166,6 +167,20 @@ class Application implements AsyncDisposable {
   }
 }
 
+/** Starts a worker with a job that it holds. The returned function checks that it still has that job, and takes others. */
+async function holdJob(scene: Scene, url: string): Promise<() => Promise<void>> {
+  const worker = await scene.worker({ url, leaseMs: LEASE_MS });
+  const held = await scene.script([say("begun"), UNTIL_STOPPED]);
+  await worker.says(held, "begun");
+  return async () => {
+    await scene.ends(await scene.script([]));
+    await scene.api("DELETE", `/job/${held}`);
+    await worker.says(held, "stopped");
+    assert.deepEqual(worker.said(held).map(({ text }) => text), ["begun", "stopped"]);
+    assert.doesNotMatch(worker.errors, /declaration|worker\.handlers/);
+  };
+}
+
 async function buildAll(workspace: Workspace, previous: string): Promise<Built[]> {
   return await Array.fromAsync(LANGUAGES, async ({ name, settings, build }) => {
     const from = async (root: string) =>
@@ -190,16 +205,25 @@ async function upgrade(
   const applications = built.map((one) => owned.use(new Application(one, urls, balancer.url)));
   const inAll = (act: (application: Application) => Promise<void>) =>
     Promise.all(applications.map(act));
-  const replace = async (node: RigNode) => {
+  const replace = async (node: RigNode, to: string = VERSION) => {
     urls.splice(urls.indexOf(node.process.url), 1);
     assert.equal((await node.process.end()).code, 0);
-    upgraded.add(node.name);
+    if (to === VERSION) upgraded.add(node.name);
+    else upgraded.delete(node.name);
     await rig.restart(node);
-    assert.equal((await node.process.ready())["service.version"], VERSION);
+    assert.equal((await node.process.ready())["service.version"], to);
     urls.push(node.process.url);
     await rig.untilBalanced();
   };
 
+  const holders = await Promise.all(
+    (kind === "redis" ? built : []).map(({ name, settings, fresh }) =>
+      holdJob(
+        owned.use(new Scene({ nodes: urls, settings, command: fresh }, `new-${name}`)),
+        balancer.url,
+      )
+    ),
+  );
   await inAll((one) => one.start());
   await inAll((one) => one.advanceWorkflows());
   for (const node of rig.nodes) {
@@ -209,6 +233,8 @@ async function upgrade(
   }
   await inAll((one) => one.upgradeWorker());
   await inAll((one) => one.assertWorkflowsEnd());
+  if (holders.length > 0) await replace(rig.nodes[0]!, version);
+  await Promise.all(holders.map((check) => check()));
 }
 
 // Earlier releases had no workers.

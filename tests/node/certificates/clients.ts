@@ -18,7 +18,7 @@ import { performExchange } from "../../../runtime/http/http_request.ts";
 import { openStore } from "../../../runtime/store/open_driver.ts";
 import { systemClock as clock } from "../../../runtime/system/system_clock.ts";
 import { startSdk } from "../../../runtime/telemetry/traces/sdk.ts";
-import { Connection } from "../../../sdk/typescript/worker/connection.ts";
+import { Connection, endpointOf } from "../../../sdk/typescript/worker/connection.ts";
 import { brokerOf } from "../../brokers/test_broker.ts";
 
 const caFile = Deno.env.get("NODE_EXTRA_CA_CERTS")!;
@@ -115,7 +115,9 @@ const CLIENTS = {
       { nowMs: 0, idPrefix: "a" },
     ).next(),
   async "a worker"(at) {
-    const connection = new Connection({ urls: [`https://${at}`], key: "secret", worker: "{}" });
+    const connection = new Connection(
+      endpointOf({ urls: [`https://${at}`], key: "secret" }, { id: "w" }),
+    );
     // The second connection may resume the session of the first.
     await connection.send("", 60_000).answer.catch(() => {});
     await connection.send("", 60_000).answer;
