@@ -1,18 +1,25 @@
 /**
  * `deno task bench [--only NAME,…] [--store NAME,…] [--side NAME,…] [--pairs N] [--jobs N] [--seconds N]`
- * `[--minutes N] [--rate N]`
+ * `[--minutes N] [--rate N] [--against COMMIT] [--shape NAME=N,…] [--profile FILE]`
  *
  * Packs this checkout, installs it into an application beside its peers, and prints Markdown tables. BENCHMARKS.md
  * describes the method. `--only` takes the cases of that page and the names below. `--side` takes `folder`, `worker`
  * and the names of peers. Each run is also printed to standard error, with the processor time of a job in each part.
+ *
+ * `--against` adds the package of that commit as a further side to the cases, the fleets, `throttled`, `lag` and
+ * `recovery`. The fleets and `throttled` run on the first store, and `--shape` changes their fields, which are those of
+ * `FLEET` in application/program/fleet.ts. `--profile` records a fleet's first node with `perf` in each timed round, which
+ * slows it down; the file keeps the last.
  * @module
  */
 import { CASE_JOBS, compare } from "./application/comparison.ts";
+import { measureFleet, measureGrowth, STEADY } from "./application/fleet.ts";
 import { measureLag } from "./application/lag.ts";
 import type { CaseName } from "./application/program/cases.ts";
-import { installedCommand, installProject } from "./application/project.ts";
+import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./application/project.ts";
 import { measureScale } from "./application/scale.ts";
 import { measureSqlLag } from "./application/sql_lag.ts";
+import { measureThrottled } from "./application/throttled.ts";
 import { measureFanOut, measureSleepers, measureWorkflows } from "./application/workflows.ts";
 import { run } from "./harness/command.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
@@ -33,6 +40,27 @@ import { measureIdleWorkers } from "./workers/idle.ts";
 
 /** Each returns the lines to print. */
 const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<string[]>>> = {
+  /** A fleet of small workers beside BullMQ: with all jobs submitted at once, and with jobs that arrive one by one. */
+  "backlog": measureFleet,
+  "steady": (options) => measureFleet(options, STEADY),
+  /** What a fleet's job costs with many handlers, queues, tenants, nodes or processes of workers, and with one. */
+  "fleet-handlers": (options) => measureGrowth(options, { what: "handlers", fleets: [{}] }),
+  "fleet-queues": (options) =>
+    measureGrowth(options, {
+      what: "queues",
+      fleets: [1, 100].map((handlers) => ({ handlers, queues: 200 })),
+    }),
+  "fleet-tenants": (options) =>
+    measureGrowth(options, {
+      what: "tenants",
+      fleets: [1, 100].map((handlers) => ({ handlers, tenants: 10_000, jobs: 20_000 })),
+    }),
+  "fleet-nodes": (options) =>
+    measureGrowth(options, { what: "nodes", fleets: [{ nodes: 3 }, { ...STEADY, nodes: 3 }] }),
+  "fleet-processes": (options) =>
+    measureGrowth(options, { what: "processes", fleets: [{ processes: 50 }] }),
+  /** 12,000 tenants that have reached their rate limit, on three nodes. */
+  "throttled": measureThrottled,
   /** How late the first jobs of a new node start. */
   "lag": (options) => measureLag(options, 3_000),
   /** The same after ten idle minutes, for each program and pair. */
@@ -89,9 +117,8 @@ console.log(
   `Node.js ${(await run(["node", "--version"])).slice(1)}, Deno ${Deno.version.deno}, ` +
     `${navigator.hardwareConcurrency} cores; medians of ${options.pairs} (lowest–highest)\n`,
 );
-await installProject();
-// For the scenarios that are shared with the tests.
-Deno.env.set("TEST_NODE_COMMAND", JSON.stringify(await installedCommand()));
+for (const build of buildsOf(options)) await installProject(build);
+await useInScenarios(CHECKOUT);
 const cases = caseNames.filter((name) => options.only.includes(name));
 if (cases.length > 0) console.log((await compare(cases, options)).join("\n"));
 for (const [name, measure] of Object.entries(BENCHMARKS)) {

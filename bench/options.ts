@@ -4,6 +4,7 @@
  * @module
  */
 import type { ProgramName } from "./application/installation.ts";
+import { FLEET, type Shape } from "./application/program/fleet.ts";
 import { type StoreName, STORES } from "./application/stores.ts";
 
 export interface BenchOptions {
@@ -22,6 +23,12 @@ export interface BenchOptions {
   readonly stores: readonly StoreName[];
   /** The store of a benchmark that has only one: the last of them. */
   readonly store: StoreName;
+  /** A commit whose package runs as a further side. */
+  readonly against: string | undefined;
+  /** Changes to the fleet of each benchmark that has one. */
+  readonly shape: Partial<Shape>;
+  /** The file for a profile of a fleet's first node. */
+  readonly profile: string | undefined;
   /** Tells whether `--side` leaves this program in. */
   readonly runs: (program: string) => boolean;
 }
@@ -35,6 +42,9 @@ const FLAGS = [
   "--rate",
   "--jobs",
   "--store",
+  "--against",
+  "--shape",
+  "--profile",
 ];
 /** `orrery` stands for the first two; the last two are the halves of the soak test. */
 const SIDES: readonly (ProgramName | "orrery" | "dbos" | "plain" | "snapshot")[] = [
@@ -97,5 +107,23 @@ export function parseOptions(
     return `--side is some of ${SIDES.join(", ")}; without it all run`;
   }
   const runs = (program: string) => sides?.includes(program) ?? true;
-  return { ...numbers, only, stores, store: stores.at(-1)!, runs };
+  const shape = parseShape(given.get("--shape"));
+  if (typeof shape === "string") return shape;
+  const [against, profile] = [given.get("--against"), given.get("--profile")];
+  return { ...numbers, only, stores, store: stores.at(-1)!, runs, against, shape, profile };
+}
+
+function parseShape(text: string | undefined): Partial<Shape> | string {
+  const shape: Record<string, number> = {};
+  for (const field of text?.split(",") ?? []) {
+    const [, name = "", value] = /^(\w+)=(\d+)$/.exec(field) ?? [];
+    if (!Object.hasOwn(FLEET, name)) {
+      return `--shape is NAME=NUMBER,… with some of ${Object.keys(FLEET).join(", ")}`;
+    }
+    shape[name] = Number(value);
+    if (shape[name] === 0 && !["tenants", "ms", "rate"].includes(name)) {
+      return `${name} in --shape is a number from 1`;
+    }
+  }
+  return shape;
 }

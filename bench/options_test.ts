@@ -26,6 +26,8 @@ Deno.test("parseOptions() reports mistakes", () => {
     [["--pairs", "0"], /--pairs is a number from 1/],
     [["--seconds", "x"], /--seconds is a number from 1/],
     [["--only", "bulk,nope"], /no benchmark nope; there are bulk, http/],
+    [["--shape", "cooks=3"], /--shape is NAME=NUMBER,… with some of workers, slots/],
+    [["--shape", "tenants=0,workers=0"], /workers in --shape is a number from 1/],
     [["--side", "redis"], /orrery, bullmq/],
     [["--store", "redis,oracle"], /--store is some of redis, postgres, sqlite, mongodb/],
   ];

@@ -4,11 +4,11 @@
  * @module
  */
 import type { BenchOptions } from "../options.ts";
-import { describe, short, table } from "../report.ts";
-import { median, ratios } from "../stats.ts";
+import { describeRatio, short, table } from "../report.ts";
+import { median } from "../stats.ts";
 import { Installation, type ProgramName, type Run } from "./installation.ts";
 import type { CaseName } from "./program/cases.ts";
-import { PEERS } from "./project.ts";
+import { type Build, buildsOf, CHECKOUT, PEERS } from "./project.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
 const WARM_UP_JOBS = 2_000;
@@ -30,6 +30,7 @@ interface Contestant {
   readonly program: ProgramName;
   readonly title: string;
   readonly store: StoreName;
+  readonly build?: Build;
   /** Cases that it has no feature for. */
   readonly lacks?: readonly CaseName[];
   /** The part of each case's jobs that it gets, if all of them would take minutes. */
@@ -77,15 +78,20 @@ export async function compare(
   options: BenchOptions,
 ): Promise<string[]> {
   const chosen = (all: readonly Contestant[]) => all.filter(({ program }) => options.runs(program));
-  const tables = options.stores.map((store) => ({
-    store,
-    ours: chosen([
+  const tables = options.stores.map((store) => {
+    const programs = chosen([
       { program: "folder", title: "handlers folder", store },
       { program: "worker", title: "worker", store },
-    ]),
-    peers: chosen(PEERS_ON[store]),
-    rows: [] as string[][],
-  }));
+    ]).map((one) =>
+      buildsOf(options).map((build) => ({ ...one, build, title: one.title + build.suffix }))
+    );
+    const peers = chosen(PEERS_ON[store]);
+    const divisions = programs.flatMap(([now, old]) => [
+      ...peers[0] ? [{ one: now!, by: peers[0], name: peers[0].title.split(" ")[0] }] : [],
+      ...old ? [{ one: now!, by: old, name: options.against }] : [],
+    ]);
+    return { store, ours: programs.flat(), peers, divisions, rows: [] as string[][] };
+  });
   const contestants = new Set(tables.flatMap(({ ours, peers }) => [...ours, ...peers]));
   for (const name of cases) {
     const runs = new Map([...contestants].map((contestant) => [contestant, [] as Run[]]));
@@ -98,21 +104,21 @@ export async function compare(
         console.error(`${which}: ${JSON.stringify(its.at(-1))}`);
       }
     }
-    for (const { ours, peers, rows } of tables) {
-      const [ourRuns, theirs] = [ours, peers].map((some) => some.map((one) => runs.get(one)!));
+    const ratesOf = (one: Contestant) => runs.get(one)!.map(({ rate }) => rate);
+    for (const { ours, peers, divisions, rows } of tables) {
       rows.push([
         name,
-        ...[...ourRuns!, ...theirs!].map(rateOf),
-        ...theirs![0] ? ourRuns!.map((its) => ratioOf(its, theirs![0]!)) : [],
+        ...[...ours, ...peers].map((one) => rateOf(runs.get(one)!)),
+        ...divisions.map(({ one, by }) => describeRatio(ratesOf(one), ratesOf(by))),
       ]);
     }
   }
-  return tables.flatMap(({ store, ours, peers, rows }) => [
+  return tables.flatMap(({ store, ours, peers, divisions, rows }) => [
     `Jobs a second, with Orrery on ${store}:\n`,
     ...table([
       "case",
       ...[...ours, ...peers].map(({ title }) => title),
-      ...peers[0] ? ours.map(({ program }) => `${program} ÷ ${peers[0]!.title.split(" ")[0]}`) : [],
+      ...divisions.map(({ one, name }) => `${one.program} ÷ ${name}`),
     ], rows),
   ]);
 }
@@ -122,9 +128,9 @@ async function runCase(
   contestant: Contestant,
   options: BenchOptions,
 ): Promise<Run> {
-  const { program, share = 1 } = contestant;
+  const { program, build = CHECKOUT, share = 1 } = contestant;
   await using store = await STORES[contestant.store]();
-  await using site = await Installation.start(program, store);
+  await using site = await Installation.start(program, store, { build });
   await site.producer.ask("prepare", "single", Math.ceil(WARM_UP_JOBS * share));
   await site.producer.ask("run");
   if (name === "drain") await site.hold();
@@ -138,10 +144,4 @@ async function runCase(
 
 function rateOf(runs: readonly Run[]): string {
   return runs.length === 0 ? "–" : short(median(runs.map(({ rate }) => rate)));
-}
-
-function ratioOf(ours: readonly Run[], theirs: readonly Run[]): string {
-  return describe(
-    ratios(ours.map(({ rate }, at) => ({ ours: rate, theirs: theirs[at]?.rate ?? NaN }))),
-  );
 }

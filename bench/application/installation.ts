@@ -3,23 +3,37 @@
  *
  * @module
  */
+import type { NodeName } from "../../runtime/ids.ts";
+import { boundsOf } from "../../runtime/ring/placement.ts";
+import { type ClusterView, SHARDS } from "../../tests/support/cluster_rig.ts";
+import { eventually } from "../../tests/support/eventually.ts";
 import { ChildProcess } from "../harness/process.ts";
 import { processorMs } from "../harness/processor_time.ts";
 import { freePort } from "../harness/redis.ts";
-import { type NodeProcess, startNodeProcess } from "../orrery/node_process.ts";
+import { type NodeProcess, send, startNodeProcess } from "../orrery/node_process.ts";
+import type { Shape } from "./program/fleet.ts";
 import type { Requests, SideName } from "./program/main.ts";
-import { PROJECT } from "./project.ts";
+import { type Build, CHECKOUT } from "./project.ts";
 import type { Store } from "./stores.ts";
 
 /** A peer, or Orrery with its jobs in the handlers folder or in a worker. */
 export type ProgramName = Exclude<SideName, "orrery"> | "folder" | "worker";
 
+interface StartOptions {
+  readonly build?: Build;
+  /** Its workers take the place of the one large worker, and it has the default of `nodes`. */
+  readonly fleet?: Shape;
+  readonly nodes?: number;
+  /** Further variables of the nodes. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
 /** A process of the application. */
 class Application {
   readonly process: ChildProcess;
 
-  constructor(side: SideName, address: string) {
-    this.process = new ChildProcess([`${PROJECT}/main.js`, side, address], {}, "node");
+  constructor(side: SideName, address: string, { project }: Build) {
+    this.process = new ChildProcess([`${project}/main.js`, side, address], {}, "node");
   }
 
   ask<Name extends keyof Requests>(
@@ -33,14 +47,14 @@ class Application {
 /** A program on a store. Disposing of it stops its processes, but not the store. */
 export class Installation implements AsyncDisposable {
   readonly producer: Application;
-  /** Undefined if the nodes run the jobs. */
-  readonly #worker: Application | undefined;
+  /** The processes of the workers; none if the nodes run the jobs. */
+  readonly workers: readonly Application[];
 
   /** Starts all parts. */
   static async start(
     program: ProgramName,
     store: Store,
-    { nodes: count = 1 } = {},
+    { build = CHECKOUT, fleet, nodes: count = fleet?.nodes ?? 1, env = {} }: StartOptions = {},
   ): Promise<Installation> {
     const nodes: NodeProcess[] = [];
     const isOrrery = program === "folder" || program === "worker";
@@ -48,14 +62,19 @@ export class Installation implements AsyncDisposable {
     while (isOrrery && nodes.length < count) {
       const peer = nodes.length === 0 ? [seed] : [`127.0.0.1:${freePort()}`, "--seeds", seed];
       const cluster = count > 1 ? ["--id", `node-${nodes.length}`, "--peer", ...peer] : [];
-      const handlers = program === "worker" ? ["--handlers", await emptyFolder()] : [];
-      nodes.push(await startNodeProcess(store.url, { more: [...cluster, ...handlers] }));
+      const handlers = program === "worker" ? ["--handlers", await emptyFolder(build)] : [];
+      nodes.push(
+        await startNodeProcess(store.url, { more: [...cluster, ...handlers], build, env }),
+      );
     }
     const address = isOrrery ? nodes.map(({ url }) => url.origin).join() : store.url;
-    const application = () => new Application(isOrrery ? "orrery" : program, address);
-    const worker = program === "folder" ? undefined : application();
-    const installation = new Installation(store, nodes, application(), worker);
-    await worker?.ask("work");
+    const application = () => new Application(isOrrery ? "orrery" : program, address, build);
+    const processes = program === "folder" ? 0 : fleet?.processes ?? 1;
+    const workers = Array.from({ length: processes }, application);
+    const installation = new Installation(store, nodes, application(), workers);
+    await Promise.all(
+      workers.map((one, at) => fleet ? one.ask("join", fleet, at) : one.ask("work")),
+    );
     return installation;
   }
 
@@ -63,26 +82,39 @@ export class Installation implements AsyncDisposable {
     readonly store: Store,
     readonly nodes: readonly NodeProcess[],
     producer: Application,
-    worker: Application | undefined,
+    workers: readonly Application[],
   ) {
     this.producer = producer;
-    this.#worker = worker;
+    this.workers = workers;
+  }
+
+  /** Resolves once each node has its part of the shards. */
+  async untilBalanced(): Promise<void> {
+    if (this.nodes.length < 2) return;
+    const equals = this.nodes.map((_, at) => ({ name: `${at}` as NodeName, weight: 1 }));
+    const { floor, cap } = boundsOf(equals, SHARDS)[0]!;
+    await eventually(async () => {
+      const { nodes } = await send(this.nodes[0]!, "GET", "/cluster") as ClusterView;
+      const balanced = nodes.filter(({ shards }) => shards >= floor && shards <= cap);
+      return balanced.length === this.nodes.length || undefined;
+    }, { what: "balanced shards" });
   }
 
   /** Lets no job run: stops the worker, or pauses the queue. */
   hold(): Promise<void> {
-    return this.#worker?.ask("rest") ?? this.producer.ask("setPaused", true);
+    return this.workers[0]?.ask("rest") ?? this.producer.ask("setPaused", true);
   }
 
   release(): Promise<void> {
-    return this.#worker?.ask("work") ?? this.producer.ask("setPaused", false);
+    return this.workers[0]?.ask("work") ?? this.producer.ask("setPaused", false);
   }
 
   /** Processor time of each part so far, in ms. A node's includes its sandboxes. */
   processorMs(): Parts {
     const sum = (pids: readonly number[]) => pids.reduce((ms, pid) => ms + processorMs(pid), 0);
     return {
-      application: sum([this.producer, this.#worker].flatMap((one) => one?.process.pid ?? [])),
+      producer: processorMs(this.producer.process.pid),
+      workers: sum(this.workers.map(({ process }) => process.pid)),
       nodes: sum(this.nodes.map(({ pid }) => pid)),
       store: sum(this.store.pids),
     };
@@ -96,17 +128,22 @@ export class Installation implements AsyncDisposable {
     const us = (part: keyof Parts) => Math.round((after[part] - before[part]) / jobs * 1_000);
     return {
       rate: Math.round(jobs / tookMs * 1_000),
-      us: { application: us("application"), nodes: us("nodes"), store: us("store") },
+      us: {
+        producer: us("producer"),
+        workers: us("workers"),
+        nodes: us("nodes"),
+        store: us("store"),
+      },
     };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.producer.process.stop(), this.#worker?.process.stop()]);
+    await Promise.all([this.producer, ...this.workers].map(({ process }) => process.stop()));
     await Promise.all(this.nodes.map((node) => node.stop("SIGTERM")));
   }
 }
 
-type Parts = Readonly<Record<"application" | "nodes" | "store", number>>;
+type Parts = Readonly<Record<"producer" | "workers" | "nodes" | "store", number>>;
 
 /** Jobs a second, and the processor time of one. */
 export interface Run {
@@ -116,10 +153,10 @@ export interface Run {
 
 /** The processor time of a job in all parts. */
 export function totalUs({ us }: Run): number {
-  return us.application + us.nodes + us.store;
+  return us.producer + us.workers + us.nodes + us.store;
 }
 
-async function emptyFolder(): Promise<string> {
-  await Deno.mkdir(`${PROJECT}/no-handlers`, { recursive: true });
+async function emptyFolder({ project }: Build): Promise<string> {
+  await Deno.mkdir(`${project}/no-handlers`, { recursive: true });
   return "no-handlers";
 }

@@ -4,13 +4,20 @@
  * @module
  */
 import type { BenchOptions } from "../options.ts";
-import { describe, table } from "../report.ts";
-import { quantile, summarize } from "../stats.ts";
+import { type Figures, figureTable } from "../report.ts";
+import { quantile } from "../stats.ts";
 import { Installation } from "./installation.ts";
+import { buildsOf, CHECKOUT } from "./project.ts";
 import { STORES } from "./stores.ts";
 
 const JOBS = 3_000;
 const OVER_MS = 6_000;
+
+const FIGURES: Figures<readonly number[]> = {
+  median: (lags) => quantile(lags, 0.5),
+  p99: (lags) => quantile(lags, 0.99),
+  worst: (lags) => quantile(lags, 1),
+};
 
 /** Submits the jobs `aheadMs` before the first is due, to processes that have just started. Returns a Markdown table. */
 export async function measureLag(options: BenchOptions, aheadMs: number): Promise<string[]> {
@@ -19,19 +26,24 @@ export async function measureLag(options: BenchOptions, aheadMs: number): Promis
       (["folder", "worker"] as const).map((program) => ({ program, store }))
     ),
     { program: "bullmq", store: "redis" } as const,
-  ].filter(({ program }) => options.runs(program)).map((one) => ({
-    ...one,
-    runs: [] as number[][],
-  }));
+  ].filter(({ program }) => options.runs(program)).map(({ program, store }) =>
+    (program === "bullmq" ? [CHECKOUT] : buildsOf(options)).map((build) => ({
+      title: `${program} on ${store}${build.suffix}`,
+      program,
+      store,
+      build,
+      runs: [] as number[][],
+    }))
+  );
   for (let pair = 1; pair <= options.pairs; pair++) {
-    for (const { program, store: name, runs } of programs) {
+    for (const { title, program, store: name, build, runs } of programs.flat()) {
       await using store = await STORES[name]();
-      await using site = await Installation.start(program, store);
+      await using site = await Installation.start(program, store, { build });
       const lags = await site.producer.ask("startLags", JOBS, aheadMs, OVER_MS) as number[];
       if (lags.length !== JOBS) throw new Error(`${lags.length} of ${JOBS} jobs have a result`);
       runs.push(lags);
       console.error(
-        `lag, ${program} on ${name}: p99 ${quantile(lags, 0.99)}, worst ${quantile(lags, 1)}`,
+        `lag, ${title}: p99 ${quantile(lags, 0.99)}, worst ${quantile(lags, 1)}`,
       );
     }
   }
@@ -39,15 +51,6 @@ export async function measureLag(options: BenchOptions, aheadMs: number): Promis
     `Start lag in ms of ${JOBS} jobs over ${OVER_MS / 1_000} s, after ${
       aheadMs / 1_000
     } idle seconds:\n`,
-    ...table(
-      ["program", "store", "median", "p99", "worst"],
-      programs.map(({ program, store, runs }) => [
-        program,
-        store,
-        ...[0.5, 0.99, 1].map((part) =>
-          describe(summarize(runs.map((lags) => quantile(lags, part))))
-        ),
-      ]),
-    ),
+    ...figureTable(FIGURES, programs.flat(), programs.map(([now, old]) => [now, old])),
   ];
 }

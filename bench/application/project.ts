@@ -12,8 +12,27 @@ import { run } from "../harness/command.ts";
 /** The project's folder. */
 export const PROJECT = resolve("data/bench-app");
 
+const PROGRAM_PATH = "node_modules/orrery/bin/orrery.cjs";
+
 /** The installed program `orrery`. */
-export const PROGRAM = `${PROJECT}/node_modules/orrery/bin/orrery.cjs`;
+export const PROGRAM = `${PROJECT}/${PROGRAM_PATH}`;
+
+/** A version of the package, with a project of its own. The programs in it are always those of this checkout. */
+export interface Build {
+  readonly project: string;
+  /** Absent: this checkout, with its uncommitted changes. */
+  readonly commit?: string;
+  /** For the titles of its figures. */
+  readonly suffix: string;
+}
+
+export const CHECKOUT: Build = { project: PROJECT, suffix: "" };
+
+/** This checkout, and then the commit of `--against`. */
+export function buildsOf({ against }: { readonly against: string | undefined }): Build[] {
+  if (against === undefined) return [CHECKOUT];
+  return [CHECKOUT, { project: `${PROJECT}-against`, commit: against, suffix: ` at ${against}` }];
+}
 
 /** The peers' packages. */
 export const PEERS = {
@@ -41,26 +60,26 @@ const PROGRAMS = {
 } as const;
 
 /** Packs and installs the package, unless the installed one is of the same sources, and builds the programs. */
-export async function installProject(): Promise<void> {
-  await Deno.mkdir(PROJECT, { recursive: true });
-  const [wanted, mark] = [await fingerprint(), `${PROJECT}/installed`];
+export async function installProject({ project, commit }: Build): Promise<void> {
+  await Deno.mkdir(project, { recursive: true });
+  const [wanted, mark] = [await fingerprint(commit), `${project}/installed`];
   if (!existsSync(mark) || await Deno.readTextFile(mark) !== wanted) {
-    console.error("Packing and installing the package");
-    const packed = await run(["npm", "pack", "--silent", "--pack-destination", PROJECT]);
-    const dependencies = { ...PEERS, orrery: `file:${packed.split("\n").at(-1)}` };
+    console.error(`Packing and installing ${commit ?? "the package"}`);
+    const packed = await (commit === undefined ? pack(".", project) : packCommit(commit, project));
+    const dependencies = { ...PEERS, orrery: `file:${packed}` };
     const manifest = { private: true, type: "module", dependencies };
-    await Deno.writeTextFile(`${PROJECT}/package.json`, JSON.stringify(manifest));
+    await Deno.writeTextFile(`${project}/package.json`, JSON.stringify(manifest));
     // Otherwise npm keeps the build that it installed last time.
     for (const old of ["node_modules/orrery", "node_modules/.package-lock.json"]) {
-      await Deno.remove(`${PROJECT}/${old}`, { recursive: true }).catch(() => {});
+      await Deno.remove(`${project}/${old}`, { recursive: true }).catch(() => {});
     }
     const flags = ["--no-audit", "--no-fund", "--no-package-lock", "--prefer-offline"];
-    await run(["npm", "install", ...flags], PROJECT);
+    await run(["npm", "install", ...flags], project);
     await Deno.writeTextFile(mark, wanted);
   }
   await esbuild.build({
     entryPoints: Object.entries(PROGRAMS).map(([out, source]) => ({ out, in: `bench/${source}` })),
-    outdir: PROJECT,
+    outdir: project,
     bundle: true,
     platform: "node",
     format: "esm",
@@ -69,19 +88,44 @@ export async function installProject(): Promise<void> {
   await esbuild.stop();
 }
 
+/** Returns the name of the file that it has written to `project`. */
+async function pack(source: string, project: string): Promise<string> {
+  const output = await run(["npm", "pack", "--silent", "--pack-destination", project], source);
+  return output.split("\n").at(-1)!;
+}
+
+async function packCommit(commit: string, project: string): Promise<string> {
+  const source = await Deno.makeTempDir({ prefix: "orrery-bench-source-" });
+  try {
+    await run(["git", "archive", `--output=${source}/source.tar`, commit]);
+    await run(["tar", "-xf", "source.tar"], source);
+    return await pack(source, project);
+  } finally {
+    await Deno.remove(source, { recursive: true });
+  }
+}
+
 /**
  * The command of Deno that the installed `orrery node` turns into. Before Node.js 22.15 it would run as a child, where
  * signals and measurements of memory would miss it.
  */
-export async function installedCommand(): Promise<[string, ...string[]]> {
+export async function installedCommand({ project }: Build): Promise<[string, ...string[]]> {
   const script = `process.execve = (_, words) => process.exit(console.log(JSON.stringify(words)));
     require(process.argv[1]);`;
-  return JSON.parse(await run(["node", "-e", script, PROGRAM, "node"]));
+  return JSON.parse(await run(["node", "-e", script, `${project}/${PROGRAM_PATH}`, "node"]));
 }
 
-/** Changes with the peers, and with every file of the checkout outside `bench/`. */
-async function fingerprint(): Promise<string> {
+/** Makes the scenarios that are shared with the tests start their nodes from this build. */
+export async function useInScenarios(build: Build): Promise<void> {
+  Deno.env.set("TEST_NODE_COMMAND", JSON.stringify(await installedCommand(build)));
+}
+
+/** Changes with the peers, and with the commit or else every file of the checkout outside `bench/`. */
+async function fingerprint(commit: string | undefined): Promise<string> {
   const hash = createHash("sha256").update(JSON.stringify(PEERS));
+  if (commit !== undefined) {
+    return hash.update(await run(["git", "rev-parse", "--verify", commit])).digest("hex");
+  }
   const files = await run(["git", "ls-files", "-co", "--exclude-standard", "--", ".", ":!bench"]);
   for (const file of files.split("\n").sort()) {
     if (!file.endsWith(".md") && existsSync(file)) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { installedCommand, PROJECT } from "../application/project.ts";
+import { type Build, CHECKOUT, installedCommand } from "../application/project.ts";
 import { lines } from "../harness/lines.ts";
 
 /** A ready node. */
@@ -18,17 +18,18 @@ export interface NodeProcess {
 /** Starts a node in the project's folder, on a free port and the store at `url`; rejects when it ends before it is ready. */
 export async function startNodeProcess(
   url: string,
-  { more = [], env = {} }: {
+  { more = [], env = {}, build = CHECKOUT }: {
+    readonly build?: Build;
     readonly more?: readonly string[];
     readonly env?: Readonly<Record<string, string>>;
   } = {},
 ): Promise<NodeProcess> {
-  const [program, ...args] = await installedCommand();
+  const [program, ...args] = await installedCommand(build);
   const startedMs = performance.now();
   const flags = ["--http", "127.0.0.1:0", "--store", url, ...more];
   const child = new Deno.Command(program, {
     args: [...args, ...flags],
-    cwd: PROJECT,
+    cwd: build.project,
     env: { ...env },
     stdin: "null",
     stdout: "piped",

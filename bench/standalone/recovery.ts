@@ -17,44 +17,86 @@ import { startTimes } from "../../tests/scenarios/start.ts";
 import { ClusterRig } from "../../tests/support/cluster_rig.ts";
 import { NODE_NAMES } from "../../tests/support/test_length.ts";
 import { lagText, percentile } from "../../tests/support/start_lag_probe.ts";
+import { buildsOf, CHECKOUT, useInScenarios } from "../application/project.ts";
 import { run } from "../harness/command.ts";
+import type { BenchOptions } from "../options.ts";
+import { describe, describeRatio, table } from "../report.ts";
+import { median, summarize } from "../stats.ts";
 
-/** Runs all scenarios, with `pairs` faults each; returns the lines of a Markdown table. */
-export async function measureRecovery(
-  { pairs }: { readonly pairs: number },
-): Promise<string[]> {
-  const rows: string[] = ["| what | result | target |", "| --- | --- | --- |"];
-  const row = (what: string, result: string, target = "") => {
-    rows.push(`| ${what} | ${result} | ${target} |`);
+/** In a comparison of builds. Two kills fall on different moments between the renewals of a session. */
+const FAULTS_PER_TURN = 2;
+
+interface Row {
+  readonly what: string;
+  readonly result: string;
+  readonly target: string;
+  /** The figure by which builds are compared, if there is one. */
+  readonly ms: number | undefined;
+}
+
+/** Runs all scenarios, with `pairs` faults each, or in as many turns with `--against`. Returns a Markdown table. */
+export async function measureRecovery(options: BenchOptions): Promise<string[]> {
+  if (options.against !== undefined) return await compareRecovery(options);
+  const rows = await runScenarios(options.pairs);
+  return table(["what", "result", "target"], rows.map((row) => [row.what, row.result, row.target]));
+}
+
+async function compareRecovery(options: BenchOptions): Promise<string[]> {
+  const sides = buildsOf(options).map((build) => ({ build, runs: [] as Row[][] }));
+  for (let pair = 1; pair <= options.pairs; pair++) {
+    for (const { build, runs } of sides) {
+      console.error(`recovery ${pair}/${options.pairs}${build.suffix}`);
+      await useInScenarios(build);
+      runs.push((await runScenarios(FAULTS_PER_TURN)).filter(({ ms }) => ms !== undefined));
+    }
+  }
+  await useInScenarios(CHECKOUT);
+  return table(
+    ["ms; for lags, their p99", "this checkout", `${options.against}`, `÷ ${options.against}`],
+    sides[0]!.runs[0]!.map(({ what }, at) => {
+      const [now = [], old = []] = sides.map(({ runs }) => runs.map((rows) => rows[at]!.ms!));
+      return [what, describe(summarize(now)), describe(summarize(old)), describeRatio(now, old)];
+    }),
+  );
+}
+
+async function runScenarios(pairs: number): Promise<Row[]> {
+  const rows: Row[] = [];
+  const row = (what: string, result: string, target: string, ms?: number) => {
+    rows.push({ what, result, target, ms });
     console.error(`${what}: ${result}`);
   };
+  const timesRow = (what: string, ms: readonly number[], target: string) =>
+    row(what, times(ms), target, median(ms));
+  const lagsRow = (what: string, ms: readonly number[], target: string) =>
+    row(what, lagText(ms), target, percentile(ms, 0.99));
   const ready = await startTimes(pairs);
-  row("a node is ready, packages cached", times(ready), "≤ 2 s");
+  timesRow("a node is ready, packages cached", ready, "≤ 2 s");
   const death = await failover({
     kills: pairs,
     backlog: 1_800 * pairs,
     backlogJobMs: 250,
     doomed: 100,
   });
-  row(
+  timesRow(
     "a node of three killed: its 100 running jobs run again",
-    times(death.restartsMs),
+    death.restartsMs,
     "median ≤ 3 s, all ≤ 5 s",
   );
-  row("jobs of other nodes meanwhile", lagText(death.othersLagsMs), "≤ 1 s");
+  lagsRow("jobs of other nodes meanwhile", death.othersLagsMs, "≤ 1 s");
   const { moved, lagsMs } = await moves({ rounds: pairs, paceMs: 80 });
-  row("a fourth node joins, drains; all restart", lagText(lagsMs), "p99 ≤ 500 ms");
+  lagsRow("a fourth node joins, drains; all restart", lagsMs, "p99 ≤ 500 ms");
   row("shards that each join or drain moves", `at most ${Math.max(...moved)} of 256`, "≤ 70");
-  row(
+  timesRow(
     "Redis killed for 5 s: jobs accepted again",
-    times(await outageTimes(pairs)),
+    await outageTimes(pairs),
     "≤ 5 s",
   );
   {
     await using limited = await ledgerCluster();
-    row(
+    timesRow(
       "a node killed: as many of a key run as may",
-      times(await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs })),
+      await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs }),
       "≤ 5 s",
     );
     for (const { per, error } of await rates(limited, 12 * pairs)) {
@@ -66,13 +108,13 @@ export async function measureRecovery(
     }
   }
   row("4,096 shards are placed on 50 nodes", `${placementMs().toFixed(0)} ms`, "≤ 100 ms");
-  row(
+  timesRow(
     "a key revoked under load: refused by all of three nodes",
-    times(await revocationTimes(pairs)),
+    await revocationTimes(pairs),
     "≤ 1 s",
   );
   const { ticks } = await hostile(pairs);
-  row("small jobs beside handlers that loop and leak", lagText(ticks), "p99 ≤ 50 ms");
+  lagsRow("small jobs beside handlers that loop and leak", ticks, "p99 ≤ 50 ms");
   return rows;
 }
 

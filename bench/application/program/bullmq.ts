@@ -39,11 +39,12 @@ export const bullmq: Side = {
     return {
       add: (payload, delay) => queue.add("work", payload, delay ? { delay } : {}),
       addMany: (jobs) =>
-        queue.addBulk(jobs.map(({ payload, atMs }) => ({
-          name: "work",
+        queue.addBulk(jobs.map(({ name = "work", payload, atMs }) => ({
+          name,
           data: payload,
           opts: atMs === undefined ? {} : { delay: atMs - Date.now() },
         }))),
+      addRouted: ({ name, payload }) => queue.add(name, payload),
       completed: () => queue.getCompletedCount(),
       async call(payload) {
         // Opened only here, because its events cost time in the other cases.
@@ -64,5 +65,11 @@ export const bullmq: Side = {
     const worker = new Worker("bench", run, { connection: { url }, concurrency: CONCURRENCY });
     await worker.waitUntilReady();
     return () => worker.close();
+  },
+
+  async join(url, { slots, run }) {
+    const { Worker } = await installed<BullMq>("bullmq");
+    const options = { connection: { url }, concurrency: slots };
+    await new Worker("bench", (job) => run(job.data), options).waitUntilReady();
   },
 };

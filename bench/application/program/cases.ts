@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { BatchJob, Payload, Producer } from "./side.ts";
 
-const PAYLOAD: Payload = { text: "x".repeat(500) };
+export const PAYLOAD: Payload = { text: "x".repeat(500) };
 const IN_FLIGHT = 50;
 const BATCH = 1_000;
 const HOUR_MS = 3_600_000;
@@ -107,7 +107,8 @@ async function inFlight(width: number, calls: number, call: () => Promise<unknow
   return calls;
 }
 
-async function addAll(
+/** Submits the jobs in batches, one after another. */
+export async function addAll(
   queue: Producer,
   jobs: number,
   jobAt: (at: number) => BatchJob = () => ({ payload: PAYLOAD }),

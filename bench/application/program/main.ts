@@ -8,11 +8,21 @@ import { serveRequests } from "../../harness/process.ts";
 import { agenda } from "./agenda.ts";
 import { beeQueue } from "./bee_queue.ts";
 import { bullmq } from "./bullmq.ts";
-import { type CaseName, CASES, fill, startLags, type Timed, untilCompleted } from "./cases.ts";
+import {
+  addAll,
+  type CaseName,
+  CASES,
+  fill,
+  PAYLOAD,
+  startLags,
+  type Timed,
+  untilCompleted,
+} from "./cases.ts";
+import { prepareRound, type Shape, startWorkers, takeWaits } from "./fleet.ts";
 import { graphileWorker } from "./graphile_worker.ts";
 import { orrery } from "./orrery.ts";
 import { pgBoss } from "./pg_boss.ts";
-import type { Producer, Side } from "./side.ts";
+import type { Producer, Route, Side } from "./side.ts";
 
 const SIDES = {
   orrery,
@@ -44,6 +54,12 @@ const REQUESTS = {
     untilCompleted(await queue(), jobs, everyMs),
   startLags: async (jobs: number, inMs: number, overMs: number) =>
     startLags(await queue(), jobs, inMs, overMs),
+  join: (shape: Shape, part: number) => startWorkers(SIDES[side], { address, shape, part }),
+  prepareRound: async (shape: Shape) => void (timed = prepareRound(await queue(), shape)),
+  waits: () => Promise.resolve(takeWaits()),
+  submit: async (routes: readonly Route[]) =>
+    addAll(await queue(), routes.length, (at) => ({ ...routes[at], payload: PAYLOAD })),
+  completed: async () => (await queue()).completed(),
 };
 
 export type Requests = typeof REQUESTS;

@@ -6,7 +6,7 @@
 import type * as Client from "../../../gateway/client.ts";
 import type * as Worker from "../../../sdk/typescript/worker.ts";
 import handler from "./handler.ts";
-import { CONCURRENCY, installed, type Side } from "./side.ts";
+import { CONCURRENCY, installed, type Payload, type Side } from "./side.ts";
 
 export const orrery: Side = {
   async connect(address) {
@@ -17,12 +17,14 @@ export const orrery: Side = {
     return {
       add: (payload, delay) => client().submit("work", payload, delay ? { delay } : {}),
       addMany: (jobs) =>
-        client().submitMany(jobs.map(({ payload, atMs, queue }) => ({
-          name: "work",
+        client().submitMany(jobs.map(({ name = "work", payload, atMs, queue, concurrencyKey }) => ({
+          name,
           payload,
           ...atMs !== undefined && { runAt: new Date(atMs).toISOString() },
           ...queue !== undefined && { queue },
+          ...concurrencyKey !== undefined && { concurrencyKey },
         }))),
+      addRouted: ({ name, payload, ...options }) => client().submit(name, payload, options),
       completed: async () => (await client().counts()).states.completed ?? 0,
       call: async (payload) => (await client().submit("work", payload)).result(),
       limit: (concurrency) => client().queues.put("default", { concurrency }),
@@ -47,5 +49,16 @@ export const orrery: Side = {
     const worker = createWorker({ url, concurrency: CONCURRENCY, handlers: [handler] });
     await worker.start();
     return () => worker.stop();
+  },
+
+  async join(url, { names, slots, run }) {
+    const { createWorker } = await installed<typeof Worker>("orrery/worker");
+    const handlers = names.map((name) => ({
+      name,
+      retry: { attempts: 5, base: "10s" },
+      timeout: "5m",
+      run: (_ctx: unknown, payload: Payload) => run(payload),
+    } as const));
+    await createWorker({ url, concurrency: slots, handlers }).start();
   },
 };

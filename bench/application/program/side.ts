@@ -11,13 +11,28 @@ export interface Payload {
   readonly log?: boolean;
   /** The handler returns how long after this time it started. */
   readonly dueMs?: number;
+  /** When a fleet's job was submitted. */
+  readonly sentMs?: number;
+}
+
+/** The handler, queue and tenant of a job. */
+export interface Route {
+  readonly name: string;
+  readonly queue?: string;
+  readonly concurrencyKey?: string;
+}
+
+/** A worker of a fleet. It has a handler for each of the names, and all of them call `run`. */
+export interface FleetWorker {
+  readonly names: readonly string[];
+  readonly slots: number;
+  run(payload: Payload): Promise<void>;
 }
 
 /** A job of a batch. */
-export interface BatchJob {
+export interface BatchJob extends Partial<Route> {
   readonly payload: Payload;
   readonly atMs?: number;
-  readonly queue?: string;
 }
 
 /** The application's side of a queue. A case is left out for a queue that lacks a method it needs. */
@@ -25,6 +40,7 @@ export interface Producer {
   add(payload: Payload, delayMs?: number): Promise<unknown>;
   addMany(jobs: readonly BatchJob[]): Promise<unknown>;
   completed(): Promise<number>;
+  addRouted?(job: Route & { readonly payload: Payload }): Promise<unknown>;
   /** Submits a job and waits for its result. */
   call?(payload: Payload): Promise<unknown>;
   limit?(concurrency: number): Promise<unknown>;
@@ -39,6 +55,8 @@ export interface Side {
   connect(address: string): Promise<Producer>;
   /** Runs {@link handle} for up to {@link CONCURRENCY} jobs at once. Resolves with the function that stops it. */
   work(address: string): Promise<() => Promise<unknown>>;
+  /** Starts a worker of a fleet, which ends with the process. */
+  join?(url: string, worker: FleetWorker): Promise<void>;
 }
 
 /** The default of an Orrery node. */
