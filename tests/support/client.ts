@@ -134,6 +134,16 @@ export class Client {
     return this.send<BulkView>("/jobs", { json: jobs });
   }
 
+  /** `POST /jobs`, repeated until all of them exist: a shard that is moving refuses its jobs. */
+  async submitAll(jobs: readonly { readonly id: string }[]): Promise<void> {
+    await eventually(async () => {
+      const { body } = await untilAvailable(() => this.bulk(jobs));
+      const refused = body.errors.filter(({ status }) => status !== 409);
+      if (refused.some(({ status }) => status !== 503)) throw new Error(JSON.stringify(refused));
+      return refused.length === 0 || undefined;
+    }, { what: `${jobs.length} accepted jobs` });
+  }
+
   /** `DELETE /job/{id}` until it is answered: while a job's shard moves to another node the answer is 503. */
   async cancel(id: string): Promise<void> {
     const path = `/job/${encodeURIComponent(id)}`;

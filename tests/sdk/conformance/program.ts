@@ -70,8 +70,13 @@ export class Program implements AsyncDisposable {
   /** What the handlers of a job have said so far, or also those of its `descendants`. */
   said(jobId: string, { descendants = false } = {}): Said[] {
     const isOwn = (id: string) => id === jobId || descendants && id.startsWith(`${jobId}/`);
+    return this.allSaid().filter((line) => isOwn(line.jobId));
+  }
+
+  /** What the handlers of all jobs have said so far, in order. */
+  allSaid(): Said[] {
     return this.#lines.map(({ text, atMs }) => ({ ...JSON.parse(text), atMs }))
-      .filter((line) => line.event === "say" && isOwn(line.jobId));
+      .filter((line) => line.event === "say");
   }
 
   /** Waits until a handler of the job has said `text`. */
