@@ -21,7 +21,7 @@ const FORFEIT_MS = 250;
 
 export interface ContestsOptions {
   readonly clock: Clock;
-  readonly slots: Pick<Slots, "tightestOf" | "groupsOf">;
+  readonly slots: Pick<Slots, "tightestOf" | "refusalOf" | "groupsOf">;
   readonly matchAgain: () => void;
 }
 
@@ -38,7 +38,8 @@ export class Contests {
     const { slots } = this.options;
     const base = baseLane(lane);
     const limit = slots.tightestOf(base);
-    if (limit === undefined || !this.#mayWait(limit.name)) return undefined;
+    if (limit === undefined || slots.refusalOf(base) !== null) return undefined;
+    if (!this.#mayWait(limit.name)) return undefined;
     const { name, room } = limit;
     const rivals = rivalsOf(room <= 1);
     if (rivals.length === 0) return undefined;

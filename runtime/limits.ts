@@ -210,6 +210,8 @@ export const PERMIT_REVIEW_MS = 100;
 /** A permit not used for this long is returned, ms; or as soon as another node wants it. */
 export const PERMIT_IDLE_MS = 2_000;
 export const PERMIT_IDLE_WANTED_MS = 150;
+/** A permit or start that a job has waited for is used within this time if there is a free slot, ms. */
+export const PERMIT_UNUSED_MS = 60;
 /** Starts that no job waited for in this long are returned, ms. */
 export const RATE_IDLE_MS = 200;
 /** A node wants permits that some job was refused within this time, ms. */

@@ -42,6 +42,8 @@ const TURN_MAX = 8;
 const MANY_QUEUES_MIN = 16;
 /** Lanes that one demand may pass over. */
 const PASSES_MAX = 16;
+/** Of so many unused turns, a queue loses one: the others don't wait while it tries thousands of keys. */
+const RETURNS_MAX = 8;
 
 /** What the matcher knows of a lane. */
 export interface LaneState {
@@ -147,11 +149,12 @@ export class Matcher {
     return true;
   }
 
-  /** An actor of this lane has come back without using its turn: its key is the next of its queue again. */
+  /** An actor of this lane has come back without using its turn: its key and its queue are the next again. */
   returnTurn(lane: string): void {
     const key = this.#lanes.get(lane)?.key;
     if (key === undefined) return;
     key.turn = Number.MIN_SAFE_INTEGER + ++this.#turns;
+    if (++key.queue.returned % RETURNS_MAX !== 0) key.queue.turn = key.turn;
     key.settle();
   }
 

@@ -73,6 +73,9 @@ export class FleetChecker {
       // Whoever has all that its limit allows is behind nobody.
       if (!this.#hasRoom(name, limits)) this.#leads.forEach((leads) => leads.delete(name));
     }
+    if (!this.#due().some((other) => other.queue === job.queue && this.#mayStart(other))) {
+      this.#leads.forEach((leads) => leads.delete(job.queue));
+    }
     if (plan.shape === "burst" && runner.running.size > 3) {
       fail("burst", `${runner.id} got ${runner.running.size} jobs`); // (sim.F5)
     }
@@ -93,7 +96,7 @@ export class FleetChecker {
     this.#idleSinceMs = new Map();
     if (free.length === 0) return;
     for (const [key, jobs] of Map.groupBy(this.#due(), keyOf)) {
-      if (!this.#limitsOf(jobs[0]!).every((limit) => this.#hasRoom(...limit))) continue;
+      if (!this.#mayStart(jobs[0]!)) continue;
       for (const { id, takes, running } of free) {
         const job = jobs.find((job) => takes(job) && (!job.isSuspect || running.size === 0));
         if (job === undefined) continue;
@@ -166,6 +169,10 @@ export class FleetChecker {
     const limits = this.options.plan.limits.find(({ queue }) => queue === job.queue);
     const perKey = job.key === null ? undefined : limits?.perKey;
     return [[queueOf(job), limits], [keyOf(job), perKey]] as [Limit, Limit];
+  }
+
+  #mayStart(job: SeenJob): boolean {
+    return this.#limitsOf(job).every((limit) => this.#hasRoom(...limit));
   }
 
   #hasRoom(name: string, limits: RunLimits | undefined): boolean {

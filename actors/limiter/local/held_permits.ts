@@ -7,6 +7,7 @@
  * Invariants: limiter.PG1. No more attempts are admitted than permits are held, nor than this node's share while others
  * want some. limiter.PG2. Permits that were not confirmed since this node's lease was last invalid are not used.
  * limiter.PG3. Permits that a claim returns are not used any more, whether the claim arrives or not.
+ * limiter.PG4. A node that has no slot for its permits stops wanting them: they wait at the limiter for one that has.
  * @module
  */
 import {
@@ -16,6 +17,7 @@ import {
   PERMIT_POLL_MS,
   PERMIT_RENEW_MS,
   PERMIT_SLICE_MS,
+  PERMIT_UNUSED_MS,
 } from "../../../runtime/limits.ts";
 import type { PermitClaim, PermitGrant } from "../messages.ts";
 
@@ -37,6 +39,8 @@ export class HeldPermits {
   /** The limiter assumes that this node wants more than it has. */
   #wished = false;
   #claimedMs = -Infinity;
+  /** Since when it has had room, and admitted nothing (limiter.PG4). */
+  #unusedSinceMs = Infinity;
   /** Most simultaneous attempts in the present period, and in the previous one. */
   #peak = 0;
   #peakBefore = 0;
@@ -68,11 +72,13 @@ export class HeldPermits {
   /** An attempt was admitted, and is included in `taken`. */
   admitted(taken: number): void {
     if (taken > this.#peak) this.#peak = taken;
+    this.#unusedSinceMs = Infinity;
   }
 
   /** An attempt was refused; returns when to claim, ms. */
   refused(nowMs: number): number {
     this.#refusedMs = nowMs;
+    this.#unusedSinceMs = Infinity;
     // The limiter calls when there are more; this is in case that call is lost.
     return this.#unsatisfied ? Math.max(nowMs, this.#claimedMs + PERMIT_POLL_MS) : nowMs;
   }
@@ -81,6 +87,12 @@ export class HeldPermits {
   review({ taken, nowMs }: LimitUsage): number {
     const isWanted = this.#share !== null;
     if (this.#held > Math.max(taken, this.#share ?? Infinity)) return nowMs;
+    this.#unusedSinceMs = this.room(taken) > 0 ? Math.min(this.#unusedSinceMs, nowMs) : Infinity;
+    if ((this.#wished || isWanted) && nowMs - this.#unusedSinceMs >= PERMIT_UNUSED_MS) {
+      this.#refusedMs = -Infinity; // (limiter.PG4)
+      this.#peak = this.#peakBefore = taken;
+      return nowMs;
+    }
     if (this.#wished && !this.#inDemand(nowMs)) return nowMs;
     let atMs = this.#held > 0 ? this.#claimedMs + PERMIT_RENEW_MS : Infinity;
     if (isWanted) atMs = this.#claimedMs + 2 * PERMIT_SLICE_MS;

@@ -9,6 +9,7 @@
  */
 import {
   PERMIT_DEMAND_MS,
+  PERMIT_UNUSED_MS,
   RATE_AHEAD_MS,
   RATE_IDLE_MS,
   RATE_START_KEPT_MS,
@@ -127,6 +128,7 @@ export class HeldStarts {
     this.#dropOld(nowMs);
     const isWanted = this.#inDemand(nowMs) && !this.#isUnneeded(nowMs);
     if (!isWanted) {
+      this.#refusedMs = -Infinity;
       this.#giveUp(this.#granted.length);
       this.#portion = 1;
     }
@@ -156,7 +158,8 @@ export class HeldStarts {
   /** There are some, and no job waits for them, although one could be used. */
   #isUnneeded(nowMs: number): boolean {
     const sinceMs = Math.max(this.#refusedMs, this.nextMs);
-    return this.#granted.length > 0 && nowMs - sinceMs >= RATE_IDLE_MS;
+    const idleMs = this.isLow ? PERMIT_UNUSED_MS : RATE_IDLE_MS;
+    return this.#granted.length > 0 && nowMs - sinceMs >= idleMs;
   }
 
   #dropOld(nowMs: number): void {
