@@ -197,7 +197,7 @@ export class Dispatcher implements WakeAdmission {
         },
       });
     };
-    return { pools: due.pools, sizeOf: due.sizeOf, take };
+    return { ...due, take };
   }
 
   #run(id: ActorId, effect: RunEffect): void {

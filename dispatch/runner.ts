@@ -40,7 +40,7 @@ export interface Reservation {
 }
 
 /** The matcher, as runners use it. */
-export interface Matching extends Pick<DueActors, "pools" | "sizeOf"> {
+export interface Matching extends Omit<DueActors, "take"> {
   take(
     demand: Pick<Demand, "pools" | "count">,
     reserve: (run: Run, pool: string) => Reservation | NoRoom,

@@ -201,6 +201,8 @@ export const RATE_QUANTA_MAX = 200;
  * rate, and on a busy machine claims take their time.
  */
 export const RATE_AHEAD_MS = 1_000;
+/** The same for a node that claims a single start when it has a slot, ms. */
+export const RATE_LEAD_MS = 100;
 /** What one claim is granted lasts for this long, ms, shared among the nodes that claim. */
 export const RATE_PORTION_MS = 500;
 /** A start that was granted can be used for this long, ms. */

@@ -16,6 +16,8 @@ export interface PermitClaim {
   readonly want: number;
   /** Starts of the rate that it wants. */
   readonly starts: number;
+  /** How far ahead they may be, ms; absent: `RATE_AHEAD_MS`. */
+  readonly aheadMs?: number;
   /** Granted starts that it does not need. */
   readonly unused: readonly Starts[];
 }

@@ -179,7 +179,8 @@ function startsOf(
   const back = giveBackStarts(window, rate, claim.unused);
   const rivals = others.filter((one) => isRival(one, nowMs)).length;
   const count = Math.min(claim.starts, portionOf(rate, rivals + 1));
-  return grantStarts(back, rate, { nowMs, untilMs: nowMs + RATE_AHEAD_MS, count });
+  const untilMs = nowMs + (claim.aheadMs ?? RATE_AHEAD_MS);
+  return grantStarts(back, rate, { nowMs, untilMs, count });
 }
 
 function portionOf({ limit, perMs }: Rate, nodes: number): number {

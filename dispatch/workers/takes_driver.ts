@@ -186,6 +186,9 @@ export class Takes {
   #serve(take: Take, due: Matching): void {
     if (!take.isOpen) return;
     const { worker, request, from, woken } = take;
+    // Jobs that have yielded to this worker's count in its choice, too.
+    this.#poolsWithJobs(due);
+    due.reconsider();
     const pools = this.#pools.among(due.pools()).filter((pool) =>
       this.#pools.partOf(worker.id, pool) > 0 && this.#options.trials.allows(take, pool.jobs)
     ); // (worker.T4)
@@ -287,13 +290,19 @@ export class Takes {
     else if (this.#chars.size > 0) this.#chars.delete(laneWithoutKey(lane));
   }
 
+  /** The others will be announced anew when they have some again. */
+  #poolsWithJobs(due: Matching): WorkerPool[] {
+    const pools = this.#pools.among(due.pools());
+    this.#announcer.keepOnly(pools, this.#options.clock.monotonicMs());
+    return pools;
+  }
+
   /** Tells those of these nodes that don't know yet which pools have jobs; returns how many announcements that made. */
   #announce(due: Matching, nodesOf: () => readonly InstanceId[]): number {
     const { clock, trials, announce } = this.#options;
-    const pools = this.#pools.among(due.pools());
-    const nowMs = clock.monotonicMs();
-    this.#announcer.keepOnly(pools, nowMs);
+    const pools = this.#poolsWithJobs(due);
     if (pools.length === 0) return 0;
+    const nowMs = clock.monotonicMs();
     const nodes = nodesOf();
     let made = 0;
     for (const pool of pools) {

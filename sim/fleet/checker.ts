@@ -14,6 +14,8 @@ import type { FleetJob, FleetPlan } from "./plan.ts";
 const TRANSIT_MS = 300;
 /** How long a slot may be free in vain, ms; longer if the job needs a permit that another node has. */
 const PATIENCE_MS = { usual: 750, permit: 2_500 } as const;
+/** In a cluster, room under a limit that was reached may need this long to find a node with a free slot, ms. */
+const HANDOVER_MS = 1_000;
 /** A queue with more due jobs on a node gets no extra turns. */
 const SHORT_QUEUE_MAX = 32;
 /** How far one of two equals may get ahead: so many starts on each node, and this part of its own. */
@@ -58,6 +60,9 @@ export class FleetChecker {
   /** By how many starts a queue or key is ahead of each other one. */
   readonly #leads = new Map<string, Map<string, number>>();
 
+  /** When queues and keys were last at their limits. */
+  readonly #limitedMs = new Map<string, number>();
+
   constructor(private readonly options: FleetCheckerOptions) {}
 
   began(job: SeenJob, runner: SeenRunner): void {
@@ -70,11 +75,6 @@ export class FleetChecker {
       const running = this.#count(name, 1);
       this.#starts.set(name, [...this.#starts.get(name) ?? [], time.nowMs]);
       if (running > (limits?.concurrency ?? Infinity)) fail("limits", `${name} runs ${running}`); // (sim.F4)
-      // Whoever has all that its limit allows is behind nobody.
-      if (!this.#hasRoom(name, limits)) this.#leads.forEach((leads) => leads.delete(name));
-    }
-    if (!this.#due().some((other) => other.queue === job.queue && this.#mayStart(other))) {
-      this.#leads.forEach((leads) => leads.delete(job.queue));
     }
     if (plan.shape === "burst" && runner.running.size > 3) {
       fail("burst", `${runner.id} got ${runner.running.size} jobs`); // (sim.F5)
@@ -94,6 +94,7 @@ export class FleetChecker {
     const free = [...this.runners].filter(isFree);
     const before = this.#idleSinceMs;
     this.#idleSinceMs = new Map();
+    if (plan.limits.length > 0) this.#noteLimits();
     if (free.length === 0) return;
     for (const [key, jobs] of Map.groupBy(this.#due(), keyOf)) {
       if (!this.#mayStart(jobs[0]!)) continue;
@@ -105,6 +106,21 @@ export class FleetChecker {
         if (nowMs - sinceMs <= patienceMs) continue;
         fail("progress", `${id} could have started ${job.id} of ${key} for ${nowMs - sinceMs} ms`);
       }
+    }
+  }
+
+  /** Whoever has all that its limits allow is behind nobody. */
+  #noteLimits(): void {
+    const { nodes, time: { nowMs } } = this.options;
+    for (const [queue, jobs] of Map.groupBy(this.#due(), queueOf)) {
+      if (!jobs.some((job) => this.#mayStart(job))) this.#limitedMs.set(queue, nowMs);
+      for (const job of jobs) {
+        if (!this.#hasRoom(...this.#limitsOf(job)[1])) this.#limitedMs.set(keyOf(job), nowMs);
+      }
+    }
+    for (const [name, atMs] of this.#limitedMs) {
+      this.#leads.forEach((leads) => leads.delete(name));
+      if (nodes === 1 || nowMs - atMs >= HANDOVER_MS) this.#limitedMs.delete(name);
     }
   }
 

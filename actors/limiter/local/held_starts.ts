@@ -4,7 +4,8 @@
  * Invariants: limiter.HS1. A start admits one attempt, from its time on, for `RATE_START_KEPT_MS`. limiter.HS2. A node
  * claims twice as many as before while it uses them up, and starts again with one after a pause, so that few are
  * withheld from other nodes. limiter.HS3. A start that is not used is returned. limiter.HS4. If the rate has a `burst`,
- * starts that were not used in time don't add up to a larger one.
+ * starts that were not used in time don't add up to a larger one. limiter.HS5. Starts of a low rate are claimed ahead
+ * only while free slots wait for them. Otherwise they stay at the limiter, for the first node that has a slot.
  * @module
  */
 import {
@@ -12,6 +13,7 @@ import {
   PERMIT_UNUSED_MS,
   RATE_AHEAD_MS,
   RATE_IDLE_MS,
+  RATE_LEAD_MS,
   RATE_START_KEPT_MS,
 } from "../../../runtime/limits.ts";
 import type { Rate } from "../limits.ts";
@@ -48,6 +50,11 @@ export class HeldStarts {
   #moreAtMs = -Infinity;
   /** When the next start would be at an even pace, by those that were used here (limiter.HS4). */
   #evenMs = -Infinity;
+
+  /** A job had a slot as soon as there could be a start (limiter.HS5). */
+  #slotsWait = false;
+  /** A job has a slot now, and waits for the next claim. */
+  #isNeeded = false;
 
   constructor(private rate: Rate) {}
 
@@ -103,6 +110,11 @@ export class HeldStarts {
   /** An attempt was refused; returns when to claim, ms, Infinity: there will be starts. */
   refused(nowMs: number): number {
     this.#refusedMs = nowMs;
+    if (this.nextMs <= nowMs) {
+      this.#isNeeded = true;
+      this.#slotsWait ||= nowMs - this.#moreAtMs < PERMIT_UNUSED_MS;
+    }
+    if (!this.#claimsAhead) return this.#isNeeded ? nowMs : Infinity;
     const last = this.#granted.at(-1)?.fromMs ?? -Infinity;
     if (last > nowMs + RATE_AHEAD_MS / 2) return Infinity;
     return Math.max(nowMs, this.#moreAtMs - RATE_AHEAD_MS / 2);
@@ -112,7 +124,7 @@ export class HeldStarts {
   review(nowMs: number): number {
     this.#dropOld(nowMs);
     if (this.#unused.length > 0) return nowMs;
-    if (this.#granted.length === 0 && this.#inDemand(nowMs)) {
+    if (this.#granted.length === 0 && this.#claimsAhead && this.#inDemand(nowMs)) {
       return Math.max(nowMs, this.#moreAtMs - RATE_AHEAD_MS / 2);
     }
     return this.#isUnneeded(nowMs) ? nowMs : Infinity;
@@ -124,16 +136,19 @@ export class HeldStarts {
   }
 
   /** The fields of a claim now (limiter.HS2). */
-  claim(nowMs: number): Pick<PermitClaim, "starts" | "unused"> {
+  claim(nowMs: number): Pick<PermitClaim, "starts" | "aheadMs" | "unused"> {
     this.#dropOld(nowMs);
     const isWanted = this.#inDemand(nowMs) && !this.#isUnneeded(nowMs);
     if (!isWanted) {
-      this.#refusedMs = -Infinity;
       this.#giveUp(this.#granted.length);
+      this.#refusedMs = -Infinity;
+      this.#slotsWait = false;
       this.#portion = 1;
     }
     if (this.#unused.length > 0) this.#moreAtMs = -Infinity;
-    return { starts: isWanted ? this.#portion : 0, unused: this.#unused.splice(0) };
+    const unused = this.#unused.splice(0);
+    if (this.#claimsAhead) return { starts: isWanted ? this.#portion : 0, unused };
+    return { starts: isWanted && this.#isNeeded ? 1 : 0, aheadMs: RATE_LEAD_MS, unused };
   }
 
   /** Takes the answer to a claim. */
@@ -143,7 +158,14 @@ export class HeldStarts {
     }
     this.#granted.sort((one, other) => one.fromMs - other.fromMs);
     this.#moreAtMs = nextInMs === null ? -Infinity : nowMs + nextInMs;
-    if (starts.length > 0) this.#portion = Math.min(PORTION_MAX, 2 * this.#portion);
+    this.#isNeeded = false;
+    if (starts.length > 0 && this.#claimsAhead) {
+      this.#portion = Math.min(PORTION_MAX, 2 * this.#portion);
+    }
+  }
+
+  get #claimsAhead(): boolean {
+    return this.#slotsWait || !this.isLow;
   }
 
   get #paceMs(): number {

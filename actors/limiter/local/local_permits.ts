@@ -15,13 +15,14 @@
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
-import type { ActorId } from "../../../runtime/ids.ts";
+import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import {
   CLAIM_GATES_MAX,
   CLAIM_WAIT_MS,
   PERMIT_GATES_MAX,
   PERMIT_IDLE_WANTED_MS,
   PERMIT_TRUST_MS,
+  RATE_LEAD_MS,
 } from "../../../runtime/limits.ts";
 import { laneWithoutKey } from "../../../runtime/snapshot.ts";
 import type { JobsAhead, PermitAnswer } from "./admission.ts";
@@ -197,7 +198,9 @@ export class LocalPermits {
       if (this.#isIdle(gate, nowMs)) {
         this.#forget(gate);
         const nextMs = gate.starts?.nextMs ?? nowMs;
-        if (nextMs > nowMs) this.#nextStarts.set(gate.name, nextMs); // (limiter.PB5)
+        // By chance a little early: otherwise the node nearest to the limiter would get every start.
+        const leadMs = fnv1a(`${nextMs} ${this.#turn}`) % RATE_LEAD_MS;
+        if (nextMs > nowMs) this.#nextStarts.set(gate.name, nextMs - leadMs); // (limiter.PB5)
       } else this.#check(gate, nowMs);
     }
     for (const name of this.#surplus) {

@@ -6,6 +6,7 @@ import {
   PERMIT_IDLE_MS,
   PERMIT_POLL_MS,
   PERMIT_TRUST_MS,
+  RATE_LEAD_MS,
 } from "../../../runtime/limits.ts";
 import { UNLIMITED } from "../limits.ts";
 import type { PermitGrant } from "../messages.ts";
@@ -215,7 +216,8 @@ Deno.test("throttled keys need no claims and no limits until their next starts (
   assert.deepEqual(permits.review(clock.nowMs, { trusted: true }), [keys.pop()]);
   pass(5_000);
   assert.ok(keys.every((key) => admit(key) === "no-lane"));
-  assert.deepEqual([permits.size, permits.hasClaims, permits.wakeAtMs], [0, false, nextMs]);
+  assert.deepEqual([permits.size, permits.hasClaims], [0, false]);
+  assert.deepEqual(permits.woken(nextMs - RATE_LEAD_MS), []);
   assert.equal(permits.refusalOf(keys[0]!, clock.nowMs), "rate");
 
   permits.called(LINE, ["k0"], clock.nowMs);
@@ -234,12 +236,35 @@ Deno.test("no job waits with its slot for a limiter that is slow, or has not ans
 });
 
 Deno.test("starts that were not used in time are returned, and make no larger burst (limiter.HS3, limiter.HS4)", () => {
-  const { admit, granted, clock } = setup({ rate: { limit: 10, perMs: 1_000, burst: 1 } });
+  const { admit, granted, pass, clock } = setup({ rate: { limit: 10, perMs: 1_000, burst: 1 } });
   admit();
   granted({ starts: [0, 100, 200, 300].map((ms) => ({ inMs: ms, atMs: ms, count: 1 })) });
   const answers = [190, 20, 80].map((ms) => (clock.nowMs += ms, admit()));
   assert.deepEqual(answers, ["held", "no-queue", "held"]);
+  pass(1);
   assert.deepEqual(granted({}).claims[0]?.gates[0]?.unused, [[0, 1]]);
+});
+
+Deno.test("a node without a free slot returns the permit that it has waited for, and wants no other (limiter.PG4)", () => {
+  const { admit, granted, pass } = setup({ concurrency: 1 });
+  admit();
+  granted({ held: 1 });
+  pass(100);
+  assert.deepEqual(granted({}).claims[0]?.gates.map(({ keep, want }) => [keep, want]), [[0, 0]]);
+});
+
+Deno.test("starts of a low rate are claimed ahead only while slots wait for them (limiter.HS5)", () => {
+  for (const [slotAfterMs, claimsAhead] of [[0, true], [300, false]] as const) {
+    const { permits, admit, granted, pass } = setup({ rate: { limit: 1, perMs: 1_000 } });
+    for (const ms of [0, 1_000 + slotAfterMs]) {
+      pass(ms);
+      assert.equal(admit(), "claiming");
+      granted({ starts: [{ inMs: 0, atMs: ms, count: 1 }], nextInMs: 1_000 });
+      assert.deepEqual([admit(), admit()], ["held", "no-queue"]);
+    }
+    pass(900);
+    assert.equal(permits.hasClaims, claimsAhead);
+  }
 });
 
 Deno.test("new limits keep held permits; without limits all are dropped", () => {
@@ -262,8 +287,6 @@ Deno.test("returned permits are reported until the limiter has confirmed it, and
   granted({ held: 1 });
   admit();
   end();
-  pass(PERMIT_IDLE_MS);
-  granted({});
   for (let tries = 0; tries < 3; tries++) {
     pass(2 * PERMIT_IDLE_MS);
     const [claim, ...others] = permits.claims(clock.nowMs);
