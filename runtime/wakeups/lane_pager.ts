@@ -43,10 +43,10 @@ export class LanePager {
     this.#round = "wanted";
   }
 
-  /** Requests the lanes without keys, and one page of the others. */
-  wantSome(): void {
+  /** Requests the lanes without keys, and perhaps one page of the others. */
+  wantSome({ withKeys } = { withKeys: true }): void {
     this.#plain = true;
-    this.#page = true;
+    this.#page ||= withKeys;
   }
 
   /** The read to begin now (wakeups.LR1); `more`: there is reason to read another page. */

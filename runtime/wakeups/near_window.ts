@@ -154,8 +154,8 @@ export class NearWindow {
   }
 
   /** Makes the window read the index again, for entries that were not announced. */
-  markStale(): void {
-    this.#rounds.wantSome();
+  markStale({ withKeys } = { withKeys: true }): void {
+    this.#rounds.wantSome({ withKeys });
     if (this.#rounds.hasKeys && this.#recent === "none") this.#recent = "wanted";
     this.retryRefused();
   }

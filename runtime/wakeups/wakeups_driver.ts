@@ -10,6 +10,8 @@
  *   nothing new.
  * wakeups.K3. A node that is alone hears of every change of the index. While it is idle, only every
  *   `IDLE_RESCANS_PER_READ`th rescan reads the store.
+ * wakeups.K4. The same holds on any node for the lanes with keys, while many of their actors are due and none is woken,
+ *   as when they are throttled. Those that have just become due are still found by their time.
  * @module
  */
 import type { Clock, Timer } from "../clock.ts";
@@ -76,6 +78,8 @@ export class WakeupsDriver {
   /** Rescans since the last sign of work, and the writes at the latest of them. */
   #quietRescans = 0;
   #writes = 0;
+  /** Rescans until the next one that reads the lanes with keys (wakeups.K4). */
+  #keyedPause = 0;
   #nextAtMs = Infinity;
   #pumping = false;
   #closed = false;
@@ -156,13 +160,14 @@ export class WakeupsDriver {
   rescan(): void {
     for (const id of this.#unreached) this.#feed({ kind: "woken", id }, { pump: false });
     this.#unreached.clear();
-    this.#window.markStale();
+    this.#keyedPause = Math.max(0, this.#keyedPause - 1);
+    this.#window.markStale({ withKeys: this.#keyedPause === 0 });
     this.#feed({ kind: "tick" });
   }
 
   /** This node has gained shards, and wakes their actors, too. */
   gained(): void {
-    this.#quietRescans = 0;
+    this.#quietRescans = this.#keyedPause = 0;
     this.#feed({ kind: "gained" });
     this.rescan();
   }
@@ -228,6 +233,7 @@ export class WakeupsDriver {
 
   #woken(entry: DueEntry, end: WakeEnd): void {
     this.#quietRescans = 0; // The actor may still be due.
+    if (this.#keyedPause > 0 && hasKey(entry.lane)) this.#keyedPause = 0;
     this.#options.admission.wakeEnded(entry);
     if (end === "handled") this.#feed({ kind: "woken", id: entry.id, taken: entry });
     else this.#unreached.add(entry.id);
@@ -324,10 +330,13 @@ export class WakeupsDriver {
   async #lanes(after: string | null, due: NonNullable<LanesQuery["due"]>): Promise<LanesPage> {
     const { store } = this.#options;
     const page = await store.lanes({ after, limit: LANES_PAGE_MAX, due });
-    if (after !== null || page.next === null) return page;
+    if (after !== null || page.next === null || this.#keyedPause > 0) return page;
     const span = { fromMs: 0, untilMs: due.untilMs + 1, limit: KEYED_DUE_MAX };
     const { entries, completeToMs } = await store.dueBetween({ ...due, ...span, keyed: true });
-    if (completeToMs < span.untilMs) return page;
+    if (completeToMs < span.untilMs) {
+      this.#keyedPause = IDLE_RESCANS_PER_READ;
+      return page;
+    }
     return { lanes: [...new Set([...page.lanes, ...entries.map(({ lane }) => lane)])], next: null };
   }
 

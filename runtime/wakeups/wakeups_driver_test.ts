@@ -316,6 +316,24 @@ Deno.test("a node that is alone reads rarely while idle, and every second while 
   }
 });
 
+Deno.test("many lanes with keys are listed rarely while none of their actors is woken (wakeups.K4)", async () => {
+  const { clock, model, state, driver, woken, end } = setup();
+  for (let at = 0; at < 300; at++) {
+    model.put(dueEntry(`job-${at}`, clock.wallMs() - 60_000, { lane: `job/a/key-${at}` }));
+  }
+  const pagesIn = async (rescans: number) => {
+    state.reads.length = 0;
+    await clock.pass(rescans * WINDOW_RESCAN_MS);
+    return state.reads.filter((read) => read.kind === "read-lanes" && read.after !== null).length;
+  };
+  state.room = 1;
+  driver.start();
+  await pagesIn(1);
+  assert.equal(await pagesIn(30), 3);
+  end(woken[0]!);
+  assert.equal(await pagesIn(1), 1);
+});
+
 Deno.test("an entry whose wake-up was put off keeps its place among those of equal time", async () => {
   let asked = 0;
   const { clock, state, driver, woken, announce, end } = setup({

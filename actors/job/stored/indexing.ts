@@ -138,20 +138,22 @@ export function indexingOf(job: JobState): Indexing {
 
 /** What follows from a job's state, name and queue, and from whether it is in its handler's lane. */
 interface CommonTexts extends Pick<Indexing, "lane" | "labels" | "tally"> {
-  readonly name: string;
   readonly queue: string;
   readonly waiting: JobState["waiting"];
   readonly isHeld: boolean;
 }
 
-/** Of the last job of each state: jobs that share them take less memory, and a commit compares them at once. */
-const lastTexts = new Map<JobStateName, CommonTexts>();
+/**
+ * Of the last job of each handler and state: jobs that share them take less memory, and a commit compares them at once.
+ */
+const lastTexts = new Map<string, Map<JobStateName, CommonTexts>>();
+const HANDLERS_REMEMBERED_MAX = 1_000;
 
 function commonTextsOf({ spec: { name, queue }, state, waiting, turn }: JobState): CommonTexts {
-  const last = lastTexts.get(state);
+  const byState = lastTexts.get(name) ?? new Map<JobStateName, CommonTexts>();
+  const last = byState.get(state);
   const isHeld = turn?.isHeld === true;
-  const isSame = last?.name === name && last.queue === queue && last.waiting === waiting;
-  if (isSame && last.isHeld === isHeld) return last;
+  if (last?.queue === queue && last.waiting === waiting && last.isHeld === isHeld) return last;
   const labels = [label.state(state), label.name(name), label.queue(queue)];
   if (waiting === "handler" && !isHeld) {
     labels.push(LABEL_WAITS_FOR_HANDLER);
@@ -159,8 +161,9 @@ function commonTextsOf({ spec: { name, queue }, state, waiting, turn }: JobState
   }
   const lane = waiting === "handler" ? subLane(laneOf(queue), escaped(name)) : laneOf(queue);
   const tally = tallyOf(queue, state) + markOf(state, SMALL_EXPONENT, false);
-  const texts = { name, queue, waiting, isHeld, lane, labels, tally };
-  lastTexts.set(state, texts);
+  const texts = { queue, waiting, isHeld, lane, labels, tally };
+  if (lastTexts.size >= HANDLERS_REMEMBERED_MAX) lastTexts.clear();
+  lastTexts.set(name, byState.set(state, texts));
   return texts;
 }
 
