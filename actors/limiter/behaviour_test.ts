@@ -66,6 +66,15 @@ Deno.test("a node gets the permits that it wants, as far as they are free (limit
   assert.equal(held("a", { keep: 4, want: 9 }), 4);
 });
 
+Deno.test("a returned start goes to a node that was told to wait (limiter.LG4)", () => {
+  const { tell, called, clock } = setup({ concurrency: null, rate: { limit: 1, perMs: 1_000 } });
+  assert.equal(tell("a", { starts: 1 })?.starts.length, 1);
+  assert.deepEqual(tell("b", { starts: 1, aheadMs: 100 })?.starts, []);
+  tell("a", { unused: [[clock.nowMs, 1]] });
+  assert.deepEqual(called(), ["b"]);
+  assert.equal(tell("b", { starts: 1 })?.starts[0]?.inMs, 0);
+});
+
 Deno.test("a node with more than its share is called, and gets its share", () => {
   const { held, tell, called } = setup();
   assert.equal(held("a", { want: 20 }), 10);

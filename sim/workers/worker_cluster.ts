@@ -83,7 +83,7 @@ export class WorkerCluster {
         inner: this.#store,
         time,
         ledger: this.ledger,
-        observe: () => {},
+        observe: (event) => this.ledger.record(event, time.nowMs),
       }),
       cluster: names.length === 1 ? null : { hub, seeds: names.map(addressOf) },
     };

@@ -130,6 +130,42 @@ Deno.test("a job that must run alone empties one worker, while the others go on 
   assert.equal((await work(one, [], { ms: 500 })).length, 1);
 });
 
+/** Twelve jobs that have been lost four times, and a fleet of five new workers, each with what it has got. */
+async function afterCrashLoop() {
+  const node = await setup();
+  const ids: string[] = [];
+  for (let at = 0; at < 12; at++) ids.push((await node.submit()).id);
+  await node.kill(3, 12);
+  for (let at = 0; at < 3; at++) await node.work(node.library(), [], { count: 4 });
+  await node.pass(LEASE_MS + 200);
+  const deploy = async () => {
+    const fleet = [];
+    while (fleet.length < 5) {
+      const worker = node.library();
+      fleet.push({ worker, held: await node.work(worker, [], { count: 1, ms: 100 }) });
+    }
+    return fleet;
+  };
+  return { ...node, ids, deploy, fleet: await deploy() };
+}
+
+Deno.test("after a crash loop every idle worker takes a job, and survivors clear the others (worker.TR2)", async () => {
+  const { job, work, ids, fleet } = await afterCrashLoop();
+  const running = fleet.map(({ held }) => only(held).jobId);
+  const other = await job(ids.find((id) => !running.includes(id))!);
+  assert.equal(other.waiting?.reason, "kept-apart");
+  for (const { worker, held } of fleet) await worker.report(held[0]!, DONE);
+  assert.equal((await work(fleet[0]!.worker, [], { ms: 500 })).length, 4);
+});
+
+Deno.test("while workers keep dying, jobs that the next loss may fail are tried one at a time (worker.TR3)", async () => {
+  const { ask, pass, ids, fleet, deploy } = await afterCrashLoop();
+  const running = fleet.map(({ held }) => only(held).jobId);
+  for (const id of ids) if (!running.includes(id)) await ask(`DELETE /job/${id}`);
+  await pass(LEASE_MS + 200);
+  assert.equal((await deploy()).flatMap(({ held }) => held).length, 1);
+});
+
 Deno.test("it runs beside an endless job in the end, but not beside an at-most-once one (worker.RS3)", async () => {
   const { submit, library, work, suspect, ask } = await setup();
   const id = await suspect();

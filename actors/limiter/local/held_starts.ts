@@ -58,8 +58,8 @@ export class HeldStarts {
 
   constructor(private rate: Rate) {}
 
-  /** The settings have changed: what the limiter said about its next start no longer holds. */
-  reset(rate: Rate): void {
+  /** What the limiter said about its next start no longer holds. */
+  reset(rate = this.rate): void {
     this.#evenMs = -Infinity;
     this.rate = rate;
     this.#moreAtMs = -Infinity;

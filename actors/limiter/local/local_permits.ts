@@ -199,7 +199,7 @@ export class LocalPermits {
         this.#forget(gate);
         const nextMs = gate.starts?.nextMs ?? nowMs;
         // By chance a little early: otherwise the node nearest to the limiter would get every start.
-        const leadMs = fnv1a(`${nextMs} ${this.#turn}`) % RATE_LEAD_MS;
+        const leadMs = (fnv1a(`${gate.name} ${nextMs} ${this.#turn}`) >>> 0) % RATE_LEAD_MS;
         if (nextMs > nowMs) this.#nextStarts.set(gate.name, nextMs - leadMs); // (limiter.PB5)
       } else this.#check(gate, nowMs);
     }
@@ -281,6 +281,12 @@ export class LocalPermits {
   /** The queues and lanes whose time has come. */
   woken(nowMs: number): string[] {
     return this.#nextStarts.takeDue(nowMs);
+  }
+
+  /** What limiters have said of their next starts may be wrong; returns the queues and lanes that waited for one. */
+  forgetNextStarts(): string[] {
+    for (const { starts } of this.#limits.values()) starts?.reset();
+    return this.#nextStarts.takeDue(Number.MAX_VALUE);
   }
 
   /** True when there is a claim to send. */

@@ -2,7 +2,7 @@
  * PermitsDriver: runs the {@link LocalPermits} on the real clock, and sends its claims to the limiters.
  *
  * Invariant: limiter.PD1. However a claim ends, its limits may claim again. limiter.PD2. Without limits there is no
- * timer.
+ * timer. limiter.PD3. Rates go by the wall clock, so when that jumps ahead, the limiters are asked again.
  * @module
  */
 import type { ActorRef } from "../../../runtime/actor/behaviour.ts";
@@ -16,6 +16,9 @@ import type { Refusal } from "../limits.ts";
 import type { LimiterMessage, LimiterReply } from "../messages.ts";
 import type { Admission, JobsAhead, PermitAnswer } from "./admission.ts";
 import { type Claim, LocalPermits, type SharedLimits } from "./local_permits.ts";
+
+/** Less is an ordinary correction of the clock, ms. */
+const JUMP_MS_MIN = 50;
 
 export interface PermitsOptions {
   readonly clock: Clock;
@@ -38,6 +41,8 @@ export class PermitsDriver implements Admission {
   readonly #waiting: { readonly lanes: readonly string[]; readonly resume: () => void }[] = [];
   #review: Timer | null = null;
   #wake: { readonly timer: Timer; readonly atMs: number } | null = null;
+  /** How far the wall clock was ahead of the monotonic one at the last review. */
+  #offsetMs = Infinity;
   #flushing = false;
   #closed = false;
 
@@ -166,7 +171,16 @@ export class PermitsDriver implements Admission {
     return outcome.kind === "replied" ? outcome.reply : undefined;
   }
 
+  /** (limiter.PD3) */
+  #watchClock(): void {
+    const before = this.#offsetMs;
+    this.#offsetMs = this.#options.clock.wallMs() - this.#nowMs;
+    if (this.#offsetMs - before < JUMP_MS_MIN) return;
+    for (const name of this.#permits.forgetNextStarts()) this.#options.capacityFreed(name);
+  }
+
   #reviewLater(): void {
+    this.#watchClock();
     this.#review = this.#options.clock.after(PERMIT_REVIEW_MS, () => {
       this.#review = null;
       if (this.#closed) return;
