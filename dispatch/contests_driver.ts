@@ -16,7 +16,7 @@ import { YIELD_MS } from "./workers/limits.ts";
 
 /** Limits whose room waits at once: a runner doesn't go through thousands of keys to yield each. */
 const YIELDS_MAX = 16;
-/** For this long after it has waited in vain, the room goes to whoever asks, ms. */
+/** Room that has waited in vain goes to whoever asks next. If nobody does, it may wait again after this long, ms. */
 const FORFEIT_MS = 250;
 
 export interface ContestsOptions {

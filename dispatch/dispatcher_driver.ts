@@ -92,14 +92,15 @@ export class Dispatcher implements WakeAdmission {
 
   /** What keeps this node's due jobs of that lane from starting, by the same tests that refuse them. */
   causeOf(lane: string): WaitCause {
-    const { slots, remoteWorkers } = this.#options;
+    const { slots, histories, remoteWorkers } = this.#options;
     const limit = slots.refusalOf(baseLane(lane));
     if (limit !== null) return { kind: limit };
     const name = handlerOfLane(lane);
     if (name === undefined) return { kind: "slot" };
     if (!this.here.knows(name)) return remoteWorkers?.takes.causeOf(lane, name) ?? { kind: "slot" };
-    const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) });
-    return shortage === null ? { kind: "slot" } : { kind: "sandbox", shortage };
+    const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) ??
+      histories?.shortageOf(lane);
+    return shortage ? { kind: "sandbox", shortage } : { kind: "slot" };
   }
 
   poolOf(lane: string): string {

@@ -56,6 +56,11 @@ export class HistoryGate {
     return fits;
   }
 
+  /** Why the jobs of this lane wait for room; null: they don't. */
+  shortageOf(lane: string): string | null {
+    return this.#shut.has(lane) ? "its stored steps wait for room in node.memoryBudgetMiB" : null;
+  }
+
   /** A job that was admitted is not woken after all (dispatch.HG3). */
   withdrawn(id: string): void {
     this.#reserved.get(id)?.claim.resize(0);

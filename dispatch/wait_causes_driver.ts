@@ -1,8 +1,9 @@
 /**
- * WaitCauses: finds out why due jobs don't start. Only the node that owns a job has tried to start it, so that one is
- * asked.
+ * WaitCauses: finds out why due jobs don't start. Only the nodes that have tried to start a job know: its owner, and
+ * those that it offers the job to because they have its handler.
  * @module
  */
+import { handlerOfLane } from "../actors/job/codec.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
 import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import type { ActorId } from "../runtime/ids.ts";
@@ -23,6 +24,7 @@ export type WaitingJob = Pick<DueEntry, "id" | "lane">;
 export interface WaitCausesOptions {
   readonly nodes: Nodes;
   readonly owns: (id: ActorId) => boolean;
+  readonly hasHandler: (name: string) => boolean;
   readonly causeOf: (lane: string) => WaitCause;
 }
 
@@ -32,11 +34,10 @@ export class WaitCauses {
   readonly #questions: Channel<readonly WaitingJob[], (WaitCause | null)[]>;
 
   constructor(private readonly options: WaitCausesOptions) {
-    const { nodes, owns, causeOf } = options;
-    this.#nodes = nodes.since("0.5.0");
+    this.#nodes = options.nodes.since("0.5.0");
     this.#questions = this.#nodes.channel(
       "jobs/waiting",
-      (jobs) => jobs.map(({ id, lane }) => owns(id) ? causeOf(lane) : null),
+      (jobs) => jobs.map((job) => this.#known(job)),
     );
   }
 
@@ -45,14 +46,25 @@ export class WaitCauses {
     return this.options.causeOf(lane);
   }
 
-  /** Of those jobs whose owners are other nodes, and answer. Never rejects. */
+  /** Of those jobs about which other nodes may know more, as far as they answer. Never rejects. */
   async elsewhere(all: readonly WaitingJob[]): Promise<ReadonlyMap<string, WaitCause>> {
-    const jobs = all.filter(({ id }) => !this.options.owns(id));
+    const jobs = all.filter((job) => {
+      const cause = this.#known(job);
+      return cause === null || cause.kind === "slot" && handlerOfLane(job.lane) !== undefined;
+    });
     const causes = new Map<string, WaitCause>();
     await Promise.all((jobs.length === 0 ? [] : this.#nodes.others()).map(async ({ boot }) => {
       const answers = await this.#questions.ask(boot, jobs, OWNER_WAIT).catch(() => []);
-      answers.forEach((cause, at) => cause && causes.set(jobs[at]!.id, cause));
+      answers.forEach((cause, at) => {
+        const { id } = jobs[at]!;
+        if (cause && (causes.get(id)?.kind ?? "slot") === "slot") causes.set(id, cause);
+      });
     }));
     return causes;
+  }
+
+  #known({ id, lane }: WaitingJob): WaitCause | null {
+    const { owns, hasHandler, causeOf } = this.options;
+    return owns(id) || hasHandler(handlerOfLane(lane) ?? "") ? causeOf(lane) : null;
   }
 }

@@ -103,6 +103,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
   const waitCauses = new WaitCauses({
     nodes,
     owns: (id) => system.ownsShardOf(id),
+    hasHandler: (name) => dispatcher.hasHandler(name),
     causeOf: (lane) => dispatcher.causeOf(lane),
   });
   return { features, dispatcher, isForWorkers, waitCauses, attempts, workers, permits };

@@ -22,8 +22,10 @@ export class Announcer {
 
   /** Only these pools have jobs now. The workers of another are not busy if they had no time to answer. */
   keepOnly(pools: readonly WorkerPool[], nowMs: number): void {
+    if (this.#toldAtMs.size === 0) return;
+    const kept = new Set(pools);
     for (const pool of this.#toldAtMs.keys()) {
-      if (pools.includes(pool)) continue;
+      if (kept.has(pool)) continue;
       this.#toldAtMs.delete(pool);
       if (this.mayAnswer(pool, nowMs)) this.#calledAtMs.delete(pool);
     }

@@ -114,6 +114,12 @@ export class Reservations {
       isAtMostOnce(jobs) && this.#exemptions.isBarred(workerId);
   }
 
+  /** Tells whether a process has been emptied for such a job, and waits for it. */
+  awaits(jobs: DueJobs): boolean {
+    const own = this.#emptied;
+    return own?.ready !== undefined && own.ready.level === jobs.level && takes(own.worker, jobs);
+  }
+
   /** Tells whether the candidate's process is ready for its job, or would be reserved for it. */
   mayEnter(candidate: Candidate): boolean {
     const { worker, jobs, attempts, isOneOfMany } = candidate;

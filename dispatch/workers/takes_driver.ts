@@ -52,7 +52,7 @@ export interface TakesOptions {
   /** With the queues' limits, but without the node's (worker.T1). */
   readonly slots: Slots;
   readonly registry: Pick<WorkerRegistry, "get" | "onChange">;
-  readonly trials: Pick<Trials, "treatmentOf" | "allows" | "admit">;
+  readonly trials: Pick<Trials, "treatmentOf" | "isAwaited" | "allows" | "admit">;
   readonly leases: Pick<Leases, "start" | "giveBack" | "giveBackUnready">;
   /** Both lead to a match, soon, if `mayWork`. */
   readonly system: { capacityFreed(): void; regroup(): void };
@@ -153,7 +153,9 @@ export class Takes {
   wanting(due: Pick<Matching, "pools">, { isLast }: { readonly isLast: boolean }): string[] {
     const nowMs = this.#options.clock.monotonicMs();
     return this.#pools.among(due.pools()).filter((pool) => {
-      if (this.#groupSizeOf(pool.jobs) !== Infinity) return false;
+      if (this.#groupSizeOf(pool.jobs) !== Infinity) {
+        return this.#options.trials.isAwaited(pool.jobs);
+      }
       return !this.#announcer.isCalled(pool, nowMs) ||
         isLast && this.#announcer.mayAnswer(pool, nowMs) ||
         this.#open.some(({ isOpen, worker }) => isOpen && this.#pools.partOf(worker.id, pool) > 0);

@@ -23,7 +23,7 @@ const PASSES_PER_LEVEL = groupSizeOf(ALONE_LEVEL - 1);
 export interface TrialsOptions {
   readonly clock: Clock;
   readonly nodes: Pick<Nodes, "all">;
-  readonly reservations: Pick<Reservations, "withholds" | "mayEnter" | "enter">;
+  readonly reservations: Pick<Reservations, "awaits" | "withholds" | "mayEnter" | "enter">;
   /** A suspect has left its place in a group at this worker. */
   readonly vacated: (worker: WorkerInfo) => void;
 }
@@ -67,6 +67,11 @@ export class Trials {
   /** A worker has died with an attempt. */
   lost(): void {
     this.#passed = 0;
+  }
+
+  /** Tells whether a worker is kept idle for one of these jobs. */
+  isAwaited(stored: DueJobs): boolean {
+    return this.#options.reservations.awaits(this.treatmentOf(stored));
   }
 
   /** Tells whether the poll may get one of these jobs now. */

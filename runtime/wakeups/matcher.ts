@@ -20,7 +20,7 @@
  *     costs the store more than a job does.
  *   wakeups.L8. Room under a contested limit goes to the actor that is next among the asker's pools and their rivals
  *     together.
- * Cost: O(the asker's pools + log of queues, keys and lanes) for each actor.
+ * Cost: O(the asker's pools + log of queues, keys and lanes) for each actor; O(queues) under a contested limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
  */
@@ -84,12 +84,6 @@ export class Matcher {
 
   sizeOf(pool: string): number {
     return this.#pools.get(pool)?.size ?? 0;
-  }
-
-  /** Tells whether the lane has actors, and its key or queue is blocked. */
-  isBlocked(lane: string): boolean {
-    const key = this.#lanes.get(lane)?.key;
-    return key !== undefined && (key.isBlocked || key.queue.isBlocked);
   }
 
   /** The lanes of the key that has been blocked longest; none if no key is. */

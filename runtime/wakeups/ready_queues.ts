@@ -5,10 +5,10 @@
  * have changed are looked at, so that tens of thousands of idle ones cost nothing.
  *
  * Invariants: wakeups.R1–wakeups.R4 (ready_lane.ts), and
- *   wakeups.L3. At most `lanesMax` lanes are held, besides those without a key and a few of each queue; a queue's lanes together hold about
+ *   wakeups.L3. At most `lanesMax` lanes are held, besides those without a key; a queue's lanes together hold about
  *     `queueReadyMax` entries, whatever their number, and many queues share `ALL_READY_MAX`. Lanes that find no room in
  *     memory get their turn, too: those of blocked keys make room, and are read again when they are unblocked. If that
- *     is not enough, a lane is dropped after its turn, and the oldest ones at each rescan.
+ *     is not enough, the queues with the most lanes give way: to other queues, after each turn, and at each rescan.
  *   wakeups.L4. At most `LANE_READS_MAX` lanes are being read at once.
  * Not here: whose turn it is (matcher.ts).
  * @module
@@ -41,8 +41,6 @@ export interface TakeOptions<Entry> {
   readonly perSecond: number;
 }
 
-/** This part of `lanesMax` is open to each queue, however many lanes the others have. */
-const FEW_LANES_SHARE = 1 / 512;
 /** Blocked keys whose lanes are remembered by name, ~40 MB. Those of further ones are found by the pages of lanes. */
 const EVICTED_KEYS_MAX = 262_144;
 /** Entries that the lanes of all queues hold together, ~25 MB; but each queue may hold `SHARE_MIN`. */
@@ -54,6 +52,8 @@ const GLANCE_ENTRIES = 64;
 /** One queue. */
 class ReadyQueue {
   lanes = 0;
+  /** The names of those with keys, the oldest first. */
+  readonly keyed = new Set<string>();
 
   /** `queues`: all that are held. */
   constructor(
@@ -97,6 +97,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   readonly #named = new Map<string, boolean>();
   /** The lanes that blocked keys had in memory, by their base lane (wakeups.L3). */
   readonly #evicted = new Map<string, readonly string[]>();
+  /** The queue with the most keys, once it was needed since the last rescan. */
+  #largest: ReadyQueue | undefined;
   #mustRegroup = false;
   #crowded = false;
   #madePlace = false;
@@ -134,7 +136,6 @@ export class ReadyQueues<Entry extends DueEntry> {
     for (const name of lanes) {
       const lane = this.#lanes.get(name);
       if (this.#evicted.get(baseLane(name))?.includes(name)) continue;
-      if (isRoutine && this.#matcher.isBlocked(name)) continue;
       if (isRoutine && lane !== undefined && lane.size > GLANCE_ENTRIES) {
         lane.askForGlance();
         this.#touch(lane);
@@ -194,10 +195,11 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** Tries some of what is blocked, in turn, so that nothing depends on its being unblocked. */
   retrySome(): void {
     this.#matcher.unblockOldest(LANES_PAGE_MAX);
+    this.#largest = undefined;
     let places = this.#isFull ? LANES_PAGE_MAX : 0;
     for (const lane of this.#lanes.values()) {
       if (places === 0) break;
-      if (!this.#needsPlace(lane.name)) continue;
+      if (!this.#givesWay(lane.name)) continue;
       this.#makePlace(lane); // Nobody may want it (wakeups.L3).
       places--;
     }
@@ -278,7 +280,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#lookAt(lane);
       return 0;
     }
-    const mustLeave = this.#isFull && this.#needsPlace(lane.name);
+    const mustLeave = this.#isFull && this.#givesWay(lane.name);
     const run = lane.run(mustLeave ? 1 : most, options.untilMs);
     const count = reserve(run);
     if (typeof count === "string") return count;
@@ -334,13 +336,18 @@ export class ReadyQueues<Entry extends DueEntry> {
   #lane(name: string): QueueLane<Entry> | undefined {
     const known = this.#lanes.get(name);
     if (known) return known;
-    if (!this.#hasPlace && this.#needsPlace(name) && !this.#evict()) return undefined;
+    if (!this.#hasPlace && hasKey(name) && !this.#evict()) {
+      if (this.#givesWay(name)) return undefined;
+      const [oldest] = this.#largest?.keyed ?? [];
+      if (oldest !== undefined) this.#makePlace(this.#lanes.get(oldest)!);
+    }
     const base = baseLane(name);
     const line = this.#line(laneWithoutKey(base));
     const lane = new QueueLane<Entry>(name, this.#options.isLive, line);
     // Entries that it had to drop or refuse before are in the store.
     if (this.#crowded || this.#evicted.has(base)) lane.markStale({ isExpected: false });
     line.lanes++;
+    if (hasKey(name)) line.keyed.add(name);
     this.#lanes.set(name, lane);
     return lane;
   }
@@ -370,10 +377,14 @@ export class ReadyQueues<Entry extends DueEntry> {
     this.#evicted.delete(base);
   }
 
-  /** Tells whether `lanesMax` applies to the lane (wakeups.L3). */
-  #needsPlace(name: string): boolean {
-    const lanes = this.#lines.get(laneWithoutKey(baseLane(name)))?.lanes ?? 0;
-    return hasKey(name) && lanes >= Math.floor(this.#options.bounds.lanesMax * FEW_LANES_SHARE);
+  /** Tells whether the lane has a key, and its queue at least half as many as any other (wakeups.L3). */
+  #givesWay(name: string): boolean {
+    if (!hasKey(name)) return false;
+    for (const line of this.#largest?.keyed.size ? [] : this.#lines.values()) {
+      if (line.keyed.size > (this.#largest?.keyed.size ?? 0)) this.#largest = line;
+    }
+    const own = this.#lines.get(laneWithoutKey(baseLane(name)))?.keyed.size ?? 0;
+    return own > 0 && 2 * own >= this.#largest!.keyed.size;
   }
 
   #makePlace(lane: QueueLane<Entry>): void {
@@ -393,6 +404,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     this.#wanting.delete(lane);
     this.#lanes.delete(name);
     this.#matcher.set(name, undefined);
+    line.keyed.delete(name);
     if (--line.lanes === 0) this.#lines.delete(line.name);
   }
 }

@@ -145,7 +145,7 @@ Deno.test("a blocked key makes room for a new one, and is read only when it is u
   take(9, () => "no-lane");
   announce("job/a/late");
   assert.deepEqual([take(9), left], [["job/a/late"], ["job/a%40x/0#0"]]);
-  lines.lanesFound(["job/a%40x/0", "job/a%40x/1"], { first: true, isRoutine: true });
+  lines.lanesFound(["job/a%40x/0"], { first: true, isRoutine: true });
   assert.deepEqual(lines.reads(), []);
   lines.capacityFreed("job/a/0");
   assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a%40x/0"]);
@@ -164,8 +164,16 @@ Deno.test("lanes that nobody takes are dropped at a rescan when others find no r
 Deno.test("the keys of a paused queue don't keep those of another out of memory (wakeups.L3)", () => {
   const { announce, take } = setup({ ...BOUNDS, lanesMax: 1_024 });
   for (let key = 0; key < 2_000; key++) announce(`job/paused/${key}`);
-  announce("job/b/key", 2);
-  assert.equal(take(9, (lane) => lane === "job/b/key" ? "held" : "no-queue").length, 2);
+  for (let key = 0; key < 200; key++) announce(`job/b/${key}`, 2);
+  assert.equal(take(999, (lane) => lane.startsWith("job/b/") ? "held" : "no-queue").length, 400);
+});
+
+Deno.test("a rescan reads a lane that is at its limit, whose best entry may not have been announced", () => {
+  const { lines, announce, take } = setup();
+  announce("job/a");
+  take(1, () => "no-queue");
+  lines.lanesFound(["job/a"], { first: true, isRoutine: true });
+  assert.equal(lines.reads().length, 1);
 });
 
 Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => {

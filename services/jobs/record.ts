@@ -85,8 +85,9 @@ export async function withOwnersReasons(
   records: readonly JobRecord[],
   { context, causes }: { context: RecordContext; causes: Pick<WaitCauses, "elsewhere"> },
 ): Promise<readonly JobRecord[]> {
+  const withoutCauses = { ...context, causeOf: undefined };
   const told = await causes.elsewhere(
-    records.filter(({ waiting }) => waiting !== null)
+    records.filter(({ job, waiting }) => waiting !== null && waitingOf(job, withoutCauses) === null)
       .map(({ id, job }) => ({ id: id as ActorId, lane: laneOfJob(job) })),
   );
   return records.map((record) => {

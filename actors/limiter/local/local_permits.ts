@@ -77,6 +77,8 @@ interface LocalLimit {
 
 /** Permits requested at first, for a queue and for a key. */
 const FIRST_WISH = { queue: 8, key: 2 } as const;
+/** Beyond this many, a next start is kept only if a job waits for it: ~4 MB. */
+const NEXT_STARTS_MAX = 32_768;
 const NONE_AHEAD: JobsAhead = () => 0;
 
 /** All times are of the node's monotonic clock. */
@@ -197,10 +199,7 @@ export class LocalPermits {
       if (this.#opens(gate, nowMs)) opened.push(gate.name);
       if (this.#isIdle(gate, nowMs)) {
         this.#forget(gate);
-        const nextMs = gate.starts?.nextMs ?? nowMs;
-        // By chance a little early: otherwise the node nearest to the limiter would get every start.
-        const leadMs = (fnv1a(`${gate.name} ${nextMs} ${this.#turn}`) >>> 0) % RATE_LEAD_MS;
-        if (nextMs > nowMs) this.#nextStarts.set(gate.name, nextMs - leadMs); // (limiter.PB5)
+        this.#keepNextStart(gate, nowMs);
       } else this.#check(gate, nowMs);
     }
     for (const name of this.#surplus) {
@@ -450,6 +449,15 @@ export class LocalPermits {
 
   #isAsking(gate: LocalLimit): boolean {
     return this.#asking.get(gate.limiter)?.gates.includes(gate) === true;
+  }
+
+  /** (limiter.PB5) */
+  #keepNextStart({ name, starts, isAwaited }: LocalLimit, nowMs: number): void {
+    const nextMs = starts?.nextMs ?? nowMs;
+    if (nextMs <= nowMs || !isAwaited && this.#nextStarts.size >= NEXT_STARTS_MAX) return;
+    // By chance a little early: otherwise the node nearest to the limiter would get every start.
+    const leadMs = (fnv1a(`${name} ${nextMs} ${this.#turn}`) >>> 0) % RATE_LEAD_MS;
+    this.#nextStarts.set(name, nextMs - leadMs);
   }
 
   #forget(gate: LocalLimit): void {

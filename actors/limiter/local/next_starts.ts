@@ -14,6 +14,10 @@ export class NextStarts {
   readonly #byName = new Map<string, NextStart>();
   readonly #byTime = new IndexedHeap<NextStart>((one, other) => one.atMs < other.atMs);
 
+  get size(): number {
+    return this.#byName.size;
+  }
+
   /** The earliest of them, ms; Infinity: there is none. */
   get firstMs(): number {
     return this.#byTime.first?.atMs ?? Infinity;
