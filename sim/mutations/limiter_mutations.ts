@@ -51,6 +51,7 @@ export const LIMITER_MUTATIONS: readonly Mutation[] = [
   {
     name: "burst-ignored",
     breaks: "a limiter grants the default burst, although the rate names a smaller one",
+    cluster: true,
     limiter: receiving((limiter) => (state, message, context) => {
       const { rate } = message.limits;
       const limits = { ...message.limits, rate: rate && { limit: rate.limit, perMs: rate.perMs } };
