@@ -188,10 +188,10 @@ export class Takes {
   #serve(take: Take, due: Matching): void {
     if (!take.isOpen) return;
     const { worker, request, from, woken } = take;
-    // Jobs that have yielded to this worker's count in its choice, too.
-    this.#poolsWithJobs(due);
-    due.reconsider();
-    const pools = this.#pools.among(due.pools()).filter((pool) =>
+    let withJobs = this.#poolsWithJobs(due);
+    // The choice includes the jobs that have yielded in an earlier contest.
+    if (due.reconsider()) withJobs = this.#pools.among(due.pools());
+    const pools = withJobs.filter((pool) =>
       this.#pools.partOf(worker.id, pool) > 0 && this.#options.trials.allows(take, pool.jobs)
     ); // (worker.T4)
     const part = pools.reduce(

@@ -338,7 +338,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     if (known) return known;
     if (!this.#hasPlace && hasKey(name) && !this.#evict()) {
       if (this.#givesWay(name)) return undefined;
-      const [oldest] = this.#largest?.keyed ?? [];
+      const [oldest] = this.#largestQueue()?.keyed ?? [];
       if (oldest !== undefined) this.#makePlace(this.#lanes.get(oldest)!);
     }
     const base = baseLane(name);
@@ -380,11 +380,17 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** Tells whether the lane has a key, and its queue at least half as many as any other (wakeups.L3). */
   #givesWay(name: string): boolean {
     if (!hasKey(name)) return false;
-    for (const line of this.#largest?.keyed.size ? [] : this.#lines.values()) {
+    const most = this.#largestQueue()?.keyed.size ?? 0;
+    const own = this.#lines.get(laneWithoutKey(baseLane(name)))?.keyed.size ?? 0;
+    return own > 0 && 2 * own >= most;
+  }
+
+  #largestQueue(): ReadyQueue | undefined {
+    if (this.#largest?.keyed.size) return this.#largest;
+    for (const line of this.#lines.values()) {
       if (line.keyed.size > (this.#largest?.keyed.size ?? 0)) this.#largest = line;
     }
-    const own = this.#lines.get(laneWithoutKey(baseLane(name)))?.keyed.size ?? 0;
-    return own > 0 && 2 * own >= this.#largest!.keyed.size;
+    return this.#largest;
   }
 
   #makePlace(lane: QueueLane<Entry>): void {
