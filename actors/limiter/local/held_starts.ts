@@ -36,6 +36,8 @@ const KEPT_MS_MIN = 50;
 const JITTER_MS = 5;
 /** A rate is low if its starts are this far apart, ms: then it loses nothing while one waits for the right runner. */
 const LOW_RATE_PACE_MS = 50;
+/** So many slots in a row that come at once show that slots wait. In a busy fleet, single ones do by chance. */
+const PROMPT_SLOTS_MIN = 3;
 
 /** The starts of one limit. */
 export class HeldStarts {
@@ -51,8 +53,8 @@ export class HeldStarts {
   /** When the next start would be at an even pace, by those that were used here (limiter.HS4). */
   #evenMs = -Infinity;
 
-  /** A job had a slot as soon as there could be a start (limiter.HS5). */
-  #slotsWait = false;
+  /** How many times in a row a job had a slot as soon as there could be a start (limiter.HS5). */
+  #promptSlots = 0;
   /** A job has a slot now, and waits for the next claim. */
   #isNeeded = false;
 
@@ -110,9 +112,9 @@ export class HeldStarts {
   /** An attempt was refused; returns when to claim, ms, Infinity: there will be starts. */
   refused(nowMs: number): number {
     this.#refusedMs = nowMs;
-    if (this.nextMs <= nowMs) {
+    if (this.nextMs <= nowMs && !this.#isNeeded && !this.#claimsAhead) {
       this.#isNeeded = true;
-      this.#slotsWait ||= nowMs - this.#moreAtMs < PERMIT_UNUSED_MS;
+      this.#promptSlots = nowMs - this.#moreAtMs < PERMIT_UNUSED_MS ? this.#promptSlots + 1 : 0;
     }
     if (!this.#claimsAhead) return this.#isNeeded ? nowMs : Infinity;
     const last = this.#granted.at(-1)?.fromMs ?? -Infinity;
@@ -142,7 +144,7 @@ export class HeldStarts {
     if (!isWanted) {
       this.#giveUp(this.#granted.length);
       this.#refusedMs = -Infinity;
-      this.#slotsWait = false;
+      this.#promptSlots = 0;
       this.#portion = 1;
     }
     if (this.#unused.length > 0) this.#moreAtMs = -Infinity;
@@ -165,7 +167,7 @@ export class HeldStarts {
   }
 
   get #claimsAhead(): boolean {
-    return this.#slotsWait || !this.isLow;
+    return this.#promptSlots >= PROMPT_SLOTS_MIN || !this.isLow;
   }
 
   get #paceMs(): number {

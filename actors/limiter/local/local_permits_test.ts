@@ -254,9 +254,10 @@ Deno.test("a node without a free slot returns the permit that it has waited for,
 });
 
 Deno.test("starts of a low rate are claimed ahead only while slots wait for them (limiter.HS5)", () => {
-  for (const [slotAfterMs, claimsAhead] of [[0, true], [300, false]] as const) {
+  const cases = [[[0, 0, 0], true], [[300, 300, 300], false], [[0, 300, 0, 0], false]] as const;
+  for (const [slotsAfterMs, claimsAhead] of cases) {
     const { permits, admit, granted, pass } = setup({ rate: { limit: 1, perMs: 1_000 } });
-    for (const ms of [0, 1_000 + slotAfterMs]) {
+    for (const ms of [0, ...slotsAfterMs.map((ms) => 1_000 + ms)]) {
       pass(ms);
       assert.equal(admit(), "claiming");
       granted({ starts: [{ inMs: 0, atMs: ms, count: 1 }], nextInMs: 1_000 });
