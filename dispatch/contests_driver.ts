@@ -48,8 +48,8 @@ export class Contests {
     return { rivals, scope, yielded: () => this.#yielded(name) };
   }
 
-  /** A job of this lane has got room. */
-  won(lane: string): void {
+  /** A job of this lane has got the room, or found it gone. So it hasn't waited in vain. */
+  decided(lane: string): void {
     if (this.#sinceMs.size === 0) return;
     const base = baseLane(lane);
     const line = laneWithoutKey(base);
@@ -73,7 +73,7 @@ export class Contests {
     if (!this.#sinceMs.has(name)) this.#sinceMs.set(name, clock.monotonicMs());
     if (this.#isTimed) return;
     this.#isTimed = true;
-    clock.after(YIELD_MS / 5, () => {
+    clock.after(YIELD_MS / 10, () => {
       this.#isTimed = false;
       matchAgain();
     });

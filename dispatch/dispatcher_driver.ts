@@ -100,7 +100,7 @@ export class Dispatcher implements WakeAdmission {
     if (!this.here.knows(name)) return remoteWorkers?.takes.causeOf(lane, name) ?? { kind: "slot" };
     const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) ??
       histories?.shortageOf(lane);
-    return shortage ? { kind: "sandbox", shortage } : { kind: "slot" };
+    return shortage ? { kind: "shortage", shortage } : { kind: "slot" };
   }
 
   poolOf(lane: string): string {
@@ -191,8 +191,8 @@ export class Dispatcher implements WakeAdmission {
         contestOf: hasRivals ? (lane) => this.#contests.of(lane, rivalsOf) : undefined,
         reserve: (run, pool) => {
           const room = reserve(run, pool);
+          if (room !== "no-slot" && room !== "pass") this.#contests.decided(run[0].lane);
           if (typeof room === "string") return room;
-          this.#contests.won(run[0].lane);
           for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);
           return room.count;
         },

@@ -94,7 +94,7 @@ Deno.test("at-most-once jobs that wait for a sandbox say so, and hold up no othe
   const once = { ...due("once"), lane: "job/default%40noop%2Bonce" };
   assert.equal(match([once, { ...ENTRY, lane: "job/default%40noop" }]), 1);
   assert.equal(dispatcher.startOf(once.id), undefined);
-  assert.deepEqual(dispatcher.causeOf(once.lane), { kind: "sandbox", shortage: "all are in use" });
+  assert.deepEqual(dispatcher.causeOf(once.lane), { kind: "shortage", shortage: "all are in use" });
 });
 
 Deno.test("after another node has refused its attempt, a job may start again at once (dispatch.X6)", async () => {

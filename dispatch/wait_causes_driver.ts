@@ -15,7 +15,7 @@ const OWNER_WAIT = { deadlineMs: 250 } as const;
 export type WaitCause =
   /** A limit is reached, or all slots of the nodes, or of the workers, are busy. */
   | { readonly kind: Refusal | "slot" | "worker" }
-  | { readonly kind: "sandbox"; readonly shortage: string }
+  | { readonly kind: "shortage"; readonly shortage: string }
   /** It is a suspect, of which one worker runs only so many at once. */
   | { readonly kind: "suspect"; readonly groupSize: number };
 

@@ -139,7 +139,9 @@ export class Matcher {
   /** As in `DueActors`. */
   reconsider(): boolean {
     if (this.#yielded.length === 0) return false;
-    for (const node of this.#yielded.splice(0)) this.#unblock(node);
+    for (const node of this.#yielded.splice(0)) {
+      if (node instanceof KeyNode || !this.#blockedQueues.has(node)) this.#unblock(node);
+    }
     return true;
   }
 
@@ -221,8 +223,9 @@ export class Matcher {
   }
 
   #block(node: KeyNode | QueueNode): void {
-    if (node instanceof KeyNode) this.#blockedKeys.add(setAside(node));
-    else this.#blockedQueues.add(setAside(node));
+    if (node instanceof KeyNode) return void this.#blockedKeys.add(setAside(node));
+    // In all pools: one that stayed open would get the next room without a contest.
+    for (const queue of this.#queues.get(node.name)!) this.#blockedQueues.add(setAside(queue));
   }
 
   #unblock(node: KeyNode | QueueNode): void {

@@ -113,3 +113,15 @@ Deno.test("room under a limit is left to a rival whose job is before one's own (
     assert.deepEqual(ask("x", "y"), ["a x k"]);
   }
 });
+
+Deno.test("a queue's limit blocks it in all pools, so that none passes a better job of another (wakeups.L2)", () => {
+  const { matcher, add, take } = setup();
+  add("a y k", { rank: 9 });
+  add("a x k");
+  take("x", { contest: { scope: "queue", rivals: ["y"] } });
+  take("y", { refuse: () => "no-queue" });
+  matcher.reconsider();
+  assert.deepEqual(take("x"), []);
+  matcher.unblock("job/a");
+  assert.deepEqual(take("xy", { count: 2 }), ["a y k", "a x k"]);
+});

@@ -76,7 +76,7 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
   const cause = context.causeOf?.(laneOfJob(job));
-  const isShown = cause?.kind === "sandbox" || nowMs - job.runAtMs > SLOT_WAIT_SHOWN_MS;
+  const isShown = cause?.kind === "shortage" || nowMs - job.runAtMs > SLOT_WAIT_SHOWN_MS;
   return cause !== undefined && isShown ? reasonOf(cause, job, queues) : null;
 }
 
@@ -115,7 +115,7 @@ function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): 
       return { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" };
     case "worker":
       return { reason: "no-free-slot", detail: "every worker that has its handler is busy" };
-    case "sandbox":
+    case "shortage":
       return { reason: "no-free-slot", detail: cause.shortage };
     case "suspect": {
       const room = cause.groupSize === 1

@@ -33,6 +33,11 @@ Deno.test("jobs wait for room for their histories without a slot, an attempt or 
   jobs.push(await submit("blue", "blue"));
   await node.pass("20s");
   assert.deepEqual(running, ["red", "red", "red", "blue"]);
+  const waiting = (await Promise.all(jobs.map((job) => job.get()))).flatMap((job) =>
+    job.waiting ?? []
+  );
+  assert.equal(waiting.length, 7);
+  for (const why of waiting) assert.match(JSON.stringify(why), /no-free-slot.*memoryBudgetMiB/);
 
   const small = await node.client.submit("light", null, { queue: "red.0" });
   await node.pass("2s");
