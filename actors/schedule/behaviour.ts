@@ -85,10 +85,13 @@ function receive(
         return turn.step();
       }
       return decided(turn, { looked: false });
-    case "looked":
+    case "looked": {
       turn.over(message.over);
       turn.count(message);
-      return decided(turn, { looked: true });
+      // A late answer to an earlier look says nothing of the jobs that were made since.
+      const asked = new Set(message.asked ?? state.open);
+      return decided(turn, { looked: state.open.every((id) => asked.has(id)) });
+    }
     case "reindex":
       return { state: { ...state }, effects: [] };
     case "resume":

@@ -233,3 +233,14 @@ Deno.test("a fire that exceeds a quota is recorded after a count, and the next o
   assert.deepEqual(hosted.decisions, ["1 fired", "2 over-quota", "3 fired"]);
   assert.deepEqual([hosted.jobs, hosted.state.fired], [[jobAt(1), jobAt(3)], 2]);
 });
+
+Deno.test("a late answer about an earlier run doesn't make a schedule skip its next fire", () => {
+  const hosted = new HostedSchedule(specOf({ overlap: "skip" }));
+  hosted.wake();
+  hosted.wake();
+  look(hosted);
+  hosted.wake();
+  hosted.tell({ kind: "looked", asked: [jobAt(1)], over: [jobAt(1)] });
+  look(hosted);
+  assert.deepEqual(hosted.decisions, ["1 fired", "2 fired", "3 fired"]);
+});

@@ -9,8 +9,8 @@ import type { ScheduleSpec } from "./spec.ts";
 export type ScheduleMessage =
   /** Its time has come; it may be slightly early. */
   | { readonly kind: "wake" }
-  /** These of its jobs have ended, or are missing: the answer to `look`. */
-  | ({ readonly kind: "looked" } & RunEnds)
+  /** These of its jobs have ended, or are missing: the answer to a `look` at `asked`, by default all. */
+  | ({ readonly kind: "looked"; readonly asked?: readonly string[] } & RunEnds)
   /** One of its jobs has ended. */
   | { readonly kind: "job-over"; readonly jobId: string }
   /** An earlier version has indexed it in another way. */

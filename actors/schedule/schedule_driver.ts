@@ -103,6 +103,7 @@ export class ScheduleDriver {
         jobs.filter(({ snapshot }) => is(snapshot)).map(({ id }) => id);
       this.options.send(schedule.id, {
         kind: "looked",
+        asked: jobIds,
         over: idsOf((job) => isOverFor(job, whose)), // (schedule.D6)
         failed: idsOf((job) => endFor(job, whose) === "failed"),
         completed: idsOf((job) => endFor(job, whose) === "completed"),
