@@ -282,8 +282,6 @@ export class SimProcess {
       if (!this.life.cross()) return;
       if (effect.kind === "run" && effect.boot === this.boot && effect.worker === undefined) {
         this.#starting(effect.order.key, snapshot.index.lane);
-      } else if (effect.kind === "abort" && effect.reason === "cancelled") {
-        this.#endUnordered(effect.key.token, { kind: "cancelled" });
       }
       jobs.perform?.(effect, snapshot);
     };
@@ -292,7 +290,7 @@ export class SimProcess {
     return { ...jobs, behaviour, perform, admission: this.#gate() };
   }
 
-  /** Other processes' attempts begin here without an effect. */
+  /** Other processes' attempts begin here, and are cancelled, without an effect. */
   #observeGuests(): void {
     const begin = this.#attempts.begin.bind(this.#attempts);
     this.#attempts.begin = (dispatch, execution) => {
@@ -300,6 +298,11 @@ export class SimProcess {
       const isGuest = execution.supervisor === undefined && !this.#preparing.has(key.token);
       if (isGuest) this.#starting(key, lane);
       begin(dispatch, execution);
+    };
+    const abort = this.#attempts.abort.bind(this.#attempts);
+    this.#attempts.abort = (token, reason = "cancelled") => {
+      if (reason === "cancelled") this.#endUnordered(token, { kind: "cancelled" });
+      abort(token, reason);
     };
   }
 
