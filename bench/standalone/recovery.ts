@@ -7,7 +7,7 @@
 import type { NodeName } from "../../runtime/ids.ts";
 import { placement } from "../../runtime/ring/placement.ts";
 import { concurrency, rates } from "../../tests/scenarios/limits.ts";
-import { failover } from "../../tests/scenarios/failover.ts";
+import { failover, type FailoverTimes } from "../../tests/scenarios/failover.ts";
 import { hostile } from "../../tests/scenarios/hostile.ts";
 import { moves } from "../../tests/scenarios/moves.ts";
 import { outage } from "../../tests/scenarios/outage.ts";
@@ -21,63 +21,65 @@ import { buildsOf, CHECKOUT, useInScenarios } from "../application/project.ts";
 import { run } from "../harness/command.ts";
 import type { BenchOptions } from "../options.ts";
 import { describe, describeRatio, table } from "../report.ts";
-import { median, summarize } from "../stats.ts";
+import { summarize } from "../stats.ts";
 
 /** In a comparison of builds. Two kills fall on different moments between the renewals of a session. */
-const FAULTS_PER_TURN = 2;
+const KILLS_PER_TURN = 2;
 
 interface Row {
   readonly what: string;
   readonly result: string;
   readonly target: string;
-  /** The figure by which builds are compared, if there is one. */
-  readonly ms: number | undefined;
 }
 
-/** Runs all scenarios, with `pairs` faults each, or in as many turns with `--against`. Returns a Markdown table. */
+/** Runs all scenarios, with `pairs` faults each; with `--against`, as many turns of the failover. Returns a Markdown table. */
 export async function measureRecovery(options: BenchOptions): Promise<string[]> {
-  if (options.against !== undefined) return await compareRecovery(options);
+  if (options.against !== undefined) return await compareFailover(options);
   const rows = await runScenarios(options.pairs);
   return table(["what", "result", "target"], rows.map((row) => [row.what, row.result, row.target]));
 }
 
-async function compareRecovery(options: BenchOptions): Promise<string[]> {
-  const sides = buildsOf(options).map((build) => ({ build, runs: [] as Row[][] }));
+/** A turn counts with the mean of its kills: the first one, among new processes, is the slower. */
+async function compareFailover(options: BenchOptions): Promise<string[]> {
+  const sides = buildsOf(options).map((build) => ({ build, runs: [] as FailoverTimes[] }));
   for (let pair = 1; pair <= options.pairs; pair++) {
     for (const { build, runs } of sides) {
-      console.error(`recovery ${pair}/${options.pairs}${build.suffix}`);
       await useInScenarios(build);
-      runs.push((await runScenarios(FAULTS_PER_TURN)).filter(({ ms }) => ms !== undefined));
+      runs.push(await killNodes(KILLS_PER_TURN));
+      console.error(`failover ${pair}/${options.pairs}${build.suffix}: ${runs.at(-1)!.restartsMs}`);
     }
   }
   await useInScenarios(CHECKOUT);
-  return table(
-    ["ms; for lags, their p99", "this checkout", `${options.against}`, `÷ ${options.against}`],
-    sides[0]!.runs[0]!.map(({ what }, at) => {
-      const [now = [], old = []] = sides.map(({ runs }) => runs.map((rows) => rows[at]!.ms!));
-      return [what, describe(summarize(now)), describe(summarize(old)), describeRatio(now, old)];
-    }),
-  );
+  const row = (what: string, msOf: (run: FailoverTimes) => number) => {
+    const [now = [], old = []] = sides.map(({ runs }) => runs.map(msOf));
+    return [what, describe(summarize(now)), describe(summarize(old)), describeRatio(now, old)];
+  };
+  return table(["ms", "this checkout", `${options.against}`, `÷ ${options.against}`], [
+    row(
+      "until a killed node's jobs run again",
+      ({ restartsMs }) => restartsMs.reduce((sum, ms) => sum + ms) / KILLS_PER_TURN,
+    ),
+    row("lag of other nodes' jobs at p99", ({ othersLagsMs }) => percentile(othersLagsMs, 0.99)),
+  ]);
+}
+
+function killNodes(kills: number): Promise<FailoverTimes> {
+  return failover({ kills, backlog: 1_800 * kills, backlogJobMs: 250, doomed: 100 });
 }
 
 async function runScenarios(pairs: number): Promise<Row[]> {
   const rows: Row[] = [];
-  const row = (what: string, result: string, target: string, ms?: number) => {
-    rows.push({ what, result, target, ms });
+  const row = (what: string, result: string, target: string) => {
+    rows.push({ what, result, target });
     console.error(`${what}: ${result}`);
   };
   const timesRow = (what: string, ms: readonly number[], target: string) =>
-    row(what, times(ms), target, median(ms));
+    row(what, times(ms), target);
   const lagsRow = (what: string, ms: readonly number[], target: string) =>
-    row(what, lagText(ms), target, percentile(ms, 0.99));
+    row(what, lagText(ms), target);
   const ready = await startTimes(pairs);
   timesRow("a node is ready, packages cached", ready, "≤ 2 s");
-  const death = await failover({
-    kills: pairs,
-    backlog: 1_800 * pairs,
-    backlogJobMs: 250,
-    doomed: 100,
-  });
+  const death = await killNodes(pairs);
   timesRow(
     "a node of three killed: its 100 running jobs run again",
     death.restartsMs,
