@@ -454,6 +454,8 @@ export class LocalPermits {
   /** (limiter.PB5) */
   #keepNextStart({ name, starts, isAwaited }: LocalLimit, nowMs: number): void {
     const nextMs = starts?.nextMs ?? nowMs;
+    // The time that was noted at a refusal is wrong if a start has been returned since.
+    this.#nextStarts.delete(name);
     if (nextMs <= nowMs || !isAwaited && this.#nextStarts.size >= NEXT_STARTS_MAX) return;
     // By chance a little early: otherwise the node nearest to the limiter would get every start.
     const leadMs = (fnv1a(`${name} ${nextMs} ${this.#turn}`) >>> 0) % RATE_LEAD_MS;

@@ -299,3 +299,14 @@ Deno.test("returned permits are reported until the limiter has confirmed it, and
   pass(200);
   assert.deepEqual([permits.size, permits.claims(clock.nowMs)], [0, []]);
 });
+
+Deno.test("a key whose start was returned doesn't wait for the later one that it was told of (limiter.PB5)", () => {
+  const perKey = { concurrency: null, rate: { limit: 1, perMs: 3_600_000 } };
+  const { permits, admit, granted, pass, clock } = setup({ perKey });
+  admit(KEY);
+  granted({ nextInMs: 3_600_000 });
+  permits.called(LINE, ["k"], clock.nowMs);
+  assert.deepEqual(granted({ nextInMs: 0 }).opened, [KEY]);
+  pass(5_000);
+  assert.equal(admit(KEY), "claiming");
+});
