@@ -89,8 +89,9 @@ function receive(
       turn.over(message.over);
       turn.count(message);
       // A late answer to an earlier look says nothing of the jobs that were made since.
-      const asked = new Set(message.asked ?? state.open);
-      return decided(turn, { looked: state.open.every((id) => asked.has(id)) });
+      const { unsettled } = turn;
+      const asked = new Set(message.asked ?? unsettled);
+      return decided(turn, { looked: unsettled.every((id) => asked.has(id)) });
     }
     case "reindex":
       return { state: { ...state }, effects: [] };

@@ -88,6 +88,12 @@ export class ScheduleTransition {
     return state === "active" && streak.running.length > 0 && this.#coming.fires(this.#armed);
   }
 
+  /** The jobs of which it doesn't know whether they have ended, or how. */
+  get unsettled(): ScheduleState["open"] {
+    const { open, streak = NO_STREAK } = this.#state;
+    return [...new Set([...open, ...streak.running])];
+  }
+
   /** Replaces fields of the state. */
   set(patch: Partial<Omit<ScheduleState, "spec">>): void {
     this.#state = { ...this.#state, ...patch };
@@ -108,9 +114,7 @@ export class ScheduleTransition {
 
   /** Requests a check of which jobs have ended, and how, and of quotas. */
   check(): void {
-    const { open, streak = NO_STREAK } = this.#state;
-    const jobIds = [...new Set([...open, ...streak.running])];
-    this.#effects.push({ kind: "look", jobIds, quotas: this.#isHeld });
+    this.#effects.push({ kind: "look", jobIds: this.unsettled, quotas: this.#isHeld });
   }
 
   /** Counts runs that ended; after too many failures in a row it raises an alert, or pauses (schedule.H7). */
