@@ -8,8 +8,9 @@
  * Invariant: dispatch.CT1. Room under a limit waits for another runner for `YIELD_MS` at most.
  * @module
  */
+import type { LimitReached } from "../actors/limiter/local/admission.ts";
 import type { Clock } from "../runtime/clock.ts";
-import { baseLane, laneWithoutKey } from "../runtime/snapshot.ts";
+import { baseLane, hasKey, laneWithoutKey } from "../runtime/snapshot.ts";
 import type { Contest } from "../runtime/wakeups/wake_admission.ts";
 import type { Slots } from "./slots.ts";
 import { YIELD_MS } from "./workers/limits.ts";
@@ -48,8 +49,15 @@ export class Contests {
     return { rivals, scope, yielded: () => this.#yielded(name) };
   }
 
-  /** A job of this lane has got the room, or found it gone. So it hasn't waited in vain. */
-  decided(lane: string): void {
+  /** The room under that limit of the lane has gone, so it hasn't waited in vain. */
+  refused(lane: string, limit: LimitReached): void {
+    const base = baseLane(lane);
+    if (hasKey(base)) this.#sinceMs.delete(base);
+    if (limit === "no-queue") this.#sinceMs.delete(laneWithoutKey(base));
+  }
+
+  /** A job of this lane has got room. */
+  won(lane: string): void {
     if (this.#sinceMs.size === 0) return;
     const base = baseLane(lane);
     const line = laneWithoutKey(base);

@@ -20,7 +20,7 @@ import type { ExecutorPlace, JobEffect, RunEffect, StartMessage } from "../actor
 import type { RemoteWorkers } from "./workers/remote_workers_driver.ts";
 import { Contests } from "./contests_driver.ts";
 import { NodeRunner, type NodeRunnerOptions } from "./node_runner_driver.ts";
-import { PeerRunner, type PeerRunnerOptions } from "./peer_runner_driver.ts";
+import { isPeerPool, PeerRunner, type PeerRunnerOptions } from "./peer_runner_driver.ts";
 import type { Matching, Reservation, Runner } from "./runner.ts";
 import type { WaitCause } from "./wait_causes_driver.ts";
 
@@ -189,10 +189,12 @@ export class Dispatcher implements WakeAdmission {
         pools,
         count,
         contestOf: hasRivals ? (lane) => this.#contests.of(lane, rivalsOf) : undefined,
+        sharesLimits: (pool) => !isPeerPool(pool),
         reserve: (run, pool) => {
           const room = reserve(run, pool);
-          if (room !== "no-slot" && room !== "pass") this.#contests.decided(run[0].lane);
+          if (room === "no-lane" || room === "no-queue") this.#contests.refused(run[0].lane, room);
           if (typeof room === "string") return room;
+          this.#contests.won(run[0].lane);
           for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);
           return room.count;
         },

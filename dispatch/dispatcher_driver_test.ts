@@ -155,3 +155,14 @@ Deno.test("an offered job takes the slot that was reserved for it, or gives it b
     assert.deepEqual([slots.running, slots.taken], starts ? [1, 2] : [0, 1]);
   }
 });
+
+Deno.test("a queue that is at its limit here still offers jobs whose handler only another node has (dispatch.HL1)", () => {
+  const { dispatcher, match, fromPeer, peers, slots } = setup({ isInCluster: true });
+  dispatcher.here.join({ run() {}, abort() {}, knows: (name) => name !== "added" });
+  peers.push(PEER);
+  fromPeer("handlers/names", { version: 1, value: { added: true } });
+  slots.limit(ENTRY.lane, { paused: false, concurrency: 1 });
+  const added = { ...due("added"), lane: "job/default%40added" };
+  assert.equal(match([due("a"), due("b"), added]), 2);
+  assert.deepEqual(dispatcher.startOf(added.id)?.executor, PLACE);
+});

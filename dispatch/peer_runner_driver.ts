@@ -102,6 +102,11 @@ export interface PeerRunnerOptions {
     | undefined;
 }
 
+/** The limits of such a pool's jobs are applied by the nodes that run them (dispatch.HL1). */
+export function isPeerPool(name: string): boolean {
+  return name.startsWith(POOL);
+}
+
 /** One per node of a cluster. */
 export class PeerRunner implements Runner {
   readonly handlers: PeerHandlers;
@@ -139,7 +144,7 @@ export class PeerRunner implements Runner {
 
   /** Takes jobs that this node has no slot or no handler for. */
   match(due: Matching): void {
-    const pools = due.pools().filter((name) => name.startsWith(POOL));
+    const pools = due.pools().filter(isPeerPool);
     for (const { name, mayMove } of this.#options.here.poolsIn(due, { withSlots: false })) {
       if (mayMove) pools.push(name);
     }

@@ -155,7 +155,7 @@ export class Matcher {
   }
 
   /** Offers the next actors to `take`, until it has `count` or there are no more. */
-  match({ pools: names, count, take, contestOf, perSecond }: MatchRequest): void {
+  match({ pools: names, count, take, contestOf, sharesLimits, perSecond }: MatchRequest): void {
     let pools = this.#poolsNamed(names);
     const passed: LaneNode[] = [];
     for (let left = count; left > 0 && passed.length < PASSES_MAX;) {
@@ -185,7 +185,8 @@ export class Matcher {
         if (taken > 0) this.#endTurn(key, { pools: all, ofQueue: taken >= turn });
       } else if (taken === "no-slot") pools = pools.filter((other) => other !== pool);
       else if (taken === "pass") passed.push(this.#remove(lane));
-      else this.#block(taken === "no-queue" ? queue : key);
+      else if (taken === "no-lane") this.#blockedKeys.add(setAside(key));
+      else this.#blockQueue(queue, sharesLimits);
     }
     for (const lane of passed) this.#restore(lane, lane.key.queue.pool.name);
   }
@@ -222,10 +223,13 @@ export class Matcher {
     yielded();
   }
 
-  #block(node: KeyNode | QueueNode): void {
-    if (node instanceof KeyNode) return void this.#blockedKeys.add(setAside(node));
-    // In all pools: one that stayed open would get the next room without a contest.
-    for (const queue of this.#queues.get(node.name)!) this.#blockedQueues.add(setAside(queue));
+  /** In other pools too: one that stayed open would get the next room without a contest. */
+  #blockQueue(refused: QueueNode, sharesLimits: Demand["sharesLimits"]): void {
+    for (const queue of this.#queues.get(refused.name)!) {
+      if (queue === refused || sharesLimits?.(queue.pool.name)) {
+        this.#blockedQueues.add(setAside(queue));
+      }
+    }
   }
 
   #unblock(node: KeyNode | QueueNode): void {

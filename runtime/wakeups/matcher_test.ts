@@ -39,6 +39,7 @@ function setup() {
       pools: [...pools],
       count,
       perSecond: 0,
+      sharesLimits: () => true,
       contestOf: () => contest && { ...contest, yielded: () => {} },
       take: (lane) => refuse?.(lane) ?? (taken.push(lanes.get(lane)!.shift()!.id), tell(lane), 1),
     });

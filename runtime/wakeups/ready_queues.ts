@@ -235,11 +235,12 @@ export class ReadyQueues<Entry extends DueEntry> {
       pools: () => matcher.pools(),
       sizeOf: (pool) => matcher.sizeOf(pool),
       reconsider: () => matcher.reconsider(),
-      take: ({ pools, count, contestOf, reserve }) =>
+      take: ({ pools, count, contestOf, sharesLimits, reserve }) =>
         matcher.match({
           pools,
           count,
           contestOf,
+          sharesLimits,
           perSecond,
           take: (name, { most, pool }) =>
             this.#take(this.#lanes.get(name)!, { most, options }, (run) => reserve(run, pool)),

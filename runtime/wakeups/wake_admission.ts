@@ -40,6 +40,8 @@ export interface Demand {
   /** Reserves capacity for the first actors of `run`, and returns for how many; it is asked again about the others. */
   readonly reserve: (run: Run, pool: string) => number | NoRoom;
   readonly contestOf?: ((lane: string) => Contest | undefined) | undefined;
+  /** Tells whether a `no-queue` holds for that pool, too; absent: for no other. */
+  readonly sharesLimits?: ((pool: string) => boolean) | undefined;
 }
 
 /** The due actors of a node (matcher.ts). */
