@@ -51,6 +51,7 @@ export class Contests {
 
   /** The room under that limit of the lane has gone, so it hasn't waited in vain. */
   refused(lane: string, limit: LimitReached): void {
+    if (this.#sinceMs.size === 0) return;
     const base = baseLane(lane);
     if (hasKey(base)) this.#sinceMs.delete(base);
     if (limit === "no-queue") this.#sinceMs.delete(laneWithoutKey(base));

@@ -20,11 +20,17 @@ import { lagText, percentile } from "../../tests/support/start_lag_probe.ts";
 import { buildsOf, CHECKOUT, useInScenarios } from "../application/project.ts";
 import { run } from "../harness/command.ts";
 import type { BenchOptions } from "../options.ts";
-import { describe, describeRatio, table } from "../report.ts";
-import { summarize } from "../stats.ts";
+import { type Figures, figureTable, table } from "../report.ts";
 
 /** In a comparison of builds. Two kills fall on different moments between the renewals of a session. */
 const KILLS_PER_TURN = 2;
+
+/** A turn counts with the mean of its kills: the first one, among new processes, is the slower. */
+const FAILOVER_FIGURES: Figures<FailoverTimes> = {
+  "ms until a killed node's jobs run again": ({ restartsMs }) =>
+    restartsMs.reduce((sum, ms) => sum + ms) / KILLS_PER_TURN,
+  "lag of other nodes' jobs at p99": ({ othersLagsMs }) => percentile(othersLagsMs, 0.99),
+};
 
 interface Row {
   readonly what: string;
@@ -39,9 +45,12 @@ export async function measureRecovery(options: BenchOptions): Promise<string[]> 
   return table(["what", "result", "target"], rows.map((row) => [row.what, row.result, row.target]));
 }
 
-/** A turn counts with the mean of its kills: the first one, among new processes, is the slower. */
 async function compareFailover(options: BenchOptions): Promise<string[]> {
-  const sides = buildsOf(options).map((build) => ({ build, runs: [] as FailoverTimes[] }));
+  const sides = buildsOf(options).map((build) => ({
+    title: `Orrery${build.suffix}`,
+    build,
+    runs: [] as FailoverTimes[],
+  }));
   for (let pair = 1; pair <= options.pairs; pair++) {
     for (const { build, runs } of sides) {
       await useInScenarios(build);
@@ -50,17 +59,7 @@ async function compareFailover(options: BenchOptions): Promise<string[]> {
     }
   }
   await useInScenarios(CHECKOUT);
-  const row = (what: string, msOf: (run: FailoverTimes) => number) => {
-    const [now = [], old = []] = sides.map(({ runs }) => runs.map(msOf));
-    return [what, describe(summarize(now)), describe(summarize(old)), describeRatio(now, old)];
-  };
-  return table(["ms", "this checkout", `${options.against}`, `÷ ${options.against}`], [
-    row(
-      "until a killed node's jobs run again",
-      ({ restartsMs }) => restartsMs.reduce((sum, ms) => sum + ms) / KILLS_PER_TURN,
-    ),
-    row("lag of other nodes' jobs at p99", ({ othersLagsMs }) => percentile(othersLagsMs, 0.99)),
-  ]);
+  return figureTable(FAILOVER_FIGURES, sides, [[sides[0], sides[1]]]);
 }
 
 function killNodes(kills: number): Promise<FailoverTimes> {
@@ -73,32 +72,24 @@ async function runScenarios(pairs: number): Promise<Row[]> {
     rows.push({ what, result, target });
     console.error(`${what}: ${result}`);
   };
-  const timesRow = (what: string, ms: readonly number[], target: string) =>
-    row(what, times(ms), target);
-  const lagsRow = (what: string, ms: readonly number[], target: string) =>
-    row(what, lagText(ms), target);
   const ready = await startTimes(pairs);
-  timesRow("a node is ready, packages cached", ready, "≤ 2 s");
+  row("a node is ready, packages cached", times(ready), "≤ 2 s");
   const death = await killNodes(pairs);
-  timesRow(
+  row(
     "a node of three killed: its 100 running jobs run again",
-    death.restartsMs,
+    times(death.restartsMs),
     "median ≤ 3 s, all ≤ 5 s",
   );
-  lagsRow("jobs of other nodes meanwhile", death.othersLagsMs, "≤ 1 s");
+  row("jobs of other nodes meanwhile", lagText(death.othersLagsMs), "≤ 1 s");
   const { moved, lagsMs } = await moves({ rounds: pairs, paceMs: 80 });
-  lagsRow("a fourth node joins, drains; all restart", lagsMs, "p99 ≤ 500 ms");
+  row("a fourth node joins, drains; all restart", lagText(lagsMs), "p99 ≤ 500 ms");
   row("shards that each join or drain moves", `at most ${Math.max(...moved)} of 256`, "≤ 70");
-  timesRow(
-    "Redis killed for 5 s: jobs accepted again",
-    await outageTimes(pairs),
-    "≤ 5 s",
-  );
+  row("Redis killed for 5 s: jobs accepted again", times(await outageTimes(pairs)), "≤ 5 s");
   {
     await using limited = await ledgerCluster();
-    timesRow(
+    row(
       "a node killed: as many of a key run as may",
-      await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs }),
+      times(await concurrency(limited, { kills: pairs, jobs: 1_600 * pairs })),
       "≤ 5 s",
     );
     for (const { per, error } of await rates(limited, 12 * pairs)) {
@@ -110,13 +101,13 @@ async function runScenarios(pairs: number): Promise<Row[]> {
     }
   }
   row("4,096 shards are placed on 50 nodes", `${placementMs().toFixed(0)} ms`, "≤ 100 ms");
-  timesRow(
+  row(
     "a key revoked under load: refused by all of three nodes",
-    await revocationTimes(pairs),
+    times(await revocationTimes(pairs)),
     "≤ 1 s",
   );
   const { ticks } = await hostile(pairs);
-  lagsRow("small jobs beside handlers that loop and leak", ticks, "p99 ≤ 50 ms");
+  row("small jobs beside handlers that loop and leak", lagText(ticks), "p99 ≤ 50 ms");
   return rows;
 }
 
