@@ -36,9 +36,18 @@ Deno.test("the command line understands the commands in the manual's code blocks
     .filter(({ line }) => !Object.hasOwn(START_COMMANDS, line.split(" ")[0]!))
     .filter(({ line }) => !line.startsWith("worker:"));
   assert.ok(examples.length > 40);
-  const refused = examples.flatMap(({ path, line }) => {
-    const plan = planCommand(commandsOf(line)[0]!, MANUAL_URL, readText);
-    return plan.kind === "usage" && plan.problem !== null ? [`${path}: ${plan.problem}`] : [];
-  });
-  assert.deepEqual(refused, []);
+  const { now } = Date;
+  try {
+    // An example must work on any day, early and late.
+    for (let hours = 0; hours < 7 * 24; hours += 8) {
+      Date.now = () => new Date(2027, 1, 1, hours).getTime();
+      const refused = examples.flatMap(({ path, line }) => {
+        const plan = planCommand(commandsOf(line)[0]!, MANUAL_URL, readText);
+        return plan.kind === "usage" && plan.problem !== null ? [`${path}: ${plan.problem}`] : [];
+      });
+      assert.deepEqual(refused, []);
+    }
+  } finally {
+    Date.now = now;
+  }
 });
