@@ -20,6 +20,8 @@ export interface ErrorReport {
   readonly bases?: readonly string[];
 }
 
+/** The name of the error that holds a job. If an operator may accept the change, `details.change` names it. */
+export const REPLAY_MISMATCH = "ReplayMismatchError";
 /** Longest error message or stack; the rest is cut. */
 export const ERROR_CHARS_MAX = 8_192;
 /** Names of base classes in one error; the rest is dropped. */

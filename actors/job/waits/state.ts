@@ -122,6 +122,10 @@ export interface JobWaits {
   readonly redoneAtMs?: number | undefined;
   /** The ids of the waits whose outcomes a retry has discarded, until they begin again. */
   readonly dropped?: readonly string[] | undefined;
+  /** Since when its replays haven't fitted its history. */
+  readonly heldSinceMs?: number | undefined;
+  /** The changes of its code that an operator has accepted, as their mismatches have named them. */
+  readonly accepted?: readonly string[] | undefined;
   /** It keeps its checkpoint for good. */
   readonly checkpointFinal?: true | undefined;
   /** Its handler can only wait, and has received every outcome. The next one makes the job due. */
