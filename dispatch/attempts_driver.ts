@@ -28,7 +28,12 @@ import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Mutable } from "../runtime/mutable.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, untilUpgrade } from "../actors/job/attempt/postponement.ts";
-import { REVISION, type WaitAnswer, type WaitRequest } from "../actors/job/attempt/waits.ts";
+import {
+  LATEST_REVISION,
+  REVISION,
+  type WaitAnswer,
+  type WaitRequest,
+} from "../actors/job/attempt/waits.ts";
 import type {
   AttemptKey,
   AttemptOrder,
@@ -89,6 +94,8 @@ export interface AttemptsOptions {
   readonly whyNoWaits?: (() => string | null) | undefined;
   /** False while a node doesn't know the worker protocol's present revision; absent: never. */
   readonly hasRevision?: (() => boolean) | undefined;
+  /** The same for its latest revision. */
+  readonly hasLatestRevision?: (() => boolean) | undefined;
   readonly log: (
     level: "warn" | "error",
     message: string,
@@ -426,7 +433,9 @@ export class Attempts implements AttemptReports {
   }
 
   #revision(): AttemptOrder["revision"] {
-    return this.#options.hasRevision?.() === false ? undefined : REVISION;
+    const { hasRevision, hasLatestRevision } = this.#options;
+    if (hasRevision?.() === false) return undefined;
+    return hasLatestRevision?.() === false ? REVISION : LATEST_REVISION;
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {

@@ -126,6 +126,8 @@ export function readHistory(
     resumeAt: positionAfter(summary.seen),
     signals: summary.signals,
     ...(emptyBelow !== undefined && { emptyBelow }),
+    ...(summary.cursors && { cursors: summary.cursors }),
+    ...(summary.accepted && { accepted: summary.accepted }),
   };
   return { steps: withRerun(steps, summary.rerun), waits };
 }

@@ -55,6 +55,10 @@ export class WaitRequests {
         return await this.#report(request);
       case "items":
         return await this.#storeItems(request);
+      case "cursor": {
+        const { kind, name, turn, value } = request;
+        return refusalIn(await ask({ kind, token, cursor: { name, turn, value } })) ?? {};
+      }
       case "undo": {
         const { name, turn, try: tries = 1, child } = request;
         invariant(child !== undefined, "the node reads an undo before it reaches the job");

@@ -21,7 +21,7 @@ import type { Claimant } from "../runtime/store/port.ts";
 export interface ActorsOptions
   extends
     Omit<FeatureNode, "partsOf" | "isForWorkers">,
-    Pick<AttemptsOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision">,
+    Pick<AttemptsOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasLatestRevision">,
     Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch"> {
   readonly claimant: Claimant;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */

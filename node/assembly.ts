@@ -120,6 +120,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     mayEndWithLog: () => versions.allows("end-with-log"),
     whyNoWaits: () => versions.refusal("waits")?.message ?? null,
     hasRevision: () => versions.allows("workflows-2"),
+    hasLatestRevision: () => versions.allows("workflows-3"),
   });
   const { features, workers, permits, isForWorkers } = actors;
   applyQueues(queues, config, { slots, permits, system, alone: nodes.isAlone });

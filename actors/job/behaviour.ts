@@ -43,6 +43,7 @@ import type { JobState } from "./state.ts";
 import { lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
+import { storeCursor } from "./waits/cursors.ts";
 import { BY_PARENT, withChildNews } from "./waits/outbox.ts";
 import { receiveSignal, withUnreadLogged } from "./waits/signals.ts";
 import { isUndoing } from "./waits/state.ts";
@@ -199,6 +200,8 @@ function receive(
       return reportWaits(job, message, context);
     case "items":
       return storeItems(job, message, context);
+    case "cursor":
+      return storeCursor(job, message);
     case "undoable":
       return storeUndo(job, message, context);
     case "undo-next":

@@ -5,7 +5,7 @@
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { Submission } from "./submitting/submission.ts";
-import type { StepTry, WaitReport } from "./attempt/waits.ts";
+import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
 import type { JobChanges, JobSpec } from "./spec.ts";
 import type { AssignedWorker, JobState, JobStateName } from "./state.ts";
@@ -76,6 +76,8 @@ type JobOrder =
     /** Why the storage quota has no room for it; absent: it has. */
     readonly noRoom?: string | undefined;
   }
+  /** The attempt `token` saves the cursor of a step. */
+  | { readonly kind: "cursor"; readonly token: string; readonly cursor: StepCursor }
   /** The attempt `token` is about to store a step that the job `child` undoes. */
   | {
     readonly kind: "undoable";

@@ -5,6 +5,7 @@
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
 import {
+  CURSOR_CHARS_MAX,
   FAN_OUT_CONCURRENCY,
   FAN_OUT_ITEMS_MAX,
   FAN_OUT_PAGES_MAX,
@@ -31,6 +32,9 @@ const PAYLOADS_CHARS_MAX = WAIT_PAYLOAD_CHARS_MAX + PAYLOAD_BYTES_MAX;
 export function isWaitRequest(value: unknown): value is WaitRequest {
   const request = fieldsOf(value);
   if (request.kind === "wait") return isWaitReport(value);
+  if (request.kind === "cursor") {
+    return isKey(request) && isText(request.value, CURSOR_CHARS_MAX.each);
+  }
   if (request.kind === "undo") {
     return isKey(request) && isWhole(request.try ?? 1, 1, JOURNAL_LINES_MAX) &&
       isChildCall(request);
@@ -60,7 +64,7 @@ function isNewWait(value: unknown): boolean {
   const { kind, check, delayMs, untilMs, signal } = wait;
   if (!isKey(wait) || check !== undefined && !isText(check, WAIT_NAME_CHARS_MAX)) return false;
   if (kind === "call" || kind === "each") {
-    return isChildCall(wait) &&
+    return isChildCall(wait) && isText(wait.undo ?? "", SUBMIT_REQUEST_CHARS_MAX) &&
       (kind === "call" ? typeof wait.detached === "boolean" : (
         isWhole(wait.total, 0, FAN_OUT_ITEMS_MAX) &&
         isWhole(wait.concurrency, 1, FAN_OUT_CONCURRENCY.max)

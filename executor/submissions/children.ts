@@ -17,7 +17,9 @@ const INDEX_CHARS = 7;
 /** `report` with the jobs of its new calls. Throws a `SubmissionRefused`. */
 export function withChildren(report: WaitReport, read: ReadCall): WaitReport {
   const begin = report.begin.map((wait): NewWait =>
-    wait.kind === "call" || wait.kind === "each" && wait.total > 0
+    wait.kind === "call"
+      ? { ...wait, undoJob: undoJobOf(wait, read), child: childOf(wait, read) }
+      : wait.kind === "each" && wait.total > 0
       ? { ...wait, child: childOf(wait, read) }
       : wait
   );
@@ -26,7 +28,7 @@ export function withChildren(report: WaitReport, read: ReadCall): WaitReport {
 
 /** The same for any request. The items of a fan-out are checked now, and count for quotas when they get their child. */
 export function checkedRequest(request: WaitRequest, read: ReadCall): WaitRequest {
-  if (request.kind === "outcomes") return request;
+  if (request.kind === "outcomes" || request.kind === "cursor") return request;
   if (request.kind === "wait") return { kind: "wait", ...withChildren(request, read) };
   if (request.kind === "undo") return { ...request, child: childOf(request, read) };
   const children = request.payloads.map((payload) =>
@@ -34,6 +36,17 @@ export function checkedRequest(request: WaitRequest, read: ReadCall): WaitReques
   );
   const payloads = children.map(({ job }) => job.payload);
   return { ...request, payloads, batch: batchOf(children[0]!.id) };
+}
+
+function undoJobOf(
+  { name, turn, undo: request, detached }: Extract<NewWait, { kind: "call" }>,
+  read: ReadCall,
+): Submission | undefined {
+  if (request === undefined) return undefined;
+  if (detached) {
+    throw new SubmissionRefused("undo: a detached child outlives this job, so it can't be undone");
+  }
+  return childOf({ kind: "undo", name, turn, request, payload: "null" }, read);
 }
 
 function childOf(

@@ -19,10 +19,12 @@ import {
 } from "../../actors/job/attempt/attempt.ts";
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
 import {
+  CURSOR_CHARS_MAX,
   FAN_OUT_CONCURRENCY,
   FAN_OUT_ITEMS_MAX,
   FAN_OUT_PAGES_MAX,
   ITEMS_PER_PAGE_MAX,
+  LATEST_REVISION,
   NEW_WAITS_MAX,
   REPORTED_NAME_CHARS_MAX,
   REVISION,
@@ -188,6 +190,7 @@ const newWaitSchema = z.discriminatedUnion("kind", [
     ...newWait,
     ...childShape,
     detached: z.boolean().optional(),
+    undo: childShape.request.optional(),
   }),
   z.strictObject({
     kind: z.literal("each"),
@@ -205,7 +208,7 @@ const waitsShape = {
     PAYLOADS_RULE,
   ),
   awaited: z.array(z.string().max(2 * WAIT_NAME_CHARS_MAX)).max(2 * JOURNAL_LINES_MAX),
-  revision: z.literal(REVISION).optional(),
+  revision: z.literal([REVISION, LATEST_REVISION]).optional(),
 };
 
 const rerunSchema = z.array(z.union([z.tuple([stepName, counter(1), counter(1)]), stepName])).max(
@@ -238,6 +241,7 @@ const reportSchema = z.discriminatedUnion(
         callSchema.refine(({ step }) => step !== undefined, "must have the field step"),
       ).optional(),
       inner: z.array(z.tuple([stepName, counter(1)])).optional(),
+      nested: z.boolean().optional(),
       position: counter(0).optional(),
       try: counter(1).optional(),
       error: errorSchema.optional(),
@@ -245,6 +249,7 @@ const reportSchema = z.discriminatedUnion(
       backoffMs: whole(0, DURATION_MS_MAX).optional(),
     }),
     report("undo", { name: stepName, turn: counter(1), try: counter(1).optional(), ...childShape }),
+    report("cursor", { name: stepName, turn: counter(1), value: jsonText(CURSOR_CHARS_MAX.each) }),
     report("wait", waitsShape),
     report("items", {
       ...waitKey,
@@ -285,7 +290,7 @@ const reportSchema = z.discriminatedUnion(
     report("cancelled", {}),
     report("interrupted", { begun: z.boolean().optional() }),
   ],
-  "must be a report whose kind is progress, log, checkpoint, step, undo, submit, wait, items, outcomes, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
+  "must be a report whose kind is progress, log, checkpoint, step, cursor, undo, submit, wait, items, outcomes, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
 )
   .meta({ id: "WorkerReport" });
 
@@ -453,6 +458,7 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
       const { name, result, turn, submitted = [], inner = [], position, error, backoffMs } = report;
       const marks = given({
         position,
+        nested: report.nested || undefined,
         try: report.try,
         error: error && boundedError(error),
         retryable: report.retryable || undefined,
@@ -471,6 +477,7 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
     }
     case "wait":
     case "items":
+    case "cursor":
     case "undo":
     case "outcomes":
       return { kind: "wait", token, seq, request: report };

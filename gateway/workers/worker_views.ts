@@ -22,6 +22,7 @@ const stepSchema = z.object({
     restored: z.literal(true),
   })).optional(),
   inner: z.array(z.array(z.union([z.string(), z.int()]))).optional(),
+  nested: z.literal(true).optional(),
   try: z.int().optional(),
   error: errorReport.optional(),
   retryable: z.literal(true).optional(),
@@ -54,6 +55,8 @@ export const workAnswerSchema = z.object({
       open: z.array(z.object(waitShape)),
       resumeAt: z.int().optional(),
       emptyBelow: z.int().optional(),
+      cursors: z.array(z.object({ name: z.string(), turn: z.int(), value: jsonText })).optional(),
+      accepted: z.array(z.string()).optional(),
       signals: z.int(),
     }).optional(),
     parents: jsonText.optional(),
@@ -95,8 +98,9 @@ export function attemptView(attempt: WorkAnswer["attempts"][number]) {
 function stepView([name, result, turn = 1, effects]: KeptStep) {
   const submitted = effects?.submitted
     .map(({ request, payload, step }) => ({ request, payload, step, restored: true as const }));
-  const { inner, try: tries, error, retryable, backoffMs, again } = effects ?? {};
-  return { name, turn, result, submitted, inner, try: tries, error, retryable, backoffMs, again };
+  const { inner, nested, try: tries, error, retryable, backoffMs, again } = effects ?? {};
+  const failure = { error, retryable, backoffMs, again };
+  return { name, turn, result, submitted, inner, nested, try: tries, ...failure };
 }
 
 const workerSchema = z.object({

@@ -212,6 +212,11 @@ const TABLE = {
     title: "a job that waits to be repeated after its worker died",
     stored: { [JOB_KIND]: ({ index }) => index.wakeAtMs !== null && levelOfLane(index.lane) > 0 },
   },
+  "workflows-3": {
+    since: "0.5.0",
+    title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
+    stored: { [JOB_KIND]: usesThirdRevision },
+  },
   "rate-burst": {
     since: "0.5.0",
     title: "a rate limit with a burst",
@@ -256,6 +261,13 @@ function usesSecondRevision({ head, index }: Snapshot): boolean {
   const continues = waits.continuedAtMs !== undefined &&
     !index.labels.includes(label.state("completed"));
   return continues || (waits.rerun ?? waits.undos ?? waits.checkpointFinal) !== undefined;
+}
+
+function usesThirdRevision({ head, index }: Snapshot): boolean {
+  if (index.labels.includes(label.state("completed"))) return false;
+  const { open = [], undos = [], ...waits }: Partial<JobWaits> = JSON.parse(head).y ?? {};
+  return (waits.heldSinceMs ?? waits.accepted ?? waits.cursors) !== undefined ||
+    open.some(({ undo }) => undo) || undos.some(({ outcome }) => outcome);
 }
 
 function hasDetailFields(snapshot: Snapshot): boolean {

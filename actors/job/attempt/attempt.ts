@@ -7,7 +7,6 @@ import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
 import type {
-  REVISION,
   StepTry,
   StoredWaits,
   WaitAnswer,
@@ -42,6 +41,8 @@ export interface StepEffects {
   readonly submitted: readonly JobRequestCall[];
   /** The steps that were used inside it, at any depth. */
   readonly inner: readonly (readonly [name: string, turn: number])[];
+  /** It was used inside another step, which may not be stored yet. */
+  readonly nested?: true;
   /** Its place among the job's steps and outcomes of waits, from 0; absent: the next one. */
   readonly position?: number;
   /** 2 for its second try, and so on; only the last one counts. Absent: the first. */
@@ -89,7 +90,7 @@ export interface AttemptOrder {
   /** The job keeps that checkpoint for good: its attempts replay the later ones. */
   readonly checkpointFinal?: true | undefined;
   /** From the dispatcher: all nodes know this revision of the worker protocol. Absent: only the first. */
-  readonly revision?: typeof REVISION | undefined;
+  readonly revision?: number | undefined;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
   readonly steps: Iterable<KeptStep>;
   /** From the job; absent: it has had no waits and no signals. */

@@ -11,6 +11,10 @@ import type { ErrorReport } from "./error.ts";
 
 /** The revision of the worker protocol that has tries of steps, undo, continuing, and stored empty fan-outs. */
 export const REVISION = 2;
+/** The one that holds jobs, and has cursors and undos of calls. Only attempts name it: reports need not. */
+export const LATEST_REVISION = 3;
+/** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
+export const CURSOR_CHARS_MAX = { each: 4_096, all: 64 * 1024 } as const;
 /** New waits in one report: their children, with a deadline each, must fit into one commit. */
 export const NEW_WAITS_MAX = 40;
 /** Characters of payloads after which a report, or a page of items, takes no further one. */
@@ -69,7 +73,13 @@ interface ChildCall {
 export type WaitTerms =
   | { readonly kind: "sleep" } & WaitTime
   | { readonly kind: "signal"; readonly signal: string } & WaitTime
-  | { readonly kind: "call"; readonly detached?: boolean | undefined } & ChildCall
+  | {
+    readonly kind: "call";
+    readonly detached?: boolean | undefined;
+    /** The request for the job that undoes the child, and what the node has made of it. */
+    readonly undo?: string | undefined;
+    readonly undoJob?: Submission | undefined;
+  } & ChildCall
   | { readonly kind: "each"; readonly total: number; readonly concurrency: number } & ChildCall;
 
 /** `check` is stored for later attempts, which compare it to find out whether this is the same wait. */
@@ -83,7 +93,14 @@ export interface WaitReport {
   /** Ids of the open waits that the handler may still await, new ones included. Only these take signals or wake the job. */
   readonly awaited: readonly string[];
   /** Absent: its library doesn't report empty fan-outs. */
-  readonly revision?: typeof REVISION | undefined;
+  readonly revision?: number | undefined;
+}
+
+/** How far an unfinished step has come. `value` is JSON text. */
+export interface StepCursor {
+  readonly name: string;
+  readonly turn: number;
+  readonly value: string;
 }
 
 /** What a running attempt asks its node. */
@@ -107,6 +124,8 @@ export type WaitRequest =
     readonly page: number;
     readonly after: number;
   }
+  /** Stores a cursor; `null` deletes it. */
+  | { readonly kind: "cursor" } & StepCursor
   /** Stores the job that undoes a step, before that step's result. */
   | {
     readonly kind: "undo";
@@ -161,7 +180,7 @@ export interface WaitAnswer {
 export type OpenWaitRef = Pick<WaitOutcome, "id" | "check">;
 
 /** A job's waits at the start of an attempt. The outcomes are in its journal. */
-export interface WaitSummary {
+export interface WaitSummary extends Pick<StoredWaits, "cursors" | "accepted"> {
   readonly open: readonly OpenWaitRef[];
   readonly begun: number;
   readonly ended: number;
@@ -183,6 +202,9 @@ export interface StoredWaits {
   readonly resumeAt?: number | undefined;
   /** A fan-out before the delivery of this position that is not stored had no items. */
   readonly emptyBelow?: number | undefined;
+  readonly cursors?: readonly StepCursor[] | undefined;
+  /** `kind:name` of the steps and waits that a replay need not fit. */
+  readonly accepted?: readonly string[] | undefined;
   readonly signals: number;
 }
 

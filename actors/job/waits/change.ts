@@ -8,6 +8,7 @@
  */
 import type { AtomicWrites } from "../../../runtime/actor/behaviour.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
+import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import { encodeEndedWait, stepStream } from "../attempt/step_journal.ts";
 import type { JobReply } from "../messages.ts";
@@ -20,6 +21,7 @@ import {
   NO_WAITS,
   type OpenWait,
   type Signal,
+  type StepUndo,
 } from "./state.ts";
 
 export class WaitsChange {
@@ -72,7 +74,9 @@ export class WaitsChange {
     this.set({ open: this.waits.open.filter((one) => one !== wait), ended: number });
     this.hasNews ||= !dormant;
     const { undos, keptChild = wait.name } = this.waits;
-    if (undos && wait.child && outcome.error === undefined) this.set({ keptChild });
+    if (wait.child === undefined || outcome.error !== undefined) return;
+    if (wait.undo !== undefined) this.set({ undos: [...undos ?? [], undoOfCall(wait, number)] });
+    else if (undos) this.set({ keptChild });
   }
 
   /** Ends the waits whose time or signal has come. `isUpToDate`: the handler had every outcome before this change. */
@@ -110,6 +114,11 @@ export class WaitsChange {
       : unchanged({ ...job, waits }, reply);
     return carries === undefined ? step : { ...step, carries };
   }
+}
+
+function undoOfCall({ name, turn }: OpenWait, outcome: number): StepUndo {
+  const line = JOURNAL_LINES_MAX + outcome;
+  return { name, turn, try: 1, check: 0, line, outcome, state: "ready" };
 }
 
 function earliestOf(waits: readonly OpenWait[], nowMs: number): OpenWait | undefined {

@@ -30,7 +30,7 @@ import { decodeBody, encodeBody } from "../stored/body.ts";
 import { WaitsChange } from "./change.ts";
 import { attachedChildrenOf, draftOfChildNews } from "./outbox.ts";
 import type { ChildEnd, FanOut, OpenWait, Vacancy } from "./state.ts";
-import { nextUndoOf, takeUndoEnd } from "./undo.ts";
+import { nextUndoOf, noteCancelledCall, takeUndoEnd } from "./undo.ts";
 
 /** Characters of outcomes after which a commit takes no further one. */
 const OUTCOME_CHARS_MAX = 512 * 1024;
@@ -42,14 +42,14 @@ export function beginChildren(
   change: WaitsChange,
   wait: Extract<NewWait, { kind: "call" | "each" }>,
   parentId: ActorId,
-): Pick<OpenWait, "child" | "detached" | "fanOut"> {
+): Pick<OpenWait, "child" | "detached" | "undo" | "fanOut"> {
   const { child } = wait;
   invariant(child !== undefined, "the node reads a call before it reaches the job");
   const { nowMs, job } = change;
   const spec = specOfSubmission(child, { parent: { id: parentId, spec: job.spec }, nowMs });
   if (wait.kind === "call") {
     change.inserts.push(...draftsOfJob(spec, { id: child.id, nowMs }));
-    return { child: child.id, detached: wait.detached || undefined };
+    return { child: child.id, detached: wait.detached || undefined, undo: wait.undoJob };
   }
   change.inserts.push(draftOfChildNews({ from: child.id, nowMs }, { fill: parentId }));
   const fanOut: FanOut = {
@@ -79,7 +79,10 @@ export function childrenEnded(
   const left = ends.filter((end) => {
     const undone = takeUndoEnd(change, end);
     if (undone !== "unknown") return undone === "later";
-    if (end.byParent || end.state === "cancelled" && isFinished) return false; // (waits.W9)
+    if (end.byParent || end.state === "cancelled" && isFinished) { // (waits.W9)
+      if (isFinished) noteCancelledCall(change, end);
+      return false;
+    }
     if (chars > OUTCOME_CHARS_MAX) return true;
     const taken = take(change, end);
     if (taken === "taken") chars += JSON.stringify(end).length;

@@ -10,10 +10,12 @@ import { withFields } from "../../../runtime/unreadable.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import type { JobSpec } from "../spec.ts";
 import { itemsStream, outcomesStream } from "../submitting/child_ids.ts";
+import type { Submission } from "../submitting/submission.ts";
 import {
   type ItemOutcome,
   ITEMS_PER_PAGE_MAX,
   OUTCOMES_PER_PAGE,
+  type StepCursor,
   type StepTry,
   waitId,
   type WaitKey,
@@ -34,6 +36,10 @@ export interface OpenWait extends WaitKey {
   /** The child of a call; for a fan-out, what its children are named after. */
   readonly child?: ActorId | undefined;
   readonly detached?: true | undefined;
+  /** The job that undoes a call's child, without its payload. */
+  readonly undo?: Submission | undefined;
+  /** Its job has ended, and that child was cancelled before it had anything to undo. */
+  readonly cancelled?: true | undefined;
   readonly fanOut?: FanOut | undefined;
   /** The handler doesn't await it at present: it has lost a race, or its code was removed. */
   readonly dormant?: true | undefined;
@@ -73,15 +79,17 @@ export interface Signal {
   readonly atMs: number;
 }
 
-/** What undoes one try of a step (undo.ts). */
+/** What undoes one try of a step, or a call (undo.ts). */
 export interface StepUndo {
   readonly name: string;
   readonly turn: number;
   readonly try: number;
   /** A hash of its job's payload. */
   readonly check: number;
-  /** The line with its job in the journal of undos. */
+  /** The line with its job in the journal of undos. A call's is beyond them all. */
   readonly line: number;
+  /** For a call: the number of its outcome, which has the job and its payload. */
+  readonly outcome?: number | undefined;
   readonly state: "ready" | "running" | "completed" | "failed";
   /** Set when it begins. */
   readonly jobId?: ActorId | undefined;
@@ -91,7 +99,7 @@ export interface StepUndo {
 export interface UndoneHistory {
   /** The steps that are undone, those inside them, and those that have failed. */
   readonly steps: readonly StepTry[];
-  /** The ids of the waits for children that have failed, and for signals that have not come. */
+  /** The ids of the waits for children that have failed or are undone, and for signals that have not come. */
   readonly waits: readonly string[];
   /** The first step, signal or unfinished child whose work nothing undoes. */
   readonly kept: string | undefined;
@@ -122,6 +130,7 @@ export interface JobWaits {
   readonly redoneAtMs?: number | undefined;
   /** The ids of the waits whose outcomes a retry has discarded, until they begin again. */
   readonly dropped?: readonly string[] | undefined;
+  readonly cursors?: readonly StepCursor[] | undefined;
   /** Since when its replays haven't fitted its history. */
   readonly heldSinceMs?: number | undefined;
   /** The changes of its code that an operator has accepted, as their mismatches have named them. */
@@ -179,6 +188,8 @@ export function summaryOf(waits: JobWaits): WaitSummary {
     signals: mailbox.length,
     rerun,
     dropped,
+    ...(waits.cursors && { cursors: waits.cursors }),
+    ...(waits.accepted && { accepted: waits.accepted }),
   };
 }
 
@@ -187,12 +198,13 @@ export function undoStream(run = 1): string {
   return `undo-${run}`;
 }
 
-/** Tells whether a job has failed or was cancelled, and not all of its undos have ended. */
+/** Tells whether a job has failed or was cancelled, and not all of its undos have ended, or a child may yet need one. */
 export function isUndoing(
   { state, waits }: { readonly state: string; readonly waits?: JobWaits | undefined },
 ): boolean {
-  return (state === "failed" || state === "cancelled") &&
-    waits?.undos?.some(({ state }) => state === "ready" || state === "running") === true;
+  if (waits === undefined || state !== "failed" && state !== "cancelled") return false;
+  return waits.undos?.some(({ state }) => state === "ready" || state === "running") ||
+    waits.open.some(({ undo, cancelled }) => undo !== undefined && !cancelled);
 }
 
 /** The journals that the job's fan-outs may have. */

@@ -4,7 +4,8 @@
  *     ready ──its job is inserted──▶ running ──that job has ended──▶ completed, failed
  *
  * Intuition: each is an ordinary child job, so it has retries and alerts, and needs none of the handler's code. They are
- * stored in a journal of their own when their steps end; the head only lists them.
+ * stored in a journal of their own when their steps end; the head only lists them. That of a call is kept with its wait,
+ * and is listed when the child completes.
  *
  * Invariants: waits.U1. One runs at a time, after the job's own children have ended, and one that fails doesn't stop the
  * rest. waits.U2. Until all have ended, the job is kept, can't be retried, and its parent isn't told of its end.
@@ -56,6 +57,12 @@ export function storeUndo(
   return change.step();
 }
 
+/** A finished job need no longer wait to see whether this child completes. */
+export function noteCancelledCall(change: WaitsChange, { jobId }: ChildEnd): void {
+  const wait = change.waits.open.find(({ child }) => child === jobId);
+  if (wait?.undo && !wait.cancelled) change.replace(wait, { ...wait, cancelled: true });
+}
+
 /** The undo that is to begin now (waits.U1). */
 export function nextUndoOf(job: JobState): StepUndo | undefined {
   const undos = job.waits?.undos ?? [];
@@ -100,7 +107,11 @@ function update(change: WaitsChange, undo: StepUndo, patch: Partial<StepUndo>, n
     undos: change.waits.undos?.map((one) => one === undo ? { ...one, ...patch } : one),
   });
   const time = new Date(change.nowMs).toISOString();
-  change.write(LOG_STREAM, `${time} the step ${JSON.stringify(undo.name)} ${news}`);
+  change.write(LOG_STREAM, `${time} ${titleOf(undo)} ${news}`);
+}
+
+function titleOf({ name, outcome }: StepUndo): string {
+  return `the ${outcome === undefined ? "step" : "call"} ${JSON.stringify(name)}`;
 }
 
 /** Why a finished job can't be retried other than from the start (waits.U3); null: it can. */
@@ -109,16 +120,12 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
   const { undos, undone, keptChild, open } = waits;
   const failed = undos.find(({ state }) => state === "failed");
   if (failed !== undefined) {
-    return `the step ${
-      JSON.stringify(failed.name)
-    } could not be undone, so nobody knows whether it ` +
+    return `${titleOf(failed)} could not be undone, so nobody knows whether it ` +
       `still holds: first retry the job ${failed.jobId}, or retry this one with fromStart: true`;
   }
   const kept = undone?.kept ?? keptChild ?? open.find(hasDoneWork)?.name;
   if (kept === undefined) return null;
-  return `the step ${JSON.stringify(undos[0]!.name)} was undone, but ${
-    JSON.stringify(kept)
-  } came ` +
+  return `${titleOf(undos[0]!)} was undone, but ${JSON.stringify(kept)} came ` +
     "after it and was not, so a retry would build on an undone step. Retry the job with fromStart: " +
     "true to run all of it again";
 }
@@ -136,12 +143,17 @@ function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
 
 /** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3). */
 export function afterUndo(waits: JobWaits | undefined, nowMs: number): JobPatch {
-  if (waits?.undos === undefined) return {};
+  if (waits?.undos === undefined) {
+    if (!waits?.open.some(({ cancelled }) => cancelled)) return {};
+    return { waits: { ...waits, open: waits.open.map(({ cancelled: _, ...wait }) => wait) } };
+  }
   const { undos, undone, rerun = [], dropped = [], failedCalls = [], undoRounds = 0 } = waits;
   const steps = [
     ...rerun,
     ...undone?.steps ?? [],
-    ...undos.map((one): StepTry => [one.name, one.turn, one.try]),
+    ...undos.filter(({ outcome }) => outcome === undefined).map((
+      one,
+    ): StepTry => [one.name, one.turn, one.try]),
   ];
   return {
     checkpoint: "null",
@@ -157,6 +169,7 @@ export function afterUndo(waits: JobWaits | undefined, nowMs: number): JobPatch 
       failedCalls: undefined,
       earlierFailedCalls: undefined,
       checkpointFinal: undefined,
+      cursors: undefined,
       seen: undefined,
     },
   };

@@ -7,6 +7,7 @@ import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { itemId } from "../submitting/child_ids.ts";
+import type { Submission } from "../submitting/submission.ts";
 import { type StepTry, waitId } from "../attempt/waits.ts";
 import {
   decodeLine,
@@ -17,7 +18,13 @@ import {
 import type { KeptStep } from "../attempt/attempt.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { type JobWaits, type StepUndo, type UndoneHistory, undoStream } from "./state.ts";
+import {
+  type EndedWait,
+  type JobWaits,
+  type StepUndo,
+  type UndoneHistory,
+  undoStream,
+} from "./state.ts";
 
 interface Journals extends Pick<ActorSystem, "journal"> {
   /** Undefined if there is no such job. */
@@ -30,15 +37,32 @@ const READ_BYTES = 1024 * 1024;
 /** The message that begins `undo`; undefined: the job has changed, and that line is gone. */
 export async function readUndo(
   system: Journals,
-  { id, job, undo: { line } }: { id: ActorId; job: JobState; undo: StepUndo },
+  { id, job, undo }: { id: ActorId; job: JobState; undo: StepUndo },
 ): Promise<JobMessage | undefined> {
   const { run, waits } = job;
-  const [stored] = await system.journal({ id, stream: undoStream(run), after: line - 1, limit: 1 });
-  if (stored === undefined) return undefined;
+  const child = await readJob(system, { id, run, undo });
+  if (child === undefined) return undefined;
   const history = waits === undefined || waits.undone
     ? undefined
     : await readUndone(system, { id, run, waits });
-  return { kind: "undo-next", run, line, child: JSON.parse(stored.text), history };
+  return { kind: "undo-next", run, line: undo.line, child, history };
+}
+
+async function readJob(
+  system: Journals,
+  { id, run, undo }: { id: ActorId; run: number | undefined; undo: StepUndo },
+): Promise<Submission | undefined> {
+  if (undo.outcome === undefined) {
+    const query = { id, stream: undoStream(run), after: undo.line - 1, limit: 1 };
+    const [stored] = await system.journal(query);
+    return stored && JSON.parse(stored.text);
+  }
+  // At least the outcomes before it come before it.
+  for await (const line of linesOf(system, { id, run, after: undo.outcome - 1 })) {
+    if (!("wait" in line) || line.wait.number !== undo.outcome) continue;
+    const { undo: child, result = "null" } = line.wait;
+    return child && { ...child, job: { ...child.job, payload: result } };
+  }
 }
 
 /** A retry replaces the children that have not completed, so what these have done and not undone counts too. */
@@ -50,7 +74,7 @@ async function readUndone(
   const history = undoneHistoryOf(lines, waits.undos ?? []);
   if (history.kept !== undefined) return history;
   const failed = lines.flatMap((line) =>
-    "wait" in line && history.waits.includes(waitId(line.wait)) ? line.wait : []
+    "wait" in line && line.wait.error && history.waits.includes(waitId(line.wait)) ? line.wait : []
   );
   for (const wait of [...waits.open, ...waits.failedCalls ?? [], ...failed]) {
     const { child, name } = wait;
@@ -69,23 +93,36 @@ async function hasKeptWork(system: Journals, id: ActorId): Promise<boolean> {
   if (job === undefined) return false;
   const lines = await readLines(system, id, job.run);
   const undos = job.waits?.undos?.filter(({ state }) => state === "completed") ?? [];
-  return lines.some((line) => "wait" in line && line.wait.child && !line.wait.error) ||
+  const isKept = (wait: EndedWait) => wait.child && !wait.error && !isUndoneBy(undos, wait);
+  return lines.some((line) => "wait" in line && isKept(line.wait)) ||
     undoneHistoryOf(lines, undos, { isAfter: true }).kept !== undefined;
 }
 
 /** Without their results. */
 async function readLines(system: Journals, id: ActorId, run?: number): Promise<HistoryLine[]> {
-  const query = { id, stream: stepStream(run), limit: JOURNAL_LINES_MAX, bytesMax: READ_BYTES };
   const found: HistoryLine[] = [];
-  for (let after = 0;;) {
+  for await (const line of linesOf(system, { id, run, after: 0 })) found.push(withoutValues(line));
+  return found;
+}
+
+async function* linesOf(
+  system: Journals,
+  { id, run, after }: { id: ActorId; run: number | undefined; after: number },
+): AsyncGenerator<HistoryLine> {
+  const query = { id, stream: stepStream(run), limit: JOURNAL_LINES_MAX, bytesMax: READ_BYTES };
+  for (;;) {
     const lines = await system.journal({ ...query, after });
-    if (lines.length === 0) return found;
+    if (lines.length === 0) return;
     after = lines.at(-1)!.n;
     for (const { text } of lines) {
       const line = ifReadable(() => decodeLine(text));
-      if (line !== undefined) found.push(withoutValues(line));
+      if (line !== undefined) yield line;
     }
   }
+}
+
+function isUndoneBy(undos: readonly StepUndo[], { number }: EndedWait): boolean {
+  return undos.some(({ outcome }) => outcome === number);
 }
 
 /** `isAfter`: all lines count, also those before the first undone step. */
@@ -98,7 +135,9 @@ function undoneHistoryOf(
   for (const line of lines) {
     if ("step" in line) last.set(useOf(line.step[0], line.step[2]), line.step);
   }
-  const undone = new Set(undos.map(({ name, turn }) => useOf(name, turn)));
+  const undone = new Set(
+    undos.flatMap(({ name, turn, outcome }) => outcome === undefined ? useOf(name, turn) : []),
+  );
   for (const use of [...undone]) {
     for (const [name, turn] of last.get(use)?.[3]?.inner ?? []) undone.add(useOf(name, turn));
   }
@@ -108,7 +147,10 @@ function undoneHistoryOf(
   for (const line of lines) {
     if ("wait" in line) {
       const { kind, name, result, error } = line.wait;
-      if (isAfter && kind === "signal" && result !== undefined) kept ??= name;
+      const isUndone = isUndoneBy(undos, line.wait);
+      isAfter ||= isUndone;
+      if (isUndone) waits.push(waitId(line.wait));
+      else if (isAfter && kind === "signal" && result !== undefined) kept ??= name;
       else if (isAfter && (kind === "signal" || error !== undefined)) waits.push(waitId(line.wait));
       continue;
     }

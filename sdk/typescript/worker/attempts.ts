@@ -13,7 +13,7 @@ import {
   SubmissionRefused,
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
-import { REVISION, type WaitAnswer, type WaitRequest } from "../../../actors/job/attempt/waits.ts";
+import type { WaitAnswer, WaitRequest } from "../../../actors/job/attempt/waits.ts";
 import type {
   AttemptOrder,
   AttemptOutcome,
@@ -296,7 +296,7 @@ function orderOf(attempt: Attempt): AttemptOrder {
     fence,
     checkpoint: attempt.checkpoint ?? "null",
     checkpointFinal: attempt.checkpointFinal,
-    revision: attempt.revision === undefined ? undefined : REVISION,
+    revision: attempt.revision,
     idempotencyKey: attempt.idempotencyKey,
     steps: attempt.steps?.map(keptStepOf) ?? [],
     waits: attempt.waits,
