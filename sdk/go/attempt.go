@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,14 +23,16 @@ type attempt struct {
 	forgotten       chan struct{}           // closed when the worker no longer holds the attempt
 	grace           time.Duration
 	firstCheckpoint string // the one that the attempt came with
+	isStrict        bool
 
 	// Guarded by the worker's mutex.
 	outbox
 	hasSlot bool
 
 	mu          sync.Mutex  // guards what follows, and the assignment's Checkpoint and CheckpointFinal
-	steps       *stepLedger // nil until it is needed, like the next two
+	steps       *stepLedger // nil until it is needed, like the next three
 	waits       *waitLedger
+	guard       *guard
 	checkpoints *checkpointWatch
 	course      course
 	submissions []*submission
@@ -38,20 +41,25 @@ type attempt struct {
 	halting     *reportBody // the end that follows when the running steps have finished
 	returned    bool        // the handler has returned
 
-	stepsRunning    int           // including those in a backoff
-	undoableRunning int           // those of them with an Undo
-	hasStepsBeside  bool          // a step was used in another goroutine than the handler's
-	newResults      int           // how many steps and waits have ended in this attempt
-	stirredAt       time.Time     // when a step or a wait last began or ended
-	changed         chan struct{} // closed at the next change; nil while nobody waits for one
+	hasReadCheckpoint bool    // outside of steps
+	isCheckpointMuted bool    // the latest one wasn't reported, because the handler was replaying
+	dueCheckpoint     *report // must be durable before the next step or wait
+
+	running        []*runningStep // including those in a backoff
+	hasStepsBeside bool           // a step was used in another goroutine than the handler's
+	newResults     int            // how many steps and waits have ended in this attempt
+	stirredAt      time.Time      // when a step or a wait last began or ended
+	changed        chan struct{}  // closed at the next change; nil while nobody waits for one
 
 	// order keeps reports of waits apart from those of steps, so that the node and the handler agree
 	// on which result came first. Take it before mu.
-	order      sync.RWMutex
-	haltOnce   sync.Once
-	delivered  atomic.Int64                    // one more than the highest position whose result the handler has got
-	suspension atomic.Pointer[reportBody]      // the end for which the handler is being unwound
-	handlerCtx atomic.Pointer[context.Context] // as the middleware has passed it on
+	order        sync.RWMutex
+	haltOnce     sync.Once
+	timeoutOnce  sync.Once
+	isOutOfTries atomic.Bool                     // the handler has returned the last error of a step with Retry
+	delivered    atomic.Int64                    // one more than the highest position whose result the handler has got
+	suspension   atomic.Pointer[reportBody]      // the end for which the handler is being unwound
+	handlerCtx   atomic.Pointer[context.Context] // as the middleware has passed it on
 }
 
 // run calls the handler and reports how it ended. If the handler ignores its context, the attempt
@@ -63,12 +71,16 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		defer cancel()
 	}
 	a.ctx, a.grace, a.firstCheckpoint = ctx, handler.grace, a.Checkpoint
+	a.isStrict = handler.strict || a.worker.strict && !handler.notStrict
 	returned := make(chan struct{})
 	defer close(returned)
 	unwatch := context.AfterFunc(ctx, func() {
 		cause, grace := context.Cause(ctx), handler.grace
-		if cause == ErrShutdown {
+		switch cause {
+		case ErrShutdown:
 			grace = min(grace, shutdownGraceMax)
+		case ErrTimeout:
+			go a.storeTimedOutTries()
 		}
 		select {
 		case <-time.After(grace):
@@ -78,13 +90,14 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	})
 
 	var result string
+	var isPostponed bool
 	err := errors.New("the handler called runtime.Goexit")
 	defer func() {
 		if value := recover(); value != nil {
 			err = panicError(value)
 		}
-		a.settle()
-		end := a.end(ctx, result, err)
+		a.settle(err, isPostponed)
+		end := a.end(result, err)
 		unwatch()
 		a.stop(ErrAttemptEnded)
 		a.worker.queueEnd(a, end)
@@ -94,20 +107,25 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		result, err = a.callHandler(ctx, handler)
 		return err
 	})
+	isPostponed = asError[*postponement](err) != nil
 }
 
 // callHandler also marks the handler's goroutine: callerIn looks for it on the stack.
 func (a *attempt) callHandler(ctx context.Context, handler Handler) (string, error) {
 	result, err := handler.run(ctx, a.Payload)
 	if err != nil && asError[*continuation](err) == nil {
+		a.isOutOfTries.Store(slices.ContainsFunc(escapedAmong(a.failedSteps(), err), func(f *failedStep) bool { return f.retry != nil }))
 		return "", err
 	}
 	return result, cmp.Or(a.createDetachedChildren(), err)
 }
 
 // settle lets no further step begin, now that the handler has returned, and waits for those that matter.
-func (a *attempt) settle() {
+func (a *attempt) settle(err error, isPostponed bool) {
 	a.mu.Lock()
+	if !isPostponed {
+		a.guardReturn(err)
+	}
 	isHalting := a.halting != nil
 	a.returned = !isHalting
 	a.announceChange()
@@ -121,18 +139,17 @@ func (a *attempt) settle() {
 }
 
 // end decides how the attempt ends, now that the handler has returned.
-func (a *attempt) end(ctx context.Context, result string, err error) (end reportBody) {
+func (a *attempt) end(result string, err error) (end reportBody) {
 	defer func() {
 		if value := recover(); value != nil { // from a method of err
 			end = endOf(panicError(fmt.Sprint(value)))
 		}
 	}()
-	if cause := context.Cause(ctx); cause != nil {
+	if cause := a.stopCause(); cause != nil {
+		if cause == ErrTimeout {
+			a.storeTimedOutTries()
+		}
 		return a.stoppedEnd(cause)
-	}
-	// A connection with the same deadline may have failed just before the context's timer fired.
-	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
-		return a.stoppedEnd(ErrTimeout)
 	}
 	a.mu.Lock()
 	submissions, doomed := a.submissions, a.doomed
@@ -148,6 +165,16 @@ func (a *attempt) end(ctx context.Context, result string, err error) (end report
 	return a.successfulEnd(result, next, calls)
 }
 
+// stopCause says why the attempt was told to stop, if it was.
+func (a *attempt) stopCause() error {
+	cause := context.Cause(a.ctx)
+	// A connection with the same deadline may have failed just before the context's timer fired.
+	if deadline, ok := a.ctx.Deadline(); cause == nil && ok && !time.Now().Before(deadline) {
+		return ErrTimeout
+	}
+	return cause
+}
+
 func (a *attempt) stoppedEnd(cause error) reportBody {
 	switch cause {
 	case ErrSuspended:
@@ -155,6 +182,9 @@ func (a *attempt) stoppedEnd(cause error) reportBody {
 	case ErrCancelled:
 		return reportBody{Kind: "cancelled"}
 	case ErrTimeout:
+		if end, ok := a.mismatchEnd(); ok {
+			return end
+		}
 		return reportBody{Kind: "timeout", failure: ErrTimeout}
 	default:
 		return reportBody{Kind: "interrupted"}
@@ -175,6 +205,9 @@ func (a *attempt) stored(r *report) error {
 	case verdictOK:
 		return nil
 	case verdictRefused:
+		if r.body.Kind == "step" { // a retry would repeat its effect, and be refused again
+			return Permanent(fmt.Errorf("orrery: the step was refused after %q had run: %s", r.body.Name, v.Message))
+		}
 		return fmt.Errorf("orrery: the %s was refused: %s", r.body.Kind, v.Message)
 	default:
 		return ErrAttemptEnded

@@ -26,7 +26,7 @@ func (a *attempt) successfulEnd(result string, next *continuation, calls []any) 
 	calls = append(a.restoredCalls(), calls...)
 	unread := a.unreadSignals()
 	if next != nil && !a.isRevised() {
-		return a.postponeForUpgrade("ContinueAsNew")
+		return a.postponeForUpgrade("ContinueAsNew", revisedRelease)
 	} else if next != nil {
 		return reportBody{Kind: "continued", Payload: next.payload, Submitted: calls, Unread: unread}
 	}

@@ -18,8 +18,8 @@
 //
 // Inside a handler, pass its context to [Step], [Checkpoint], [Progress], [Logf] and [AttemptOf].
 // A job can also wait without holding a slot: see [Sleep], [WaitFor], [JobType.Call] and
-// [JobType.CallEach]. [StepWith] retries a step or names what undoes it, and [ContinueAsNew] lets a loop
-// go on for ever.
+// [JobType.CallEach]. [StepWith] gives a step a key, retries or an undo job, [CurrentStep] has its cursor,
+// [Patched] lets code change while jobs wait, and [ContinueAsNew] lets a loop go on for ever.
 package orrery
 
 // Version is the version of this library.

@@ -69,6 +69,10 @@ func (w *Worker) tellFailure(a *attempt, err error, state State) {
 		message, listener = "orrery: an attempt failed, and its job was cancelled", nil
 	case "":
 		message, listener = "orrery: an attempt failed, and the node didn't confirm that, so what becomes of its job isn't known here", nil
+	default:
+		if asError[*mismatch](err) != nil {
+			level, message = slog.LevelError, "orrery: a job is held, because its handler can't be replayed safely"
+		}
 	}
 	fields := []any{"job", a.JobID, "handler", a.Name, "attempt", a.Attempt, "error", err}
 	if stack := stackOf(err); stack != "" {

@@ -161,6 +161,9 @@ func (a *attempt) storeFailedSteps(failed []*failedStep) error {
 // unsuccessfulEnd returns the failure or postponement of an attempt whose handler has returned err, or
 // is bound to fail with it.
 func (a *attempt) unsuccessfulEnd(err error) reportBody {
+	if end, ok := a.mismatchEnd(); ok {
+		return end
+	}
 	end := endOf(err)
 	if !a.isRevised() {
 		return end
@@ -173,7 +176,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		uses := a.steps.usesOf(f.name)
 		return uses.turn < uses.lastStored
 	}
-	d := decideRerun(a.course.failed, escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults))
+	d := a.decideRerun(escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults))
 	a.mu.Unlock()
 	if a.fate() == nil {
 		// If that fails, the retry runs these steps again, as it does after a worker's death.
@@ -209,19 +212,27 @@ type rerunDecision struct {
 	warning       string
 }
 
-// decideRerun takes the steps that have failed, and those whose errors the handler has returned.
+// decideRerun takes the steps whose errors the handler has returned. The caller holds a.mu.
 //
 // Nobody sees when the handler gets the error of a step in another goroutine. So what came after one
 // that it returns is only worth a warning, but one that it doesn't return may well have been handled.
-func decideRerun(failed, escaped []*failedStep, isReplaying bool) (d rerunDecision) {
+// In a strict handler, all that came after an error counts as built on it.
+func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunDecision) {
 	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
-	for _, f := range failed {
+	for _, f := range a.course.failed {
 		hasEscaped, stays := slices.Contains(escaped, f), false
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
 		switch {
 		case hasEscaped && f.isCopy && isReplaying:
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
-		case f.isUnanswered() || !hasEscaped && slices.ContainsFunc(escaped, f.failedTogetherWith):
+		case f.isUnanswered():
+		case a.isStrict && hasEscaped:
+			if d.forbidsRetry = true; f.retry == nil {
+				d.whyNoRetry = cmp.Or(d.whyNoRetry, f.builtOnMessage())
+			}
+		case a.isStrict:
+			stays = true
+		case !hasEscaped && slices.ContainsFunc(escaped, f.failedTogetherWith):
 		case hasEscaped && f.from.onHandler && f.waited && f.mayHaveBeenCompensated():
 			d.forbidsRetry, d.mayHaveUndone, d.whyNoRetry = true, true, f.notRetriedMessage()
 		case !hasEscaped && (f.waited || f.superseded || f.retry != nil || isDirect):
@@ -259,6 +270,11 @@ func (f *failedStep) notRetriedMessage() string {
 		f.name, f.handlerReaction)
 }
 
+func (f *failedStep) builtOnMessage() string {
+	return fmt.Sprintf("the step %q failed, and the handler went on to other steps or waits before it returned that error. So the job is not retried, "+
+		"unless you retry it by hand. Give the step Retry, which tries it again before the handler gets its error", f.name)
+}
+
 func (f *failedStep) otherWayMessage() string {
 	return fmt.Sprintf("the handler went on after the error of the step %q, but returned it in a replay, so the job is not retried. "+
 		"A replay gets a copy of the error: test it with orrery.ErrorName or errors.Is instead of errors.As or ==", f.name)
@@ -269,7 +285,7 @@ func (f *failedStep) otherWayMessage() string {
 func escapedAmong(failed []*failedStep, err error) (escaped []*failedStep) {
 	for _, f := range slices.Backward(failed) {
 		isTaken := slices.ContainsFunc(escaped, func(later *failedStep) bool { return isSameError(later.err, f.err) })
-		if !isTaken && wraps(err, f.err, pointer(errorChainMax)) {
+		if !isTaken && wraps(err, f.err) {
 			escaped = append(escaped, f)
 		}
 	}
@@ -286,20 +302,8 @@ func escapedAmong(failed []*failedStep, err error) (escaped []*failedStep) {
 }
 
 // wraps is errors.Is without the methods Is, by which a stored copy equals all errors with its text.
-func wraps(err, target error, budget *int) bool {
-	if *budget--; err == nil || *budget < 0 {
-		return false
-	}
-	if isSameError(err, target) {
-		return true
-	}
-	switch wrapper := err.(type) {
-	case interface{ Unwrap() error }:
-		return wraps(wrapper.Unwrap(), target, budget)
-	case interface{ Unwrap() []error }:
-		return slices.ContainsFunc(wrapper.Unwrap(), func(part error) bool { return wraps(part, target, pointer(*budget)) })
-	}
-	return false
+func wraps(err, target error) bool {
+	return hasInTree(err, func(part error) bool { return isSameError(part, target) }, errorChainMax)
 }
 
 func isSameError(one, other error) bool {

@@ -21,6 +21,7 @@ const (
 // CallEachOptions are the options of [JobType.CallEach].
 type CallEachOptions struct {
 	Name        string        // identifies the wait in replays; default: the JobType's name
+	Key         any           // tells it from other uses of the name; see [StepOptions].Key
 	Concurrency int           // how many children are unfinished at a time, up to 1,000; default: 100
 	Job         SubmitOptions // those of each child, without ID, Key and Unique
 }
@@ -54,10 +55,10 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 	s := startWait(ctx, "CallEach", newWait{
 		Kind: "each", Name: cmp.Or(o.Name, t.Name), Check: checkOf(t.Name),
 		Request: request, Concurrency: cmp.Or(o.Concurrency, fanOutConcurrency),
-	}, invalid)
+	}, o.Key, invalid)
 	if s.err == nil {
 		a, _ := attemptIn(ctx, "CallEach") // startWait has found it
-		s.err = prepareFanOut(a, s.wait, items)
+		s.err = a.obeyHalt(ctx, theHandler, prepareFanOut(a, s.wait, items))
 	}
 	return &Future[*FanOut[R]]{started: s, valueOf: func(outcome *waitOutcome) (*FanOut[R], error) {
 		if outcome.Error != nil {
@@ -72,11 +73,15 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error {
 	a.mu.Lock()
 	terms := w.unsent
-	a.mu.Unlock()
-	if terms == nil {
-		return nil
+	var err error
+	if terms != nil {
+		err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) })
 	}
-	err := sendItems(a, terms, items)
+	a.mu.Unlock()
+	if terms == nil || err != nil {
+		return err
+	}
+	err = sendItems(a, terms, items)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err != nil {
@@ -195,6 +200,9 @@ func (f *FanOut[R]) readPage(ctx context.Context, page int) (found []itemOutcome
 			return nil, errors.New("orrery: the fan-out's outcomes could not be read")
 		}
 		found = append(found, v.Outcomes...)
+		a.mu.Lock()
+		a.stir(theHandler) // the guard waits for a replay that is getting on
+		a.mu.Unlock()
 	}
 	slices.SortFunc(found, func(one, other itemOutcome) int { return one.Index - other.Index })
 	return found, nil

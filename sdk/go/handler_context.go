@@ -43,7 +43,7 @@ func AttemptOf(ctx context.Context) Attempt {
 		Queue:          a.Queue,
 		Number:         a.Attempt,
 		MaxAttempts:    max(a.MaxAttempts, a.Attempt),
-		IsLastAttempt:  a.Attempt >= a.MaxAttempts,
+		IsLastAttempt:  a.Attempt >= a.MaxAttempts || a.isOutOfTries.Load(),
 		IdempotencyKey: a.IdempotencyKey,
 		Fence:          a.Fence,
 		ScheduledFor:   time.UnixMilli(a.ScheduledForMs),

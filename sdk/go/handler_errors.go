@@ -136,6 +136,25 @@ func asError[E error](err error) (found E) {
 	return found
 }
 
+// hasInTree tells whether err, or an error that it wraps or joins down to this depth, matches.
+func hasInTree(err error, matches func(error) bool, depth int) bool {
+	if err == nil || depth == 0 {
+		return false
+	}
+	if matches(err) {
+		return true
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return slices.ContainsFunc(joined.Unwrap(), func(part error) bool { return hasInTree(part, matches, depth-1) })
+	}
+	return hasInTree(errors.Unwrap(err), matches, depth-1)
+}
+
+func isMarkedPermanent(err error) bool {
+	marked := asError[*markedError](err)
+	return marked != nil && marked.permanent
+}
+
 // endOf returns the report that ends an attempt with err.
 func endOf(err error) reportBody {
 	if postponed := asError[*postponement](err); postponed != nil {
@@ -143,11 +162,11 @@ func endOf(err error) reportBody {
 	}
 	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax)), failure: err}
 	end.Error.addBases(err, pointer(errorChainMax))
+	if hasInTree(err, isMarkedPermanent, errorChainMax) {
+		end.Retryable = pointer(false)
+	}
 	var marked *markedError
 	for rest := err; errors.As(rest, &marked); rest = marked.error {
-		if marked.permanent {
-			end.Retryable = pointer(false)
-		}
 		if marked.retryAfter != nil && end.RetryAfterMs == nil {
 			end.RetryAfterMs = pointer(max(0, millis(*marked.retryAfter)))
 		}

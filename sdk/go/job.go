@@ -177,9 +177,25 @@ func (h *JobHandle[R]) Cancel(ctx context.Context) (*Job, error) {
 	return job, err
 }
 
-// Retry continues a failed or cancelled job, with its stored steps and its checkpoint.
+// Retry continues a failed, cancelled or held job, with its stored steps and its checkpoint.
 func (h *JobHandle[R]) Retry(ctx context.Context) (*Job, error) {
 	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/retry"})
+	return job, err
+}
+
+// RetryOptions are the options of [JobHandle.RetryWith].
+type RetryOptions struct {
+	// AcceptChange lets a held job go on although the code no longer fits the step or wait that its error names.
+	AcceptChange bool `json:"acceptChange,omitempty"`
+}
+
+// RetryWith is a [JobHandle.Retry] with options.
+func (h *JobHandle[R]) RetryWith(ctx context.Context, options RetryOptions) (*Job, error) {
+	body, err := encode(options)
+	if err != nil {
+		return nil, err
+	}
+	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/retry", body: body})
 	return job, err
 }
 

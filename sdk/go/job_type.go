@@ -16,12 +16,20 @@ type JobType[P, R any] struct {
 	Timeout  time.Duration // the longest that one attempt may run, for jobs without their own
 	Grace    time.Duration // how long a handler may clean up after its context ends; default: 5 s
 	Schedule *Schedule     // created when a worker with this handler starts
+
+	// Strict holds the job wherever a replay would have to guess: a step's name is used once or has a Key,
+	// and a replay must reach all stored steps and waits without keys before it does new work.
+	Strict bool
+	// NotStrict exempts the handler from [WorkerOptions].Strict.
+	NotStrict bool
 }
 
 // Handler runs the jobs of one name. Make one with [JobType.Handle].
 type Handler struct {
 	name        string
 	grace       time.Duration
+	strict      bool
+	notStrict   bool
 	declaration object
 	run         func(ctx context.Context, payload string) (result string, err error)
 }
@@ -46,6 +54,8 @@ func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error
 	return Handler{
 		name:        t.Name,
 		grace:       cmp.Or(t.Grace, defaultGrace),
+		strict:      t.Strict,
+		notStrict:   t.NotStrict,
 		declaration: declaration,
 		run: func(ctx context.Context, text string) (string, error) {
 			payload, err := readPayload[P](text)
@@ -106,7 +116,7 @@ func (t JobType[P, R]) SubmitOnCompletion(ctx context.Context, payload P, option
 	if err != nil {
 		return "", err
 	}
-	return a.submit(stepIn(ctx), t.Request(payload, options))
+	return a.submit(ctx, t.Request(payload, options))
 }
 
 // Job returns the handle of an existing job.

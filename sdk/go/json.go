@@ -46,8 +46,12 @@ func encode(value any) ([]byte, error) {
 // decode reads a user's value. Numbers in an `any` become json.Number, so they keep their digits.
 func decode[T any](text []byte) (T, error) {
 	var value T
+	err := decodeInto(text, &value)
+	return value, err
+}
+
+func decodeInto(text []byte, pointer any) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
-	err := decoder.Decode(&value)
-	return value, err
+	return decoder.Decode(pointer)
 }

@@ -5,8 +5,11 @@ import "encoding/json"
 // The messages of POST /work, as docs/worker-protocol.md describes them. Users' values are JSON text
 // inside strings.
 
-// revision is that of the protocol with tries of steps, undo, continuing, and stored empty fan-outs.
-const revision = 2
+// The revisions of the protocol, and the releases whose nodes first had them.
+const (
+	revision, revisedRelease      = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
+	latestRevision, latestRelease = 3, "0.5.0" // held jobs, cursors, and undo of calls; reports don't name it
+)
 
 type workRequest struct {
 	Poll      *poll             `json:"poll,omitempty"`
@@ -61,6 +64,8 @@ type assignment struct {
 // isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.
 func (a *assignment) isRevised() bool { return a.Revision >= revision }
 
+func (a *assignment) hasLatestRevision() bool { return a.Revision >= latestRevision }
+
 // storedStep is one try of a step.
 type storedStep struct {
 	Name      string            `json:"name"`
@@ -68,6 +73,7 @@ type storedStep struct {
 	Result    string            `json:"result"`
 	Submitted []json.RawMessage `json:"submitted"`
 	Inner     []stepKey         `json:"inner"`
+	Nested    bool              `json:"nested"`
 	Error     *ErrorReport      `json:"error"`
 	Try       int               `json:"try"`
 	Retryable bool              `json:"retryable"`
@@ -85,6 +91,14 @@ type storedWaits struct {
 	ResumeAt   *int           `json:"resumeAt"`
 	EmptyBelow *int           `json:"emptyBelow"`
 	Signals    int            `json:"signals"`
+	Cursors    []storedCursor `json:"cursors"`
+	Accepted   []string       `json:"accepted"`
+}
+
+type storedCursor struct {
+	Name  string `json:"name"`
+	Turn  int    `json:"turn"`
+	Value string `json:"value"`
 }
 
 type waitOutcome struct {
@@ -109,6 +123,9 @@ type newWait struct {
 	Detached    bool   `json:"detached,omitempty"`
 	Total       *int   `json:"total,omitempty"`
 	Concurrency int    `json:"concurrency,omitempty"`
+	Undo        string `json:"undo,omitempty"`
+
+	key string // which Name includes
 }
 
 type fanOutResult struct {
@@ -177,6 +194,7 @@ type reportBody struct {
 	Result       string        `json:"result,omitempty"`
 	Submitted    []any         `json:"submitted,omitempty"`
 	Inner        []stepKey     `json:"inner,omitempty"`
+	Nested       bool          `json:"nested,omitempty"`
 	Call         *call         `json:"call,omitempty"`
 	Error        *ErrorReport  `json:"error,omitempty"`
 	Retryable    *bool         `json:"retryable,omitempty"`

@@ -22,11 +22,13 @@ const (
 // wait is one use of a wait's name. The attempt's mutex guards it.
 type wait struct {
 	id          string
+	use         use
 	unsent      *newWait // until the node has it
 	outcome     *waitOutcome
 	lost        bool // it has lost a race, so it takes no signal and doesn't wake the job
 	hasChildren bool
 	backoff     *time.Duration // if it comes between two tries of a step
+	isInPlace   bool           // the job isn't suspended during this backoff
 }
 
 // waitLedger has an attempt's waits. The attempt's mutex guards it.
@@ -57,10 +59,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty() {
 		w.unsent, w.outcome = nil, noItems()
 	}
-	a.checkUse(use{kind: terms.Kind, name: terms.Name, isStored: w.unsent == nil})
-	if !fits && a.halting == nil {
-		a.beginFailure(replayMismatch(terms))
-	}
+	a.checkWait(w, fits)
 	if w.hasChildren {
 		a.course.noteWait(terms.Name)
 	} else {
@@ -77,7 +76,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	if err == errHalting {
 		return nil, a.halt(theHandler)
 	}
-	if err = cmp.Or(err, a.awaitFinalCheckpoint()); err != nil {
+	if err = cmp.Or(err, a.awaitDueCheckpoint()); err != nil {
 		return nil, err
 	}
 	a.mu.Lock()
@@ -86,6 +85,22 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 		l.open(w)
 	}
 	return w, nil
+}
+
+// checkWait halts the attempt if the handler can't go on with this wait. The caller holds a.mu.
+func (a *attempt) checkWait(w *wait, fits bool) {
+	a.openGuard().noteUse(w.use)
+	a.stir(theHandler)
+	a.checkUse(w.use, w.unsent == nil)
+	switch err := a.checkIdentity(w.use, nil); {
+	case a.halting != nil:
+	case err != nil:
+		_ = a.beginFailure(err)
+	case !fits && !a.isAccepted(w.use):
+		_ = a.beginFailure(changedWait(w.use))
+	case w.unsent != nil && w.unsent.Undo != "" && !a.hasLatestRevision():
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), latestRelease))
+	}
 }
 
 // hasBegun tells whether an earlier attempt has begun the next use of this name.
@@ -100,7 +115,8 @@ func (a *attempt) hasBegun(terms newWait) bool {
 
 // find returns the wait of these terms, and whether they are those that it was stored with.
 func (l *waitLedger) find(terms *newWait) (w *wait, fits bool) {
-	w = &wait{id: fmt.Sprintf("%s:%d:%s", terms.Kind, terms.Turn, terms.Name), hasChildren: terms.Request != ""}
+	u := use{kind: terms.Kind, name: terms.Name, key: terms.key, turn: terms.Turn}
+	w = &wait{id: u.id(), use: u, hasChildren: terms.Request != ""}
 	check, isStored := l.checks[w.id]
 	if !isStored {
 		w.unsent = terms
@@ -162,7 +178,16 @@ func (a *attempt) awaitFirst(ctx context.Context, waits []*wait, from caller) (i
 
 // awaitOutcome is called with a.mu, which it releases while it waits or reports.
 func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
+	obstacle := func() *mismatch {
+		if earliest(me.waits) >= 0 {
+			return nil
+		}
+		return a.obstacleToWaits(me.waits)
+	}
 	for {
+		if err := a.passGuard(obstacle); err != nil {
+			return -1, err
+		}
 		if err := a.whyNotGoOn(me.from); err != nil {
 			return -1, err
 		}
@@ -191,7 +216,7 @@ func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
 			if err := a.reportWaits(); errors.Is(err, ErrAttemptEnded) {
 				return -1, err
 			} else if err != nil {
-				a.beginFailure(err)
+				return -1, a.beginFailure(err)
 			}
 		}
 	}
@@ -282,9 +307,13 @@ func (a *attempt) reportWaits() error {
 	a.mu.Lock()
 	report, _ := a.waits.report()
 	returned := a.returned
+	isBlocked := a.halting != nil || a.obstacleToWaits(nil) != nil // since the caller has looked
 	a.mu.Unlock()
 	if returned {
 		return ErrAttemptEnded
+	}
+	if isBlocked {
+		return nil
 	}
 	v, err := a.askForWait(report)
 	if err == nil {
@@ -315,10 +344,11 @@ func (a *attempt) takeOutcomes(report reportBody, v verdict) {
 }
 
 // beginStartedWaits tells the node of the new waits, so that they run while the handler does other work.
+// Those that can't begin now are left to the next report.
 func (a *attempt) beginStartedWaits() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for a.waits != nil && slices.ContainsFunc(a.waits.pending, func(w *wait) bool { return w.unsent != nil }) {
+	for a.hasNewWaits() && a.halting == nil && a.obstacleToWaits(nil) == nil {
 		if err := context.Cause(a.ctx); err != nil {
 			return err
 		}
@@ -329,11 +359,19 @@ func (a *attempt) beginStartedWaits() error {
 	return nil
 }
 
+// hasNewWaits is called with a.mu.
+func (a *attempt) hasNewWaits() bool {
+	return a.waits != nil && slices.ContainsFunc(a.waits.pending, func(w *wait) bool { return w.unsent != nil })
+}
+
 // createDetachedChildren is called when the handler has returned.
 func (a *attempt) createDetachedChildren() error {
 	a.mu.Lock()
 	if l := a.waits; l != nil {
 		l.pending = slices.DeleteFunc(l.pending, func(w *wait) bool { return w.backoff == nil && (w.unsent == nil || !w.unsent.Detached) })
+	}
+	if a.hasNewWaits() {
+		a.guardReturn(nil)
 	}
 	a.mu.Unlock()
 	return a.beginStartedWaits()
@@ -386,17 +424,3 @@ func (a *attempt) isReplaying() bool { return a.Waits != nil && a.isBefore(a.Wai
 
 // isRepeating is like isReplaying, for code outside of steps.
 func (a *attempt) isRepeating(ctx context.Context) bool { return a.isReplaying() && stepIn(ctx) == nil }
-
-func replayMismatch(w *newWait) error {
-	kind, other := w.Kind, "another handler or payload"
-	switch kind {
-	case "signal":
-		other = "another signal"
-	case "each":
-		kind = "fan-out"
-	}
-	return Permanent(Named("ReplayMismatchError", fmt.Errorf("the replay doesn't fit this job's history: "+
-		"use %d of the %s %q was stored for %s. Either the code has changed, or a payload differs from run to run. "+
-		"Give each wait a name of its own with the option Name, or compute the payload in a step; then retry the job",
-		w.Turn, kind, w.Name, other)))
-}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 	"unicode/utf8"
 )
 
@@ -16,38 +17,49 @@ const stepNameMax = 200
 // copy of that; see [ErrorName]. If the error fails the attempt, the next one runs the step again.
 //
 // Pass the context that run gets to the steps and submissions inside it. The nth use of a name is the
-// same step in every attempt, so steps that run concurrently need different names, and a loop over a
-// map must sort its keys.
+// same step in every attempt, so in a loop or in goroutines, give each use a Key with [StepWith].
 func Step[T any](ctx context.Context, name string, run func(ctx context.Context) (T, error)) (T, error) {
 	return StepWith(ctx, name, run, nil)
 }
 
 // StepOptions are the options of [StepWith], for a step whose result is a T.
 type StepOptions[T any] struct {
+	// Key tells this use of the name from all others, in whatever order they come. It is a string that isn't
+	// empty, an integer or a UUID, such as the id of an item. The steps inside this one need keys too.
+	Key any
+
+	// Timeout ends the context of each try with [ErrStepTimeout]. If the function then returns an error, the
+	// try fails with the name "StepTimeoutError". A result that comes late counts.
+	Timeout time.Duration
+
 	// Retry tries the step again by itself, with the defaults of a job's retries. The handler gets only
-	// the last error, and fails without further attempts if it returns that. Between the tries, the job
-	// is suspended as in [Sleep].
+	// the last error, and fails without further attempts if it returns that. A backoff of more than 5 s
+	// suspends the job as in [Sleep].
 	Retry *Retry
 
 	// Undo is the job that undoes the finished step if this job fails for good or is cancelled.
 	Undo *Undo[T]
 }
 
-// StepWith is a [Step] with options, which a step inside another one can't have. options may be nil.
+// StepWith is a [Step] with options, which may be nil. A step inside another can't have Retry or Undo.
 func StepWith[T any](ctx context.Context, name string, run func(ctx context.Context) (T, error), options *StepOptions[T]) (T, error) {
-	var none, returned T
+	var none T
+	var returned *T
 	a, err := attemptIn(ctx, "Step")
 	if err != nil {
 		return none, err
 	}
-	plan := stepPlan{name: name, run: func(ctx context.Context) (text string, err error) {
-		if returned, err = run(ctx); err != nil {
+	plan := stepPlan{name: name, run: func(ctx context.Context) (string, error) {
+		result, err := run(ctx)
+		if err != nil {
 			return "", err
 		}
-		return storableResult(ctx, fmt.Sprintf("the result of step %q", name), returned)
+		returned = &result
+		return storableResult(ctx, fmt.Sprintf("the result of step %q", name), result)
 	}}
 	if options != nil {
-		plan.retry, plan.undo = options.Retry, options.Undo.of(&returned)
+		plan.name, plan.itemKey, plan.invalid = withKey(name, options.Key)
+		plan.timeout, plan.retry, plan.undo = options.Timeout, options.Retry, options.Undo.of(func() *T { return returned })
 	}
 	text, err := a.step(ctx, plan)
 	if err != nil {
@@ -63,19 +75,25 @@ func StepWith[T any](ctx context.Context, name string, run func(ctx context.Cont
 
 // stepPlan is what the handler asks of a step.
 type stepPlan struct {
-	name  string
-	run   func(context.Context) (string, error)
-	retry *Retry
-	undo  *undoPlan
+	name    string // as it is stored, with the key
+	itemKey string
+	invalid error // what is wrong with the key
+	timeout time.Duration
+	run     func(context.Context) (string, error)
+	retry   *Retry
+	undo    *undoPlan
 }
 
-func (p stepPlan) hasOptions() bool { return p.retry != nil || p.undo != nil }
+func (p stepPlan) hasRetryOrUndo() bool { return p.retry != nil || p.undo != nil }
 
 func (p stepPlan) check(from caller) error {
-	if p.hasOptions() && from.inStep {
+	if p.hasRetryOrUndo() && from.inStep {
 		return errors.New("a step inside another step can't have Retry or Undo; give them to the outer step")
 	}
-	return cmp.Or(p.retry.check(), p.undo.check())
+	if p.timeout < 0 {
+		return fmt.Errorf("its Timeout can't be negative, but is %v", p.timeout)
+	}
+	return cmp.Or(p.invalid, p.retry.check(), p.undo.check())
 }
 
 // runningStep is a use of a step that has no stored end. The attempt's mutex guards it.
@@ -91,7 +109,15 @@ type runningStep struct {
 	inner       []stepKey
 	submissions []*submission
 	callsOwn    int
+	cursor      string // JSON text
+	resumesAt   string // "cursor" or "checkpoint", once it has read that
+
+	isWorking   bool // it waits neither at the guard nor in a backoff
+	isInTry     bool // it has Retry, and its function is running, or was at the job's timeout
+	isAbandoned bool // see [attempt.abandon]
 }
+
+func (s *runningStep) use() use { return use{kind: "step", name: s.name, key: s.itemKey, turn: s.turn} }
 
 func (s *runningStep) key() stepKey { return stepKey{s.name, s.turn} }
 
@@ -109,12 +135,9 @@ func (a *attempt) step(ctx context.Context, plan stepPlan) (string, error) {
 	if step != nil {
 		result, err = a.runStep(ctx, step)
 	} else if !from.inStep {
-		err = cmp.Or(a.awaitFinalCheckpoint(), err)
+		err = cmp.Or(a.awaitDueCheckpoint(), err)
 	}
-	if err == errHalting {
-		return "", a.halt(from)
-	}
-	return result, err
+	return result, a.obeyHalt(ctx, from, err)
 }
 
 // beginStep returns either a step to run, or a stored result, or an error.
@@ -133,19 +156,29 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 		return nil, "", a.doom(stepRefused(name, invalid.Error()))
 	}
 	uses := a.openStepLedger().usesOf(name)
-	if uses.running {
-		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names"))
+	if uses.running && plan.itemKey == "" && !a.isStrict {
+		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names or keys"))
 	}
 	step := &runningStep{stepPlan: plan, turn: uses.nextTurn(), from: from, outer: stepIn(ctx), try: 1}
+	if step.outer != nil && step.outer.isAbandoned {
+		return nil, "", errHalting
+	}
+	if err := a.checkIdentity(step.use(), step.outer); err != nil {
+		return nil, "", a.beginFailure(err)
+	}
 	for outer := step.outer; outer != nil; outer = outer.outer {
 		outer.inner = append(outer.inner, step.key())
 	}
 	stored, err := uses.lastTryOf(step.key())
+	if stored != nil {
+		step.turn = stored.Turn
+	}
+	a.openGuard().noteUse(step.use())
 	hasEnd := stored != nil && stored.isFinal()
 	if !from.inStep {
 		step.number = a.course.noteUse(from)
 		a.stir(from)
-		a.checkUse(use{kind: "step", name: name, isStored: hasEnd})
+		a.checkUse(step.use(), hasEnd)
 		err = cmp.Or(a.whyNotGoOn(from), err)
 	}
 	switch {
@@ -161,15 +194,12 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if err := context.Cause(ctx); err != nil && (a.isOver() || !a.isRevised()) {
 		return nil, "", err
 	}
-	if !a.isRevised() && !from.inStep && (plan.hasOptions() || stored != nil) {
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, with Retry or Undo,", name)))
+	if !a.isRevised() && !from.inStep && (plan.hasRetryOrUndo() || stored != nil) {
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, with Retry or Undo,", name), revisedRelease))
 		return nil, "", errHalting
 	}
-	uses.running = true
-	a.stepsRunning++
-	if plan.undo != nil {
-		a.undoableRunning++
-	}
+	uses.running, step.cursor = true, a.cursorOf(step.key())
+	a.running = append(a.running, step)
 	return step, "", nil
 }
 
@@ -182,7 +212,8 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 	}
 	err := stepError(stored.Error, stored.Retryable)
 	if step.outer == nil {
-		step.turn, step.try = stored.Turn, stored.Try
+		step.try = stored.Try
+		a.guard.noteStoredError(step.use())
 		a.course.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
 	}
 	return "", err
@@ -191,8 +222,8 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 func (a *attempt) runStep(ctx context.Context, step *runningStep) (result string, err error) {
 	isStored := false
 	defer func() { a.endStep(step, isStored) }()
-	if result, err = a.tryStep(ctx, step); err == nil && step.undo != nil {
-		err = a.storeUndo(step, result)
+	if result, err = a.tryStep(ctx, step); step.undo != nil && step.undo.isNeeded() {
+		err = cmp.Or(a.storeUndo(step, result), err)
 	}
 	if err == nil {
 		err = a.storeTry(step, reportBody{Result: result})
@@ -201,11 +232,15 @@ func (a *attempt) runStep(ctx context.Context, step *runningStep) (result string
 		return "", a.failStep(step, err)
 	}
 	isStored = true
+	a.dropCursor(step)
 	return result, nil
 }
 
 // callOnce calls the step's function, when all that the handler did before is known to the node.
 func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, error) {
+	if err := a.admit(step); err != nil {
+		return "", err
+	}
 	if err := context.Cause(ctx); err != nil {
 		return "", err
 	}
@@ -219,13 +254,34 @@ func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, erro
 			return "", err
 		}
 	}
-	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
-	if asError[*continuation](err) != nil {
-		a.mu.Lock()
-		defer a.mu.Unlock()
+	result, err := a.callInTime(ctx, step)
+	continues := asError[*continuation](err) != nil
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case step.isAbandoned:
+		return result, errHalting
+	case continues:
 		return "", a.doom(stepRefused(step.name, "it returned ContinueAsNew, but only the handler can: return that after the step"))
 	}
 	return result, err
+}
+
+// admit waits until the guard lets a step outside of others work, and begin the waits before it.
+func (a *attempt) admit(step *runningStep) error {
+	if step.from.inStep {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	err := a.passGuard(func() *mismatch {
+		if step.from.onHandler {
+			return cmp.Or(a.obstacleToWaits(nil), a.obstacleTo(step.use()))
+		}
+		return a.obstacleTo(step.use())
+	})
+	step.isWorking = err == nil
+	return err
 }
 
 // callStep marks the goroutine as inside a step: callerIn looks for it on the stack.
@@ -239,6 +295,7 @@ func (a *attempt) stepReport(step *runningStep, body reportBody) (_ reportBody, 
 	submissions := step.submissions
 	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, a.reportedTry(step), slices.Clone(step.inner)
 	a.mu.Unlock()
+	body.Nested = step.from.inStep && a.hasLatestRevision()
 	body.Submitted, err = a.acceptedCalls(submissions)
 	return body, err
 }
@@ -259,19 +316,23 @@ func (a *attempt) storeTry(step *runningStep, body reportBody) error {
 	a.order.RLock()
 	defer a.order.RUnlock()
 	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.storeStep(body)
+}
+
+// storeStep is called with a.order and a.mu, and releases a.mu meanwhile.
+func (a *attempt) storeStep(body reportBody) error {
 	if position := a.nextPosition(); a.Waits != nil || a.waits != nil {
 		body.Position = &position
 	}
 	report := a.worker.queueAwaited(a, body)
 	a.mu.Unlock()
-	err = a.stored(report)
-
+	err := a.stored(report)
 	a.mu.Lock()
-	defer a.mu.Unlock()
 	if err != nil {
 		a.newResults--
 	} else {
-		a.steps.noteStored(step.key())
+		a.steps.noteStored(stepKey{body.Name, body.Turn})
 	}
 	return err
 }
@@ -286,13 +347,12 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
 	}
 	a.noteDelivery(a.length())
-	a.stepsRunning--
-	if step.undo != nil {
-		a.undoableRunning--
-	}
+	a.running = slices.DeleteFunc(a.running, func(other *runningStep) bool { return other == step })
 	a.stir(step.from)
 }
 
 func stepRefused(name, why string) error {
-	return Permanent(Named("StepRefusedError", fmt.Errorf("step %q can't run: %s", name, why)))
+	return stepRefusal(fmt.Errorf("step %q can't run: %s", name, why))
 }
+
+func stepRefusal(err error) error { return Permanent(Named("StepRefusedError", err)) }

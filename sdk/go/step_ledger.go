@@ -8,7 +8,8 @@ type stepLedger struct {
 	valid []*storedStep // the tries whose inner steps and submissions count, in order
 	again []stepTry     // those that the node wants run again, until their next try is stored
 
-	backingOff int // uses that were left in a backoff, and that the handler hasn't come to yet
+	patches    map[string]bool // the answers of Patched, by id
+	backingOff int             // uses that were left in a backoff, and that the handler hasn't come to yet
 }
 
 // stepUses has what is known about the uses of one name.
@@ -31,7 +32,7 @@ func (a *attempt) openStepLedger() *stepLedger {
 }
 
 func newStepLedger(stored []storedStep, waits *storedWaits) *stepLedger {
-	l := &stepLedger{names: map[string]*stepUses{}}
+	l := &stepLedger{names: map[string]*stepUses{}, patches: map[string]bool{}}
 	placeSteps(stored, waits)
 	last := l.findLastTries(stored)
 	for i := range stored {

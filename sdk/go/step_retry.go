@@ -23,38 +23,62 @@ const (
 	retryAskedMax    = 7 * 24 * time.Hour
 )
 
+// backoffSuffix follows the name of a step in that of the sleeps between its tries.
+const backoffSuffix = " (retry)"
+
 // tryStep calls the step's function until it succeeds or no try is left.
 func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error) {
 	if !step.from.inStep {
-		if err := a.awaitFinalCheckpoint(); err != nil {
+		if err := a.awaitDueCheckpoint(); err != nil {
 			return "", err
 		}
 	}
-	for {
-		if err := a.backOff(ctx, step); err != nil {
+	for isInPlace := false; ; {
+		if err := a.backOff(ctx, step, isInPlace); err != nil {
 			return "", err
 		}
 		result, err := a.callOnce(ctx, step)
-		if err == nil || step.retry == nil || ctx.Err() != nil || a.fate() != nil {
+		if err == nil || err == errHalting || step.retry == nil || ctx.Err() != nil || a.fate() != nil {
 			return result, err
 		}
-		failure := endOf(err)
-		delayMs, follows := step.retry.delayAfter(failure, step.failures+1, rand.Float64())
 		a.mu.Lock()
 		isOver := a.isOver()
 		a.mu.Unlock()
-		if !follows || isOver {
+		if isOver || asError[*postponement](err) != nil {
 			return "", err
 		}
-		if err := a.storeTry(step, reportBody{Result: "null", Error: failure.Error, Retryable: pointer(true), BackoffMs: &delayMs}); err != nil {
+		failed := a.failTry(step, err)
+		if failed.BackoffMs == nil {
 			return "", err
 		}
+		if err := a.storeTry(step, failed); err != nil {
+			return "", err
+		}
+		isInPlace = a.hasTimeFor(time.Duration(*failed.BackoffMs) * time.Millisecond)
 		a.mu.Lock()
 		uses := a.steps.usesOf(step.name)
 		uses.backoffs++
-		step.try, step.failures, step.backoff = step.try+1, step.failures+1, backoffWait(step.name, uses.backoffs, delayMs)
+		step.try, step.failures, step.backoff = step.try+1, step.failures+1, step.backoffWait(uses.backoffs, *failed.BackoffMs)
+		step.isWorking = false
 		a.mu.Unlock()
 	}
+}
+
+// failTry logs the error of a try, and returns its report, with a backoff if another try follows.
+func (a *attempt) failTry(step *runningStep, err error) reportBody {
+	failure := endOf(err)
+	body, message := reportBody{Result: "null", Error: failure.Error}, "orrery: the last try of a step failed"
+	if delayMs, follows := step.retry.delayAfter(failure, step.failures+1, rand.Float64()); follows {
+		body.Retryable, body.BackoffMs, message = pointer(true), &delayMs, "orrery: a step failed, and will be tried again"
+	}
+	a.worker.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name, "step", step.name, "try", step.try, "error", err)
+	return body
+}
+
+// hasTimeFor tells whether a backoff is short, and ends within the first half of the attempt's timeout.
+func (a *attempt) hasTimeFor(backoff time.Duration) bool {
+	deadline, ok := a.ctx.Deadline()
+	return backoff <= longBackoff && (!ok || millis(time.Until(deadline)-backoff) >= a.TimeoutMs/2)
 }
 
 // continueTries prepares the try that follows a stored one. The caller holds a.mu.
@@ -65,22 +89,23 @@ func (a *attempt) continueTries(step *runningStep, last *storedStep) {
 	}
 	a.steps.backingOff--
 	if !step.from.inStep {
-		step.failures, step.backoff = last.failures, backoffWait(step.name, last.backoffTurn, *last.BackoffMs)
+		step.failures, step.backoff = last.failures, step.backoffWait(last.backoffTurn, *last.BackoffMs)
 	}
 }
 
-func backoffWait(step string, turn int, delayMs int64) *newWait {
-	return &newWait{Kind: "sleep", Name: step + " (retry)", Turn: turn, DelayMs: &delayMs}
+func (s *runningStep) backoffWait(turn int, delayMs int64) *newWait {
+	return &newWait{Kind: "sleep", Name: s.name + backoffSuffix, Turn: turn, DelayMs: &delayMs, key: s.itemKey}
 }
 
 // backOff waits until the step's next try is due.
-func (a *attempt) backOff(ctx context.Context, step *runningStep) error {
+func (a *attempt) backOff(ctx context.Context, step *runningStep, isInPlace bool) error {
 	if step.backoff == nil {
 		return nil
 	}
 	a.mu.Lock()
 	w, _ := a.openWaitLedger().find(step.backoff)
 	w.backoff = pointer(time.Duration(*step.backoff.DelayMs) * time.Millisecond)
+	w.isInPlace = isInPlace
 	a.waits.open(w)
 	a.mu.Unlock()
 	_, err := a.awaitFirst(ctx, []*wait{w}, step.from)

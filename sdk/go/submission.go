@@ -1,6 +1,9 @@
 package orrery
 
-import "errors"
+import (
+	"context"
+	"errors"
+)
 
 // submission is a job that a handler has submitted. The node only checks it; the job is created with
 // the attempt's completed end, which lists all calls again.
@@ -19,10 +22,10 @@ func (s *submission) isAccepted() bool {
 	}
 }
 
-func (a *attempt) submit(step *runningStep, job JobRequest) (string, error) {
-	s, err := a.addSubmission(step, job)
+func (a *attempt) submit(ctx context.Context, job JobRequest) (string, error) {
+	s, err := a.addSubmission(stepIn(ctx), job)
 	if err != nil {
-		return "", err
+		return "", a.obeyHalt(ctx, callerIn(ctx), err)
 	}
 	return a.jobIDOf(s)
 }
@@ -46,6 +49,10 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 	defer a.mu.Unlock()
 	if err := unlessRepeated(errors.Join(requestErr, payloadErr), step == nil && a.isReplaying()); err != nil {
 		return nil, a.doom(Named("SubmissionRefused", err))
+	}
+	if a.isStrict && step == nil && a.hasReadCheckpoint {
+		return nil, a.beginFailure(brokenRule("the job %q is submitted outside of steps, but this strict handler has read its checkpoint, "+
+			"so a retry could lose that job. Submit it in a step with a Key", job.Name))
 	}
 	s := &submission{call: &call{Request: request, Payload: payload}}
 	if step == nil {

@@ -20,7 +20,8 @@ const (
 	calmBeside = 50 * time.Millisecond // one that has used a step may be about to begin the next
 	calmUnseen = time.Second           // the handler itself isn't waiting, or a step has yet to come back to its backoff
 
-	// longBackoff is worth a suspension although the handler isn't waiting, which gives it an error.
+	// Up to longBackoff, a backoff can pass in place. From there on, it is worth a suspension although the
+	// handler isn't waiting, which gives it an error.
 	longBackoff = 5 * time.Second
 
 	upgradeDelayMs = 10_000
@@ -74,7 +75,7 @@ func (a *attempt) awaitChange(done <-chan struct{}, limit time.Time) {
 func (a *attempt) calmNeeded() (calm time.Duration, isIdle bool) {
 	handlerWaits, backoffs, shortest := false, 0, longBackoff
 	for _, w := range a.waits.awaiters {
-		if earliest(w.waits) >= 0 || w.ctx.Err() != nil {
+		if earliest(w.waits) >= 0 || w.ctx.Err() != nil || w.waits[0].isInPlace {
 			return 0, false
 		}
 		handlerWaits = handlerWaits || w.from.onHandler
@@ -83,7 +84,7 @@ func (a *attempt) calmNeeded() (calm time.Duration, isIdle bool) {
 		}
 	}
 	switch {
-	case a.stepsRunning > backoffs || !handlerWaits && shortest < longBackoff:
+	case len(a.running) > backoffs || !handlerWaits && shortest < longBackoff:
 		return 0, false
 	case !handlerWaits || a.openStepLedger().backingOff > 0:
 		return calmUnseen, true
@@ -133,13 +134,13 @@ func (a *attempt) whyNotGoOn(from caller) error {
 }
 
 // isOver tells whether the attempt was told to stop, or its handler has returned. The caller holds a.mu.
-func (a *attempt) isOver() bool { return a.returned || a.ctx.Err() != nil }
+func (a *attempt) isOver() bool { return a.returned || a.stopCause() != nil }
 
 // restart is the end after which the next attempt replays this one.
 func restart() reportBody { return reportBody{Kind: "postponed", DelayMs: pointer[int64](0)} }
 
-func (a *attempt) postponeForUpgrade(what string) reportBody {
-	a.worker.queueLogLine(a, what+" needs all nodes to be 0.4.0 or later, so the job is postponed until they are")
+func (a *attempt) postponeForUpgrade(what, release string) reportBody {
+	a.worker.queueLogLine(a, what+" needs all nodes to be "+release+" or later, so the job is postponed until they are")
 	return reportBody{Kind: "postponed", DelayMs: pointer[int64](upgradeDelayMs)}
 }
 
@@ -151,25 +152,55 @@ func (a *attempt) beginHalt(end reportBody) {
 	}
 }
 
-// beginFailure halts the attempt, so that the handler never gets err. The caller holds a.mu.
-func (a *attempt) beginFailure(err error) { a.beginHalt(endOf(a.doom(err))) }
+// beginFailure halts the attempt, so that the handler never gets err, and returns errHalting. The caller
+// holds a.mu.
+func (a *attempt) beginFailure(err error) error {
+	a.beginHalt(endOf(a.doom(err)))
+	return errHalting
+}
+
+// obeyHalt returns err, or acts on it if it is errHalting.
+func (a *attempt) obeyHalt(ctx context.Context, from caller, err error) error {
+	if err != errHalting {
+		return err
+	}
+	if !from.inStep {
+		return a.halt(from)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.abandon(stepIn(ctx))
+}
+
+// abandon returns the error for a step's function that can't go on because of a halt. Whatever it makes
+// of that, neither this step nor one around it is stored. nil stands for an unknown step, and so for all.
+// The caller holds a.mu.
+func (a *attempt) abandon(step *runningStep) error {
+	for _, other := range a.running {
+		other.isAbandoned = other.isAbandoned || step == nil
+	}
+	for ; step != nil; step = step.outer {
+		step.isAbandoned = true
+	}
+	return ErrSuspended
+}
 
 // halt ends an attempt that is being halted, once its running steps have finished. If it is bound to
-// fail, those without an Undo have only the grace period.
+// fail other than by a mismatch, those without an Undo have only the grace period.
 func (a *attempt) halt(from caller) error {
 	a.haltOnce.Do(func() {
 		var limit time.Time
-		if a.fate() != nil {
+		if err := a.fate(); err != nil && asError[*mismatch](err) == nil {
 			limit = time.Now().Add(a.grace)
 		}
 		a.mu.Lock()
-		for a.stepsRunning > 0 && a.ctx.Err() == nil && (limit.IsZero() || time.Now().Before(limit)) {
+		for len(a.running) > 0 && a.ctx.Err() == nil && (limit.IsZero() || time.Now().Before(limit)) {
 			a.awaitChange(a.ctx.Done(), limit)
 		}
 		a.awaitUndoableSteps()
 		end := *a.halting
 		a.mu.Unlock()
-		if err := cmp.Or(a.awaitFinalCheckpoint(), a.storeErrorsOfSteps(), a.fate()); err != nil {
+		if err := cmp.Or(a.awaitDueCheckpoint(), a.storeErrorsOfSteps(), a.fate()); err != nil {
 			end = a.unsuccessfulEnd(err)
 		}
 		a.mu.Lock()

@@ -1,8 +1,12 @@
 package orrery
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
+	"sync"
 	"time"
 )
 
@@ -11,14 +15,22 @@ import (
 // When a job fails for good or is cancelled, also while it waits, the undo jobs of its finished steps
 // run one after another, last first, each with its own retries.
 type Undo[T any] struct {
-	job     JobRequest
-	payload func(T) any
+	job         JobRequest
+	payload     func(T) any
+	takesResult bool // as it is
 }
 
-// Undo returns the option [StepOptions].Undo for a step whose result is this job's payload. options
+// AnyUndo is an [Undo] of any type.
+type AnyUndo interface{ isUndo() }
+
+func (*Undo[T]) isUndo() {}
+
+// Undo returns the option Undo for a step or a call whose result is this job's payload. options
 // are those of the undo job, without ID, Key and Unique; they may be nil.
 func (t JobType[P, R]) Undo(options *SubmitOptions) *Undo[P] {
-	return UndoWith(t, func(result P) P { return result }, options)
+	undo := UndoWith(t, func(result P) P { return result }, options)
+	undo.takesResult = true
+	return undo
 }
 
 // UndoWith is like [JobType.Undo], for a job whose payload is made from the step's result.
@@ -33,18 +45,19 @@ func UndoWith[T, P, R any](job JobType[P, R], payload func(result T) P, options 
 
 // undoPlan is the Undo of one use of a step.
 type undoPlan struct {
-	job     JobRequest
-	payload func() any // once the step's function has returned
+	job      JobRequest
+	isNeeded func() bool // the step's function has returned a result, even one that can't be stored
+	payload  func() any  // from then on
 }
 
-// of returns the plan for the step that will put its result there, or nil for nil.
-func (u *Undo[T]) of(result *T) *undoPlan {
+// of returns the plan for a step, or nil for nil. result returns nil until the step has one.
+func (u *Undo[T]) of(result func() *T) *undoPlan {
 	if u == nil {
 		return nil
 	}
-	plan := &undoPlan{job: u.job}
+	plan := &undoPlan{job: u.job, isNeeded: func() bool { return result() != nil }}
 	if u.payload != nil {
-		plan.payload = func() any { return u.payload(*result) }
+		plan.payload = func() any { return u.payload(*result()) }
 	}
 	return plan
 }
@@ -64,10 +77,53 @@ func (p *undoPlan) check() error {
 	return err
 }
 
+// undoOfCall returns the request for the job that undoes a child whose result is an R, or "".
+func undoOfCall[R any](o *CallOptions) (string, error) {
+	undo, fits := o.Undo.(*Undo[R])
+	switch {
+	case o.Undo == nil || fits && undo == nil:
+		return "", nil
+	case !fits || !undo.takesResult:
+		return "", fmt.Errorf("its Undo gets the child's result: make it with JobType.Undo, of a job whose payload is a %v", reflect.TypeFor[R]())
+	case o.Detached:
+		return "", errors.New("a detached child outlives this job, so it can't be undone: set either Detached or Undo")
+	}
+	if err := undo.of(nil).check(); err != nil {
+		return "", err
+	}
+	return requestText(undo.job)
+}
+
+// payloadText turns a panic into an error, since a retry of the job would repeat the finished step.
+func (p *undoPlan) payloadText() (text string, err error) {
+	defer func() {
+		if value := recover(); value != nil {
+			err = panicError(value)
+		}
+	}()
+	return childPayload("its payload", p.payload())
+}
+
+// warnAtStop names the step in the job's log if it or its attempt is told to stop before done is called.
+func (a *attempt) warnAtStop(ctx context.Context, step *runningStep) (done func()) {
+	warn := sync.OnceFunc(func() {
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q was told to stop while it was running. "+
+			"If it still takes effect, it is not undone unless this log says so", step.name))
+	})
+	unwatchStep, unwatchAttempt := context.AfterFunc(ctx, warn), context.AfterFunc(a.ctx, warn)
+	return func() {
+		unwatchStep()
+		unwatchAttempt()
+		if ctx.Err() != nil || a.stopCause() != nil {
+			warn()
+		}
+	}
+}
+
 // storeUndo comes before the step's result, so that no stored step lacks its undo job.
 func (a *attempt) storeUndo(step *runningStep, result string) error {
 	request, requestErr := requestText(step.undo.job)
-	payload, payloadErr := childPayload("its payload", step.undo.payload())
+	payload, payloadErr := step.undo.payloadText()
 	if payload == result && asError[*loss](payloadErr) != nil { // the log has what the result has lost
 		payloadErr = nil
 	}
@@ -83,10 +139,11 @@ func (a *attempt) storeUndo(step *runningStep, result string) error {
 // awaitUndoableSteps waits for the running steps with an Undo, which would otherwise finish and never
 // be undone. Once the attempt is told to stop, they have the grace period. The caller holds a.mu.
 func (a *attempt) awaitUndoableSteps() {
-	for a.undoableRunning > 0 && a.ctx.Err() == nil {
+	hasUndo := func(step *runningStep) bool { return step.undo != nil }
+	for slices.ContainsFunc(a.running, hasUndo) && a.ctx.Err() == nil {
 		a.awaitChange(a.ctx.Done(), time.Time{})
 	}
-	for limit := time.Now().Add(a.grace); a.undoableRunning > 0 && time.Now().Before(limit); {
+	for limit := time.Now().Add(a.grace); slices.ContainsFunc(a.running, hasUndo) && time.Now().Before(limit); {
 		a.awaitChange(nil, limit)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// These tests are about nodes of 0.3.0, whose attempts have no revision, and the jobs that they left.
+// These tests are about older nodes, whose attempts have a lower revision or none, and the jobs that they left.
 
 func TestNewFeaturesPostponeTheJobWhileANodeIsOld(t *testing.T) {
 	for name, use := range map[string]func(context.Context) error{
@@ -27,6 +27,40 @@ func TestNewFeaturesPostponeTheJobWhileANodeIsOld(t *testing.T) {
 			node.run(assignment{}, func(ctx context.Context) (any, error) { return nil, use(ctx) })
 			contains(t, node.expect("log").Lines[0], "needs all nodes to be 0.4.0")
 			equal(t, *node.expect("postponed").DelayMs, 10_000)
+		})
+	}
+}
+
+func TestJobIsPostponedWhereItNeedsTheLatestRevision(t *testing.T) {
+	for name, use := range map[string]func(context.Context){
+		"mismatch": func(ctx context.Context) {
+			StartSleepWith(ctx, SleepOptions{Key: 1})
+			StartSleepWith(ctx, SleepOptions{Key: 1})
+		},
+		"cursor": func(ctx context.Context) {
+			within(ctx, nil, func(ctx context.Context) { _ = must(CurrentStep(ctx)).SaveCursor(1) })
+		},
+		"undo": func(ctx context.Context) { testJob.StartCall(ctx, nil, &CallOptions{Undo: testJob.Undo(nil)}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := newFakeNode(t)
+			node.run(assignment{Revision: revision}, func(ctx context.Context) (any, error) { use(ctx); return nil, nil })
+			contains(t, node.expect("log").Lines[0], "needs all nodes to be 0.5.0")
+			node.expect("postponed")
+		})
+	}
+}
+
+func TestOnlyTheLatestRevisionHasNestedSteps(t *testing.T) {
+	for name, number := range map[string]int{"older": revision, "latest": latestRevision} {
+		t.Run(name, func(t *testing.T) {
+			node := newFakeNode(t)
+			node.run(assignment{Revision: number}, func(ctx context.Context) (any, error) {
+				within(ctx, nil, steps("inner"))
+				return nil, nil
+			})
+			equal(t, node.expect("step").Nested, name == "latest")
+			equal(t, node.expect("step").Nested, false)
 		})
 	}
 }

@@ -44,19 +44,46 @@ func SleepUntil(ctx context.Context, name string, t time.Time) error {
 
 // StartSleep starts a [Sleep] without waiting for it.
 func StartSleep(ctx context.Context, name string, d time.Duration) *Future[struct{}] {
-	return startSleep(ctx, name, func(w *newWait) error { return w.endAfter(d) })
+	return startSleep(ctx, name, nil, func(w *newWait) error { return w.endAfter(d) })
 }
 
 // StartSleepUntil starts a [SleepUntil] without waiting for it.
 func StartSleepUntil(ctx context.Context, name string, t time.Time) *Future[struct{}] {
-	return startSleep(ctx, name, func(w *newWait) error { return w.endAt(t) })
+	return startSleep(ctx, name, nil, func(w *newWait) error { return w.endAt(t) })
 }
 
-func startSleep(ctx context.Context, name string, setEnd func(*newWait) error) *Future[struct{}] {
+// SleepOptions describe the sleep of [SleepWith].
+type SleepOptions struct {
+	Name  string        // identifies the wait in replays; default: "sleep"
+	Key   any           // tells it from other uses of the name; see [StepOptions].Key
+	For   time.Duration // how long to sleep
+	Until time.Time     // when to wake; excludes For
+}
+
+// SleepWith is a [Sleep] or a [SleepUntil] that can have a key.
+func SleepWith(ctx context.Context, options SleepOptions) error {
+	_, err := StartSleepWith(ctx, options).Get(ctx)
+	return err
+}
+
+// StartSleepWith starts a [SleepWith] without waiting for it.
+func StartSleepWith(ctx context.Context, options SleepOptions) *Future[struct{}] {
+	return startSleep(ctx, options.Name, options.Key, func(w *newWait) error {
+		switch {
+		case options.Until.IsZero():
+			return w.endAfter(options.For)
+		case options.For != 0:
+			return errors.New("set either For or Until, not both")
+		}
+		return w.endAt(options.Until)
+	})
+}
+
+func startSleep(ctx context.Context, name string, key any, setEnd func(*newWait) error) *Future[struct{}] {
 	terms := newWait{Kind: "sleep", Name: cmp.Or(name, "sleep")}
 	invalid := setEnd(&terms)
 	return &Future[struct{}]{
-		started: startWait(ctx, "Sleep", terms, invalid),
+		started: startWait(ctx, "Sleep", terms, key, invalid),
 		valueOf: func(*waitOutcome) (struct{}, error) { return struct{}{}, nil },
 	}
 }
@@ -64,6 +91,7 @@ func startSleep(ctx context.Context, name string, setEnd func(*newWait) error) *
 // WaitOptions are the options of [WaitFor]. Without Timeout and Deadline it waits for ever.
 type WaitOptions struct {
 	Name     string        // identifies the wait in replays; default: the signal's name
+	Key      any           // tells it from other uses of the name; see [StepOptions].Key
 	Timeout  time.Duration // the longest to wait; a negative one has already passed
 	Deadline time.Time     // the latest to wait until; excludes Timeout
 }
@@ -91,7 +119,7 @@ func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOption
 		invalid = terms.endAt(o.Deadline)
 	}
 	return &Future[T]{
-		started: startWait(ctx, "WaitFor", terms, invalid),
+		started: startWait(ctx, "WaitFor", terms, o.Key, invalid),
 		valueOf: func(outcome *waitOutcome) (body T, err error) {
 			if outcome.Result == "" {
 				return body, Permanent(Named("SignalTimeoutError", fmt.Errorf("waiting for %q: %w", signal, ErrSignalTimeout)))
@@ -104,8 +132,13 @@ func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOption
 // CallOptions are the options of [JobType.Call].
 type CallOptions struct {
 	Name     string        // identifies the wait in replays; default: the JobType's name
+	Key      any           // tells it from other uses of the name; see [StepOptions].Key
 	Detached bool          // the child goes on when its parent ends
 	Job      SubmitOptions // those of the child, without ID, Key and Unique
+
+	// Undo is the job that undoes the completed child if this job fails for good or is cancelled. Make it
+	// with [JobType.Undo]: its payload is the child's result. It excludes Detached.
+	Undo AnyUndo
 }
 
 // Call, in a handler, runs a child job once, and suspends the job like [Sleep] until that has ended.
@@ -119,13 +152,16 @@ func (t JobType[P, R]) StartCall(ctx context.Context, payload P, options *CallOp
 	o := cmp.Or(options, &CallOptions{})
 	request, requestErr := requestText(t.Request(payload, &o.Job))
 	text, payloadErr := childPayload("the payload", payload)
-	terms := newWait{Kind: "call", Name: o.Name, Check: checkOf(t.Name), Request: request, Payload: text, Detached: o.Detached}
-	if o.Name == "" {
+	undo, undoErr := undoOfCall[R](o)
+	terms := newWait{
+		Kind: "call", Name: cmp.Or(o.Name, t.Name), Check: checkOf(t.Name), Request: request, Payload: text, Detached: o.Detached, Undo: undo,
+	}
+	if o.Name == "" && o.Key == nil {
 		// Only its payload tells it from another call that new code has put before it.
-		terms.Name, terms.Check = t.Name, checkOf(text)
+		terms.Check = checkOf(text)
 	}
 	return &Future[R]{
-		started: startWait(ctx, "Call", terms, errors.Join(requestErr, payloadErr)),
+		started: startWait(ctx, "Call", terms, o.Key, errors.Join(requestErr, payloadErr, undoErr)),
 		valueOf: func(outcome *waitOutcome) (result R, err error) {
 			if outcome.Error != nil {
 				return result, childError(outcome.Error, "")
@@ -192,13 +228,13 @@ func first(ctx context.Context, function string, futures ...AnyFuture) (int, err
 		return -1, err
 	}
 	winner, err := a.awaitFirst(ctx, waits, theHandler)
-	if err == errHalting {
-		return -1, a.halt(theHandler)
-	}
-	return winner, err
+	return winner, a.obeyHalt(ctx, theHandler, err)
 }
 
-func startWait(ctx context.Context, function string, terms newWait, invalid error) started {
+func startWait(ctx context.Context, function string, terms newWait, key any, invalid error) started {
+	var keyErr error
+	terms.Name, terms.key, keyErr = withKey(terms.Name, key)
+	invalid = cmp.Or(keyErr, invalid)
 	if a, ok := ctx.Value(attemptKey{}).(*attempt); ok && invalid != nil {
 		invalid = unlessRepeated(invalid, a.hasBegun(terms))
 	}

@@ -33,6 +33,7 @@ type WorkerOptions struct {
 	Lease       time.Duration // a job runs elsewhere after this long without a heartbeat; default: 15 s
 	Name        string        // shown in the dashboard; default: the program's name
 	Logger      *slog.Logger  // for failed attempts and problems with the connection; default: slog.Default()
+	Strict      bool          // the default of its handlers; see [JobType].Strict
 
 	// URLs are those of several nodes, in place of the client's. A random one is used, and the next when it fails.
 	URLs []string
@@ -59,6 +60,7 @@ type Worker struct {
 	middleware   func(context.Context, func(context.Context) error) error
 	listeners    listeners
 	lease        time.Duration
+	strict       bool
 	batchEndsMax int
 	log          *slog.Logger
 
@@ -120,6 +122,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		middleware:    options.Middleware,
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
+		strict:        options.Strict,
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),
 		reportsQueued: make(signal, 1),
@@ -139,6 +142,9 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		}
 		if _, taken := w.handlers[handler.name]; taken {
 			return nil, fmt.Errorf("orrery: two handlers have the name %q", handler.name)
+		}
+		if handler.strict && handler.notStrict {
+			return nil, fmt.Errorf("orrery: the handler %q has both Strict and NotStrict; set only one", handler.name)
 		}
 		w.handlers[handler.name] = handler
 	}

@@ -156,7 +156,7 @@ func TestJobIsRetriedOnlyByHandAfterACompensatingChild(t *testing.T) {
 	s.completes("book, pay, unbook, pay")
 }
 
-func TestReplayThatReturnsAHandledErrorFailsWithAHint(t *testing.T) {
+func TestReplayThatReturnsAHandledErrorStrays(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
 		_, err := orrery.Step(ctx, "read", func(context.Context) (int, error) {
@@ -167,8 +167,10 @@ func TestReplayThatReturnsAHandledErrorFailsWithAHint(t *testing.T) {
 		}
 		return "", nap(ctx)
 	})
-	equal(t, s.fails("read").Attempt, 1)
-	contains(t, s.log(), "test it with orrery.ErrorName")
+	report := s.strays("read")
+	contains(t, report.Message, "test it with orrery.ErrorName")
+	equal(t, report.Cause.Name, "PathError")
+	equal(t, report.Details["change"], "sleep:sleep")
 }
 
 func TestStepThatTheHandlerRepeatsRunsAgainInARetry(t *testing.T) {
@@ -208,4 +210,35 @@ func TestStepThatPostponesTheJobRunsAgain(t *testing.T) {
 		})
 	})
 	s.completes("poll, unlock, poll")
+}
+
+func TestPermanentErrorCountsWhereverItIsJoined(t *testing.T) {
+	s := newScene(t)
+	s.start(func(context.Context) (string, error) {
+		s.note("run")
+		return "", errors.Join(orrery.Named("Busy", errDeclined), orrery.Permanent(errDeclined))
+	})
+	s.fails("run")
+}
+
+func TestStrictHandlerRetriesNoErrorThatItHasBuiltOn(t *testing.T) {
+	s := newScene(t)
+	s.options.Strict = true
+	s.start(func(ctx context.Context) (string, error) {
+		if _, err := orrery.Step(ctx, "quote", s.failing("quote", 1)); err != nil {
+			s.step(ctx, "guess")
+		}
+		if orrery.AttemptOf(ctx).Number == 1 && s.count("pay") == 0 {
+			return "", errors.New("outside of steps")
+		}
+		_, err := orrery.Step(ctx, "pay", s.failing("pay", 1))
+		if err != nil {
+			s.step(ctx, "apologize")
+		}
+		return "", err
+	})
+	s.fails("quote, guess, pay, apologize")
+	contains(t, s.log(), "Give the step Retry")
+	must(s.job.Retry(t.Context()))
+	s.completes("quote, guess, pay, apologize, pay")
 }

@@ -3,6 +3,9 @@ package workflows
 import (
 	"context"
 	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -169,6 +172,10 @@ func TestWrongOptionsFailTheJobBeforeTheStepRuns(t *testing.T) {
 	unbook := orrery.JobType[string, string]{Name: "unbook"}
 	for message, wrong := range map[string]*options{
 		"Retry.Attempts must be from 1 to 100": {Retry: &orrery.Retry{Attempts: 101}},
+		"not empty":                            {Key: ""},
+		"but is a float64":                     {Key: 1.5},
+		"1 characters too long":                {Key: fmt.Sprintf("%190d", 1)},
+		"can't be negative":                    {Timeout: -1},
 		"can't have ID":                        {Undo: unbook.Undo(&orrery.SubmitOptions{ID: "x"})},
 		"make it with JobType.Undo":            {Undo: &orrery.Undo[string]{}},
 	} {
@@ -191,4 +198,56 @@ func TestStepInsideAnotherCannotHaveOptions(t *testing.T) {
 		})
 	})
 	contains(t, s.fails("").Error.Message, "give them to the outer step")
+}
+
+func TestShortBackoffRunsNoDeferredFunction(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		defer s.note("release")
+		return orrery.StepWith(ctx, "pay", s.failing("pay", 2), &options{Retry: &orrery.Retry{Base: 20 * time.Millisecond}})
+	})
+	s.completes("pay, pay, pay, release")
+}
+
+func TestMiddlewareAndLoggerLearnOfTheLastTry(t *testing.T) {
+	s := newScene(t)
+	var logged strings.Builder
+	s.options.Logger = slog.New(slog.NewTextHandler(&logged, nil))
+	s.options.Middleware = func(ctx context.Context, next func(context.Context) error) error {
+		defer func() { s.note(fmt.Sprint("last: ", orrery.AttemptOf(ctx).IsLastAttempt)) }()
+		return next(ctx)
+	}
+	s.start(func(ctx context.Context) (string, error) {
+		if _, err := orrery.Step(ctx, "book", s.failing("book", 1)); err != nil {
+			return "", err
+		}
+		return orrery.StepWith(ctx, "pay", s.failing("pay", 2), &options{Retry: quickly(2)})
+	})
+	s.fails("book, last: false, book, pay, pay, last: true")
+	s.stopWorker()
+	contains(t, logged.String(), "step=pay try=1 error=declined")
+	contains(t, logged.String(), "step=pay try=2 error=declined")
+}
+
+func TestTimeoutFailsATryUnlessItsResultComesLate(t *testing.T) {
+	s := newScene(t)
+	undo := s.child("undo")
+	s.start(func(ctx context.Context) (string, error) {
+		retry := &orrery.Retry{Base: time.Millisecond, On: []string{"StepTimeoutError"}}
+		must(orrery.StepWith(ctx, "book", func(ctx context.Context) (string, error) {
+			if <-ctx.Done(); s.note("book") == 1 {
+				return "", ctx.Err()
+			}
+			return "late", nil
+		}, &options{Timeout: time.Millisecond, Retry: retry, Undo: undo.Undo(nil)}))
+		_, err := orrery.StepWith(ctx, "pay", func(ctx context.Context) (string, error) {
+			<-ctx.Done()
+			return "", ctx.Err()
+		}, &options{Timeout: time.Millisecond})
+		check(nap(ctx))
+		equal(t, errors.Is(err, orrery.ErrStepTimeout), true)
+		return "", orrery.Permanent(errDeclined)
+	})
+	s.fails("book, book, undo late")
+	contains(t, s.log(), `the step "book" was told to stop while it was running`)
 }

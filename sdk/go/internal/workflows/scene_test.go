@@ -196,6 +196,20 @@ func (s *scene) fails(effects string) *orrery.Job {
 	return s.ends(orrery.StateFailed, effects)
 }
 
+// strays checks that the job meets a mismatch after these effects, and returns its error.
+func (s *scene) strays(effects string) (report *orrery.ErrorReport) {
+	s.t.Helper()
+	s.eventually("a mismatch", func() bool {
+		job := must(s.job.Get(s.t.Context()))
+		report = job.Error
+		return job.State.Finished() || report != nil && report.Name == "ReplayMismatchError"
+	})
+	if report == nil || report.Name != "ReplayMismatchError" || s.allEffects() != effects {
+		s.t.Fatalf("want a mismatch after the effects %s\n%s", effects, s.describe())
+	}
+	return report
+}
+
 // group is like errgroup.WithContext.
 type group struct {
 	sync.WaitGroup

@@ -1,0 +1,160 @@
+package orrery
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// This file keeps a replay from new work until it has reached the stored steps and waits that it must,
+// by the rules in docs/worker-protocol.md. The callers of its functions hold a.mu.
+
+// guardPatience is how long another goroutine, which Orrery can't see, may take to reach its next entry.
+const guardPatience = 2 * time.Second
+
+// guard follows a replay through its job's history.
+type guard struct {
+	entries []*entry
+	byID    map[string]*entry
+	sequels []sequel
+}
+
+// sequel is what followed a stored error that the handler has got again.
+type sequel struct {
+	failed *entry
+	next   *entry // nil: nothing with the failed step's key
+}
+
+// openGuard reads the history when it is first needed.
+func (a *attempt) openGuard() *guard {
+	if a.guard == nil {
+		a.guard = &guard{entries: a.entries(), byID: map[string]*entry{}}
+		for _, e := range a.guard.entries {
+			a.guard.byID[e.id()] = e
+		}
+	}
+	return a.guard
+}
+
+func (g *guard) noteUse(u use) {
+	if e := g.byID[u.id()]; e != nil {
+		e.isReached = true
+	}
+	// A loop with keys may begin with another item this time.
+	g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool {
+		return s.next != nil && (s.next.isReached || s.failed.key == "" && s.next.key != "" && s.next.change() == u.change())
+	})
+}
+
+func (g *guard) noteStoredError(u use) {
+	failed := g.byID[u.id()]
+	if failed == nil {
+		return
+	}
+	later := g.entries[slices.Index(g.entries, failed)+1:]
+	if i := slices.IndexFunc(later, func(e *entry) bool { return failed.key == "" || e.key == failed.key }); i >= 0 {
+		g.sequels = append(g.sequels, sequel{failed, later[i]})
+	} else if failed.key != "" && !failed.isOptional {
+		g.sequels = append(g.sequels, sequel{failed: failed})
+	}
+}
+
+// obstacleTo says what blocks a step or a wait, if anything. The zero use stands for the handler's return.
+func (a *attempt) obstacleTo(work use) *mismatch {
+	const remedy = "A replay gets a copy of the error: test it with orrery.ErrorName or errors.Is instead of errors.As or ==. " +
+		"In a loop over a map, give each step a Key. If the code has changed, roll it back"
+	if len(a.Steps) == 0 && a.Waits == nil {
+		return nil
+	}
+	g, maySkip := a.openGuard(), a.hasReadCheckpoint && orNull(a.firstCheckpoint) != "null"
+	for _, s := range g.sequels {
+		isSameItem := work.key != "" && work.key == s.failed.key
+		switch {
+		case s.next == nil:
+			if isSameItem && work.kind == "step" && a.isReplaying() {
+				return strayedFrom(s.failed.use, "after the error of %v, the handler now %s, which it didn't before. %s", s.failed, doing(work), remedy)
+			}
+		case s.next.isMissing() && (isSameItem || !maySkip && (s.failed.key == "" || work.key == "")):
+			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
+		}
+	}
+	if a.isStrict {
+		for _, e := range g.entries {
+			if e.key == "" && e.isMissing() {
+				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
+					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
+			}
+		}
+	}
+	return nil
+}
+
+func doing(work use) string {
+	if work.kind == "" {
+		return "returns"
+	}
+	return "goes on to " + work.String()
+}
+
+// obstacleToWaits says what blocks a report of waits: it begins all new ones, and one of awaited must be
+// free to end.
+func (a *attempt) obstacleToWaits(awaited []*wait) (m *mismatch) {
+	if a.waits == nil {
+		return nil
+	}
+	for _, w := range a.waits.pending {
+		if w.unsent != nil {
+			if m := a.obstacleTo(w.use); m != nil {
+				return m
+			}
+		}
+	}
+	for _, w := range awaited {
+		if m = a.obstacleTo(w.use); m == nil {
+			break
+		}
+	}
+	return m
+}
+
+// passGuard releases a.mu until nothing blocks new work. If the replay gets no further before that, it
+// halts the attempt.
+func (a *attempt) passGuard(obstacle func() *mismatch) error {
+	for since := time.Now(); ; {
+		m := obstacle()
+		if m == nil {
+			return nil
+		}
+		if a.stirredAt.After(since) {
+			since = a.stirredAt
+		}
+		stop, limit := cmp.Or(a.whyNotGoOn(caller{}), a.stopCause()), since.Add(guardPatience)
+		isWorking := slices.ContainsFunc(a.running, func(step *runningStep) bool { return step.isWorking })
+		switch {
+		case !isWorking && (stop == ErrTimeout || stop == nil && time.Now().After(limit)):
+			return a.beginFailure(m)
+		case stop != nil:
+			return stop
+		case isWorking:
+			limit = time.Time{}
+		}
+		a.awaitChange(a.ctx.Done(), limit)
+		if err := a.whyNotGoOn(caller{}); err != nil {
+			return err
+		}
+	}
+}
+
+// guardReturn halts the attempt if its handler has returned, with err or nil, before it should have.
+func (a *attempt) guardReturn(err error) {
+	if a.doomed != nil || a.stopCause() != nil {
+		return
+	}
+	_ = a.passGuard(func() *mismatch {
+		m := a.obstacleTo(use{})
+		if m != nil {
+			m.cause = err
+		}
+		return m
+	})
+}

@@ -1,0 +1,189 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// steps uses steps that are written as "name" or "name/key", and ignores their errors.
+func steps(uses string) func(context.Context) {
+	return func(ctx context.Context) {
+		for _, use := range strings.Fields(uses) {
+			var options StepOptions[int]
+			name, key, hasKey := strings.Cut(use, "/")
+			if hasKey {
+				options.Key = key
+			}
+			_, _ = StepWith(ctx, name, returning(1), &options)
+		}
+	}
+}
+
+func within(ctx context.Context, key any, run func(context.Context)) {
+	_, _ = StepWith(ctx, "outer", func(ctx context.Context) (int, error) { run(ctx); return 1, nil }, &StepOptions[int]{Key: key})
+}
+
+func resuming(run func(context.Context)) func(context.Context) {
+	return func(ctx context.Context) {
+		_, _, _ = LastCheckpoint[int](ctx)
+		run(ctx)
+	}
+}
+
+// history is like steps. "!" after a use means that it has failed, and "!!" that it is to run again.
+func history(uses string) (stored []storedStep) {
+	tries := map[string]int{}
+	for _, use := range strings.Fields(uses) {
+		name, key, hasKey := strings.Cut(strings.TrimRight(use, "!"), "/")
+		if hasKey {
+			name += " [key " + key + "]"
+		}
+		tries[name]++
+		step := storedStep{Name: name, Turn: 1, Try: tries[name], Result: "1", Again: strings.HasSuffix(use, "!!")}
+		if strings.HasSuffix(use, "!") {
+			step.Error = &ErrorReport{Name: "Error", Message: "declined"}
+		}
+		stored = append(stored, step)
+	}
+	return stored
+}
+
+type replayCase struct {
+	strict     bool
+	steps      []storedStep
+	waits      *storedWaits
+	checkpoint string
+	run        func(context.Context)
+	want       string // the names of new steps, the kinds of other reports, and "held" with the change
+}
+
+// checkReplays runs all cases at once, because each that is held waits for other goroutines first.
+func checkReplays(t *testing.T, cases map[string]replayCase) {
+	node := newFakeNode(t)
+	var handlers []Handler
+	for name, c := range cases {
+		node.attempts <- &assignment{
+			Token: name, Name: name, Payload: "null", Revision: latestRevision, Steps: c.steps, Waits: c.waits, Checkpoint: c.checkpoint,
+		}
+		job := JobType[any, any]{Name: name, NotStrict: !c.strict}
+		handlers = append(handlers, job.Handle(func(ctx context.Context, _ any) (any, error) { c.run(ctx); return nil, nil }))
+	}
+	node.start(WorkerOptions{Handlers: handlers, Concurrency: len(cases), Strict: true})
+	got := map[string]string{}
+	for left := len(cases); left > 0; {
+		r := receive(t, node.reports)
+		text := cmp.Or(r.Name, r.Kind)
+		if r.Kind == "failed" && r.Error.Name == "ReplayMismatchError" && !r.allowsRetry() && r.Rerun == nil {
+			text = fmt.Sprint("held ", cmp.Or(r.Error.Details["change"], "by a rule"))
+		}
+		if r.Kind != "completed" && r.Kind != "failed" && r.Kind != "waiting" && r.Kind != "postponed" {
+			got[r.Token] += text + ", "
+		} else if left--; got[r.Token]+text != cases[r.Token].want {
+			t.Errorf("%s: got %q, want %q", r.Token, got[r.Token]+text, cases[r.Token].want)
+		}
+	}
+}
+
+func TestGuardHoldsOnlyReplaysThatStray(t *testing.T) {
+	sleep := func(ctx context.Context) { _ = Sleep(ctx, "", time.Hour) }
+	call := func(ctx context.Context) { _, _ = testJob.Call(ctx, 1, nil) }
+	otherCall := []waitOutcome{{ID: "call:1:test", Check: "other"}}
+	checkReplays(t, map[string]replayCase{
+		"same way":             {steps: history("pay! ask"), run: steps("pay ask mail"), want: "mail, completed"},
+		"other way":            {steps: history("pay! ask"), run: steps("pay cancel"), want: "held step:ask"},
+		"accepted way":         {steps: history("pay! ask"), waits: &storedWaits{Accepted: []string{"step:ask"}}, run: steps("pay cancel"), want: "cancel, completed"},
+		"other item first":     {steps: history("load! pay/a"), run: steps("load pay/b"), want: "pay [key b], completed"},
+		"other item between":   {steps: history("pay/a! ask/a"), run: steps("pay/a ask/b ask/a"), want: "ask [key b], completed"},
+		"other way of an item": {steps: history("pay/a! pay/b ask/a"), run: steps("pay/a cancel/a"), want: "held step:ask"},
+		"new way of an item":   {steps: history("pay/a!"), waits: afterOneSleep(1), run: steps("pay/a cancel/a"), want: "held step:pay"},
+		"resumed":              {steps: history("load! first"), checkpoint: "1", run: resuming(steps("load second")), want: "second, completed"},
+		"changed call":         {steps: history("pay!!"), waits: &storedWaits{Open: otherCall}, run: call, want: "held call:test"},
+		"accepted call":        {waits: &storedWaits{Open: otherCall, Accepted: []string{"call:test"}}, run: call, want: "waiting"},
+		"renamed":              {steps: history("pay"), run: steps("charge"), want: "charge, completed"},
+
+		"strict step":   {strict: true, steps: history("pay"), run: steps("charge"), want: "held step:pay"},
+		"strict return": {strict: true, steps: history("pay"), run: steps(""), want: "held step:pay"},
+		"strict wait":   {strict: true, steps: history("pay"), run: sleep, want: "held step:pay"},
+		"strict panic":  {strict: true, steps: history("pay"), run: func(context.Context) { panic("nil") }, want: "held step:pay"},
+		"strict key":    {strict: true, steps: history("pay/a"), run: steps(""), want: "completed"},
+		"strict inner":  {strict: true, steps: []storedStep{{Name: "a", Turn: 1, Nested: true}}, run: steps(""), want: "completed"},
+		"to be retried": {strict: true, steps: history("pay!! ask"), run: steps("pay"), want: "pay, completed"},
+		"was retried":   {strict: true, steps: history("pay! ask pay mail"), run: steps("pay"), want: "held step:mail"},
+		"retried wait":  {strict: true, steps: history("ask"), waits: &storedWaits{Ended: []*waitOutcome{{}}}, run: call, want: "waiting"},
+
+		"strict items": {strict: true, steps: history("pay"), want: "held step:pay", run: func(ctx context.Context) {
+			testJob.StartCallEach(ctx, Items([]any{1}), nil)
+		}},
+		"strict detached child": {strict: true, steps: history("pay"), want: "held step:pay", run: func(ctx context.Context) {
+			testJob.StartCall(ctx, 1, &CallOptions{Detached: true})
+		}},
+		"reached by a goroutine": {strict: true, steps: history("pay"), want: "mail, completed", run: func(ctx context.Context) {
+			go steps("pay")(ctx)
+			steps("mail")(ctx)
+		}},
+	})
+}
+
+func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
+	inStep := func(key any, run func(context.Context)) func(context.Context) {
+		return func(ctx context.Context) { within(ctx, key, run) }
+	}
+	submit := func(ctx context.Context) { _, _ = testJob.SubmitOnCompletion(ctx, nil, nil) }
+	checkReplays(t, map[string]replayCase{
+		"key twice":                     {run: steps("pay/a pay/a mail"), want: "pay [key a], held by a rule"},
+		"name twice":                    {strict: true, run: steps("pay pay"), want: "pay, held by a rule"},
+		"inside a key":                  {run: inStep(1, steps("pay mail/a")), want: "held by a rule"},
+		"step after a checkpoint":       {strict: true, run: resuming(steps("pay/a mail")), want: "pay [key a], held by a rule"},
+		"inner step after a checkpoint": {strict: true, run: inStep(nil, resuming(steps("pay"))), want: "held by a rule"},
+		"submission after a checkpoint": {strict: true, run: resuming(submit), want: "held by a rule"},
+		"wait after a checkpoint": {strict: true, want: "held by a rule", run: resuming(func(ctx context.Context) {
+			StartSleep(ctx, "", 0)
+		})},
+		"step after a cursor": {want: "held by a rule", run: inStep(nil, func(ctx context.Context) {
+			_ = must(CurrentStep(ctx)).Cursor(new(int))
+			steps("pay")(ctx)
+		})},
+		"cursor after a submission": {want: "submit, held by a rule", run: inStep(nil, func(ctx context.Context) {
+			submit(ctx)
+			_ = must(CurrentStep(ctx)).SaveCursor(1)
+		})},
+		"checkpoint after a submission": {strict: true, want: "submit, held by a rule", run: inStep(nil, func(ctx context.Context) {
+			submit(ctx)
+			_ = Checkpoint(ctx, 1)
+		})},
+	})
+}
+
+func TestPatchedIsFalseOnlyForJobsThatHavePassedIt(t *testing.T) {
+	run := func(ctx context.Context) {
+		steps("book")(ctx)
+		for _, name := range []string{"pay", "mail"} {
+			if must(Patched(ctx, "v2")) {
+				name += "2"
+			}
+			steps(name)(ctx)
+		}
+	}
+	checkReplays(t, map[string]replayCase{
+		"before":  {strict: true, steps: history("book"), run: run, want: "patched [key v2], pay2, mail2, completed"},
+		"passed":  {strict: true, steps: history("book pay"), run: run, want: "mail, completed"},
+		"stored":  {strict: true, steps: history("book patched/v2 pay2"), run: run, want: "mail2, completed"},
+		"removed": {strict: true, steps: history("book patched/v2 pay2"), run: steps("book pay2"), want: "completed"},
+	})
+}
+
+func TestCheckpointOfAReplayIsReportedBeforeNewWorkWithAKey(t *testing.T) {
+	after := func(uses string) func(context.Context) {
+		return func(ctx context.Context) { _ = Checkpoint(ctx, 1); steps(uses)(ctx) }
+	}
+	waits := &storedWaits{ResumeAt: pointer(1)}
+	checkReplays(t, map[string]replayCase{
+		"stored": {steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "completed"},
+		"new":    {steps: history("pay/a"), waits: waits, run: after("pay/b"), want: "checkpoint, pay [key b], completed"},
+		"strict": {strict: true, steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "checkpoint, completed"},
+	})
+}

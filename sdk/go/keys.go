@@ -1,0 +1,104 @@
+package orrery
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"strconv"
+	"unicode/utf8"
+)
+
+// keyedName matches the stored name of a step or a wait with a key.
+var keyedName = regexp.MustCompile(`(?s)^(.*?) \[key (.*)\]$`)
+
+// withKey returns the name under which a step or a wait is stored, and the text of its option Key.
+func withKey(name string, option any) (stored, key string, err error) {
+	if option == nil || name == "" {
+		return name, "", nil
+	}
+	if key, err = keyText(option); err != nil {
+		return name, "", err
+	}
+	stored = name + " [key " + key + "]"
+	if over := chars(stored) - stepNameMax; over > 0 {
+		return name, "", fmt.Errorf("its name and Key are %d characters too long: use a shorter key, such as an id or a hash", over)
+	}
+	return stored, key, nil
+}
+
+func keyText(option any) (string, error) {
+	value := reflect.ValueOf(option)
+	printer, canPrint := option.(fmt.Stringer)
+	switch {
+	case value.CanInt():
+		return strconv.FormatInt(value.Int(), 10), nil
+	case value.CanUint():
+		return strconv.FormatUint(value.Uint(), 10), nil
+	case canPrint && value.Type().AssignableTo(reflect.TypeFor[[16]byte]()):
+		return keyText(printer.String())
+	case value.Kind() != reflect.String:
+		return "", fmt.Errorf("its Key must be a string, an integer or a UUID, but is a %T", option)
+	case value.Len() == 0 || !utf8.ValidString(value.String()):
+		return "", errors.New("its Key must be UTF-8 and not empty")
+	}
+	return value.String(), nil
+}
+
+// splitKey takes a stored name apart. key is "" if it has none.
+func splitKey(stored string) (name, key string) {
+	if parts := keyedName.FindStringSubmatch(stored); parts != nil {
+		return parts[1], parts[2]
+	}
+	return stored, ""
+}
+
+// use is one use of a step or a wait.
+type use struct {
+	kind string // "step", or that of a wait
+	name string // as it is stored, with the key
+	key  string
+	turn int
+}
+
+func (u use) id() string { return u.kind + ":" + strconv.Itoa(u.turn) + ":" + u.name }
+
+// change is what an operator accepts so that replays need not fit the uses of this kind and name.
+func (u use) change() string {
+	name, _ := splitKey(u.name)
+	return u.kind + ":" + name
+}
+
+func (u use) String() string {
+	switch u.kind {
+	case "each":
+		return fmt.Sprintf("the fan-out %q", u.name)
+	case "signal":
+		return fmt.Sprintf("the wait %q", u.name)
+	}
+	return fmt.Sprintf("the %s %q", u.kind, u.name)
+}
+
+// checkIdentity returns a mismatch if a replay could take this use for another. The caller holds a.mu.
+func (a *attempt) checkIdentity(u use, outer *runningStep) error {
+	const remedy = "Give it a Key, such as the id of its item"
+	switch {
+	case u.key != "" && u.turn > 1:
+		return brokenRule("%v is used twice. Give each use its own Key; to try a step again, give it Retry", u)
+	case u.key != "":
+		return nil
+	case a.isStrict && u.kind == "step" && u.turn > 1:
+		return brokenRule("%v is used twice without a key, in a strict handler. %s, or another name", u, remedy)
+	case a.isStrict && outer == nil && a.hasReadCheckpoint:
+		return brokenRule("%v has no key, but its strict handler has read the checkpoint, and may skip work. %s", u, remedy)
+	}
+	for ; outer != nil; outer = outer.outer {
+		if outer.itemKey != "" {
+			return brokenRule("%v has no key, but is inside %v, which has one. %s", u, outer.use(), remedy)
+		}
+		if outer.resumesAt != "" {
+			return brokenRule("%v has no key, but is inside %v, which has read its %s, and may skip work. %s", u, outer.use(), outer.resumesAt, remedy)
+		}
+	}
+	return nil
+}

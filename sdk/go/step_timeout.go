@@ -1,0 +1,68 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// This file ends the tries of steps at their own timeout, and at that of the job.
+
+// ErrStepTimeout is the cause with which a step's context ends at its Timeout. The try's error wraps it.
+var ErrStepTimeout = errors.New("orrery: the step timed out")
+
+// callInTime calls the step's function. It waits for one that is late, so that tries never overlap.
+func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, error) {
+	deadline := time.Now().Add(step.timeout)
+	if step.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadlineCause(ctx, deadline, ErrStepTimeout)
+		defer cancel()
+	}
+	if step.undo != nil {
+		defer a.warnAtStop(ctx, step)()
+	}
+	if step.retry != nil {
+		defer a.countAtTimeout(step)()
+	}
+	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
+	if err != nil && step.timeout > 0 && !time.Now().Before(deadline) {
+		err = Named("StepTimeoutError", fmt.Errorf("%w: %q took longer than its Timeout of %v: %w", ErrStepTimeout, step.name, step.timeout, err))
+	}
+	return result, err
+}
+
+// countAtTimeout makes the job's timeout use up the step's try, until stop is called.
+func (a *attempt) countAtTimeout(step *runningStep) (stop func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	step.isInTry = true
+	return func() {
+		a.mu.Lock()
+		isLate := a.stopCause() == ErrTimeout
+		step.isInTry = isLate
+		a.mu.Unlock()
+		if isLate {
+			a.storeTimedOutTries()
+		}
+	}
+}
+
+// storeTimedOutTries is called after the job's timeout. Every call returns when the tries are stored.
+func (a *attempt) storeTimedOutTries() {
+	a.timeoutOnce.Do(func() {
+		a.mu.Lock()
+		steps := slices.DeleteFunc(slices.Clone(a.running), func(step *runningStep) bool { return !step.isInTry || step.isAbandoned })
+		a.mu.Unlock()
+		for _, step := range steps {
+			err := Named("TimeoutError", fmt.Errorf("%w while the step %q was running", ErrTimeout, step.name))
+			if a.storeTry(step, a.failTry(step, err)) == nil {
+				a.mu.Lock()
+				step.try++ // for a result that comes in the grace period
+				a.mu.Unlock()
+			}
+		}
+	})
+}
