@@ -28,6 +28,8 @@ export interface TestNodeOptions {
     readonly (JobDefinition<never> | readonly JobDefinition<never>[] | HandlerFile)[];
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
+  /** Makes the handlers strict, as in a worker. */
+  readonly strict?: boolean;
   /** The time at which the test begins. Default: 2030-01-01T00:00:00Z. */
   readonly now?: Date | string;
   /** As in `cluster.json`: `{ queues: { mail: { concurrency: 1 } } }`. */
@@ -70,11 +72,12 @@ function momentOf(now: Date | string): number {
 export function createTestNode<
   Handlers extends object = AnyHandlers,
 >(options: TestNodeOptions = {}): TestNode<Handlers> {
-  const { handlers = [], config = {}, now = START, patienceMs = PATIENCE_MS } = options;
+  const { handlers = [], strict = false, config = {}, now = START, patienceMs = PATIENCE_MS } =
+    options;
   const startMs = momentOf(now);
   const files = new TestFiles(handlers);
   const middleware = checkedMiddleware(options.middleware, "createTestNode");
-  const world = makeWorld({ handlers: files.definitions, middleware, config, startMs });
+  const world = makeWorld({ handlers: files.definitions, middleware, strict, config, startMs });
   const time = new TimeKeeper(world, { patienceMs });
   return {
     client: createClient<Handlers>({

@@ -236,7 +236,7 @@ class NodeExecutor implements Executor {
     const replaceable = this.#replaceable(name);
     const own = this.#builtins.get(name) ?? this.#programHandlers.get(name) ?? replaceable?.run;
     // The program's own handlers parse the payload's text where its digits matter.
-    const inline = own ? { run: own, bigint: false } : trusted.get(name);
+    const inline = own ? { run: own, bigint: false, strict: false } : trusted.get(name);
     const handler = placement.get(name);
     const { timeoutMs = null, graceMs, retry = replaceable?.retry } = modules.get(name)?.info ?? {};
     if (inline || handler) {
@@ -248,8 +248,14 @@ class NodeExecutor implements Executor {
       ? order
       : { ...order, maxAttempts: maxAttemptsOf(order, retry) };
     if (inline) {
-      const { run, bigint } = inline;
-      this.#inline.start(ruled, { run, bigint, graceMs, timeoutMs: order.timeoutMs ?? timeoutMs });
+      const { run, bigint, strict } = inline;
+      this.#inline.start(ruled, {
+        run,
+        bigint,
+        strict,
+        graceMs,
+        timeoutMs: order.timeoutMs ?? timeoutMs,
+      });
     } else if (handler) sandboxed.push({ order: ruled, handler });
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
   }

@@ -147,8 +147,26 @@ type PlainJson =
   | readonly PlainJson[]
   | { readonly [key: string]: PlainJson };
 
+/** Tells the uses of one name apart, such as an item's id. Their order and checkpoints then don't matter. */
+export type StepKey = string | number | bigint;
+
+/** What a step has of its own. */
+export interface CurrentStep<Cursor = unknown> {
+  /** The same for all tries of this step, and for no other step: pass it to services that deduplicate. */
+  readonly idempotencyKey: string;
+  /** Aborts at the step's `timeout`, and with `ctx.signal`. */
+  readonly signal: AbortSignal;
+  /** The last value that this try or an earlier one has saved; null if there is none. */
+  readonly cursor: Cursor | null;
+  /** Stores how far the step has come (JSON, at most 4,096 characters); resolves once that is durable. */
+  saveCursor(value: Cursor): Promise<void>;
+}
+
 export interface StepOptions<Result = unknown> {
-  /** Tries the step again by these rules before its error is thrown. The job holds no slot between the tries. */
+  readonly key?: StepKey;
+  /** The longest run of one try, which then fails with a `StepTimeoutError`. */
+  readonly timeout?: DurationLike | undefined;
+  /** Tries the step again by these rules before its error is thrown. The job holds no slot in a long backoff. */
   readonly retry?: HandlerRetry | undefined;
   /** The handler that undoes the step if the job fails for good or is cancelled. Its payload is the step's result. */
   readonly undo?: string | UndoOptions<Result> | undefined;
@@ -169,6 +187,7 @@ export interface WaitOptions {
    * Default: `sleep`, the signal's name, or the child's handler.
    */
   readonly name?: string;
+  readonly key?: StepKey;
 }
 
 export interface WaitForOptions extends WaitOptions {
@@ -182,6 +201,8 @@ type ChildOptions = WaitOptions & Omit<SubmitOptions, "key" | "id" | "unique">;
 export interface CallOptions extends ChildOptions {
   /** The child goes on when this job ends before it. Default: it is cancelled then. */
   readonly detached?: boolean;
+  /** The handler that undoes the completed child if this job fails for good or is cancelled. It gets the child's result. */
+  readonly undo?: string | Omit<UndoOptions, "payload"> | undefined;
 }
 
 export interface CallEachOptions extends ChildOptions {
@@ -251,7 +272,7 @@ export interface HandlerContext {
   /**
    * Runs `fn` once in the job's life. Resolves with its result, as JSON keeps it, once that is durable; a later
    * attempt gets the stored result and `fn` is not called. A name that is used again is the next step of that name; two
-   * at once fail the job: give each a name of its own. If its error fails the attempt, a retry calls `fn` again.
+   * at once fail the job: give each a `key`. If its error fails the attempt, a retry calls `fn` again.
    * A crash between `fn`'s effect and the commit repeats `fn`.
    */
   step<Result>(
@@ -259,6 +280,13 @@ export interface HandlerContext {
     fn: () => Result | Promise<Result>,
     options?: StepOptions<StepResult<NoInfer<Result>>>,
   ): Promise<StepResult<Result>>;
+  /** The innermost step that is running. Throws outside of steps. */
+  currentStep<Cursor = unknown>(): CurrentStep<Cursor>;
+  /**
+   * Guards a change of the code: false for a job that had passed this place before the change, and otherwise true. A job
+   * gets the same answer in every replay.
+   */
+  patched(id: string): boolean;
   /** Stores `value` (JSON, at most 64 Ki characters) for later attempts; resolves once it is durable. */
   checkpoint(value: unknown): Promise<void>;
   /** Reports the attempt's progress, 0 to 100. Only the latest value counts. Never fails. */
@@ -328,6 +356,8 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
    * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.
    */
   readonly bigint?: boolean;
+  /** Its replays follow fixed rules and guess nothing: a job whose code breaks them is held. */
+  readonly strict?: boolean;
   /** Does the work. The returned value becomes the job's result, as JSON. */
   run(ctx: HandlerContext, payload: Payload): Result | Promise<Result>;
 }

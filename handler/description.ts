@@ -50,6 +50,7 @@ const FIELDS: ReadonlySet<string> = new Set([
   "retry",
   "description",
   "bigint",
+  "strict",
   "queue",
   "schema",
   "schedule",
@@ -76,8 +77,7 @@ export function describe(raw: RawDescription): Described {
   if (raw.exportType !== "object") {
     return rejected([`its default export is a ${raw.exportType}, not an object`]);
   }
-  const { name, timeout, grace, permissions, isolation, retry, bigint, queue, schedule } =
-    raw.fields;
+  const { name, timeout, grace, permissions, isolation, retry, queue, schedule } = raw.fields;
   const problems = [
     ...nameProblems(name),
     ...(raw.runType === "function" ? [] : ["`run` must be a function"]),
@@ -92,9 +92,9 @@ export function describe(raw: RawDescription): Described {
       ? []
       : ['`isolation` must be "worker" or "inline"']),
     ...retryProblems(retry),
-    ...(bigint === undefined || typeof bigint === "boolean"
-      ? []
-      : ["`bigint` must be true or false"]),
+    ...["bigint", "strict"]
+      .filter((flag) => !["undefined", "boolean"].includes(typeof raw.fields[flag]))
+      .map((flag) => `\`${flag}\` must be true or false`),
     ...declarationProblems(raw.fields),
     ...unknownFields(raw.fields, FIELDS).map((field) => `unknown field \`${field}\``),
   ];

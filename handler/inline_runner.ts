@@ -52,6 +52,7 @@ export interface InlineCode {
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
+  readonly strict?: boolean | undefined;
   /** Calls `begin` at once, with more in the attempt's async context. */
   readonly around?: ((begin: () => void) => void) | undefined;
   /** Called just before the attempt's end is reported. */
@@ -74,6 +75,7 @@ interface InlineAttempt {
   readonly context: AsyncResource;
   /** Created when the handler reads its signal, or is to stop. */
   controller: AbortController | null;
+  ctx: HandlerContext | null;
   reason: StopReason | null;
   timer: Timer | null;
   /** Lines of this turn of the event loop, reported together. */
@@ -120,6 +122,7 @@ export class InlineRunner {
       ending: {},
       context: this.#root.runInAsyncScope(newContext), // (executor.I1)
       controller: null,
+      ctx: null,
       reason: null,
       timer: null,
       lines: [],
@@ -152,12 +155,13 @@ export class InlineRunner {
   }
 
   /** Never rejects. */
-  async #call(attempt: InlineAttempt, { run, bigint }: InlineCode): Promise<void> {
+  async #call(attempt: InlineAttempt, code: InlineCode): Promise<void> {
+    const { run, bigint } = code;
     let outcome: AttemptOutcome;
     let ctx: HandlerContext | undefined;
     try {
       const { payload: text, submitter, exclusive: isAtMostOnce } = attempt.order;
-      ctx = this.#contextOf(attempt, bigint);
+      ctx = attempt.ctx = this.#contextOf(attempt, code);
       const { log } = ctx;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
@@ -175,7 +179,7 @@ export class InlineRunner {
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
-  #contextOf(attempt: InlineAttempt, bigint: BigIntChoice): HandlerContext {
+  #contextOf(attempt: InlineAttempt, { bigint, strict }: InlineCode): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
     const reports = this.#reports;
@@ -187,6 +191,7 @@ export class InlineRunner {
       name: attempt.order.name,
       attempt: number,
       maxAttempts: attempt.order.maxAttempts,
+      timeoutMs: attempt.timeoutMs,
       fence,
       scheduledForMs,
       checkpoint,
@@ -201,6 +206,7 @@ export class InlineRunner {
       signal: () => (attempt.controller ??= new AbortController()).signal,
       spans: trace && this.#spans,
       bigint,
+      strict,
       now: () => this.#clock.wallMs(),
       after: (ms, run) => {
         const timer = this.#clock.after(ms, run);
@@ -240,7 +246,7 @@ export class InlineRunner {
     attempt.controller ??= new AbortController();
     const { controller, context } = attempt;
     const error = new DOMException(`the attempt was aborted: ${reason}`, "AbortError");
-    context.runInAsyncScope(() => controller.abort(error));
+    context.runInAsyncScope(() => controller.abort(Object.assign(error, { reason })));
   }
 
   /** Reports the one outcome (executor.E1). */
@@ -249,6 +255,7 @@ export class InlineRunner {
     if (this.#attempts.get(key.token) !== attempt) return;
     this.#attempts.delete(key.token);
     attempt.timer?.cancel();
+    if (attempt.ctx !== null) courseOf(attempt.ctx).close();
     this.#reportLines(attempt);
     attempt.ended?.(outcome, attempt.ending);
     this.#reports.ended(key, outcome);

@@ -25,6 +25,7 @@ export interface InlineModule {
   readonly run: InlineRun;
   /** Whether long whole numbers are passed as BigInt; absent: the handler does not declare it. */
   readonly bigint: boolean | undefined;
+  readonly strict: boolean | undefined;
   /** Its file's hooks. */
   readonly file: HookedFile;
 }
@@ -52,10 +53,11 @@ export async function importInline(
       try {
         const exported = fileExports(await importAsRead(url, code));
         const definition = definitionOf<Definition>(exported, name);
-        const { bigint } = definition;
+        const { bigint, strict } = definition;
         modules.set(name, {
           code,
           bigint,
+          strict,
           file: { ...exported, url },
           run: checkedRun(definition),
         });
@@ -70,6 +72,7 @@ export async function importInline(
 interface Definition {
   run: InlineRun;
   readonly bigint?: boolean;
+  readonly strict?: boolean;
 }
 
 /** One evaluation of a module's text. */

@@ -288,7 +288,7 @@ function isStepEffects(value: unknown): value is StepEffects {
   return [position, value.try, backoffMs].every((number) =>
     number === undefined || isCount(number)
   ) &&
-    isFlag(value.retryable) && value.again === undefined &&
+    isFlag(value.retryable) && isFlag(value.nested) && value.again === undefined &&
     (error === undefined || isErrorReport(error)) && Array.isArray(submitted) &&
     submitted.length <= SUBMITTED_ACTORS_MAX &&
     submitted.every((call) => isSubmitCall(call) && call.kind === "submit") &&

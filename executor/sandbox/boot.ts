@@ -143,7 +143,8 @@ async function loadFile(
       try {
         const definition = definitionOf<Loaded>(exported, name);
         const run = afterStart(checkedRun(definition));
-        return { kind: "loaded", url: file[0], bigint: definition.bigint, run };
+        const { bigint, strict } = definition;
+        return { kind: "loaded", url: file[0], bigint, strict, run };
       } catch (error) {
         return { kind: "failed", error };
       }

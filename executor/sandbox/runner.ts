@@ -36,6 +36,7 @@ export type LoadedHandler =
     /** Its file: an error that belongs to no attempt is assigned by its stack. */
     readonly url: string;
     readonly bigint?: BigIntChoice;
+    readonly strict?: boolean | undefined;
     run(ctx: HandlerContext, payload: unknown): unknown;
   }
   | { readonly kind: "failed"; readonly error: unknown };
@@ -193,7 +194,7 @@ export class Runner {
       const handler = this.#handlers.get(attempt.order.name);
       if (handler?.kind !== "loaded") throw handler?.error ?? new Error("its module is not loaded");
       const { bigint } = handler;
-      const ctx = attempt.ctx = this.#contextOf(attempt, bigint);
+      const ctx = attempt.ctx = this.#contextOf(attempt, handler);
       const { log } = ctx;
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
@@ -209,13 +210,17 @@ export class Runner {
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
-  #contextOf(attempt: LiveAttempt, bigint: BigIntChoice): HandlerContext {
+  #contextOf(
+    attempt: LiveAttempt,
+    { bigint, strict }: LoadedHandler & { kind: "loaded" },
+  ): HandlerContext {
     const outbox = this.#reports;
     const facts: AttemptFacts = attempt.order;
     return createContext(facts, {
       signal: () => (attempt.controller ??= controllerOf(attempt)).signal,
       spans: attempt.order.traceparent === undefined ? undefined : this.#spans,
       bigint,
+      strict,
       sink: {
         progress: (percent) => attempt.over || outbox.progress(attempt, percent),
         log: (line) => attempt.over || outbox.log(attempt, line),
@@ -284,6 +289,7 @@ export class Runner {
     const attempt = this.#find(command);
     if (!attempt) return;
     attempt.over = true;
+    if (attempt.ctx !== null) courseOf(attempt.ctx).close();
     attempt.answers?.forEach((answer) => answer({ problem: OVER }));
     attempt.answers = null;
   }
@@ -293,6 +299,7 @@ export class Runner {
     if (this.#live.get(attempt.slot) !== attempt) return; // (executor.R2)
     attempt.printed?.end();
     attempt.over = true;
+    if (attempt.ctx !== null) courseOf(attempt.ctx).close();
     this.#live.set(attempt.slot, undefined);
     this.#load--;
     this.#reports.report(attempt, { kind: "ended", outcome: attempt.postponed ?? outcome });

@@ -33,7 +33,7 @@ function signal(this: PlainContext): AbortSignal {
 }
 
 function lastCheckpoint(this: PlainContext): unknown {
-  return this[COURSE].checkpoints.read();
+  return this[COURSE].readCheckpoint();
 }
 
 /** The `ctx` of one attempt. */
@@ -53,7 +53,12 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
     parents: {},
-    step: ((name, fn, options) => steps.use(name, fn, options)) as HandlerContext["step"],
+    step: ((name, fn, options) => {
+      course.warnOfUnit("the timeout of ctx.step", options?.timeout);
+      return steps.use(name, fn, options);
+    }) as HandlerContext["step"],
+    currentStep: (() => course.currentStep()) as HandlerContext["currentStep"],
+    patched: (id) => course.patched(id),
     sleep: (when, options) => course.waits.sleep(when, options),
     waitFor: ((name, options) => course.waits.waitFor(name, options)) as HandlerContext["waitFor"],
     call:
@@ -73,7 +78,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         digits: bigint === true,
         lost: lostIfRepeated(course.isRepeated),
       });
-      await course.checkpoints.write(text, course);
+      await course.writeCheckpoint(text);
     },
     progress(percent: unknown) {
       const known = percentOf(percent);
@@ -85,7 +90,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       }
       return Promise.resolve();
     },
-    submit: createSubmit((call) => steps.timeline.request(() => steps.submit(call)), course),
+    submit: createSubmit((call) => course.submit(call), course),
     postpone: createPostpone(course, now),
     log,
     // Last, because V8 adds the properties after a computed key one by one.
@@ -103,8 +108,16 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
 }
 
 /** To be told when the handler that has this `ctx` has returned or thrown. */
-export function courseOf(ctx: HandlerContext): Pick<Course, "returned" | "threw" | "continues"> {
+export function courseOf(
+  ctx: HandlerContext,
+): Pick<Course, "returned" | "threw" | "continues" | "close"> {
   return (ctx as HandlerContext & PlainContext)[COURSE];
+}
+
+/** The handler has thrown `error`. If that has ended a step's own retries, this was the job's last attempt. */
+export function noteThrown(ctx: HandlerContext, error: unknown): void {
+  const { errors } = (ctx as HandlerContext & PlainContext)[COURSE].steps;
+  if (errors.isSpent(error)) Reflect.set(ctx, "isLastAttempt", true);
 }
 
 /** 0 to 100, without rounding errors. Undefined: no number. */

@@ -7,23 +7,34 @@
  * @module
  */
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
-import type { WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import { LATEST_REVISION, PATCH, type WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
+import type { CurrentStep } from "../define.ts";
+import { ReplayGuard, type Work } from "../replay/guard.ts";
+import { withKey } from "../replay/keys.ts";
+import { type ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
 import { Checkpoints } from "../steps/checkpoints.ts";
+import { CurrentSteps } from "../steps/current_step.ts";
+import type { StepScope } from "../steps/scope.ts";
 import { type Backoff, type StepHost, Steps } from "../steps/steps.ts";
+import { wrapCombinators } from "../waits/combinators.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
+import { endWatching, never } from "../waits/watched.ts";
 import { parseOwnJson } from "./bigint_json.ts";
 import { cut, reportOf } from "./error_report.ts";
 import { failureOf } from "./failure.ts";
 import { encodeJson } from "./json.ts";
 import { boundedLog } from "./log.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
-import { Date, JSON, Object, Promise } from "./primordials.ts";
+import { Date, JSON, Map, Object, Promise } from "./primordials.ts";
 
 /** How soon a job looks again whether all nodes are upgraded, ms. */
 const UPGRADE_POLL_MS = 10_000;
+/** The longest backoff of a step for which the job isn't suspended, ms. */
+const IN_PLACE_MS_MAX = 5_000;
 /** What `ctx.continueAsNew` returns. */
 const CONTINUES = Object.freeze({ continues: "as new" });
 const { setTimeout, clearTimeout } = globalThis;
@@ -41,11 +52,19 @@ type Failure = AttemptOutcome & { readonly kind: "error" };
 export class Course implements StepHost {
   readonly steps: Steps;
   readonly hasRevision: boolean;
+  readonly hasLatestRevision: boolean;
+  readonly after: StepHost["after"];
+  readonly #begunAtMs: number;
   readonly #facts: AttemptFacts;
   readonly #parts: ContextParts;
   readonly #write: (...parts: readonly unknown[]) => void;
   #checkpoints: Checkpoints | undefined;
   #waits: WaitFunctions | undefined;
+  #guard: ReplayGuard | undefined;
+  #currentSteps: CurrentSteps | undefined;
+  #patches: Map<string, boolean> | undefined;
+  /** Its job is to be held, whatever else its code does. */
+  #isHeld = false;
   /** The outcome that the attempt is bound to have. */
   #fate: AttemptOutcome | undefined;
   /** The payload with which the job continues, as JSON text. */
@@ -53,15 +72,20 @@ export class Course implements StepHost {
   #warned: Set<string> | undefined;
 
   constructor(facts: AttemptFacts, parts: ContextParts) {
-    const { sink, signal, spans, bigint, nextTurn } = parts;
+    const { sink, signal, spans, bigint, strict, nextTurn } = parts;
+    if (!strict) wrapCombinators();
     this.#facts = facts;
     this.#parts = parts;
     this.#write = boundedLog(sink.log);
     this.hasRevision = facts.revision !== undefined;
+    this.hasLatestRevision = (facts.revision ?? 1) >= LATEST_REVISION;
+    this.after = parts.after ?? afterRealTime;
+    this.#begunAtMs = this.#nowMs();
     this.steps = new Steps(facts.steps, {
       signal,
       spans,
       bigint,
+      strict,
       nextTurn,
       host: this,
       log: this.log,
@@ -108,24 +132,35 @@ export class Course implements StepHost {
     return this.#checkpoints ??= new Checkpoints({
       start: this.#facts.checkpoint,
       isFinal: this.#facts.checkpointFinal === true,
+      isStrict: this.steps.timeline.isStrict,
       parse: (text) => parseOwnJson(text, bigint),
       store: (text, final) =>
         this.steps.timeline.request(() =>
           sink.checkpoint(text, this.hasRevision ? final : undefined)
         ),
       restart: (stored) => void this.#halt(this.#postponement(0), stored),
-      refuse: (error) => void this.#halt(failureOf(error)),
+      refuse: (error) => this.hold(error),
     });
   }
 
+  get guard(): ReplayGuard {
+    const { steps: { tries, timeline }, after, hold } = this;
+    const { waits } = this.#facts;
+    const { signal } = this.#parts;
+    return this.#guard ??= new ReplayGuard({ tries, waits, timeline, signal, after, hold });
+  }
+
   get waits(): WaitFunctions {
-    const { sink, signal, bigint, after = afterRealTime } = this.#parts;
-    const { steps, hasRevision, checkpoints, log } = this;
+    const { sink, signal, bigint } = this.#parts;
+    const { steps, hasRevision, checkpoints, guard, hold, after, log } = this;
     return this.#waits ??= new WaitFunctions(this.#facts.waits, {
       timeline: steps.timeline,
       steps,
       checkpoints,
+      guard,
+      hold,
       hasRevision,
+      mayUse: (feature) => this.#mayUse(feature),
       signal,
       bigint,
       log,
@@ -140,7 +175,93 @@ export class Course implements StepHost {
 
   /** The attempt ends with `outcome`, however its code ends. */
   endWith(outcome: AttemptOutcome): void {
-    this.#parts.sink.postpone(this.#fate = outcome);
+    if (!this.#isHeld) this.#parts.sink.postpone(this.#fate = outcome);
+  }
+
+  readonly hold = (mismatch: ReplayMismatchError): void => {
+    this.steps.scope?.fail(mismatch);
+    if (this.#isHeld) return;
+    const { change, message } = mismatch;
+    const failure = failureOf(mismatch);
+    const error = { ...failure.error, ...(change && { details: { change } }) };
+    // An older node would fail the job, and undo its steps.
+    if (this.#mayUse(`${message}. Holding the job`)) void this.#halt({ ...failure, error });
+    this.#isHeld = true;
+  };
+
+  /** `ctx.lastCheckpoint`. */
+  readCheckpoint(): unknown {
+    const { guard, steps: { scope, timeline } } = this;
+    guard.hasResumed = this.#facts.checkpoint !== "null";
+    if (scope === undefined) guard.needsKeys = timeline.isStrict;
+    else scope.resumes ||= timeline.isStrict;
+    return this.checkpoints.read();
+  }
+
+  /** `ctx.checkpoint`. */
+  writeCheckpoint(text: string): Promise<void> {
+    const { scope, timeline } = this.steps;
+    if (timeline.isStrict && scope?.submitted.length) this.hold(skippedSubmission("checkpoint"));
+    if (scope?.failure !== undefined) return Promise.reject(scope.failure);
+    // The handler may have caught the error of the step that it would pass.
+    if (this.#isHeld && scope === undefined) return never();
+    return this.checkpoints.write(text, this);
+  }
+
+  /** `ctx.submit`. */
+  submit(call: SubmitCall): Promise<string> {
+    const { steps } = this;
+    if (!this.#guard?.needsKeys || this.isInStep) {
+      return steps.timeline.request(() => steps.submit(call));
+    }
+    this.hold(skippedSubmission("checkpoint"));
+    return never();
+  }
+
+  /** `ctx.currentStep`. */
+  currentStep(): CurrentStep {
+    const { scope } = this.steps;
+    if (scope === undefined) throw new TypeError("ctx.currentStep: call it inside a step");
+    const { jobId, idempotencyKey = jobId, waits } = this.#facts;
+    const { sink, signal, bigint } = this.#parts;
+    this.#currentSteps ??= new CurrentSteps(waits?.cursors ?? [], {
+      idempotencyKey,
+      signal,
+      bigint,
+      ask: sink.wait,
+      hold: this.hold,
+      mayUse: (feature) => this.#mayUse(feature),
+    });
+    return this.#currentSteps.of(scope);
+  }
+
+  /** `ctx.patched`. A job that has passed this place stays behind here in every replay, so only true is stored. */
+  patched(id: string): boolean {
+    const { steps } = this;
+    if (this.isInStep) throw new TypeError("ctx.patched: call it outside of steps");
+    const marker = withKey(PATCH, id);
+    const patches = this.#patches ??= new Map();
+    if (patches.has(marker)) return patches.get(marker)!;
+    const isStored = steps.tries.some(({ name }) => name === marker);
+    const isPatched = isStored || !this.guard.isBehind;
+    patches.set(marker, isPatched);
+    if (isPatched && !isStored) steps.mark(marker);
+    return isPatched;
+  }
+
+  stepCompleted(scope: StepScope): Promise<unknown> | undefined {
+    return this.#currentSteps?.completed(scope);
+  }
+
+  /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
+  isShort(delayMs: number): boolean {
+    const endsAfterMs = this.#nowMs() + delayMs - this.#begunAtMs;
+    return delayMs <= IN_PLACE_MS_MAX && endsAfterMs <= (this.#facts.timeoutMs ?? Infinity) / 2;
+  }
+
+  /** The attempt has ended. */
+  close(): void {
+    endWatching(this.steps.timeline);
   }
 
   isEnding(): boolean {
@@ -175,6 +296,8 @@ export class Course implements StepHost {
 
   /** The handler has returned `value`. */
   returned(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
+    const fits = this.#guardEnd({ kind: "end" });
+    if (fits !== undefined) return fits.then(() => this.returned(value, encode));
     const undoable = this.steps.settled("undoable"); // (executor.CO1)
     if (undoable !== undefined) {
       this.steps.timeline.isClosed = true;
@@ -187,10 +310,18 @@ export class Course implements StepHost {
   /** The handler has thrown `error`, which makes `failure`. */
   async threw(error: unknown, failure: Failure): Promise<AttemptOutcome> {
     const { steps } = this;
+    const fits = this.#guardEnd({ kind: "end", cause: error });
+    if (fits !== undefined) await fits;
     steps.timeline.isClosed = true;
     const outcome = this.#judged(error, failure);
     await steps.settled("undoable"); // (executor.CO1)
     return outcome;
+  }
+
+  #guardEnd(end: Work): Promise<void> | undefined {
+    if (this.#isHeld) return never();
+    const hasHistory = this.steps.tries.length > 0 || this.#facts.waits !== undefined;
+    return hasHistory && !this.isEnding() ? this.guard.before(end) : undefined;
   }
 
   #success(value: unknown, encode: Encode): AttemptOutcome {
@@ -250,13 +381,24 @@ export class Course implements StepHost {
     return error;
   }
 
-  #untilUpgrade(feature: string): AttemptOutcome {
-    this.#write(`${feature} needs version 0.4.0 on all nodes, so the job waits for their upgrade`);
+  #mayUse(feature: string): boolean {
+    if (!this.hasLatestRevision) void this.#halt(this.#untilUpgrade(feature, "0.5.0"));
+    return this.hasLatestRevision;
+  }
+
+  #nowMs(): number {
+    return (this.#parts.now ?? Date.now)();
+  }
+
+  #untilUpgrade(feature: string, version = "0.4.0"): AttemptOutcome {
+    this.#write(
+      `${feature} needs version ${version} on all nodes, so the job waits for their upgrade`,
+    );
     return this.#postponement(UPGRADE_POLL_MS);
   }
 
   #postponement(delayMs: number): AttemptOutcome {
-    const postponedToMs = (this.#parts.now ?? Date.now)() + delayMs;
+    const postponedToMs = this.#nowMs() + delayMs;
     return { kind: "interrupted", error: postponedReport(postponedToMs), postponedToMs };
   }
 }

@@ -12,7 +12,7 @@ import { isPostponed, POSTPONED_NAME } from "../../actors/job/attempt/postponeme
 import type { HandlerContext } from "../define.ts";
 import type { Middleware } from "../middleware.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
-import { courseOf } from "./context.ts";
+import { courseOf, noteThrown } from "./context.ts";
 import { errorOf, read } from "./error_report.ts";
 import { Followed } from "./followed.ts";
 
@@ -127,6 +127,7 @@ export class MiddlewareChain {
           open.resolve(undefined);
         },
         (error) => {
+          noteThrown(ctx, error);
           if (read(error, "name") !== POSTPONED_NAME) return open.reject(error);
           this.#postponement = error;
           open.resolve(undefined);

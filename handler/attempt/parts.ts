@@ -15,6 +15,8 @@ export interface AttemptFacts {
   readonly attempt: number;
   /** Absent: the job's node is too old to tell, so any attempt may be the last. */
   readonly maxAttempts?: number | undefined;
+  /** Null or absent: it has none. */
+  readonly timeoutMs?: number | null;
   readonly fence: number;
   readonly scheduledForMs: number;
   /** JSON text. */
@@ -57,6 +59,7 @@ export interface ContextParts {
   readonly after?: (ms: number, run: () => void) => () => void;
   /** Calls `run` in the next turn of the event loop. Default: of this process's. */
   readonly nextTurn?: (run: () => void) => void;
-  /** The handler's declaration. */
+  /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
+  readonly strict?: boolean | undefined;
 }

@@ -37,7 +37,8 @@ export const Date = globalThis.Date;
 export type Date = globalThis.Date;
 export const Error = globalThis.Error;
 export type Error = globalThis.Error;
-export const Promise = globalThis.Promise;
+/** The engine's own, also if a library such as Bluebird or zone.js has taken its global name before. */
+export const Promise = (async () => {})().constructor as PromiseConstructor;
 export type Promise<Value> = globalThis.Promise<Value>;
 
 export const AbortController = own(

@@ -5,12 +5,14 @@
  * next use gets the result of a skipped one. So when a handler that reads its checkpoint turns out to be such a one, the
  * job goes back to the checkpoint before those uses, and keeps it for good. Later attempts then replay the checkpoints in
  * order, like the steps. Work outside of steps is not repeated as long as the last checkpoint is safe to resume at.
+ * None of this applies to strict handlers, or to steps and waits with a key.
  *
  * Invariant: executor.CP1. No use of a step or wait goes on before the checkpoint that it makes final is stored.
  * @module
  */
 import { Map } from "../attempt/primordials.ts";
-import { ReplayMismatchError } from "../waits/errors.ts";
+import { keyOf } from "../replay/keys.ts";
+import { ReplayMismatchError } from "../replay/mismatches.ts";
 
 /** A step outside of others, or a wait, that is about to run or to get its stored result. */
 export interface Use {
@@ -31,12 +33,13 @@ export interface CheckpointParts {
   /** JSON text. */
   readonly start: string;
   readonly isFinal: boolean;
+  readonly isStrict: boolean;
   readonly parse: (text: string) => unknown;
   readonly store: (text: string, final?: true) => Promise<void>;
   /** Ends the attempt when `stored` has resolved, and runs the job again. */
   readonly restart: (stored: Promise<void>) => void;
-  /** Ends the attempt with this error. */
-  readonly refuse: (error: Error) => void;
+  /** Holds the job. */
+  readonly refuse: (error: ReplayMismatchError) => void;
 }
 
 /** The uses since the handler first read its checkpoint. */
@@ -61,6 +64,8 @@ export class Checkpoints {
   #parsed: { readonly value: unknown } | undefined;
   #isFinal: boolean;
   #trail: Trail | undefined;
+  /** The checkpoint was taken for a repetition, and not stored. */
+  #isUnstored = false;
 
   constructor(parts: CheckpointParts) {
     this.#parts = parts;
@@ -69,7 +74,7 @@ export class Checkpoints {
   }
 
   read(): unknown {
-    this.#trail ??= {
+    this.#trail ??= this.#parts.isStrict ? undefined : {
       base: undefined,
       changesAt: new Map(),
       changes: 0,
@@ -90,7 +95,9 @@ export class Checkpoints {
       trail.isHeldBack = trail.hasWaitSinceChange && !isInStep;
       trail.hasWaitSinceChange = false;
     }
-    if (!isRepeated && !this.#isFinal && !trail?.isHeldBack) await this.#parts.store(text);
+    const mayStore = !this.#isFinal && !trail?.isHeldBack;
+    this.#isUnstored = mayStore && isRepeated && !this.#parts.isStrict;
+    if (mayStore && !this.#isUnstored) await this.#parts.store(text);
     this.#text = text;
     this.#parsed = undefined;
   }
@@ -99,7 +106,12 @@ export class Checkpoints {
   before({ kind, name, isStored }: Use): Promise<void> | undefined {
     const trail = this.#trail;
     if (trail === undefined || this.#isFinal) return undefined;
-    const { start, refuse } = this.#parts;
+    const { start, store, refuse } = this.#parts;
+    if (keyOf(name) !== undefined) {
+      if (isStored || !this.#isUnstored) return undefined;
+      this.#isUnstored = false;
+      return this.#text === start ? undefined : store(this.#text);
+    }
     const key = `${kind}:${name}`;
     const firstAt = trail.changesAt.get(key) ?? trail.changes;
     trail.changesAt.set(key, firstAt);

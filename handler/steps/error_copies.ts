@@ -18,6 +18,8 @@ const CLASSES_MAX = 10;
 const NOT_COPIED = ["name", "message", "stack", "code", "retryable"];
 
 const isInstance = Function.prototype[Symbol.hasInstance];
+/** The copies that take any class of the right name. */
+const adaptable = new WeakSet<object>();
 
 export function storedReportOf(thrown: unknown): ErrorReport {
   const report = reportOf(thrown);
@@ -38,7 +40,11 @@ export function storedReportOf(thrown: unknown): ErrorReport {
   return { ...report, details: Object.fromEntries(details) as NonNullable<ErrorReport["details"]> };
 }
 
-export function copyOf(report: ErrorReport, { retryable }: { retryable: boolean }): Error {
+/** For a strict handler, `instanceof` isn't changed. */
+export function copyOf(
+  report: ErrorReport,
+  { retryable, isStrict }: { retryable: boolean; isStrict: boolean },
+): Error {
   const { classes, hasResponse, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
   const { status, statusText } = details;
@@ -51,6 +57,8 @@ export function copyOf(report: ErrorReport, { retryable }: { retryable: boolean 
     );
   } else if (typeof classes === "string") {
     classesByCopy.set(copy, classes.split(" "));
+    if (isStrict) return copy;
+    adaptable.add(copy);
     Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true });
   }
   return copy;
@@ -59,6 +67,7 @@ export function copyOf(report: ErrorReport, { retryable }: { retryable: boolean 
 /** Classes of errors inherit this. A copy becomes an instance of the closest of its classes that has asked. */
 function hasInstance(this: { name: string; prototype: object }, value: unknown): boolean {
   if (isInstance.call(this, value)) return true;
+  if (!adaptable.has(value as object)) return false;
   if (!classesByCopy.get(value as object)?.includes(this.name)) return false;
   Reflect.setPrototypeOf(value as object, this.prototype);
   return true;

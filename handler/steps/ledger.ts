@@ -21,6 +21,12 @@ export interface StoredStep extends Omit<StepEffects, "position" | "try"> {
   readonly failures: number;
 }
 
+export interface StoredTry {
+  readonly name: string;
+  readonly turn: number;
+  readonly step: StoredStep;
+}
+
 /** The uses of one name. */
 export class StepUses {
   /** By the number of the use. */
@@ -61,13 +67,15 @@ export class StepUses {
 export class Ledger {
   /** The stored tries of steps. */
   length = 0;
+  /** Those of earlier attempts, in order. */
+  readonly tries: StoredTry[] = [];
   /** What the steps that won't run again have submitted. */
   readonly submitted: StepEffects["submitted"][number][] = [];
   /** Created with the first step: most attempts have none. */
   #names: Map<string, StepUses> | undefined;
 
   constructor(kept: Iterable<KeptStep>, outcomes: StoredWaits["ended"] = []) {
-    const tries: [StepUses, number, StoredStep][] = [];
+    const { tries } = this;
     let passed = 0;
     for (const [name, result, turn = 1, effects = NO_EFFECTS] of kept) {
       // Steps have the positions that the outcomes of waits leave free.
@@ -80,14 +88,14 @@ export class Ledger {
       const step = { ...effects, result, position, tries: effects.try ?? 1, failures };
       if (hasBackoff) uses.backoffs++;
       if (step.tries >= (before?.tries ?? 0)) uses.kept.set(turn, step);
-      tries.push([uses, turn, step]);
+      tries.push({ name, turn, step });
     }
     // An attempt without steps uses no method of arrays, which a handler may have replaced.
     if (tries.length === 0) return;
-    const final = tries.filter(([uses, turn, step]) =>
-      uses.kept.get(turn) === step && isOver(step)
+    const final = tries.filter(({ name, turn, step }) =>
+      this.usesOf(name).kept.get(turn) === step && isOver(step)
     );
-    for (const [, , { submitted, inner }] of final) {
+    for (const { step: { submitted, inner } } of final) {
       this.submitted.push(...submitted);
       for (const [name, turn] of inner) {
         this.usesOf(name).skipped.set(turn, true);

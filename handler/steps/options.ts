@@ -6,11 +6,22 @@ import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_cal
 import type { StepOptions, UndoOptions } from "../define.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
+import { parseDuration } from "../../runtime/duration.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Object } from "../attempt/primordials.ts";
 import { retryProblems } from "../description.ts";
+import { withKey } from "../replay/keys.ts";
+
+/** A step that cannot be identified, has wrong options, or is one too many. Not retried: the same code would do the same. */
+export class StepRefusedError extends Error {
+  override readonly name = "StepRefusedError";
+  readonly retryable = false;
+}
 
 export interface StepRules {
+  /** With its key. */
+  readonly name: string;
+  readonly timeoutMs?: number | undefined;
   readonly retry?: RetryPolicy | undefined;
   readonly undo?: Undo | undefined;
 }
@@ -22,21 +33,33 @@ interface Undo {
 }
 
 /** Throws a `TypeError` that names the mistake. */
-export function rulesOf(options: StepOptions<never>): StepRules {
+export function rulesOf(name: string, options: StepOptions<never>): StepRules {
   if (typeof options !== "object" || options === null) {
     throw new TypeError("the options must be an object");
   }
-  const { retry, undo, ...others } = options;
+  const { key, timeout, retry, undo, ...others } = options;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {
-    throw new TypeError(`there is no option ${JSON.stringify(unknown)}, only retry and undo`);
+    throw new TypeError(
+      `there is no option ${JSON.stringify(unknown)}, only key, timeout, retry and undo`,
+    );
   }
   const [problem] = retryProblems(retry);
   if (problem !== undefined) throw new TypeError(problem);
-  return { retry: retry && handlerPolicy(retry), undo: undo === undefined ? undo : undoOf(undo) };
+  const timeoutMs = parseDuration(timeout);
+  if (timeout !== undefined && !timeoutMs) {
+    throw new TypeError('timeout must be a duration above zero, such as "30s"');
+  }
+  return {
+    // An undefined key is most likely a misspelt field of an item.
+    name: "key" in options ? withKey(name, key) : name,
+    timeoutMs,
+    retry: retry && handlerPolicy(retry),
+    undo: undo === undefined ? undo : undoOf(undo),
+  };
 }
 
-function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
+export function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
   const { payload, ...job }: UndoOptions<never> = typeof undo === "string"
     ? { name: undo }
     : { ...undo };

@@ -5,6 +5,7 @@
  * done. One that fails the attempt must not, or no retry could succeed. An error can be both, after `catch` or
  * `finally`. These look alike from here, and the block may have undone earlier steps, which a retry passes over. So
  * if it has waited, the job is not retried; if it has only run steps, the job's log says so.
+ * The job of a strict handler is retried in neither case.
  * @module
  */
 import { type StepTry, waitId, type WaitKey } from "../../actors/job/attempt/waits.ts";
@@ -54,6 +55,14 @@ export class StepErrors {
   readonly #tracked: Tracked[] = [];
   #hasWork = false;
 
+  constructor(private readonly isStrict: boolean) {}
+
+  /** Tells whether `thrown` is, or comes from, the last error of a step with retries of its own. */
+  isSpent(thrown: unknown): boolean {
+    const errors = errorsIn(thrown);
+    return this.#tracked.some(({ step }) => step.isSpent && errors.has(step.error));
+  }
+
   add(step: ThrownStep): void {
     this.#tracked.push({ step, hadWork: this.#hasWork, sleeps: [] });
   }
@@ -94,10 +103,10 @@ export class StepErrors {
     const isAnotherSteps = !escaped.every(isBuiltOn);
     const rerun = this.#tracked.filter((one) =>
       hasEscaped(one) || !isBuiltOn(one) ||
-      !(one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
+      !(this.isStrict || one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
-    const unsafe = risky.find(({ hasWaited }) => hasWaited);
+    const unsafe = this.isStrict ? rerun.find(isBuiltOn) : risky.find(({ hasWaited }) => hasWaited);
     return {
       rerun: [
         ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
@@ -134,8 +143,9 @@ function riskyNote(one: Tracked): string {
 
 function unsafeNote(one: Tracked): string {
   const [step, reaction] = namesOf(one);
-  return `the step ${step} failed, and the handler then ran ${reaction}, which may have undone ` +
-    "earlier steps. So the job is not retried, unless you retry it by hand. Give the step the option " +
+  const then = one.reaction ? `ran ${reaction}, which may have undone earlier steps` : "waited";
+  return `the step ${step} failed, and the handler then ${then}. ` +
+    "So the job is not retried, unless you retry it by hand. Give the step the option " +
     "retry, which tries it again before catch and finally run";
 }
 

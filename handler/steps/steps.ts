@@ -6,7 +6,7 @@
  *
  * A later attempt skips a completed step's code, so the step is stored with its effects: the jobs that it submitted,
  * which every later attempt submits again at its start, and the steps that it used, whose numbers are then passed over.
- * The async context tells which step a call belongs to. A step that throws leaves its effects to the step around it.
+ * A step that throws leaves its effects to the step around it.
  * Its error is stored only if the handler goes on to another step or wait, or if it has retries of its own.
  *
  * Invariants: executor.C1. A use that succeeded, in this attempt or an earlier one, is not run again unless it was undone,
@@ -16,7 +16,7 @@
  * @module
  */
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { StepOptions } from "../define.ts";
 import {
@@ -26,36 +26,42 @@ import {
 } from "../../actors/job/attempt/attempt.ts";
 import { decideRetry } from "../../actors/job/backoff.ts";
 import { PAYLOAD_BYTES_MAX, type RetryPolicy } from "../../actors/job/spec.ts";
-import { AsyncStorage } from "../attempt/async_storage.ts";
 import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
 import { read, reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
+import type { ReplayGuard } from "../replay/guard.ts";
+import { keyOf } from "../replay/keys.ts";
+import {
+  keyInStep,
+  repeatedKey,
+  repeatedName,
+  type ReplayMismatchError,
+} from "../replay/mismatches.ts";
 import { outsideOfStretch, stretchOf } from "../waits/combinators.ts";
 import { Timeline } from "../waits/timeline.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import { copyOf, storedReportOf } from "./error_copies.ts";
-import { isOver, Ledger, type StepUses, type StoredStep } from "./ledger.ts";
-import { rulesOf, type StepRules } from "./options.ts";
+import { isOver, Ledger, type StepUses, type StoredStep, type StoredTry } from "./ledger.ts";
+import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
+import { RunningSteps } from "./running.ts";
+import { StepScope } from "./scope.ts";
 import { StepErrors, type ThrownStep, type Verdict } from "./step_errors.ts";
 
 /** Longest name of a step. */
 const NAME_CHARS_MAX = 200;
-
-/** A step that cannot be identified, has wrong options, or is one too many. Not retried: the same code would do the same. */
-export class StepRefusedError extends Error {
-  override readonly name = "StepRefusedError";
-  readonly retryable = false;
-}
+const USE_KEYS = "give each a key, as in { key: item.id }";
 
 /** The sleep between two tries of a step. `listeners` are those of the step's promise. */
 export interface Backoff {
   readonly name: string;
   readonly turn: number;
   readonly delayMs: number;
+  /** The job isn't suspended for it. */
+  readonly isInPlace: boolean;
   readonly listeners: Listeners;
 }
 
@@ -64,6 +70,16 @@ export interface StepHost {
   readonly checkpoints: Pick<Checkpoints, "before">;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
+  readonly hasLatestRevision: boolean;
+  readonly guard: ReplayGuard;
+  /** Starts a timer, and returns the function that cancels it. */
+  readonly after: (ms: number, run: () => void) => () => void;
+  /** Ends the attempt, so that its job is held. */
+  hold(error: ReplayMismatchError): void;
+  /** Tells whether a backoff is so short that the attempt waits for it in place. */
+  isShort(delayMs: number): boolean;
+  /** The step's result is stored. */
+  stepCompleted(scope: StepScope): Promise<unknown> | undefined;
   /** Tells whether the attempt was told to stop, or is bound to fail or to be postponed. */
   isEnding(): boolean;
   backOff(backoff: Backoff): Promise<void>;
@@ -88,6 +104,7 @@ export interface StepParts {
   /** Absent: the attempt is not traced. */
   readonly spans?: CodeSpans | undefined;
   readonly bigint?: BigIntChoice;
+  readonly strict?: boolean | undefined;
   /** Absent: the job has had no waits and no signals. */
   readonly waits?: StoredWaits | undefined;
   /** See {@link Timeline}. */
@@ -102,26 +119,8 @@ interface StepCall extends StepRules {
   readonly listeners: Listeners;
 }
 
-/** One try of a step whose function was called in this attempt. */
-interface StepScope {
-  readonly owner: Steps;
-  readonly outer: StepScope | undefined;
-  readonly name: string;
-  readonly turn: number;
-  readonly tries: number;
-  /** False once its function has ended: later calls belong to the step around it. */
-  open: boolean;
-  /** Its own calls of `ctx.submit` so far. */
-  calls: number;
-  readonly submitted: { readonly call: SubmitCall; readonly accepted: Promise<string> }[];
-  readonly inner: [name: string, turn: number][];
-}
-
 /** How a try ended, unless with the step's final error. */
 type TryEnd = { readonly result: string } | { readonly backoffMs: number };
-
-/** The step whose function is running. */
-const currentScope = new AsyncStorage<StepScope>();
 
 /** The steps of one attempt. */
 export class Steps {
@@ -131,15 +130,18 @@ export class Steps {
   #errors: StepErrors | undefined;
   /** Steps outside of others that have thrown, and are not stored. */
   #unstored: { scope: StepScope; thrown: ThrownStep; position: number }[] | undefined;
-  /** The tries outside of others that are not stored yet, and whether they can be undone. */
-  #running: { readonly ended: Promise<unknown>; readonly hasUndo: boolean }[] = [];
+  #running: RunningSteps | undefined;
 
   /** Submits again what the stored steps `kept` have submitted. */
   constructor(kept: Iterable<KeptStep>, parts: StepParts) {
     const { ended = [], resumeAt } = parts.waits ?? {};
     this.#parts = parts;
     this.#ledger = new Ledger(kept, ended);
-    this.timeline = new Timeline(this.#ledger.length + ended.length, resumeAt, parts.nextTurn);
+    this.timeline = new Timeline(this.#ledger.length + ended.length, {
+      resumeAt,
+      isStrict: parts.strict === true,
+      nextTurn: parts.nextTurn,
+    });
     // A refusal fails the attempt at the node (executor.SU2).
     for (const call of this.#ledger.submitted) {
       parts.submit({ ...call, restored: true }).catch(() => {});
@@ -148,11 +150,20 @@ export class Steps {
 
   /** The name of the step that the running code belongs to; undefined: none. */
   get current(): string | undefined {
-    return this.#openScope()?.name;
+    return this.scope?.name;
+  }
+
+  get scope(): StepScope | undefined {
+    return this.#ledger.isUnused ? undefined : StepScope.of(this);
+  }
+
+  /** What earlier attempts have stored. */
+  get tries(): readonly StoredTry[] {
+    return this.#ledger.tries;
   }
 
   get errors(): StepErrors {
-    return this.#errors ??= new StepErrors();
+    return this.#errors ??= new StepErrors(this.timeline.isStrict);
   }
 
   get hasErrorsToStore(): boolean {
@@ -168,7 +179,7 @@ export class Steps {
     for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
       const retryable = this.#parts.host.hasRevision && read(thrown.error, "retryable") !== false;
       const effects = {
-        ...await effectsOf(scope),
+        ...await scope.effects(),
         ...(retryable && { retryable }),
         error: storedReportOf(thrown.error),
         position: position + earlier,
@@ -182,9 +193,7 @@ export class Steps {
 
   /** Resolves when the running steps are stored or have failed: all, or those that can be undone. Undefined: there are none. */
   settled(which: "all" | "undoable"): Promise<unknown> | undefined {
-    if (this.#ledger.isUnused) return undefined;
-    const running = this.#running.filter(({ hasUndo }) => hasUndo || which === "all");
-    return running.length === 0 ? undefined : Promise.all(running.map(({ ended }) => ended));
+    return this.#running?.settled(which);
   }
 
   /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
@@ -202,13 +211,22 @@ export class Steps {
 
   /** Sends a call of `ctx.submit` to the node, and notes it for the step in which it is made. */
   submit(asked: SubmitCall): Promise<string> {
-    const scope = this.#openScope();
+    const { scope } = this;
     if (scope === undefined) return this.#parts.submit(asked);
+    if (scope.failure !== undefined) return Promise.reject(scope.failure);
     const step = [scope.name, scope.turn, ++scope.calls] as const;
     const call = asked.kind === "submit" ? { ...asked, step } : asked;
     const accepted = this.#parts.submit(call);
     scope.submitted.push({ call, accepted });
     return accepted;
+  }
+
+  /** Stores the step `name` with the result true, before any later one. */
+  mark(name: string): void {
+    if (this.timeline.isClosed || this.timeline.isHalted) return;
+    this.#assertRoom();
+    const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries: 1 });
+    this.#store(scope, "true", { stored() {} }).catch(this.#parts.fail);
   }
 
   /** `ctx.step`: the result of the next use of `name` (executor.C1). */
@@ -220,37 +238,39 @@ export class Steps {
     if (typeof fn !== "function") {
       return Promise.reject(new TypeError("a step needs a function"));
     }
-    const { timeline } = this;
-    const outer = this.#openScope();
+    const { timeline, scope: outer } = this;
     if (timeline.isHalted || timeline.isClosed && outer === undefined) return never();
     if (outer === undefined) {
       timeline.signals?.used();
       stretchOf(timeline);
     }
-    const uses = this.#ledger.usesOf(name);
     const listeners = new Listeners(outer === undefined ? timeline : undefined);
     // A caller that doesn't wait for a step doesn't fail with it.
-    return Watched.of(this.#checked({ uses, fn, outer, listeners }, options), listeners);
+    return Watched.of(this.#checked({ name, fn, outer, listeners }, options), listeners);
   }
 
-  #checked(call: StepCall, options: StepOptions<never> | undefined): Promise<unknown> {
-    const { name, busy } = call.uses;
-    if (busy) {
-      const advice = `await one before the next, or ${hint(name)}`;
+  #checked(asked: Omit<StepCall, "uses">, options?: StepOptions<never>): Promise<unknown> {
+    if (asked.outer?.failure !== undefined) return Promise.reject(asked.outer.failure);
+    let call = asked;
+    try {
+      if (options !== undefined) call = { ...asked, ...rulesOf(asked.name, options) };
+    } catch (error) {
+      return this.#refuse(asked.name, `has a wrong option: ${reportOf(error).message}`);
+    }
+    const { name } = call;
+    const uses = this.#ledger.usesOf(name);
+    if (uses.busy) {
+      const use = { kind: "step", name, turn: 2 } as const;
+      if (keyOf(name) !== undefined) return this.#hold(repeatedKey(use));
+      if (this.timeline.isStrict) return this.#hold(repeatedName(use));
+      const advice = `await one before the next, or ${USE_KEYS}`;
       return this.#refuse(
         name,
-        `is still running, and concurrent steps need different names: ${advice}`,
+        `is still running, and concurrent steps need different names or keys: ${advice}`,
       );
     }
-    if (options === undefined) return this.#take(call);
-    let rules: StepRules;
-    try {
-      rules = rulesOf(options);
-    } catch (error) {
-      return this.#refuse(name, `has a wrong option: ${reportOf(error).message}`);
-    }
-    if (call.outer === undefined || (rules.retry ?? rules.undo) === undefined) {
-      return this.#take({ ...call, ...rules });
+    if (call.outer === undefined || (call.retry ?? call.undo) === undefined) {
+      return this.#take({ ...call, uses });
     }
     const why =
       `is inside the step ${JSON.stringify(call.outer.name)}, so it can have neither retry ` +
@@ -264,12 +284,23 @@ export class Steps {
     return Promise.reject(error);
   }
 
+  /** The function of a step gets the error, so that it ends and cleans up. */
+  #hold(error: ReplayMismatchError): Promise<never> {
+    this.#parts.host.hold(error);
+    return this.scope === undefined ? never() : Promise.reject(error);
+  }
+
   async #take(call: StepCall): Promise<unknown> {
-    const { uses, outer } = call;
-    const { name } = uses;
+    const { name, uses, outer } = call;
     uses.busy = true;
     try {
       const turn = uses.nextTurn();
+      const use = { kind: "step", name, turn } as const;
+      const around = keyOf(name) === undefined ? outer?.needingKeys : undefined;
+      const broken = around === undefined
+        ? this.#parts.host.guard.reach(use, { isInStep: outer !== undefined })
+        : keyInStep(use, around);
+      if (broken !== undefined) return await this.#hold(broken);
       for (let scope = outer; scope !== undefined; scope = scope.outer) {
         scope.inner.push([name, turn]);
       }
@@ -295,7 +326,7 @@ export class Steps {
     if (kept !== "ambiguous") return kept;
     const why =
       `the step ${JSON.stringify(uses.name)} failed in an earlier attempt that then reused the ` +
-      `name, so its saved results are ambiguous: ${hint(uses.name)}`;
+      `name, so its saved results are ambiguous: ${USE_KEYS}`;
     this.#parts.log(why);
     throw new StepRefusedError(why);
   }
@@ -307,7 +338,9 @@ export class Steps {
   ): Promise<string> {
     await this.timeline.turnOf(kept.position);
     if (kept.error === undefined) return kept.result;
-    const error = copyOf(kept.error, { retryable: kept.retryable === true });
+    const { isStrict } = this.timeline;
+    const error = copyOf(kept.error, { retryable: kept.retryable === true, isStrict });
+    this.#parts.host.guard.thrownAgain(kept.position);
     const use = [uses.name, turn, kept.tries] as const;
     this.errors.add({ use, error, listeners, stored: "replayed", isSpent: retry !== undefined });
     throw error;
@@ -315,38 +348,30 @@ export class Steps {
 
   /** Runs the tries that follow `kept`. */
   async #run(call: StepCall, turn: number, kept: StoredStep | undefined): Promise<string> {
-    const { uses, outer, listeners } = call;
-    const { name } = uses;
+    const { name, uses, outer, listeners } = call;
     const { host, spans } = this.#parts;
     if (!host.hasRevision && (call.retry ?? call.undo) !== undefined) {
       host.restart("a step with retry or undo");
       return await never();
     }
     let { tries = 0, failures = 0, backoffMs: delayMs } = kept ?? {};
-    for (let hadEffects = false;; failures++) {
+    for (let hadEffects = false, isInPlace = false;; failures++) {
       if (delayMs !== undefined) {
-        await host.backOff({ name: `${name} (retry)`, turn: uses.backoffs, delayMs, listeners });
+        await host.backOff({ name, turn: uses.backoffs, delayMs, isInPlace, listeners });
       }
       // Only a replay forgets what the failed try has submitted, and counts its inner steps anew.
       if (hadEffects) host.restart();
+      const fits = outer === undefined ? host.guard.before({ kind: "step", name }) : undefined;
+      if (fits !== undefined) await fits;
       if (outer === undefined && this.hasErrorsToStore) await this.#storeErrorsFirst();
       if (outer === undefined && this.timeline.isClosed) return await never();
-      const scope: StepScope = {
-        owner: this,
-        outer,
-        name,
-        turn,
-        tries: ++tries,
-        open: true,
-        calls: 0,
-        submitted: [],
-        inner: [],
-      };
+      const scope = new StepScope({ owner: this, outer, name, turn, tries: ++tries });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
       if ("result" in end) return end.result;
       delayMs = end.backoffMs;
       hadEffects = scope.submitted.length + scope.inner.length > 0;
+      isInPlace = !hadEffects && host.isShort(delayMs);
     }
   }
 
@@ -370,29 +395,37 @@ export class Steps {
     const { timeline } = this;
     signal().throwIfAborted(); // (executor.C2)
     this.#assertRoom();
-    const ended = this.#noteRunning(call);
+    const { retry, undo, timeoutMs } = call;
+    const running = this.#running ??= new RunningSteps(signal(), this.#parts.lost);
+    const ended = running.add(scope, {
+      hasUndo: undo !== undefined,
+      storeFailure: retry &&
+        ((error, stored) => this.#storeFailure(scope, error, { retry, failures, stored })),
+    });
+    const work = () => this.#resultOf(call, scope);
+    const onTimeout = () => running.toldToStop(scope);
     timeline.working++;
     try {
-      const result = await this.#resultOf(call, scope);
+      const result = await (timeoutMs === undefined
+        ? work()
+        : scope.within({ ms: timeoutMs, after: host.after, onTimeout }, work));
       await this.#store(scope, result, { stored: ended });
       return { result };
     } catch (error) {
-      scope.open = false;
       const { name, turn, tries, outer } = scope;
       const thrown = { use: [name, turn, tries] as const, error, listeners: call.listeners };
-      if (call.retry !== undefined && !host.isEnding()) {
-        const backoffMs = this.#backoffOf(error, call.retry, failures);
-        const failure = {
-          error: storedReportOf(error),
-          ...(backoffMs !== undefined && { backoffMs }),
-        };
-        await this.#store(scope, "null", { failure, stored: ended });
+      if (retry !== undefined && !host.isEnding()) {
+        const backoffMs = await this.#storeFailure(scope, error, {
+          retry,
+          failures,
+          stored: ended,
+        });
         if (backoffMs !== undefined) return call.uses.backoffs++, { backoffMs };
         this.errors.add({ ...thrown, stored: "yes", isSpent: true });
         throw error;
       }
       ended();
-      this.#openScope()?.submitted.push(...scope.submitted);
+      this.scope?.submitted.push(...scope.submitted);
       const position = await timeline.afterAll();
       if (outer === undefined) {
         const unstored: ThrownStep = { ...thrown, stored: "no", isSpent: false };
@@ -409,12 +442,11 @@ export class Steps {
   /** Calls the step's function, and stores what undoes it (executor.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
     const { bigint, lost } = this.#parts;
-    const value = await outsideOfStretch(() => currentScope.run(scope, async () => await fn()));
-    scope.open = false;
+    const value = await outsideOfStretch(() => scope.run(fn));
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
     try {
-      return result = encodeJson(value, {
+      result = encodeJson(value, {
         charsMax: RESULT_CHARS_MAX,
         what,
         digits: bigint === true,
@@ -426,6 +458,8 @@ export class Steps {
       const given = () => result === undefined ? value : parseOwnJson(result, bigint);
       if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
     }
+    if (scope.hasFailed) throw scope.failure;
+    return result;
   }
 
   async #storeUndo(
@@ -452,9 +486,12 @@ export class Steps {
     { failure, stored }: { failure?: Pick<StepEffects, "error" | "backoffMs">; stored: () => void },
   ): Promise<void> {
     const { name, turn, tries, submitted, inner } = scope;
-    const { keep, waits } = this.#parts;
+    const { keep, waits, host } = this.#parts;
+    const nested = scope.outer !== undefined && host.hasLatestRevision;
     const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
-    const effects = isPlain ? undefined : { ...await effectsOf(scope), ...failure };
+    const effects = isPlain && !nested
+      ? undefined
+      : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
     this.#ledger.length++;
     await this.timeline.append(async (position) => {
       // The outcome of a wait may reach the journal first.
@@ -462,31 +499,25 @@ export class Steps {
         await keep(name, result, turn, { submitted: [], inner: [], ...effects, position });
       } else if (effects !== undefined) await keep(name, result, turn, effects);
       else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
+      if (failure === undefined) await host.stepCompleted(scope);
       stored();
     });
   }
 
-  /** Undefined: no further try follows. */
-  #backoffOf(error: unknown, policy: RetryPolicy, failures: number): number | undefined {
-    const failure = failureOf(error, { log: this.#parts.log });
-    const next = decideRetry(
-      policy,
-      { ...failure, errorName: failure.error.name, bases: failure.error.bases, failures },
-      Math.random(),
-    );
-    return next.kind === "retry" ? next.delayMs : undefined;
-  }
-
-  /** Returns the function to call when the try is stored, or won't be. */
-  #noteRunning({ outer, undo }: StepCall): () => void {
-    if (outer !== undefined) return () => {};
-    let resolve = (_?: unknown) => {};
-    const running = { ended: new Promise((given) => resolve = given), hasUndo: undo !== undefined };
-    this.#running.push(running);
-    return () => {
-      this.#running = this.#running.filter((one) => one !== running);
-      resolve();
+  /** Stores a failed try. Resolves with its backoff, ms; with undefined if no further try follows. */
+  async #storeFailure(
+    scope: StepScope,
+    error: unknown,
+    { retry, failures, stored }: { retry: RetryPolicy; failures: number; stored: () => void },
+  ): Promise<number | undefined> {
+    const { error: { name, bases }, ...judged } = failureOf(error, { log: this.#parts.log });
+    const next = decideRetry(retry, { ...judged, errorName: name, bases, failures }, Math.random());
+    const failure = {
+      error: storedReportOf(error),
+      ...(next.kind === "retry" && { backoffMs: next.delayMs }),
     };
+    await this.#store(scope, "null", { failure, stored });
+    return failure.backoffMs;
   }
 
   #assertRoom(): void {
@@ -496,31 +527,4 @@ export class Steps {
       "checkpoint to track progress instead, or go on with ctx.continueAsNew";
     throw new StepRefusedError(rule);
   }
-
-  /** The innermost step of this attempt that the running code belongs to, and whose function has not ended. */
-  #openScope(): StepScope | undefined {
-    if (this.#ledger.isUnused) return undefined;
-    let scope = currentScope.getStore();
-    while (scope?.open === false) scope = scope.outer;
-    return scope?.owner === this ? scope : undefined;
-  }
-}
-
-/** Rejects if a submission was refused (executor.ST1). */
-async function effectsOf({ submitted, inner, tries }: StepScope): Promise<StepEffects> {
-  const calls: JobRequestCall[] = [];
-  for (const { call, accepted } of submitted) {
-    await accepted;
-    if (call.kind === "submit") calls.push(call);
-  }
-  // A job has no more steps; only uses that failed can be beyond this.
-  return {
-    submitted: calls,
-    inner: inner.slice(0, JOURNAL_LINES_MAX),
-    ...(tries > 1 && { try: tries }),
-  };
-}
-
-function hint(name: string): string {
-  return `give each a unique name, e.g. \`${name} \${id}\``;
 }

@@ -3,7 +3,8 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { HandlerContext } from "../define.ts";
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
-import { type StepHost, StepRefusedError, Steps } from "./steps.ts";
+import { StepRefusedError } from "./options.ts";
+import { type StepHost, Steps } from "./steps.ts";
 
 /** An attempt with the stored steps `kept`; new results are added to them, for the next one. */
 function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
@@ -16,7 +17,12 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
     submit: () => Promise.resolve("id"),
     signal: () => controller.signal,
     spans,
-    host: { checkpoints: { before: () => undefined }, hasRevision: false } as unknown as StepHost,
+    host: {
+      checkpoints: { before: () => undefined },
+      guard: { reach() {}, before() {} },
+      stepCompleted() {},
+      hasRevision: false,
+    } as unknown as StepHost,
     log: (...parts) => logged.push(parts.join(" ")),
     lost: (...parts) => logged.push(parts.join(" ")),
     fail: (error) => failed.push(error),

@@ -2,7 +2,8 @@
  * Combinators: lets a race be seen through `Promise.all` and through `async` functions.
  *
  * Both return native promises, which tell nobody that they have lost. So `Promise.race`, `any`, `all` and `allSettled`
- * are wrapped. A call that has a watched promise, or directly follows a step or wait, has its other promises and its
+ * are wrapped, from the first attempt on whose handler is not strict.
+ * A call that has a watched promise, or directly follows a step or wait, has its other promises and its
  * result watched too. Every other call goes straight to the original.
  * @module
  */
@@ -20,6 +21,7 @@ const { queueMicrotask } = globalThis;
 const { apply } = Reflect;
 const { isArray } = Array;
 let current: Stretch | undefined;
+let areWrapped = false;
 
 /** A step or wait was called: the stretch goes on, or begins. */
 export function stretchOf(watcher: Watcher): Stretch {
@@ -45,12 +47,25 @@ export function outsideOfStretch<Result>(run: () => Result): Result {
 function watcherOf(values: readonly unknown[]): Watcher | undefined {
   for (let at = 0; at < values.length; at++) {
     const watcher = listenersOf(values[at])?.watcher;
-    if (watcher !== undefined) return watcher;
+    if (mayAdopt(watcher)) return watcher;
   }
-  return current?.watcher;
+  return mayAdopt(current?.watcher) ? current?.watcher : undefined;
 }
 
-for (const name of ["all", "allSettled", "any", "race"] as const) {
+function mayAdopt(watcher: Watcher | undefined): boolean {
+  return watcher !== undefined && !watcher.isStrict && !watcher.isOver;
+}
+
+export function wrapCombinators(): void {
+  if (areWrapped) return;
+  areWrapped = true;
+  wrap("all");
+  wrap("allSettled");
+  wrap("any");
+  wrap("race");
+}
+
+function wrap(name: "all" | "allSettled" | "any" | "race"): void {
   const original = Promise[name];
   const isRace = name === "race" || name === "any";
   const { [name]: value } = {
@@ -60,6 +75,7 @@ for (const name of ["all", "allSettled", "any", "race"] as const) {
       let watched = 0;
       for (const one of values as unknown[]) {
         const adopted = adopt(one, watcher);
+        if (adopted) adopted.isForeign = true;
         if (adopted && isRace) current?.racers.push(adopted);
         if (listenersOf(one) !== undefined) watched++;
       }

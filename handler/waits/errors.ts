@@ -12,12 +12,6 @@ export class WaitRefusedError extends Error {
   readonly retryable = false;
 }
 
-/** A replay that doesn't fit the job's history. Not retried. */
-export class ReplayMismatchError extends Error {
-  override readonly name = "ReplayMismatchError";
-  readonly retryable = false;
-}
-
 /** The error of a child, from its report. A retry would only get the same one again. */
 export function storedError(report: ErrorReport): Error {
   return Object.assign(errorOf(report), { retryable: false });

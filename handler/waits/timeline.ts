@@ -33,6 +33,9 @@ export class Timeline implements Watcher {
   isHalted = false;
   /** The attempt is about to end: running steps go on, but no other step or wait begins. */
   isClosed = false;
+  isOver = false;
+  readonly isStrict: boolean;
+  adopted: Set<object> | undefined;
   /** Set by the attempt's first `waitFor`. */
   signals: TakenSignals | undefined;
   /** Set while a report of waits is under way (executor.TL2). */
@@ -50,6 +53,7 @@ export class Timeline implements Watcher {
   /** By position. */
   readonly #queue: Delivery[] = [];
   readonly #whenEmpty: (() => void)[] = [];
+  readonly #whenReplayed: (() => void)[] = [];
   readonly #nextTurn: (run: () => void) => void;
   /** The highest position that was delivered. */
   #reached = -1;
@@ -59,9 +63,13 @@ export class Timeline implements Watcher {
   /** `length`: of the stored history. `resumeAt`: as in `StoredWaits`. `nextTurn`: the simulator has its own. */
   constructor(
     length: number,
-    resumeAt: number | undefined,
-    nextTurn: (run: () => void) => void = setImmediate,
+    { resumeAt, isStrict, nextTurn = setImmediate }: {
+      readonly resumeAt: number | undefined;
+      readonly isStrict: boolean;
+      readonly nextTurn: ((run: () => void) => void) | undefined;
+    },
   ) {
+    this.isStrict = isStrict;
     this.#nextTurn = nextTurn;
     this.length = length;
     this.#resumeAt = resumeAt;
@@ -89,6 +97,12 @@ export class Timeline implements Watcher {
       this.#enqueue({ position, deliver });
       this.schedule();
     });
+  }
+
+  /** Resolves when the handler has got all results and answers that it has asked for, and has reacted to them. */
+  replayed(): Promise<void> {
+    this.schedule();
+    return new Promise((resolve) => this.#whenReplayed.push(resolve));
   }
 
   /** Gives a step's result the next position. Resolves when `store` has, and it is that position's turn. */
@@ -126,7 +140,9 @@ export class Timeline implements Watcher {
     const answer = send();
     const done = () => {
       this.#requests--;
-      if (this.#queue.length > 0 || this.onQuiet !== undefined) this.schedule();
+      if (this.#queue.length + this.#whenReplayed.length > 0 || this.onQuiet !== undefined) {
+        this.schedule();
+      }
     };
     this.#requests++;
     answer.then(done, done);
@@ -184,6 +200,7 @@ export class Timeline implements Watcher {
     this.onTurn?.();
     const next = this.#queue[0];
     if (next === undefined) {
+      if (this.#requests === 0) this.#whenReplayed.splice(0).forEach((resolve) => resolve());
       if (this.#whenEmpty.length === 0) return this.onQuiet?.();
       return this.#whenEmpty.splice(0).forEach((resolve) => resolve());
     }

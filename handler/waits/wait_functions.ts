@@ -25,6 +25,8 @@ import { reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { encodeJson, type EncodeOptions, lostIfRepeated } from "../attempt/json.ts";
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
+import { withKey } from "../replay/keys.ts";
+import { undoOf } from "../steps/options.ts";
 import type { Backoff } from "../steps/steps.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, sendItems } from "./fan_out.ts";
@@ -35,6 +37,8 @@ import { Watched } from "./watched.ts";
 export interface WaitFunctionParts extends WaitParts {
   readonly log: (...parts: readonly unknown[]) => void;
   readonly warnOfUnit: (path: string, value: unknown) => void;
+  /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
+  readonly mayUse: (feature: string) => boolean;
   readonly bigint?: BigIntChoice;
 }
 
@@ -57,7 +61,8 @@ export class WaitFunctions {
 
   sleep(when: unknown, options?: WaitOptions): Promise<void> {
     return this.#use("ctx.sleep", () => {
-      const { name = "sleep" } = optionsOf(options, ["name"]);
+      const given = optionsOf(options, ["name", "key"]);
+      const name = nameOf(given, "sleep");
       const time = timeOf(when, "the time");
       this.#parts.warnOfUnit("ctx.sleep", when);
       return { kind: "sleep", name, terms: () => ({ kind: "sleep", ...time }), valueOf: () => {} };
@@ -71,7 +76,7 @@ export class WaitFunctions {
 
   waitFor(signal: string, options?: WaitOptions & { timeout?: unknown }): Promise<unknown> {
     return this.#use("ctx.waitFor", () => {
-      const { name = signal, timeout } = optionsOf(options, ["name", "timeout"]);
+      const { timeout, ...given } = optionsOf(options, ["name", "key", "timeout"]);
       if (typeof signal !== "string" || !SIGNAL_NAME.test(signal)) {
         throw new TypeError(`the name of a signal ${SIGNAL_NAME_RULE}`);
       }
@@ -79,7 +84,7 @@ export class WaitFunctions {
       this.#parts.warnOfUnit("the timeout of ctx.waitFor", timeout);
       return {
         kind: "signal",
-        name,
+        name: nameOf(given, signal),
         check: signal,
         terms: () => ({ kind: "signal", signal, ...time }),
         valueOf: (outcome) => this.#valueOf(outcome, "the signal's body"),
@@ -89,22 +94,33 @@ export class WaitFunctions {
 
   call(handler: string, value: unknown, options?: CallOptions): Promise<unknown> {
     return this.#use("ctx.call", () => {
-      const { name, detached = false, ...job } = optionsOf(options);
+      const { name: own, key, detached = false, undo: undoing, ...job } = optionsOf(options);
+      const name = childNameOf({ own, key }, handler);
+      const isNamed = (own ?? key) !== undefined;
       if (typeof detached !== "boolean") throw new TypeError("detached must be true or false");
-      const lost = lostIfRepeated(this.#waits.hasBegun("call", name ?? handler));
+      const lost = lostIfRepeated(this.#waits.hasBegun("call", name));
       const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnit("the timeout of ctx.call", job.timeout);
       const payload = this.#encode(value, "the payload", lost);
+      const undo = undoing === undefined ? undefined : undoOf(undoing);
+      if (undo?.payloadOf) throw new TypeError("undo takes no payload: it gets the child's result");
+      if (undo !== undefined) this.#parts.mayUse("ctx.call with undo");
       return {
         kind: "call",
-        name: name ?? handler,
+        name,
         // Without a name, only its payload tells a call from another one that new code has put before it.
-        check: name === undefined ? hashOf(payload) : hashOf(handler),
+        check: hashOf(isNamed ? handler : payload),
         formerCheck() {
-          const text = name === undefined ? formerText(value) : undefined;
+          const text = isNamed ? undefined : formerText(value);
           return text && hashOf(text);
         },
-        terms: () => ({ kind: "call", request, payload, detached }),
+        terms: () => ({
+          kind: "call",
+          request,
+          payload,
+          detached,
+          ...(undo && { undo: undo.request }),
+        }),
         valueOf: (outcome) => {
           if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
           return this.#valueOf(outcome, "the child's result");
@@ -115,25 +131,28 @@ export class WaitFunctions {
 
   callEach(handler: string, items: unknown, options?: CallEachOptions): Promise<unknown> {
     return this.#use("ctx.callEach", () => {
-      const { name, concurrency = FAN_OUT_CONCURRENCY.standard, ...job } = optionsOf(options);
-      const { max } = FAN_OUT_CONCURRENCY;
+      const { standard, max } = FAN_OUT_CONCURRENCY;
+      const { name: own, key, concurrency = standard, ...job } = optionsOf(options);
+      const name = childNameOf({ own, key }, handler);
       if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > max) {
         throw new TypeError(`concurrency must be a whole number from 1 to ${max}`);
       }
       if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
-      const lost = lostIfRepeated(this.#waits.hasBegun("each", name ?? handler));
+      const lost = lostIfRepeated(this.#waits.hasBegun("each", name));
       const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnit("the timeout of ctx.callEach", job.timeout);
-      const { timeline, steps, hasRevision } = this.#parts;
+      const { timeline, steps, guard, hasRevision } = this.#parts;
       const ask: Waits["ask"] = (asked) => timeline.request(() => this.#waits.ask(asked));
       const encode = (item: unknown, what: string) => this.#encode(item, what);
       const parse = (text: string) => this.#parse(text, "a child's result");
       return {
         kind: "each",
-        name: name ?? handler,
+        name,
         check: hashOf(handler),
         terms: async (key) => {
           if (timeline.isBefore(this.#emptyBelow ?? -Infinity)) return null;
+          const fits = guard.before(key);
+          if (fits !== undefined) await fits;
           const sent = await sendItems(items, { key, request, encode, ask });
           return sent.total === 0 && !hasRevision
             ? null
@@ -160,10 +179,6 @@ export class WaitFunctions {
         );
       }
       call = describe();
-      const { name } = call;
-      if (typeof name !== "string" || name === "" || name.length > WAIT_NAME_CHARS_MAX) {
-        throw new TypeError(`name must be a string of 1 to ${WAIT_NAME_CHARS_MAX} characters`);
-      }
     } catch (cause) {
       const error = new WaitRefusedError(`${title}: ${reportOf(cause).message}`);
       this.#parts.fail(failureOf(error));
@@ -187,6 +202,24 @@ export class WaitFunctions {
   }
 }
 
+/** The name under which a wait is stored. */
+function nameOf(options: WaitOptions, standard: string): string {
+  const { name = standard, key } = options;
+  if (typeof name !== "string" || name === "" || name.length > WAIT_NAME_CHARS_MAX) {
+    throw new TypeError(`name must be a string of 1 to ${WAIT_NAME_CHARS_MAX} characters`);
+  }
+  return "key" in options ? withKey(name, key) : name;
+}
+
+/** Like any option of a job, a child's may be undefined. */
+function childNameOf(
+  { own, key }: { own: string | undefined; key: WaitOptions["key"] },
+  handler: unknown,
+): string {
+  if (typeof handler !== "string") throw new TypeError("the handler's name must be a string");
+  return nameOf(key === undefined ? {} : { key }, own ?? handler);
+}
+
 /** `known`: all options that there are; absent: the node checks them. */
 function optionsOf<Options extends object>(
   options: Options | undefined,
@@ -199,7 +232,7 @@ function optionsOf<Options extends object>(
   const unknown = known && Object.keys(options).find((key) => !known.includes(key));
   if (unknown === undefined) return options;
   throw new TypeError(
-    `there is no option ${JSON.stringify(unknown)}, only ${known?.join(" and ")}`,
+    `there is no option ${JSON.stringify(unknown)}, only ${known?.join(", ")}`,
   );
 }
 
@@ -219,8 +252,7 @@ function timeOf(when: unknown, what: string): WaitTime {
   );
 }
 
-function requestOf(name: unknown, options: object, lost: EncodeOptions["lost"]): string {
-  if (typeof name !== "string") throw new TypeError("the handler's name must be a string");
+function requestOf(name: string, options: object, lost: EncodeOptions["lost"]): string {
   const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument", digits: true };
   return encodeJson({ ...options, name }, { ...bounds, lost });
 }

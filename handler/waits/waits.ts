@@ -4,7 +4,8 @@
  * When the handler awaits a wait and nothing else of it is under way, the attempt ends, and its promises never settle.
  * While steps run beside open waits, it asks the node for their outcomes instead.
  *
- * Invariants: executor.WT1. A wait gets only an outcome that was stored for the same kind, name, turn and check.
+ * Invariants: executor.WT1. A wait gets only an outcome that was stored for the same kind, name, turn and check, unless
+ * an operator has accepted the change.
  * executor.WT2. The errors of steps are stored before any wait that follows them, so that a replay takes the same way.
  * executor.WT3. An attempt that is bound to fail, or was told to stop, begins no wait.
  * Not here: the functions of `ctx` (wait_functions.ts), the order of results (timeline.ts).
@@ -28,10 +29,12 @@ import {
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { Map, Promise } from "../attempt/primordials.ts";
+import { BACKOFF } from "../replay/entries.ts";
+import type { ReplayGuard, Work } from "../replay/guard.ts";
+import { otherTerms, type ReplayMismatchError } from "../replay/mismatches.ts";
 import type { Checkpoints } from "../steps/checkpoints.ts";
-import type { Steps } from "../steps/steps.ts";
+import type { Backoff, Steps } from "../steps/steps.ts";
 import { stretchOf } from "./combinators.ts";
-import { ReplayMismatchError } from "./errors.ts";
 import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import type { Timeline } from "./timeline.ts";
 import { Listeners, never, Watched } from "./watched.ts";
@@ -39,6 +42,9 @@ import { Listeners, never, Watched } from "./watched.ts";
 export interface WaitParts {
   readonly timeline: Timeline;
   readonly steps: Steps;
+  readonly guard: ReplayGuard;
+  /** Ends the attempt, so that its job is held. */
+  readonly hold: (error: ReplayMismatchError) => void;
   readonly checkpoints: Pick<Checkpoints, "before">;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
@@ -62,7 +68,7 @@ export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
   /** Another check that fits. Called only if the stored one differs. */
   readonly formerCheck?: () => string | undefined;
   /** Set for a step's backoff, which goes on whether or not anyone listens to the step. */
-  readonly backoff?: { readonly turn: number; readonly listeners: Listeners };
+  readonly backoff?: Pick<Backoff, "turn" | "listeners" | "isInPlace">;
   /** Called only if the wait is new. Null: it ends at once, without a result, and is not stored. */
   readonly terms: (key: WaitKey) => WaitTerms | Promise<WaitTerms | null>;
   /** What the handler gets; may throw. */
@@ -72,7 +78,10 @@ export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
 /** A wait that the handler has begun, and whose outcome hasn't come. */
 interface PendingWait {
   readonly listeners: Listeners;
+  readonly work: Work;
   readonly isBackoff: boolean;
+  /** The job isn't suspended meanwhile. */
+  readonly isInPlace: boolean;
   readonly signalWait: SignalWait | undefined;
   readonly settle: (outcome: PlacedOutcome) => void;
   /** Set until the node has it. */
@@ -96,6 +105,8 @@ export class Waits {
   #answered = "";
   #cancelTimer: (() => void) | undefined;
   #mayAsk = true;
+  /** The guard has yet to decide whether the waits may be reported. */
+  #isGuarded = false;
   /** Set when the handler has returned. */
   #finished: (() => void) | undefined;
 
@@ -107,38 +118,45 @@ export class Waits {
     this.#signals = stored?.signals ?? 0;
     parts.timeline.onQuiet = () => this.#decide();
     parts.timeline.isInStep = () => parts.steps.current !== undefined;
-    parts.timeline.onTurn = () => this.#passOnSpareSignal();
+    if (!parts.timeline.isStrict) parts.timeline.onTurn = () => this.#passOnSpareSignal();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
-    const { timeline } = this.#parts;
+    const { timeline, guard, hold } = this.#parts;
     if (timeline.isHalted || timeline.isClosed) return never();
     const { kind, name, check, backoff } = call;
-    const key = { kind, name, turn: backoff?.turn ?? this.#nextTurn(`${kind}:${name}`) };
+    const key = backoff === undefined
+      ? { kind, name, turn: this.#nextTurn(`${kind}:${name}`) }
+      : { kind, name: name + BACKOFF, turn: backoff.turn };
     const id = waitId(key);
     const stored = this.#ended.get(id);
     const isNew = stored === undefined && !this.#open.has(id);
     if (backoff === undefined) this.#announce(key, { isStored: !isNew });
     if (timeline.isClosed) return never();
     const storedCheck = stored === undefined ? this.#open.get(id) : stored.check;
-    const fits = isNew || storedCheck === check ||
+    const fits = isNew || storedCheck === check || guard.isAccepted(key) ||
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
-    if (!fits) this.#parts.fail(failureOf(mismatchOf(key))); // (executor.WT1)
+    if (!fits) { // (executor.WT1)
+      hold(otherTerms(key));
+      return never();
+    }
     const listeners = backoff?.listeners ?? new Listeners(timeline);
     const stretch = stretchOf(timeline);
-    const signalWait = kind === "signal" && fits
+    const signalWait = kind === "signal"
       ? (timeline.signals ??= new TakenSignals()).begin({ signal: check!, listeners, stretch })
       : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
-      if (fits) settle = (outcome) => this.#deliver(outcome, signalWait, resolve);
+      settle = (outcome) => this.#deliver(outcome, signalWait, resolve);
     }).then(call.valueOf);
-    if (stored !== undefined && fits) settle(stored);
+    if (stored !== undefined) settle(stored);
     else {
       const isBackoff = backoff !== undefined;
       const wait = {
         listeners,
+        work: { kind, name },
         isBackoff,
+        isInPlace: backoff?.isInPlace === true,
         signalWait,
         settle,
         unsent: undefined,
@@ -165,7 +183,9 @@ export class Waits {
 
   /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
   #announce(key: WaitKey, { isStored }: { readonly isStored: boolean }): void {
-    const { timeline, steps, checkpoints, fail } = this.#parts;
+    const { timeline, steps, checkpoints, guard, hold, fail } = this.#parts;
+    const broken = guard.reach(key);
+    if (broken !== undefined) return hold(broken);
     timeline.signals?.used();
     steps.errors.waitBegins(key);
     checkpoints.before({ ...key, isStored })?.catch((error) => fail(failureOf(error)));
@@ -255,21 +275,23 @@ export class Waits {
   /** Everything that has come is delivered: suspends the job, reports to the node, or lets the handler work. */
   #decide(): void {
     const { timeline, steps } = this.#parts;
-    if (timeline.reporting !== undefined) return;
+    if (timeline.reporting !== undefined || this.#isGuarded && !timeline.isClosed) return;
     const waits = [...this.#pending.values()];
     const unsent = waits.flatMap(({ unsent }) => unsent ?? []);
     const fate = this.#fate();
     if (this.#finished !== undefined && (fate !== undefined || unsent.length === 0)) {
       return this.#finished();
     }
-    const isIdle = timeline.isIdle && !timeline.isClosed && this.#finished === undefined &&
+    const isWaiting = timeline.isIdle && !timeline.isClosed && this.#finished === undefined &&
       waits.some(({ listeners }) => listeners.interest === "awaited");
     if (fate !== undefined) { // (executor.WT3)
-      const isStuck = isIdle || waits.some(({ listeners }) => listeners.holdsUpStep);
+      const isStuck = isWaiting || waits.some(({ listeners }) => listeners.holdsUpStep);
       return isStuck ? this.#end(fate) : undefined;
     }
     const isOver = timeline.isClosed && this.#finished === undefined;
     if (isOver && !waits.some(({ listeners }) => listeners.holdsUpStep)) return;
+    if (waits.some(({ work }) => this.#waitsForGuard(work))) return;
+    const isIdle = isWaiting && !waits.some(({ isInPlace }) => isInPlace);
     if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (executor.WT2)
       return this.#exclusively(() => steps.storeErrors());
     }
@@ -284,6 +306,12 @@ export class Waits {
     if (isIdle || unsent.length > 0 || this.#mayAsk && report.awaited.length > 0) {
       this.#exclusively(() => this.#report(report));
     }
+  }
+
+  #waitsForGuard(work: Work): boolean {
+    const fits = this.#parts.guard.before(work);
+    void fits?.then(() => this.#isGuarded = false);
+    return this.#isGuarded = fits !== undefined;
   }
 
   #reportOf(unsent: readonly NewWait[]): WaitReport {
@@ -352,18 +380,4 @@ function isDetached(wait: NewWait | undefined): boolean {
 
 function textOf({ known, awaited }: WaitReport): string {
   return `${known} ${awaited}`;
-}
-
-function mismatchOf({ kind, name, turn }: WaitKey): Error {
-  const what = kind === "signal" ? "another signal" : "another handler or payload";
-  return new ReplayMismatchError(
-    `the replay doesn't fit this job's history: use ${turn} of the ${
-      kind === "each" ? "fan-out" : kind
-    } ` +
-      `${
-        JSON.stringify(name)
-      } was stored for ${what}. Either the code has changed, or a payload differs ` +
-      "from run to run. Give each wait a name of its own with the option `name`, or compute the payload " +
-      "in a step; then retry the job",
-  );
 }

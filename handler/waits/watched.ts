@@ -15,6 +15,12 @@ export type Interest = "none" | "awaited" | "lost";
 
 /** The attempt that a watched promise belongs to. */
 export interface Watcher {
+  /** Then only the promises of its own steps and waits are watched. */
+  readonly isStrict: boolean;
+  /** It has ended, and nothing is noted for it any more. */
+  isOver: boolean;
+  /** The native promises that it watches. */
+  adopted: Set<object> | undefined;
   /** One of its promises has a new listener. */
   listened(listeners: Listeners): void;
   /** One that has lost its race has settled, and nobody got its value. */
@@ -50,6 +56,8 @@ export class Listeners {
   isSettled = false;
   /** The function of a step has listened to it. */
   isInStep = false;
+  /** The promise is the application's, and may live much longer than the attempt. */
+  isForeign = false;
   readonly races: { ok: object; fail: object; within: Combination | undefined }[] = [];
   readonly derived: Listeners[] = [];
 
@@ -122,6 +130,7 @@ export class Watched<Value> extends Promise<Value> {
     fail?: Callback<unknown, Failed>,
   ): Promise<Ok | Failed> {
     const listeners = listenersByPromise.get(this)!;
+    if (listeners.watcher?.isOver) return ownThen(this, ok, fail);
     listeners.add();
     if (!isResolving(ok) || !isResolving(fail)) {
       const derived = new Listeners(listeners.watcher);
@@ -135,7 +144,7 @@ export class Watched<Value> extends Promise<Value> {
     const settled = (by: object) => {
       if (!listeners.isSettled && listeners.interest === "lost") {
         listeners.watcher?.unheard(listeners);
-      }
+      } else if (!listeners.isSettled && listeners.isForeign) release(this);
       listeners.isSettled = true;
       if (within?.missing) within.missing--;
       spent.add(by);
@@ -159,7 +168,19 @@ export function adopt(value: unknown, watcher: Watcher): Listeners | undefined {
   if (!isNative || !Object.isExtensible(value)) return undefined;
   const listeners = new Listeners(watcher);
   listenersByPromise.set(Object.setPrototypeOf(value, Watched.prototype), listeners);
+  (watcher.adopted ??= new Set()).add(value);
   return listeners;
+}
+
+/** The attempt has ended: the promises that it has adopted are native ones again. */
+export function endWatching(watcher: Watcher): void {
+  watcher.isOver = true;
+  watcher.adopted?.forEach(release);
+}
+
+function release(promise: object): void {
+  listenersByPromise.get(promise)?.watcher?.adopted?.delete(promise);
+  if (Reflect.setPrototypeOf(promise, Promise.prototype)) listenersByPromise.delete(promise);
 }
 
 /** Calls a combinator. Its promises are lost when the one that it returns is. */

@@ -36,6 +36,7 @@ interface TestHandler
   /** Absent for built-in handlers, which no worker runs. */
   readonly middleware?: readonly Middleware[];
   readonly bigint?: boolean | undefined;
+  readonly strict?: boolean;
 }
 
 const PLAIN = { timeoutMs: null, graceMs: null, retry: null } as const;
@@ -45,6 +46,8 @@ export interface TestExecutorOptions {
   readonly clock: Clock;
   readonly handlers: readonly JobDefinition<never>[];
   readonly middleware: readonly Middleware[];
+  /** The default of the handlers. */
+  readonly strict: boolean;
   /** The program's own handlers, which are in no list. */
   readonly own: ReadonlyMap<string, InlineRun>;
   readonly readSubmission: ReadSubmission;
@@ -54,6 +57,8 @@ export interface TestExecutorOptions {
 
 /** See the module's header. */
 export class TestExecutor implements Executor {
+  /** How often a running handler has got the outcome of a wait. */
+  wakings = 0;
   readonly #clock: Clock;
   readonly #handlers = new Map<string, TestHandler>();
   readonly #own: TestExecutorOptions["own"];
@@ -67,14 +72,14 @@ export class TestExecutor implements Executor {
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
-    { clock, handlers, middleware, own, readSubmission, began }: TestExecutorOptions,
+    { clock, handlers, middleware, strict, own, readSubmission, began }: TestExecutorOptions,
     reports: AttemptReports,
   ) {
     this.#began = began;
     this.#clock = clock;
     this.#own = own;
     for (const [name, run] of Object.entries(BUILT_IN)) this.#handlers.set(name, { run, ...PLAIN });
-    for (const definition of handlers) this.#add(definition, middleware);
+    for (const definition of handlers) this.#add(definition, { middleware, strict });
     this.#submissions = new Submissions(readSubmission);
     this.#reports = this.#submissions.wrap(withEnds(reports, (key, outcome) => {
       this.#endless.delete(key.token);
@@ -82,7 +87,12 @@ export class TestExecutor implements Executor {
       const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
       reports.ended(key, hasFailed && retry !== undefined ? { ...outcome, retry } : outcome);
     }));
-    this.#inline = new InlineRunner({ reports: this.#reports, clock });
+    const wait: AttemptReports["wait"] = async (key, request) => {
+      const answer = await this.#reports.wait(key, request);
+      if (answer.ended?.length) this.wakings++;
+      return answer;
+    };
+    this.#inline = new InlineRunner({ reports: { ...this.#reports, wait }, clock });
   }
 
   /** Attempts whose handlers were called and have not ended. */
@@ -143,7 +153,10 @@ export class TestExecutor implements Executor {
     return Promise.resolve();
   }
 
-  #add(definition: JobDefinition<never>, middleware: readonly Middleware[]): void {
+  #add(
+    definition: JobDefinition<never>,
+    { middleware, strict }: Pick<TestExecutorOptions, "middleware" | "strict">,
+  ): void {
     const { run, bigint, ...fields } = definition;
     const described = describe({
       exportType: typeof definition,
@@ -162,6 +175,7 @@ export class TestExecutor implements Executor {
     this.#handlers.set(name, {
       ...description,
       bigint,
+      strict: definition.strict ?? strict,
       run: checkedRun(definition),
       ...(middleware.length > 0 && { middleware }),
     });
@@ -186,6 +200,7 @@ export class TestExecutor implements Executor {
       // An error of middleware after the attempt's end is an unhandled rejection, which fails the test.
       ended: (outcome) => void chain?.end(outcome),
       bigint: handler.bigint,
+      strict: handler.strict,
       timeoutMs,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });

@@ -29,6 +29,7 @@ import { TestExecutor } from "./test_executor.ts";
 export interface TestParts {
   readonly handlers: readonly JobDefinition<never>[];
   readonly middleware?: readonly Middleware[];
+  readonly strict?: boolean;
   /** Fields of `cluster.json`. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly startMs: number;
@@ -49,6 +50,8 @@ export interface TestWorld {
   readonly working: () => number;
   /** Those of them that have no time-out. */
   readonly endless: () => number;
+  /** How often a running handler has got the outcome of a wait. */
+  readonly wakings: () => number;
   /** True: nothing is under way until time passes. */
   readonly atRest: () => boolean;
 }
@@ -76,6 +79,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     clock,
     handlers,
     middleware: parts.middleware ?? [],
+    strict: parts.strict ?? false,
     readSubmission: submissions.read,
     began: submissions.began,
     own: new Map([...alerts.handlers, ...submissions.handlers]),
@@ -104,6 +108,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     startMonitors: () => alerts.start(),
     working: () => executor.running,
     endless: () => executor.endless,
+    wakings: () => executor.wakings,
     atRest: () => {
       const { actors, writesPending } = system.load();
       return system.readiness().ready && actors + writesPending + slots.running === 0 &&

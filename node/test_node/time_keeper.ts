@@ -47,6 +47,7 @@ export class TimeKeeper {
   #moving = false;
   /** Handlers that got enough real time and did nothing: the node's time goes on without them. */
   #hanging = 0;
+  #wakings = 0;
   /** Ticks since only endless handlers are under way. Heartbeats on streams end waits, but are no progress. */
   #inVain = 0;
   /** Why the last wait that was given up would never have ended. */
@@ -153,9 +154,11 @@ export class TimeKeeper {
 
   /** Gives handlers, which run in real time, some of it, once. */
   async #letWork(): Promise<void> {
-    const { working } = this.#world;
+    const { working, wakings } = this.#world;
     const before = working();
-    this.#hanging = Math.min(this.#hanging, before);
+    // A handler that has waited in place for a backoff needs real time again.
+    this.#hanging = wakings() === this.#wakings ? Math.min(this.#hanging, before) : 0;
+    this.#wakings = wakings();
     if (before === this.#hanging) return;
     for (let looks = 0, waitedMs = 0; working() === before; looks++) {
       if (looks > 0 && waitedMs >= this.#patienceMs) {

@@ -41,6 +41,13 @@ export const SIGNAL_NAME = /^[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}$/;
 export const SIGNAL_NAME_RULE =
   "must be 1 to 200 characters from A-Z a-z 0-9 . _ : @ ~ + = -, and begin with a letter or digit";
 
+/** The name of the steps in which `ctx.patched` stores its answers, each with its id as the key. */
+export const PATCH = "patched";
+
+export function isPatch(step: string): boolean {
+  return step.startsWith(`${PATCH} [key `);
+}
+
 export const WAIT_KINDS = ["sleep", "signal", "call", "each"] as const;
 export type WaitKind = typeof WAIT_KINDS[number];
 

@@ -8,7 +8,7 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { itemId } from "../submitting/child_ids.ts";
 import type { Submission } from "../submitting/submission.ts";
-import { type StepTry, waitId } from "../attempt/waits.ts";
+import { isPatch, type StepTry, waitId } from "../attempt/waits.ts";
 import {
   decodeLine,
   type HistoryLine,
@@ -143,7 +143,7 @@ function undoneHistoryOf(
   }
   const steps: StepTry[] = [];
   const waits: string[] = [];
-  let kept: string | undefined;
+  let kept = passedOver([...last.values()]);
   for (const line of lines) {
     if ("wait" in line) {
       const { kind, name, result, error } = line.wait;
@@ -155,7 +155,7 @@ function undoneHistoryOf(
       continue;
     }
     const [name, , turn = 1, effects] = line.step;
-    if (last.get(useOf(name, turn)) !== line.step) continue;
+    if (last.get(useOf(name, turn)) !== line.step || isPatch(name)) continue;
     const isUndone = undone.has(useOf(name, turn));
     isAfter ||= isUndone;
     if (!isAfter) continue;
@@ -163,6 +163,13 @@ function undoneHistoryOf(
     else kept ??= name;
   }
   return { steps, waits, kept };
+}
+
+/** An inner step that its outer one has skipped by a cursor. It may belong to an undone step, and would not run again. */
+function passedOver(steps: readonly KeptStep[]): string | undefined {
+  const inner = new Set(steps.flatMap((step) => step[3]?.inner.map((use) => useOf(...use)) ?? []));
+  return steps.find(([name, , turn, effects]) => effects?.nested && !inner.has(useOf(name, turn)))
+    ?.[0];
 }
 
 function useOf(name: string, turn = 1): string {

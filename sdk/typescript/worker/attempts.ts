@@ -76,7 +76,7 @@ export class Attempts {
     reports: {
       progress: ({ token }, percent) => this.#progress(token, percent),
       log: ({ token }, lines) => this.#log(token, lines),
-      step: ({ token }, ...step) => this.#store(token, { kind: "step", ...stepOf(step) }),
+      step: ({ token }, ...step) => this.#storeStep(token, stepOf(step)),
       checkpoint: ({ token }, value, final) =>
         this.#store(token, { kind: "checkpoint", value, final }),
       submit: ({ token }, call) => this.#submit(token, call),
@@ -127,6 +127,7 @@ export class Attempts {
       timeoutMs,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
+      strict: handler?.definition.strict ?? settings.strict,
     });
   }
 
@@ -168,6 +169,12 @@ export class Attempts {
     for (let at = 0; at < lines.length; at += LOG_LINES_MAX) {
       this.#send(attempt, { kind: "log", lines: lines.slice(at, at + LOG_LINES_MAX) });
     }
+  }
+
+  #storeStep(token: string, step: Step): Promise<void> {
+    const attempt = this.#held.get(token)?.call.attempt;
+    if (attempt !== undefined) this.#parts.events.stepFailed(attempt, step);
+    return this.#store(token, { kind: "step", ...step });
   }
 
   async #store(token: string, report: Report): Promise<void> {

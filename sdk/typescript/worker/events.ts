@@ -7,12 +7,13 @@
  * that are known to be stored. No listener's error reaches the worker.
  * @module
  */
-import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
+import { type ErrorReport, REPLAY_MISMATCH } from "../../../actors/job/attempt/error.ts";
+import { noteThrown } from "../../../handler/attempt/context.ts";
 import { errorOf, read, reportOf, stackText } from "../../../handler/attempt/error_report.ts";
 import { CLOCK } from "./clock.ts";
 import type { HandlerCall } from "./handler_call.ts";
 import type { WorkerEvents } from "./options.ts";
-import type { Attempt, End, Verdict } from "./protocol.ts";
+import type { Attempt, End, Step, Verdict } from "./protocol.ts";
 import { captureFailure, flushSentry } from "./sentry.ts";
 import type { Settings } from "./settings.ts";
 
@@ -58,9 +59,17 @@ export class Events {
     const isThrown = end.kind === "failed" && verdict.error === undefined && ending !== undefined &&
       "thrown" in ending && reportOf(ending.thrown).name === report.name;
     const error = isThrown ? asError(ending.thrown, report) : errorOf(report);
+    noteThrown(ctx, error);
     const guess = mayRetry(end, attempt) ? "retrying" : "failed";
     const state = isStored ? verdict.state ?? guess : undefined;
     context.runInAsyncScope(() => this.#failed(attempt, state, { ctx, payload, error }));
+  }
+
+  /** Logs a try of a step that another one follows. */
+  stepFailed(attempt: Attempt, { name, try: tries = 1, error, backoffMs }: Step): void {
+    if (error === undefined || backoffMs === undefined) return;
+    const what = `the step ${JSON.stringify(name)} failed in try ${tries}, and will be retried`;
+    this.#settings.log("warn", `${jobOf(attempt)}: ${what}\n${stackText(errorOf(error))}`);
   }
 
   /** Logs the error of `work`, which is called `what`; `finish` waits for it. */
@@ -107,7 +116,8 @@ export class Events {
     }
     if (state === "cancelled") return log("warn", "was cancelled");
     if (state !== "failed") {
-      log("warn", "will be retried");
+      if (event.error.name === REPLAY_MISMATCH) log("error", "is held until its code fits again");
+      else log("warn", "will be retried");
       return this.#emit("retry", event, attempt);
     }
     log("error", "won't be retried");

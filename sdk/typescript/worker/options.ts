@@ -22,6 +22,8 @@ export interface WorkerOptions {
   readonly name?: string | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
+  /** Makes its handlers strict, except those that say `strict: false`. */
+  readonly strict?: boolean | undefined;
   /** Gets the failures of jobs with their stacks, and the worker's own warnings. Default: `console`. */
   readonly logger?: WorkerLogger | undefined;
   /** Gets the worker's own warnings, such as that no node answers, in place of `logger`. */

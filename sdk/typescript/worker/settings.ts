@@ -24,6 +24,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "queues",
   "lease",
   "name",
+  "strict",
   "middleware",
   "logger",
   "onWarning",
@@ -46,6 +47,7 @@ export interface Settings {
   readonly queues: readonly string[] | undefined;
   readonly leaseMs: number;
   readonly name: string | undefined;
+  readonly strict: boolean;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
   readonly log: (level: "warn" | "error", message: string) => void;
@@ -54,7 +56,7 @@ export interface Settings {
 
 /** Throws a `TypeError` that says what is wrong. */
 export function settingsOf(options: WorkerOptions): Settings {
-  const { url, key, queues, name, concurrency = CONCURRENCY_DEFAULT } = options;
+  const { url, key, queues, name, strict = false, concurrency = CONCURRENCY_DEFAULT } = options;
   const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
   check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
   const urls = [url].flat();
@@ -70,6 +72,7 @@ export function settingsOf(options: WorkerOptions): Settings {
     Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= HELD_MAX,
     `\`concurrency\` must be a whole number from 1 to ${HELD_MAX}`,
   );
+  check(typeof strict === "boolean", "`strict` must be true or false");
   const leaseMs = parseDuration(options.lease ?? LEASE_MS.default) ?? NaN;
   check(
     leaseMs >= LEASE_MS.min && leaseMs <= LEASE_MS.max,
@@ -105,6 +108,7 @@ export function settingsOf(options: WorkerOptions): Settings {
     queues,
     leaseMs,
     name,
+    strict,
     middleware,
     log,
     warn,

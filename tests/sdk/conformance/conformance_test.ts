@@ -7,6 +7,7 @@ import { EXCHANGE_CASES, workerWithTwoAddresses } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
+import { REPLAY_CASES } from "./replay_cases.ts";
 import { KEYS, Scene, type Stage } from "./scene.ts";
 import { UNDO_CASES } from "./undo_cases.ts";
 import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
@@ -43,12 +44,11 @@ async function checkLanguage(
   {
     await using scene = newScene();
     const worker = await scene.worker({ url: (await scene.balancer()).url });
-    await Promise.all(
-      Object.entries(HANDLER_CASES).map(([title, run]) => check(title, () => run(scene, worker))),
-    );
-    await Promise.all(
-      Object.entries(WAIT_CASES).map(([title, run]) => check(title, () => run(scene, worker))),
-    );
+    for (const cases of [HANDLER_CASES, WAIT_CASES, REPLAY_CASES]) {
+      await Promise.all(
+        Object.entries(cases).map(([title, run]) => check(title, () => run(scene, worker))),
+      );
+    }
     const balancer = await scene.balancer();
     const client = scene.client({ url: balancer.url });
     for (const [title, run] of Object.entries(CLIENT_CASES)) {

@@ -23,16 +23,21 @@ import {
 const HOUR_MS = 3_600_000;
 
 const log = (text: string): Action => ({ op: "log", text });
-const rescued = (...actions: Action[]): Action => ({ op: "rescue", do: actions });
+export const rescued = (...actions: Action[]): Action => ({ op: "rescue", do: actions });
 const all = (...of: Action[]): Action => ({ op: "all", of });
 const race = (...of: Action[]): Action => ({ op: "race", of });
-const sleep = (ms: number, more = {}): Action => ({ op: "wait", kind: "sleep", ms, ...more });
+export const sleep = (ms: number, more = {}): Action => ({
+  op: "wait",
+  kind: "sleep",
+  ms,
+  ...more,
+});
 
-function signal(name: string, more = {}): Action {
+export function signal(name: string, more = {}): Action {
   return { op: "wait", kind: "signal", signal: name, ...more };
 }
 
-function call(scene: Scene, handler: string, payload: unknown, more = {}): Action {
+export function call(scene: Scene, handler: string, payload: unknown, more = {}): Action {
   const { queue } = scene;
   return { op: "wait", kind: "call", name: scene.name(handler), payload, queue, ...more };
 }
@@ -221,21 +226,6 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
       assert.deepEqual([job.error?.name, job.attempt], ["WaitRefusedError", 1]);
       assert.match(job.error!.message, message);
     }));
-  },
-
-  async "a replay that doesn't fit fails with a message, and runs no further step"(scene, worker) {
-    const id = await scene.script([
-      caught(
-        call(scene, "echo", "old", { attempt: 1 }),
-        call(scene, "echo", "new", { attempt: 2 }),
-      ),
-      FAIL_FIRST,
-      step("after", say("after")),
-    ]);
-    const job = await scene.ends(id, "failed");
-    assert.deepEqual([job.error?.name, job.attempt], ["ReplayMismatchError", 2]);
-    assert.match(job.error!.message, /use 1 of the call ".*echo" was stored for another handler/);
-    assert.equal(timesSaid(worker, id, "after"), 0);
   },
 };
 

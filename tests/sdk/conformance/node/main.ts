@@ -32,6 +32,7 @@ interface Settings {
 interface Action extends Submission {
   readonly op: string;
   readonly attempt?: number;
+  readonly attempts?: number;
   readonly fresh?: boolean;
   readonly value: unknown;
   readonly text: string;
@@ -92,29 +93,34 @@ function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
 }
 
 function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unknown[]> {
-  const isResumed = ctx.lastCheckpoint !== null;
-  const all = async (actions: readonly Action[]): Promise<unknown[]> => {
+  const isResumed = !ctx.name.endsWith("strict") && ctx.lastCheckpoint !== null;
+  const all = async (actions: readonly Action[], signal: AbortSignal): Promise<unknown[]> => {
     const values = [];
     for (const action of actions) {
       if ((action.attempt ?? ctx.attempt) !== ctx.attempt || action.fresh && isResumed) continue;
-      const value = await perform(ctx, action, all);
+      const value = await perform(ctx, action, {
+        signal,
+        all: (inner, own = signal) => all(inner, own),
+      });
       if (value !== NOTHING) values.push(value);
     }
     return values;
   };
-  return all(script.do);
+  return all(script.do, ctx.signal);
 }
 
 function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
   const { as, queue, timeoutMs, untilMs, detached = false, concurrency = 100 } = action;
-  const named = as === undefined ? {} : { name: as };
+  const named = { ...(as !== undefined && { name: as }), ...(action.key && { key: action.key }) };
   const child = { ...named, ...(queue !== undefined && { queue }) };
   switch (action.kind) {
     case "signal":
       return ctx.waitFor(action.signal, { ...named, ...(timeoutMs && { timeout: timeoutMs }) })
         .then((body) => body === undefined ? "timed out" : { body });
-    case "call":
-      return ctx.call(action.name, action.payload, { ...child, detached });
+    case "call": {
+      const undo = action.undo && { name: action.undo.name, queue: action.undo.queue };
+      return ctx.call(action.name, action.payload, { ...child, detached, undo });
+    }
     case "each":
       return ctx.callEach(action.name, action.items, { ...child, concurrency }).then(
         async (batch) => {
@@ -134,7 +140,10 @@ function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
 async function perform(
   ctx: HandlerContext,
   action: Action,
-  all: (actions: readonly Action[]) => Promise<unknown[]>,
+  { all, signal }: {
+    all: (actions: readonly Action[], signal?: AbortSignal) => Promise<unknown[]>;
+    signal: AbortSignal;
+  },
 ): Promise<unknown> {
   switch (action.op) {
     case "value":
@@ -159,7 +168,7 @@ async function perform(
       await ctx.checkpoint(action.value);
       break;
     case "sleep":
-      await sleep(action.ms, undefined, { signal: ctx.signal }).catch((error) => {
+      await sleep(action.ms, undefined, { signal }).catch((error) => {
         say(ctx, "stopped");
         throw error;
       });
@@ -184,8 +193,20 @@ async function perform(
       return await ctx.submit(action.name, action.payload, optionsOf(action));
     case "step": {
       const undo = action.undo && { ...action.undo, payload: () => action.undo!.payload };
-      return await ctx.step(action.name, () => all(action.do), { undo });
+      const { key, timeoutMs: timeout, attempts } = action;
+      const retry = attempts ? { attempts, backoff: "fixed", base: 50 } as const : undefined;
+      const run = () => all(action.do, ctx.currentStep().signal);
+      return await ctx.step(action.name, run, { undo, timeout, retry, ...(key && { key }) });
     }
+    case "current": {
+      const { idempotencyKey, cursor } = ctx.currentStep();
+      return { idempotencyKey, cursor };
+    }
+    case "cursor":
+      await ctx.currentStep().saveCursor(action.value);
+      break;
+    case "patched":
+      return ctx.patched(action.name);
     case "try":
       return await all(action.do).catch(() => "caught");
     case "wait":
@@ -218,6 +239,7 @@ async function work(settings: Settings): Promise<void> {
   const handlers = [
     defineJob({ name: `${prefix}echo`, bigint: true, run: echo }),
     defineJob({ name: `${prefix}script`, bigint: true, grace: "1s", run: runScript }),
+    defineJob({ name: `${prefix}strict`, bigint: true, strict: true, run: runScript }),
     defineJob({
       name: `${prefix}declared`,
       bigint: true,

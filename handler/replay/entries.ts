@@ -1,0 +1,77 @@
+/**
+ * Entries: the stored steps and waits that unchanged code comes to again, in their order.
+ *
+ * Whatever followed a try that a retry runs again is left out, because the handler may take another way this time.
+ * @module
+ */
+import { isPatch, type StoredWaits, type WaitKind } from "../../actors/job/attempt/waits.ts";
+import { Map } from "../attempt/primordials.ts";
+import type { StoredTry } from "../steps/ledger.ts";
+import { withoutKey } from "./keys.ts";
+
+/** One use of a step or wait. Its name has its key. */
+export interface Use {
+  readonly kind: "step" | WaitKind;
+  readonly name: string;
+  readonly turn: number;
+}
+
+export interface Entry extends Use {
+  /** Infinite for an open wait. */
+  readonly position: number;
+  /** A replay may pass it over. */
+  readonly isOptional: boolean;
+}
+
+/** What the name of a step's backoff ends with. */
+export const BACKOFF = " (retry)";
+
+export function idOf({ kind, turn, name }: Use): string {
+  return `${kind}:${turn}:${name}`;
+}
+
+/** How a change of this step or wait is named when an operator accepts it. */
+export function changeOf({ kind, name }: Pick<Use, "kind" | "name">): string {
+  return `${kind}:${withoutKey(name)}`;
+}
+
+export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | undefined): Entry[] {
+  const { ended = [], open = [], accepted = [] } = waits ?? {};
+  const inner = new Set(
+    tries.flatMap(({ step }) =>
+      step.inner.map(([name, turn]) => idOf({ kind: "step", name, turn }))
+    ),
+  );
+  const lines = [
+    ...tries.map(({ name, turn, step }) => ({ ...step, id: idOf({ kind: "step", name, turn }) })),
+    ...ended.map(({ id, position }) => ({ id, position, again: id === "" })),
+  ].sort((one, other) => one.position - other.position);
+  const lastAt = new Map(lines.map(({ id, position }) => [id, position]));
+  const entries: Entry[] = [];
+  let optionalUpTo = -1;
+  for (
+    const line of [...lines, ...open.map(({ id }) => ({ id, position: Infinity, again: false }))]
+  ) {
+    const { id, position } = line;
+    const last = lastAt.get(id) ?? position;
+    if (id === "" || line.again && last === position) optionalUpTo = Infinity;
+    else if (last > position) {
+      if (!("backoffMs" in line)) optionalUpTo = Math.max(optionalUpTo, last - 1);
+    } else if (!("nested" in line) && !inner.has(id)) {
+      const use = useOf(id);
+      const isOptional = position <= optionalUpTo || accepted.includes(changeOf(use));
+      if (!isOurs(use)) entries.push({ ...use, position, isOptional });
+    }
+  }
+  return entries;
+}
+
+function useOf(id: string): Use {
+  const [kind, turn, ...name] = id.split(":");
+  return { kind: kind as Use["kind"], turn: Number(turn), name: name.join(":") };
+}
+
+function isOurs({ kind, name }: Use): boolean {
+  return kind === "sleep" && name.endsWith(BACKOFF) ||
+    kind === "step" && isPatch(name);
+}

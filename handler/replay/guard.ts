@@ -1,0 +1,152 @@
+/**
+ * ReplayGuard: holds a job before its replay does new work on another way than its history took.
+ *
+ * A strict handler must come to every entry that has no key. Any handler must come to the one that followed a stored
+ * error, because it gets only a copy of that error. Each key is a sequence of its own, so items may change their order.
+ *
+ * Invariant: executor.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
+ * @module
+ */
+import type { StoredWaits } from "../../actors/job/attempt/waits.ts";
+import { Promise } from "../attempt/primordials.ts";
+import type { StoredTry } from "../steps/ledger.ts";
+import type { Timeline } from "../waits/timeline.ts";
+import { never } from "../waits/watched.ts";
+import { changeOf, entriesOf, type Entry, idOf, type Use } from "./entries.ts";
+import { keyOf } from "./keys.ts";
+import {
+  keyAfterCheckpoint,
+  otherWay,
+  repeatedKey,
+  repeatedName,
+  type ReplayMismatchError,
+  unreached,
+} from "./mismatches.ts";
+
+/** The time for a parallel branch that does I/O outside of steps, which strict handlers don't. */
+const PATIENCE = { looks: 20, everyMs: 100 } as const;
+
+export interface GuardParts {
+  readonly tries: readonly StoredTry[];
+  readonly waits: StoredWaits | undefined;
+  readonly timeline: Timeline;
+  readonly signal: () => AbortSignal;
+  readonly after: (ms: number, run: () => void) => unknown;
+  readonly hold: (error: ReplayMismatchError) => void;
+}
+
+/** A step or wait, or the handler's end with what it has thrown. */
+export type Work = Pick<Use, "kind" | "name"> | { readonly kind: "end"; readonly cause?: unknown };
+
+/** A stored error that the handler has got again. */
+interface Fork {
+  readonly failed: Entry;
+  readonly key: string | undefined;
+  readonly next: Entry | undefined;
+}
+
+export class ReplayGuard {
+  /** The handler is strict, and has read its checkpoint outside of steps. */
+  needsKeys = false;
+  /** It has read a checkpoint of an earlier attempt, and may skip anything. */
+  hasResumed = false;
+  readonly #parts: GuardParts;
+  readonly #reached = new Set<string>();
+  #all: readonly Entry[] | undefined;
+  #required: Entry[] | undefined;
+  #forks: Fork[] = [];
+  #hasEnded = false;
+
+  constructor(parts: GuardParts) {
+    this.#parts = parts;
+  }
+
+  /** Tells whether an earlier attempt has come further than this one so far. */
+  get isBehind(): boolean {
+    return this.#entries.some((entry) => this.#lacks(entry));
+  }
+
+  isAccepted(use: Use): boolean {
+    return this.#parts.waits?.accepted?.includes(changeOf(use)) === true;
+  }
+
+  /** The handler calls a step or wait. Returns the rule that this breaks, if any. */
+  reach(use: Use, { isInStep = false } = {}): ReplayMismatchError | undefined {
+    this.#reached.add(idOf(use));
+    if (keyOf(use.name) === undefined) {
+      if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
+      const isRepeated = this.#parts.timeline.isStrict && use.kind === "step" && use.turn > 1;
+      return isRepeated ? repeatedName(use) : undefined;
+    }
+    // A loop that followed an error may begin with another item now.
+    this.#forks = this.#forks.filter(({ key, next }) =>
+      key !== undefined || changeOf(next!) !== changeOf(use)
+    );
+    return use.turn > 1 ? repeatedKey(use) : undefined;
+  }
+
+  /** The handler gets the stored error at this position. */
+  thrownAgain(position: number): void {
+    const failed = this.#entries.find((entry) => entry.position === position);
+    if (failed === undefined) return;
+    const key = keyOf(failed.name);
+    const next = this.#entries.find((entry) =>
+      entry.position > position && (key === undefined || keyOf(entry.name) === key)
+    );
+    if ((key ?? next) !== undefined) this.#forks.push({ failed, key, next });
+  }
+
+  /** Undefined: `work` may begin now. Otherwise it waits for the promise, which never settles if the job is held. */
+  before(work: Work): Promise<void> | undefined {
+    if (work.kind === "end") this.#hasEnded = true;
+    return this.#mismatchOf(work) && this.#afterReplay(work); // (executor.RG1)
+  }
+
+  get #entries(): readonly Entry[] {
+    return this.#all ??= entriesOf(this.#parts.tries, this.#parts.waits);
+  }
+
+  /** A parallel branch may yet reach the entry. */
+  async #afterReplay(work: Work): Promise<void> {
+    const { timeline, after, signal, hold } = this.#parts;
+    const mismatch = () => signal().aborted ? undefined : this.#mismatchOf(work);
+    timeline.working++;
+    await timeline.replayed();
+    for (let look = 0; look < PATIENCE.looks && !timeline.isStrict && mismatch(); look++) {
+      await new Promise<void>((resume) => after(PATIENCE.everyMs, resume));
+      await timeline.replayed();
+    }
+    timeline.working--;
+    timeline.schedule();
+    if (this.#hasEnded && work.kind === "step") return await never();
+    const error = mismatch();
+    if (error === undefined) return;
+    if ("cause" in work) error.cause = work.cause;
+    hold(error);
+    await never();
+  }
+
+  #mismatchOf(work: Work): ReplayMismatchError | undefined {
+    const { isStrict, isReplaying } = this.#parts.timeline;
+    const key = work.kind === "end" ? undefined : keyOf(work.name);
+    this.#forks = this.#forks.filter(({ failed, next }) =>
+      next === undefined ? isReplaying && !failed.isOptional : this.#lacks(next)
+    );
+    const fork = this.#forks.find((one) => {
+      if (key !== undefined && one.key !== undefined) {
+        return key === one.key && (one.next !== undefined || work.kind === "step");
+      }
+      return one.next !== undefined && !this.hasResumed;
+    });
+    if (fork !== undefined) return otherWay(fork.failed, fork.next);
+    if (!isStrict) return undefined;
+    const required = this.#required ??= this.#entries
+      .filter(({ name }) => keyOf(name) === undefined).reverse();
+    while (required.length > 0 && !this.#lacks(required.at(-1)!)) required.pop();
+    return required.length === 0 ? undefined : unreached(required.at(-1)!);
+  }
+
+  #lacks(entry: Entry): boolean {
+    return !entry.isOptional && !this.#reached.has(idOf(entry));
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * Keys: a step or wait with a key is stored under the name `NAME [key KEY]`, so nodes need not know of keys.
+ * @module
+ */
+import { WAIT_NAME_CHARS_MAX } from "../../actors/job/attempt/waits.ts";
+
+const KEYED = /^(.*?) \[key (.*)\]$/s;
+
+/** Throws a `TypeError` that names the mistake. */
+export function withKey(name: string, key: unknown): string {
+  const isText = typeof key === "string" && key !== "";
+  if (!isText && typeof key !== "bigint" && !Number.isSafeInteger(key)) {
+    const shown = key === "" ? "empty" : Object(key) === key ? "an object" : String(key);
+    throw new TypeError(`key must be a string or a whole number, such as an id, but is ${shown}`);
+  }
+  const stored = `${name} [key ${key}]`;
+  if (stored.length <= WAIT_NAME_CHARS_MAX) return stored;
+  throw new TypeError(
+    `the name and the key can have ${WAIT_NAME_CHARS_MAX - " [key ]".length} characters ` +
+      "together: use a hash of a longer key",
+  );
+}
+
+export function keyOf(stored: string): string | undefined {
+  return KEYED.exec(stored)?.[2];
+}
+
+export function withoutKey(stored: string): string {
+  return KEYED.exec(stored)?.[1] ?? stored;
+}

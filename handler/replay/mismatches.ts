@@ -1,0 +1,91 @@
+/**
+ * Mismatches: the errors with which a job is held, because its code doesn't fit its history or breaks a rule of replays.
+ * @module
+ */
+import { REPLAY_MISMATCH } from "../../actors/job/attempt/error.ts";
+import { Error, JSON } from "../attempt/primordials.ts";
+import { changeOf, type Use } from "./entries.ts";
+
+export class ReplayMismatchError extends Error {
+  override readonly name = REPLAY_MISMATCH;
+  readonly retryable = false;
+  /** Undefined: no operator can accept it. */
+  readonly change: string | undefined;
+
+  constructor(message: string, changed?: Use) {
+    super(message);
+    this.change = changed && changeOf(changed);
+  }
+}
+
+const MISFIT = "the replay doesn't fit this job's history:";
+const USE_KEY = "give it the option `key`, such as its item's id";
+const KINDS = { step: "step", sleep: "sleep", signal: "signal", call: "call", each: "fan-out" };
+
+function titleOf({ kind, name }: Pick<Use, "kind" | "name">): string {
+  return `the ${KINDS[kind]} ${JSON.stringify(name)}`;
+}
+
+export function otherTerms(wait: Use): ReplayMismatchError {
+  const what = wait.kind === "signal" ? "another signal" : "another handler or payload";
+  return new ReplayMismatchError(
+    `${MISFIT} use ${wait.turn} of ${titleOf(wait)} was stored for ${what}. Either the code has ` +
+      "changed, or a payload differs from run to run. Roll the code back, or accept the change. " +
+      "The payload of a call with a `name` or a `key` isn't compared",
+    wait,
+  );
+}
+
+export function unreached(stored: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${MISFIT} it would go on without having come to ${titleOf(stored)}. Roll the code back and ` +
+      "put the change behind ctx.patched, or accept the change. If the code is the same, read the " +
+      "clock, random numbers and your database only in steps",
+    stored,
+  );
+}
+
+/** `next` followed the error of the step `failed`; undefined: nothing with its key did. */
+export function otherWay(failed: Use, next: Use | undefined): ReplayMismatchError {
+  const way = next === undefined ? "did no more with that key" : `went on to ${titleOf(next)}`;
+  return new ReplayMismatchError(
+    `${MISFIT} after the error of ${titleOf(failed)}, the handler ${way}, but now it takes ` +
+      "another way. A replay throws a copy of the error: let catch decide by its name, code or " +
+      "other plain fields. If the code has changed, roll it back, or accept the change",
+    next ?? failed,
+  );
+}
+
+export function repeatedKey(use: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${titleOf(use)} is used a second time, but a key stands for one piece of work: remove ` +
+      "duplicate items, or choose a key that differs",
+  );
+}
+
+export function repeatedName(use: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${titleOf(use)} is used a second time, which a strict handler doesn't allow: ${USE_KEY}`,
+  );
+}
+
+export function keyAfterCheckpoint(use: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${titleOf(use)} comes after the handler has read its checkpoint, so a replay may take it ` +
+      `for one that it has skipped: ${USE_KEY}`,
+  );
+}
+
+export function keyInStep(use: Use, outer: string): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${titleOf(use)} is inside the step ${JSON.stringify(outer)}, which has a key or resumes ` +
+      `where it stopped, so a replay may take it for another one: ${USE_KEY}`,
+  );
+}
+
+export function skippedSubmission(progress: "checkpoint" | "cursor"): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `a job from ctx.submit would be lost when a later attempt resumes at the ${progress}: ` +
+      "submit it in a step of its own that has a key",
+  );
+}

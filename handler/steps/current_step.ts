@@ -1,0 +1,96 @@
+/**
+ * CurrentSteps: `ctx.currentStep()`: a step's own idempotency key, signal and cursor.
+ * @module
+ */
+import {
+  CURSOR_CHARS_MAX,
+  type StepCursor,
+  type WaitAnswer,
+  type WaitRequest,
+} from "../../actors/job/attempt/waits.ts";
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
+import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
+import { encodeJson } from "../attempt/json.ts";
+import { JSON, Map } from "../attempt/primordials.ts";
+import type { CurrentStep } from "../define.ts";
+import { type ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
+import { StepRefusedError } from "./options.ts";
+import type { StepScope } from "./scope.ts";
+
+export interface CurrentStepParts {
+  /** The job's. */
+  readonly idempotencyKey: string;
+  readonly signal: () => AbortSignal;
+  readonly bigint: BigIntChoice;
+  readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
+  readonly hold: (error: ReplayMismatchError) => void;
+  /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
+  readonly mayUse: (feature: string) => boolean;
+}
+
+export class CurrentSteps {
+  readonly #parts: CurrentStepParts;
+  /** JSON texts. */
+  readonly #cursors = new Map<string, string>();
+
+  constructor(stored: readonly StepCursor[], parts: CurrentStepParts) {
+    this.#parts = parts;
+    for (const cursor of stored) this.#cursors.set(useOf(cursor), cursor.value);
+  }
+
+  of(scope: StepScope): CurrentStep {
+    const { idempotencyKey, signal, bigint } = this.#parts;
+    const read = () => {
+      this.#assertUsable(scope);
+      scope.resumes = true;
+      return parseOwnJson(this.#cursors.get(useOf(scope)) ?? "null", bigint);
+    };
+    return {
+      get idempotencyKey() {
+        return sha256(`${idempotencyKey}\n${useOf(scope)}`).slice(0, 32);
+      },
+      get cursor() {
+        return read();
+      },
+      signal: scope.signal(signal()),
+      saveCursor: (value) => this.#save(scope, value),
+    };
+  }
+
+  /** The step's result is stored. Undefined: it has no cursor to delete. */
+  completed(scope: StepScope): Promise<unknown> | undefined {
+    if (!this.#cursors.delete(useOf(scope))) return undefined;
+    const { name, turn } = scope;
+    // A cursor that stays only takes room.
+    return this.#parts.ask({ kind: "cursor", name, turn, value: "null" }).catch(() => {});
+  }
+
+  async #save(scope: StepScope, cursor: unknown): Promise<void> {
+    const { ask, hold, bigint } = this.#parts;
+    const { name, turn } = scope;
+    const what = `the cursor of step ${JSON.stringify(name)}`;
+    this.#assertUsable(scope);
+    if (!scope.isOpen) throw new StepRefusedError(`${what} can't be saved after the step's end`);
+    if (scope.submitted.length > 0) {
+      const mismatch = skippedSubmission("cursor");
+      hold(mismatch);
+      throw mismatch;
+    }
+    const bounds = { charsMax: CURSOR_CHARS_MAX.each, what, digits: bigint === true };
+    const value = encodeJson(cursor, bounds);
+    const { refusal } = await ask({ kind: "cursor", name, turn, value });
+    if (refusal) throw new StepRefusedError(`${what} was refused: ${refusal.message}`);
+    this.#cursors.set(useOf(scope), value);
+  }
+
+  #assertUsable(scope: StepScope): void {
+    if (scope.failure === undefined && !this.#parts.mayUse("a step's cursor")) {
+      scope.fail(new StepRefusedError("a step's cursor needs version 0.5.0 on all nodes"));
+    }
+    if (scope.failure !== undefined) throw scope.failure;
+  }
+}
+
+function useOf({ name, turn }: Pick<StepCursor, "name" | "turn">): string {
+  return `${turn}\n${name}`;
+}

@@ -1,0 +1,131 @@
+/**
+ * StepScope: one try of a step whose function was called: what it does through `ctx`, its signal and its timeout.
+ *
+ * The async context tells which step a call belongs to.
+ * @module
+ */
+import type { StepEffects } from "../../actors/job/attempt/attempt.ts";
+import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import { AsyncStorage } from "../attempt/async_storage.ts";
+import { AbortController, Error, JSON, Promise } from "../attempt/primordials.ts";
+import { keyOf } from "../replay/keys.ts";
+
+class StepTimeoutError extends Error {
+  override readonly name = "StepTimeoutError";
+}
+
+interface Place {
+  /** The steps of its attempt. */
+  readonly owner: object;
+  readonly outer: StepScope | undefined;
+  readonly name: string;
+  readonly turn: number;
+  readonly tries: number;
+}
+
+interface Timeout {
+  readonly ms: number;
+  readonly after: (ms: number, run: () => void) => () => void;
+  readonly onTimeout: () => void;
+}
+
+const current = new AsyncStorage<StepScope>();
+
+export class StepScope {
+  readonly outer: StepScope | undefined;
+  readonly name: string;
+  readonly turn: number;
+  tries: number;
+  /** False once its function has ended: later calls belong to the step around it. */
+  isOpen = true;
+  /** It has read where an earlier try stopped. */
+  resumes = false;
+  /** Its own calls of `ctx.submit` so far. */
+  calls = 0;
+  readonly submitted: { readonly call: SubmitCall; readonly accepted: Promise<string> }[] = [];
+  readonly inner: [name: string, turn: number][] = [];
+  readonly #owner: object;
+  #failure: Error | undefined;
+  /** Only with a timeout. */
+  #controller: AbortController | undefined;
+  #signal: AbortSignal | undefined;
+
+  constructor({ owner, outer, name, turn, tries }: Place) {
+    this.#owner = owner;
+    this.outer = outer;
+    this.name = name;
+    this.turn = turn;
+    this.tries = tries;
+  }
+
+  /** The innermost step of `owner` that the running code belongs to, and whose function has not ended. */
+  static of(owner: object): StepScope | undefined {
+    let scope = current.getStore();
+    while (scope?.isOpen === false) scope = scope.outer;
+    return scope !== undefined && scope.#owner === owner ? scope : undefined;
+  }
+
+  /** Its result doesn't count, whatever its function returns. */
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /** Why it, or a step around it, has failed. Its function's further calls of `ctx` get that error. */
+  get failure(): Error | undefined {
+    return this.#failure ?? this.outer?.failure;
+  }
+
+  /** The name of the step, this one or one around it, in which order doesn't identify a step. */
+  get needingKeys(): string | undefined {
+    return this.resumes || keyOf(this.name) !== undefined ? this.name : this.outer?.needingKeys;
+  }
+
+  /** Also fails the steps around it, whatever they catch. */
+  fail(error: Error): void {
+    this.#failure ??= error;
+    this.outer?.fail(error);
+  }
+
+  signal(attempt: AbortSignal): AbortSignal {
+    const around = this.outer?.signal(attempt) ?? attempt;
+    if (this.#controller === undefined) return around;
+    return this.#signal ??= AbortSignal.any([around, this.#controller.signal]);
+  }
+
+  async run(fn: () => unknown): Promise<unknown> {
+    try {
+      return await current.run(this, async () => await fn());
+    } finally {
+      this.isOpen = false;
+    }
+  }
+
+  /** Rejects if its function, which `work` calls, is still running at the timeout. That function is left behind. */
+  within<Result>({ ms, after, onTimeout }: Timeout, work: () => Promise<Result>): Promise<Result> {
+    const controller = this.#controller = new AbortController();
+    return new Promise((resolve, reject) => {
+      const cancel = after(ms, () => {
+        if (!this.isOpen) return;
+        const message = `the step ${JSON.stringify(this.name)} exceeded its timeout of ${ms} ms`;
+        reject(this.#failure ??= new StepTimeoutError(message));
+        onTimeout();
+        controller.abort(this.#failure);
+      });
+      work().then(resolve, reject).then(cancel);
+    });
+  }
+
+  /** Rejects if a submission was refused (executor.ST1). */
+  async effects(): Promise<StepEffects> {
+    const { tries } = this;
+    const submitted: JobRequestCall[] = [];
+    for (const { call, accepted } of this.submitted) {
+      await accepted;
+      if (call.kind === "submit") submitted.push(call);
+    }
+    // A job has no more steps; only uses that failed can be beyond this.
+    const inner = this.inner.slice(0, JOURNAL_LINES_MAX);
+    return { submitted, inner, ...(tries > 1 && { try: tries }) };
+  }
+}
