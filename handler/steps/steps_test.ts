@@ -100,7 +100,7 @@ Deno.test("ctx.step() fails the attempt at two uses of a name at once, also when
       assert.ok(error instanceof StepRefusedError && !error.retryable);
       assert.match(
         error.message,
-        /"send" is still running.*give each a unique name.*`send \$\{id\}`/,
+        /"send" is still running.*give each a key/,
       );
       return true;
     });
@@ -134,7 +134,7 @@ Deno.test("ctx.step() refuses to guess which use of a name an earlier attempt fa
     assert.deepEqual(sent, rest, "nothing is done twice");
     assert.match(
       String(got[LIST.indexOf(bounced)]),
-      /failed in an earlier attempt.*`send \$\{id\}`/,
+      /failed in an earlier attempt.*give each a key/,
     );
     assert.deepEqual(
       got.filter((value) => !String(value).includes("Refused")),

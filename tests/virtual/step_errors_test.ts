@@ -134,7 +134,7 @@ Deno.test("a caught error stays when another step fails, with its class and its 
 });
 
 Deno.test("a replay that no longer catches a stored error fails, and says why", async () => {
-  const { job, log } = await start({
+  const { job } = await start({
     main: async (ctx) => {
       try {
         await ctx.step(
@@ -147,8 +147,7 @@ Deno.test("a replay that no longer catches a stored error fails, and says why", 
       await ctx.sleep("1m");
     },
   });
-  await assert.rejects(job.result(), /not retried/);
-  assert.match(await log(), /A replay throws a copy of the error/);
+  await assert.rejects(job.result(), /ReplayMismatchError: .* A replay throws a copy of the error/);
 });
 
 Deno.test("a loop that catches errors goes on under one name after a retry", async () => {
@@ -273,7 +272,7 @@ Deno.test("a retried step submits its jobs once, and doesn't repeat its inner st
 
 Deno.test("a wrong option fails the job before the step runs, even if it is caught", async () => {
   const cases = [
-    [{ retries: 3 }, /there is no option "retries", only retry and undo/],
+    [{ retries: 3 }, /there is no option "retries", only key, timeout, retry and undo/],
     [{ retry: { attempts: 0 } }, /`retry.attempts` must be a whole number from 1 to 100/],
     [{ undo: () => {} }, /undo must name the handler that undoes the step/],
     [{ undo: { name: "unbook", payload: 5 } }, /undo.payload must be a function/],

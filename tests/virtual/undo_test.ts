@@ -342,3 +342,48 @@ Deno.test("a step that fails while the attempt waits for one with an undo runs a
   await job.retry();
   assert.deepEqual(await job.result(), ["paid", "hotel", null]);
 });
+
+Deno.test("completed calls are undone in line with steps, and a retry runs all of them again", async () => {
+  const { done, effect, undo } = shop();
+  const { job, node, log } = await start({
+    main: async (ctx) => {
+      await ctx.call("book", "hotel", UNDO);
+      await ctx.step("pay", effect("pay"), UNDO);
+      await ctx.call("book", "car", UNDO);
+      await ctx.call("book", "boat", UNDO).catch(() => {});
+      if (ctx.attempt === 1) throw fatal("no");
+    },
+    book: (ctx, what) => what === "boat" ? Promise.reject(fatal("full")) : ctx.step("book", effect(what)),
+    undo,
+  }, { strict: true });
+  await node.pass("1m");
+  assert.match(await log(), /the call "book" was undone/);
+  await job.retry();
+  await job.result();
+  const booked = ["hotel", "pay", "car"];
+  assert.deepEqual(done, [...booked, "undo car", "undo pay", "undo hotel", ...booked]);
+});
+
+Deno.test("a call whose child is cancelled with its parent is not undone, and can be retried", async () => {
+  const { done, undo } = shop();
+  const { job, node } = await start({
+    main: (ctx) => ctx.call("book", null, UNDO).then(() => ctx.sleep("9d")),
+    book: (ctx) => ctx.sleep("1d").then(() => "hotel"),
+    undo,
+  });
+  for (const [time, undone] of [["1m", []], ["1m", []], ["2d", ["undo hotel"]]] as const) {
+    await node.pass(time);
+    await job.cancel();
+    await node.pass("1m");
+    assert.deepEqual(done, undone);
+    await job.retry();
+  }
+});
+
+Deno.test("a call's undo is refused with a detached child, or with a payload", async () => {
+  const withPayload = { undo: { name: "undo", payload: () => 1 } };
+  for (const options of [{ ...UNDO, detached: true }, withPayload]) {
+    const { job } = await start({ main: (ctx) => ctx.call("echo", null, options) });
+    await assert.rejects(job.result(), /WaitRefusedError.*undo/);
+  }
+});
