@@ -11,6 +11,7 @@ const HANDLER = `import { defineJob } from "orrery";
 
 export default defineJob({
   name: "hello",
+  strict: true,
   retry: { attempts: 3, base: "10s" },
   async run(ctx, { to }) {
     // A step runs once, however often the job is tried.

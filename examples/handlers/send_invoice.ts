@@ -15,6 +15,7 @@ interface Invoice {
 
 export default defineJob({
   name: "send-invoice",
+  strict: true,
   timeout: "30s",
   retry: { attempts: 5, base: "2s" },
 
@@ -23,7 +24,10 @@ export default defineJob({
       // Trying again would not make the amount better.
       throw Object.assign(new Error(`cannot charge ${cents} cents`), { retryable: false });
     }
-    const charge = await ctx.step("charge", () => chargeCard(customer, cents, ctx.idempotencyKey));
+    const charge = await ctx.step(
+      "charge",
+      () => chargeCard(customer, cents, ctx.currentStep().idempotencyKey),
+    );
     ctx.log("charged", charge.id);
     await ctx.progress(50);
     const mail = await ctx.step("mail", () => sendMail(customer, charge.id));

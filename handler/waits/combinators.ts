@@ -22,6 +22,8 @@ const { apply } = Reflect;
 const { isArray } = Array;
 let current: Stretch | undefined;
 let areWrapped = false;
+/** What had the global name `Promise` at the last look. */
+let known = Promise;
 
 /** A step or wait was called: the stretch goes on, or begins. */
 export function stretchOf(watcher: Watcher): Stretch {
@@ -57,12 +59,26 @@ function mayAdopt(watcher: Watcher | undefined): boolean {
 }
 
 export function wrapCombinators(): void {
+  if (globalThis.Promise !== known) handOverRaces(known = globalThis.Promise);
   if (areWrapped) return;
   areWrapped = true;
   wrap("all");
   wrap("allSettled");
   wrap("any");
   wrap("race");
+}
+
+/** A library that has taken the global name doesn't tell who has lost a race, so the native function decides that. */
+function handOverRaces(library: PromiseConstructor): void {
+  if (library === Promise || typeof library !== "function") return;
+  for (const name of ["any", "race"] as const) {
+    const original = library[name];
+    Reflect.set(library, name, function (this: unknown, values: unknown): unknown {
+      return isArray(values) && values.some(listenersOf)
+        ? library.resolve(apply(Promise[name], Promise, [values]))
+        : apply(original, this, [values]);
+    });
+  }
 }
 
 function wrap(name: "all" | "allSettled" | "any" | "race"): void {

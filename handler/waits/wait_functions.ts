@@ -178,6 +178,12 @@ export class WaitFunctions {
             "call it before or after the step",
         );
       }
+      if (this.#parts.timeline.isStrict && globalThis.Promise !== Promise) {
+        throw new TypeError(
+          "a library such as zone.js or Bluebird has replaced the global Promise, so a strict " +
+            "handler can't tell which wait has lost a race: run it in a process without that",
+        );
+      }
       call = describe();
     } catch (cause) {
       const error = new WaitRefusedError(`${title}: ${reportOf(cause).message}`);

@@ -213,6 +213,8 @@ function ownThen<Value, Ok, Failed>(
 ): Promise<Ok | Failed> {
   isOwnCall = true;
   try {
+    // With zone.js, `then` returns promises of its own.
+    if (!(promise instanceof Promise)) return (promise as Promise<Value>).then(ok, fail);
     return nativeThen.call(promise, ok, fail) as Promise<Ok | Failed>;
   } finally {
     isOwnCall = false;

@@ -74,7 +74,9 @@ Deno.test("items whose order changes keep their results and their caught errors"
 Deno.test("parallel steps may share a name if they have keys, and each has its idempotency key", async () => {
   const { job } = await start({
     main: (ctx) =>
-      Promise.all(ITEMS.map((key) => ctx.step("pay", () => ctx.currentStep().idempotencyKey, { key }))),
+      Promise.all(
+        ITEMS.map((key) => ctx.step("pay", () => ctx.currentStep().idempotencyKey, { key })),
+      ),
   });
   assert.equal(new Set(await job.result() as string[]).size, ITEMS.length);
 });
@@ -159,12 +161,18 @@ Deno.test("a step that returns after its timeout is undone, and changes nothing 
   await assert.rejects(job.result());
   await node.pass("1m");
   assert.deepEqual(undone, ["seat"]);
-  assert.deepEqual(await timeline(), ["step book failed", "step other completed", "undo book completed"]);
+  assert.deepEqual(await timeline(), [
+    "step book failed",
+    "step other completed",
+    "undo book completed",
+  ]);
   assert.match(await log(), /"book" was told to stop[^]*"book" was undone/);
 });
 
 Deno.test("a step that outlasts a cancellation is named as not undone", async () => {
-  const { job, node, log } = await start({ main: (ctx) => ctx.step("book", forever, { undo: "echo" }) });
+  const { job, node, log } = await start({
+    main: (ctx) => ctx.step("book", forever, { undo: "echo" }),
+  });
   await job.cancel();
   await node.pass("10s");
   assert.match(await log(), /"book" was told to stop while it was running.* not undone/);
@@ -188,7 +196,9 @@ Deno.test("a short backoff leaves no finally block out, unless the timeout has n
     let calls = 0;
     const { node } = await start({
       main: () => {},
-      pay: (ctx) => (calls++, ctx.step("pay", effect("pay", 2), { retry: { base: "2s", factor: 1 } })),
+      pay: (
+        ctx,
+      ) => (calls++, ctx.step("pay", effect("pay", 2), { retry: { base: "2s", factor: 1 } })),
     });
     await (await node.client.submit("pay", null, { timeout })).result();
     assert.equal(calls, expected);

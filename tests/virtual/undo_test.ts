@@ -353,7 +353,8 @@ Deno.test("completed calls are undone in line with steps, and a retry runs all o
       await ctx.call("book", "boat", UNDO).catch(() => {});
       if (ctx.attempt === 1) throw fatal("no");
     },
-    book: (ctx, what) => what === "boat" ? Promise.reject(fatal("full")) : ctx.step("book", effect(what)),
+    book: (ctx, what) =>
+      what === "boat" ? Promise.reject(fatal("full")) : ctx.step("book", effect(what)),
     undo,
   }, { strict: true });
   await node.pass("1m");
