@@ -18,6 +18,7 @@ import { courseOf, createContext } from "./attempt/context.ts";
 import { failureOf } from "./attempt/failure.ts";
 import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
+import type { ContextParts } from "./attempt/parts.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import type { HandlerContext } from "./define.ts";
 import { endOf, GRACE_MS, interrupted, stopped, type StopReason } from "./attempt/outcomes.ts";
@@ -46,7 +47,7 @@ export type InlineRun = (
 ) => unknown;
 
 /** A trusted handler and its limits. */
-export interface InlineCode {
+export interface InlineCode extends Pick<ContextParts, "sha256"> {
   readonly run: InlineRun;
   readonly timeoutMs: number | null;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
@@ -179,7 +180,7 @@ export class InlineRunner {
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
-  #contextOf(attempt: InlineAttempt, { bigint, strict }: InlineCode): HandlerContext {
+  #contextOf(attempt: InlineAttempt, { bigint, strict, sha256 }: InlineCode): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
     const reports = this.#reports;
@@ -207,6 +208,7 @@ export class InlineRunner {
       spans: trace && this.#spans,
       bigint,
       strict,
+      sha256,
       now: () => this.#clock.wallMs(),
       after: (ms, run) => {
         const timer = this.#clock.after(ms, run);

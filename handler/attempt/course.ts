@@ -11,6 +11,7 @@ import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import { LATEST_REVISION, PATCH, type WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
 import { ReplayGuard, type Work } from "../replay/guard.ts";
@@ -226,6 +227,7 @@ export class Course implements StepHost {
     const { sink, signal, bigint } = this.#parts;
     this.#currentSteps ??= new CurrentSteps(waits?.cursors ?? [], {
       idempotencyKey,
+      sha256: this.#parts.sha256 ?? sha256,
       signal,
       bigint,
       ask: sink.wait,

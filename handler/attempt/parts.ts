@@ -59,6 +59,8 @@ export interface ContextParts {
   readonly after?: (ms: number, run: () => void) => () => void;
   /** Calls `run` in the next turn of the event loop. Default: of this process's. */
   readonly nextTurn?: (run: () => void) => void;
+  /** In hex. The default loads `node:crypto` late, which Node.js can only from 20.16 on. */
+  readonly sha256?: ((text: string) => string) | undefined;
   /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;

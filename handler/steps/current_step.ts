@@ -8,7 +8,6 @@ import {
   type WaitAnswer,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
-import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Map } from "../attempt/primordials.ts";
@@ -21,6 +20,7 @@ export interface CurrentStepParts {
   /** The job's. */
   readonly idempotencyKey: string;
   readonly signal: () => AbortSignal;
+  readonly sha256: (text: string) => string;
   readonly bigint: BigIntChoice;
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
   readonly hold: (error: ReplayMismatchError) => void;
@@ -39,7 +39,7 @@ export class CurrentSteps {
   }
 
   of(scope: StepScope): CurrentStep {
-    const { idempotencyKey, signal, bigint } = this.#parts;
+    const { idempotencyKey, signal, sha256, bigint } = this.#parts;
     const read = () => {
       this.#assertUsable(scope);
       scope.resumes = true;

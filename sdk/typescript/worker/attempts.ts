@@ -7,6 +7,7 @@
  * Invariant: worker.A1. An attempt with a refused submission does not complete.
  * @module
  */
+import { createHash } from "node:crypto";
 import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import {
   type JobRequestCall,
@@ -128,6 +129,7 @@ export class Attempts {
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       strict: handler?.definition.strict ?? settings.strict,
+      sha256,
     });
   }
 
@@ -288,6 +290,10 @@ export class Attempts {
     this.#held.delete(attempt.token);
     this.#parts.onForgotten(attempt.token);
   }
+}
+
+function sha256(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
 }
 
 function orderOf(attempt: Attempt): AttemptOrder {
