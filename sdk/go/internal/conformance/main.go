@@ -70,6 +70,7 @@ func runWorker(client *orrery.Client, s settings) error {
 		Handlers: []orrery.Handler{
 			echoJob{Name: s.Prefix + "echo"}.Handle(echo),
 			scriptJob{Name: s.Prefix + "script", Grace: time.Second}.Handle(runScript),
+			scriptJob{Name: s.Prefix + "strict", Strict: true}.Handle(runStrictScript),
 			scriptJob{
 				Name: s.Prefix + "declared", Queue: queue, Timeout: time.Second,
 				Retry: &orrery.Retry{Attempts: 2, Backoff: "fixed", Base: 100 * time.Millisecond},

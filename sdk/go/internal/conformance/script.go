@@ -18,7 +18,7 @@ type script struct {
 
 type action struct {
 	Op, Text, Name, Message, Queue, Key string
-	Attempt, Times                      int
+	Attempt, Attempts, Times            int
 	Fresh                               bool
 	Value, Payload                      json.RawMessage
 	Percent                             float64
@@ -37,6 +37,14 @@ type action struct {
 	Of               []action
 }
 
+// key returns the option Key of a step or a wait.
+func (a action) key() any {
+	if a.Key == "" {
+		return nil
+	}
+	return a.Key
+}
+
 // interpreter performs the actions of one attempt.
 type interpreter struct {
 	attempt orrery.Attempt
@@ -49,6 +57,10 @@ func runScript(ctx context.Context, s script) ([]any, error) {
 		return nil, err
 	}
 	return interpreter{attempt: orrery.AttemptOf(ctx), resumed: resumed}.run(ctx, s.Do)
+}
+
+func runStrictScript(ctx context.Context, s script) ([]any, error) {
+	return interpreter{attempt: orrery.AttemptOf(ctx)}.run(ctx, s.Do)
 }
 
 func (in interpreter) run(ctx context.Context, actions []action) ([]any, error) {
@@ -108,12 +120,19 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration()}
 		return anyJob{Name: a.Name}.SubmitOnCompletion(ctx, a.Payload, options)
 	case "step":
-		var options orrery.StepOptions[[]any]
+		options := orrery.StepOptions[[]any]{Key: a.key(), Timeout: a.TimeoutMs.duration()}
+		if a.Attempts > 0 {
+			options.Retry = &orrery.Retry{Attempts: a.Attempts, Backoff: "fixed", Base: 50 * time.Millisecond}
+		}
 		if undo := a.Undo; undo != nil {
 			payload := func([]any) json.RawMessage { return undo.Payload }
 			options.Undo = orrery.UndoWith(anyJob{Name: undo.Name}, payload, &orrery.SubmitOptions{Queue: undo.Queue})
 		}
 		return orrery.StepWith(ctx, a.Name, func(ctx context.Context) ([]any, error) { return in.run(ctx, a.Do) }, &options)
+	case "current", "cursor":
+		return useCurrentStep(ctx, a)
+	case "patched":
+		return orrery.Patched(ctx, a.Name)
 	case "try":
 		if values, err := in.run(ctx, a.Do); err == nil {
 			return values, nil
@@ -163,6 +182,19 @@ func (in interpreter) describe(ctx context.Context) (any, error) {
 		"lastCheckpoint": checkpoint,
 		"parents":        parents,
 	}, errors.Join(checkpointErr, parentsErr)
+}
+
+func useCurrentStep(ctx context.Context, a action) (any, error) {
+	step, err := orrery.CurrentStep(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if a.Op == "cursor" {
+		return nil, step.SaveCursor(a.Value)
+	}
+	var cursor any
+	err = step.Cursor(&cursor)
+	return map[string]any{"idempotencyKey": step.IdempotencyKey, "cursor": cursor}, err
 }
 
 func failure(a action) error {

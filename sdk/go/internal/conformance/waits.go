@@ -18,7 +18,7 @@ func start(ctx context.Context, a action) begun {
 	job := orrery.SubmitOptions{Queue: a.Queue}
 	switch a.Kind {
 	case "signal":
-		future := orrery.StartWaitFor[any](ctx, a.Signal, &orrery.WaitOptions{Name: a.As, Timeout: a.TimeoutMs.duration()})
+		future := orrery.StartWaitFor[any](ctx, a.Signal, &orrery.WaitOptions{Name: a.As, Key: a.key(), Timeout: a.TimeoutMs.duration()})
 		return begun{future, func() (any, error) {
 			body, err := future.Get(ctx)
 			if errors.Is(err, orrery.ErrSignalTimeout) {
@@ -27,10 +27,14 @@ func start(ctx context.Context, a action) begun {
 			return map[string]any{"body": body}, err
 		}}
 	case "call":
-		future := anyJob{Name: a.Name}.StartCall(ctx, a.Payload, &orrery.CallOptions{Name: a.As, Detached: a.Detached, Job: job})
+		options := &orrery.CallOptions{Name: a.As, Key: a.key(), Detached: a.Detached, Job: job}
+		if undo := a.Undo; undo != nil {
+			options.Undo = anyJob{Name: undo.Name}.Undo(&orrery.SubmitOptions{Queue: undo.Queue})
+		}
+		future := anyJob{Name: a.Name}.StartCall(ctx, a.Payload, options)
 		return begun{future, func() (any, error) { return future.Get(ctx) }}
 	case "each":
-		options := &orrery.CallEachOptions{Name: a.As, Concurrency: a.Concurrency, Job: job}
+		options := &orrery.CallEachOptions{Name: a.As, Key: a.key(), Concurrency: a.Concurrency, Job: job}
 		future := anyJob{Name: a.Name}.StartCallEach(ctx, orrery.Items(a.Items), options)
 		return begun{future, func() (any, error) {
 			batch, err := future.Get(ctx)
@@ -51,10 +55,12 @@ func start(ctx context.Context, a action) begun {
 		}}
 	}
 	var future *orrery.Future[struct{}]
-	if a.UntilMs != 0 {
+	if a.UntilMs != 0 && a.Key != "" {
+		future = orrery.StartSleepWith(ctx, orrery.SleepOptions{Name: a.As, Key: a.Key, Until: time.UnixMilli(a.UntilMs)})
+	} else if a.UntilMs != 0 {
 		future = orrery.StartSleepUntil(ctx, a.As, time.UnixMilli(a.UntilMs))
 	} else {
-		future = orrery.StartSleep(ctx, a.As, a.Ms.duration())
+		future = orrery.StartSleepWith(ctx, orrery.SleepOptions{Name: a.As, Key: a.key(), For: a.Ms.duration()})
 	}
 	return begun{future, func() (any, error) {
 		_, err := future.Get(ctx)
