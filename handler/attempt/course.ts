@@ -16,7 +16,11 @@ import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
 import { ReplayGuard, type Work } from "../replay/guard.ts";
 import { withKey } from "../replay/keys.ts";
-import { type ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
+import {
+  patchAfterCheckpoint,
+  type ReplayMismatchError,
+  skippedSubmission,
+} from "../replay/mismatches.ts";
 import { Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
 import type { StepScope } from "../steps/scope.ts";
@@ -161,7 +165,7 @@ export class Course implements StepHost {
       guard,
       hold,
       hasRevision,
-      mayUse: (feature) => this.#mayUse(feature),
+      mayUse: (feature) => this.mayUse(feature),
       signal,
       bigint,
       log,
@@ -186,7 +190,7 @@ export class Course implements StepHost {
     const failure = failureOf(mismatch);
     const error = { ...failure.error, ...(change && { details: { change } }) };
     // An older node would fail the job, and undo its steps.
-    if (this.#mayUse(`${message}. Holding the job`)) void this.#halt({ ...failure, error });
+    if (this.mayUse(`${message}. Holding the job`)) void this.#halt({ ...failure, error });
     this.#isHeld = true;
   };
 
@@ -232,7 +236,7 @@ export class Course implements StepHost {
       bigint,
       ask: sink.wait,
       hold: this.hold,
-      mayUse: (feature) => this.#mayUse(feature),
+      mayUse: (feature) => this.mayUse(feature),
     });
     return this.#currentSteps.of(scope);
   }
@@ -244,6 +248,7 @@ export class Course implements StepHost {
     const marker = withKey(PATCH, id);
     const patches = this.#patches ??= new Map();
     if (patches.has(marker)) return patches.get(marker)!;
+    if (this.guard.needsKeys) this.hold(patchAfterCheckpoint(id));
     const isStored = steps.tries.some(({ name }) => name === marker);
     const isPatched = isStored || !this.guard.isBehind;
     patches.set(marker, isPatched);
@@ -383,7 +388,7 @@ export class Course implements StepHost {
     return error;
   }
 
-  #mayUse(feature: string): boolean {
+  mayUse(feature: string): boolean {
     if (!this.hasLatestRevision) void this.#halt(this.#untilUpgrade(feature, "0.5.0"));
     return this.hasLatestRevision;
   }

@@ -51,7 +51,8 @@ export function otherWay(failed: Use, next: Use | undefined): ReplayMismatchErro
   return new ReplayMismatchError(
     `${MISFIT} after the error of ${titleOf(failed)}, the handler ${way}, but now it takes ` +
       "another way. A replay throws a copy of the error: let catch decide by its name, code or " +
-      "other plain fields. If the code has changed, roll it back, or accept the change",
+      "other plain fields. In a loop whose items change, use keys. If the code has changed, " +
+      "roll it back, or accept the change",
     next ?? failed,
   );
 }
@@ -71,8 +72,17 @@ export function repeatedName(use: Use): ReplayMismatchError {
 
 export function keyAfterCheckpoint(use: Use): ReplayMismatchError {
   return new ReplayMismatchError(
-    `${titleOf(use)} comes after the handler has read its checkpoint, so a replay may take it ` +
-      `for one that it has skipped: ${USE_KEY}`,
+    `${titleOf(use)} comes after the handler has read its checkpoint (as { ...ctx } does too), ` +
+      `so a replay may take it for one that it has skipped: ${USE_KEY}`,
+  );
+}
+
+export function patchAfterCheckpoint(id: string): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `ctx.patched(${
+      JSON.stringify(id)
+    }) can't tell whether the job has passed this place, because ` +
+      "a checkpoint may skip steps: call it before you read the checkpoint",
   );
 }
 

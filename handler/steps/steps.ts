@@ -53,6 +53,7 @@ import { StepErrors, type ThrownStep, type Verdict } from "./step_errors.ts";
 
 /** Longest name of a step. */
 const NAME_CHARS_MAX = 200;
+const STRICT_NESTING = "a strict handler's step inside another";
 const USE_KEYS = "give each a key, as in { key: item.id }";
 
 /** The sleep between two tries of a step. `listeners` are those of the step's promise. */
@@ -76,6 +77,8 @@ export interface StepHost {
   readonly after: (ms: number, run: () => void) => () => void;
   /** Ends the attempt, so that its job is held. */
   hold(error: ReplayMismatchError): void;
+  /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
+  mayUse(feature: string): boolean;
   /** Tells whether a backoff is so short that the attempt waits for it in place. */
   isShort(delayMs: number): boolean;
   /** The step's result is stored. */
@@ -250,6 +253,10 @@ export class Steps {
   }
 
   #checked(asked: Omit<StepCall, "uses">, options?: StepOptions<never>): Promise<unknown> {
+    // Without its mark, a replay would require the inner step before the outer one may run again.
+    if (asked.outer && this.timeline.isStrict && !this.#parts.host.mayUse(STRICT_NESTING)) {
+      asked.outer.fail(new StepRefusedError(`${STRICT_NESTING} needs version 0.5.0 on all nodes`));
+    }
     if (asked.outer?.failure !== undefined) return Promise.reject(asked.outer.failure);
     let call = asked;
     try {

@@ -186,7 +186,7 @@ export class Timeline implements Watcher {
   /** A step that nothing can race with needs no turn of its own. */
   #isAlone(queued: number): boolean {
     return this.working === 1 && this.#queue.length === queued && this.onQuiet === undefined &&
-      !this.#isScheduled;
+      !this.#isScheduled && this.#whenEmpty.length === 0;
   }
 
   #enqueue(delivery: Delivery): void {

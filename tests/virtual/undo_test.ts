@@ -367,7 +367,7 @@ Deno.test("completed calls are undone in line with steps, and a retry runs all o
 
 Deno.test("a call whose child is cancelled with its parent is not undone, and can be retried", async () => {
   const { done, undo } = shop();
-  const { job, node } = await start({
+  const { job, node, log } = await start({
     main: (ctx) => ctx.call("book", null, UNDO).then(() => ctx.sleep("9d")),
     book: (ctx) => ctx.sleep("1d").then(() => "hotel"),
     undo,
@@ -377,6 +377,7 @@ Deno.test("a call whose child is cancelled with its parent is not undone, and ca
     await job.cancel();
     await node.pass("1m");
     assert.deepEqual(done, undone);
+    assert.match(await log(), /the call "book" is not undone/);
     await job.retry();
   }
 });

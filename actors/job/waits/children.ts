@@ -30,7 +30,7 @@ import { decodeBody, encodeBody } from "../stored/body.ts";
 import { WaitsChange } from "./change.ts";
 import { attachedChildrenOf, draftOfChildNews } from "./outbox.ts";
 import type { ChildEnd, FanOut, OpenWait, Vacancy } from "./state.ts";
-import { nextUndoOf, noteCancelledCall, takeUndoEnd } from "./undo.ts";
+import { nextUndoOf, takeCancelledCall, takeUndoEnd } from "./undo.ts";
 
 /** Characters of outcomes after which a commit takes no further one. */
 const OUTCOME_CHARS_MAX = 512 * 1024;
@@ -80,8 +80,7 @@ export function childrenEnded(
     const undone = takeUndoEnd(change, end);
     if (undone !== "unknown") return undone === "later";
     if (end.byParent || end.state === "cancelled" && isFinished) { // (waits.W9)
-      if (isFinished) noteCancelledCall(change, end);
-      return false;
+      return isFinished && takeCancelledCall(change, end) === "later";
     }
     if (chars > OUTCOME_CHARS_MAX) return true;
     const taken = take(change, end);

@@ -103,6 +103,8 @@ export interface UndoneHistory {
   readonly waits: readonly string[];
   /** The first step, signal or unfinished child whose work nothing undoes. */
   readonly kept: string | undefined;
+  /** An inner step, anywhere in the history, that its outer one has skipped when it resumed. */
+  readonly skipped?: string | undefined;
 }
 
 export interface JobWaits {

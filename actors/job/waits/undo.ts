@@ -58,9 +58,14 @@ export function storeUndo(
 }
 
 /** A finished job need no longer wait to see whether this child completes. */
-export function noteCancelledCall(change: WaitsChange, { jobId }: ChildEnd): void {
+export function takeCancelledCall(change: WaitsChange, { jobId }: ChildEnd): "taken" | "later" {
   const wait = change.waits.open.find(({ child }) => child === jobId);
-  if (wait?.undo && !wait.cancelled) change.replace(wait, { ...wait, cancelled: true });
+  if (wait?.undo === undefined || wait.cancelled) return "taken";
+  if (!change.mayWrite(LOG_STREAM)) return "later";
+  change.replace(wait, { ...wait, cancelled: true });
+  const why = `its child ${jobId} was cancelled, and undoes only its own steps`;
+  log(change, `the call ${JSON.stringify(wait.name)} is not undone: ${why}`);
+  return "taken";
 }
 
 /** The undo that is to begin now (waits.U1). */
@@ -106,8 +111,11 @@ function update(change: WaitsChange, undo: StepUndo, patch: Partial<StepUndo>, n
   change.set({
     undos: change.waits.undos?.map((one) => one === undo ? { ...one, ...patch } : one),
   });
-  const time = new Date(change.nowMs).toISOString();
-  change.write(LOG_STREAM, `${time} ${titleOf(undo)} ${news}`);
+  log(change, `${titleOf(undo)} ${news}`);
+}
+
+function log(change: WaitsChange, line: string): void {
+  change.write(LOG_STREAM, `${new Date(change.nowMs).toISOString()} ${line}`);
 }
 
 function titleOf({ name, outcome }: StepUndo): string {
@@ -122,6 +130,12 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
   if (failed !== undefined) {
     return `${titleOf(failed)} could not be undone, so nobody knows whether it ` +
       `still holds: first retry the job ${failed.jobId}, or retry this one with fromStart: true`;
+  }
+  if (undone?.skipped !== undefined) {
+    return `the inner step ${
+      JSON.stringify(undone.skipped)
+    } may belong to a step that was undone, ` +
+      "but a retry would not run it again. Retry the job with fromStart: true to run all of it again";
   }
   const kept = undone?.kept ?? keptChild ?? open.find(hasDoneWork)?.name;
   if (kept === undefined) return null;

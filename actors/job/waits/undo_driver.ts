@@ -143,7 +143,7 @@ function undoneHistoryOf(
   }
   const steps: StepTry[] = [];
   const waits: string[] = [];
-  let kept = passedOver([...last.values()]);
+  let kept: string | undefined;
   for (const line of lines) {
     if ("wait" in line) {
       const { kind, name, result, error } = line.wait;
@@ -162,11 +162,10 @@ function undoneHistoryOf(
     if (isUndone || effects?.error !== undefined) steps.push([name, turn, effects?.try ?? 1]);
     else kept ??= name;
   }
-  return { steps, waits, kept };
+  return { steps, waits, kept, skipped: skippedOf([...last.values()]) };
 }
 
-/** An inner step that its outer one has skipped by a cursor. It may belong to an undone step, and would not run again. */
-function passedOver(steps: readonly KeptStep[]): string | undefined {
+function skippedOf(steps: readonly KeptStep[]): string | undefined {
   const inner = new Set(steps.flatMap((step) => step[3]?.inner.map((use) => useOf(...use)) ?? []));
   return steps.find(([name, , turn, effects]) => effects?.nested && !inner.has(useOf(name, turn)))
     ?.[0];

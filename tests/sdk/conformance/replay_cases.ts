@@ -117,6 +117,8 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       scene.script([work("a1"), step("outer", submit, cursor(1)), work("b")]),
       strict(scene, [work("a1"), work("a1")]),
       strict(scene, [CONTEXT, work("a", "1"), CHECKPOINT, work("b")]),
+      // A checkpoint may skip the entries by which `patched` decides.
+      strict(scene, [CONTEXT, work("a", "1"), { op: "patched", name: "late" }, work("b", "1")]),
       strict(scene, [CONTEXT, work("a", "1"), sleep(1), work("b", "1")]),
       strict(scene, [CONTEXT, work("a", "1"), submit, work("b", "1")]),
     ].map(async (submitted) => {
@@ -154,6 +156,12 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       sleep(1),
     ]);
     assert.deepEqual((await scene.ends(id)).result, [false, ["a"], true, ["b"], "slept"]);
+  },
+
+  async "patched may directly follow a caught error"(scene) {
+    const actions = [caught(step("a", FAIL)), { op: "patched", name: "new" }, work("b"), sleep(1)];
+    const { result } = await scene.ends(await strict(scene, actions));
+    assert.deepEqual(result, ["caught", true, ["b"], "slept"]);
   },
 
   async "each step has its own cursor and idempotency key"(scene) {
