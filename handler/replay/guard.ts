@@ -130,7 +130,7 @@ export class ReplayGuard {
     const { isStrict, isReplaying } = this.#parts.timeline;
     const key = work.kind === "end" ? undefined : keyOf(work.name);
     this.#forks = this.#forks.filter(({ failed, next }) =>
-      next === undefined ? isReplaying && !failed.isOptional : this.#lacks(next)
+      next === undefined ? isReplaying && !this.hasResumed && !failed.isOptional : this.#lacks(next)
     );
     const fork = this.#forks.find((one) => {
       if (key !== undefined && one.key !== undefined) {

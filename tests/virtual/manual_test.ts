@@ -157,13 +157,14 @@ testPage("queues.md", async (page) => {
 testPage("context.md", async (page) => {
   const [charge, notify, mail] = [failing(0, "receipt-1"), failing(1), failing(0)];
   const imported: number[] = [];
-  const interrupt = failing(1);
+  let interrupt = failing(1);
   const importPage = (page: number) => (page === 2 && interrupt(), imported.push(page));
   const open = [false, true];
   const order = { id: 7, shop: "north" };
   const { client, ended, jobs } = setup([
     { name: "steps", run: await page.run('"notify"', { charge, notify, order }) },
-    { name: "loop", run: await page.run("recipients", { recipients: ["ann", "bo"], mail }) },
+    { name: "loop", run: await page.run("users.map", { users: [{ id: 1 }, { id: 2 }], mail }) },
+    { name: "cursor", run: await page.run("step.cursor", { pages: 4, importPage }) },
     { name: "pages", run: await page.run("lastCheckpoint", { pages: 4, importPage }) },
     { name: "submits", run: await page.run("ask-for-review", { charge: () => "receipt-2" }) },
     { name: "later", run: await page.run("ctx.postpone", { order, isOpen: () => open.shift() }) },
@@ -172,9 +173,11 @@ testPage("context.md", async (page) => {
   await ended("steps");
   assert.deepEqual([charge.calls.length, notify.calls], [1, [["receipt-1"], ["receipt-1"]]]);
   await ended("loop");
-  assert.deepEqual(mail.calls, [["ann"], ["bo"]]);
+  assert.deepEqual(mail.calls, [[{ id: 1 }], [{ id: 2 }]]);
   await ended("pages");
-  assert.deepEqual(imported, [0, 1, 2, 3]);
+  interrupt = failing(1);
+  await ended("cursor");
+  assert.deepEqual(imported, [0, 1, 2, 3, 0, 1, 2, 3]);
   await ended("submits", order);
   assert.equal((await jobs({ name: "send-receipt" })).length, 1);
   assert.equal((await jobs({ queue: "mail", state: "scheduled" })).length, 1);

@@ -158,6 +158,18 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     assert.deepEqual((await scene.ends(id)).result, [false, ["a"], true, ["b"], "slept"]);
   },
 
+  async "the key of a failed step can come again after a checkpoint has skipped a wait"(scene) {
+    await scene.ends(
+      await scene.script([
+        caught({ ...step("sign", FAIL), key: "k" }),
+        sleep(1, { key: "round", fresh: true }),
+        CHECKPOINT,
+        FAIL_FIRST,
+        work("pay", "k"),
+      ]),
+    );
+  },
+
   async "patched may directly follow a caught error"(scene) {
     const actions = [caught(step("a", FAIL)), { op: "patched", name: "new" }, work("b"), sleep(1)];
     const { result } = await scene.ends(await strict(scene, actions));
