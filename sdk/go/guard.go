@@ -71,7 +71,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		switch {
 		case s.next == nil:
-			if isSameItem && work.kind == "step" && a.isReplaying() {
+			if isSameItem && work.kind == "step" && a.isReplaying() && !maySkip {
 				return strayedFrom(s.failed.use, "after the error of %v, the handler now %s, which it didn't before. %s", s.failed, doing(work), remedy)
 			}
 		case s.next.isMissing() && (isSameItem || !maySkip && (s.failed.key == "" || work.key == "")):

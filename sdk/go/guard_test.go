@@ -53,6 +53,7 @@ func history(uses string) (stored []storedStep) {
 }
 
 type replayCase struct {
+	revision   int
 	strict     bool
 	steps      []storedStep
 	waits      *storedWaits
@@ -67,7 +68,8 @@ func checkReplays(t *testing.T, cases map[string]replayCase) {
 	var handlers []Handler
 	for name, c := range cases {
 		node.attempts <- &assignment{
-			Token: name, Name: name, Payload: "null", Revision: latestRevision, Steps: c.steps, Waits: c.waits, Checkpoint: c.checkpoint,
+			Token: name, Name: name, Payload: "null", Revision: cmp.Or(c.revision, latestRevision),
+			Steps: c.steps, Waits: c.waits, Checkpoint: c.checkpoint,
 		}
 		job := JobType[any, any]{Name: name, NotStrict: !c.strict}
 		handlers = append(handlers, job.Handle(func(ctx context.Context, _ any) (any, error) { c.run(ctx); return nil, nil }))
@@ -101,6 +103,7 @@ func TestGuardHoldsOnlyReplaysThatStray(t *testing.T) {
 		"other way of an item": {steps: history("pay/a! pay/b ask/a"), run: steps("pay/a cancel/a"), want: "held step:ask"},
 		"new way of an item":   {steps: history("pay/a!"), waits: afterOneSleep(1), run: steps("pay/a cancel/a"), want: "held step:pay"},
 		"resumed":              {steps: history("load! first"), checkpoint: "1", run: resuming(steps("load second")), want: "second, completed"},
+		"resumed item":         {steps: history("pay/a!"), waits: afterOneSleep(1), checkpoint: "1", run: resuming(steps("pay/a ask/a")), want: "ask [key a], completed"},
 		"changed call":         {steps: history("pay!!"), waits: &storedWaits{Open: otherCall}, run: call, want: "held call:test"},
 		"accepted call":        {waits: &storedWaits{Open: otherCall, Accepted: []string{"call:test"}}, run: call, want: "waiting"},
 		"renamed":              {steps: history("pay"), run: steps("charge"), want: "charge, completed"},
@@ -172,6 +175,7 @@ func TestPatchedIsFalseOnlyForJobsThatHavePassedIt(t *testing.T) {
 		"before":  {strict: true, steps: history("book"), run: run, want: "patched [key v2], pay2, mail2, completed"},
 		"passed":  {strict: true, steps: history("book pay"), run: run, want: "mail, completed"},
 		"stored":  {strict: true, steps: history("book patched/v2 pay2"), run: run, want: "mail2, completed"},
+		"resumed": {strict: true, run: resuming(func(ctx context.Context) { must(Patched(ctx, "v2")) }), want: "held by a rule"},
 		"removed": {strict: true, steps: history("book patched/v2 pay2"), run: steps("book pay2"), want: "completed"},
 	})
 }

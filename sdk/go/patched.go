@@ -11,8 +11,8 @@ import (
 const patchMarker = "patched"
 
 // Patched lets you change a handler while its jobs wait. It returns false for a job that has passed this
-// point with the old code, and true for all others. id names the change. Call it outside of steps, and
-// not while other goroutines use steps.
+// point with the old code, and true for all others. id names the change. Call it outside of steps,
+// before [LastCheckpoint], and not while other goroutines use steps.
 func Patched(ctx context.Context, id string) (bool, error) {
 	a, err := attemptIn(ctx, "Patched")
 	if err != nil {
@@ -40,6 +40,10 @@ func (a *attempt) patched(id string, from caller) (bool, error) {
 	l := a.openStepLedger()
 	if answer, isKnown := l.patches[id]; isKnown {
 		return answer, nil
+	}
+	if a.isStrict && a.hasReadCheckpoint {
+		return false, a.beginFailure(brokenRule("Patched(%q) can't tell whether the job has passed this point, "+
+			"because a checkpoint may skip steps. Call it before LastCheckpoint", id))
 	}
 	isStored := l.usesOf(name).lastStored > 0
 	answer := isStored || !slices.ContainsFunc(a.openGuard().entries, (*entry).isMissing)

@@ -163,6 +163,10 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if step.outer != nil && step.outer.isAbandoned {
 		return nil, "", errHalting
 	}
+	if from.inStep && a.isStrict && !a.hasLatestRevision() { // replays would require it before its outer step
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, inside another in a strict handler,", name), latestRelease))
+		return nil, "", errHalting
+	}
 	if err := a.checkIdentity(step.use(), step.outer); err != nil {
 		return nil, "", a.beginFailure(err)
 	}

@@ -65,6 +65,11 @@ func TestOnlyTheLatestRevisionHasNestedSteps(t *testing.T) {
 	}
 }
 
+func TestNestedStepsOfAStrictHandlerNeedTheLatestRevision(t *testing.T) {
+	run := func(ctx context.Context) { within(ctx, nil, steps("inner")) }
+	checkReplays(t, map[string]replayCase{"nested": {revision: revision, strict: true, run: run, want: "log, postponed"}})
+}
+
 func TestOldNodeGetsNoNewFields(t *testing.T) {
 	node := newFakeNode(t)
 	node.run(assignment{}, func(ctx context.Context) (any, error) {
