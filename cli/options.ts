@@ -55,6 +55,7 @@ export const OPTIONS = {
   "max-wait": text("1m", "maximum total delay when debouncing"),
   "throttle": text("KEY", "run at most one job with this key per --every interval"),
   "from-start": flag("discard saved steps and checkpoints; also reruns completed jobs"),
+  "accept-change": flag("let a held job go on with its new code"),
   "state": text(JOB_STATES, "filter by state"),
   "states": text("STATE,…", "send events for these job states; default: all"),
   "queues": text(

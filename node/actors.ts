@@ -6,7 +6,7 @@
 import type { FeatureNode } from "../actors/feature.ts";
 import { type FeatureParts, installFeatures } from "../actors/features.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
-import { jobBehaviour } from "../actors/job/behaviour.ts";
+import { jobBehaviour, type JobOptions } from "../actors/job/behaviour.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
 import { type IsForWorkers, withRoutedJobs } from "../actors/job/worker_lanes.ts";
 import { limiterBehaviour } from "../actors/limiter/behaviour.ts";
@@ -22,6 +22,7 @@ export interface ActorsOptions
   extends
     Omit<FeatureNode, "partsOf" | "isForWorkers">,
     Pick<AttemptsOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasLatestRevision">,
+    Pick<JobOptions, "failsOnMismatch">,
     Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch"> {
   readonly claimant: Claimant;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
@@ -92,6 +93,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     isForWorkers,
     events,
     beginTrace,
+    failsOnMismatch: options.failsOnMismatch,
   });
   host.register({
     behaviour: withTurns(withRoutedJobs(jobs, isForWorkers), isOrdered),

@@ -24,7 +24,7 @@ import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { KeyCache } from "../services/keys/key_cache.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
-import { hostActors, type NodeActors } from "./actors.ts";
+import { type ActorsOptions, hostActors, type NodeActors } from "./actors.ts";
 import type { NodeAlerts } from "./alerts.ts";
 import type { NodeCluster } from "./cluster.ts";
 import { NodeDeclarations } from "./declarations.ts";
@@ -36,7 +36,7 @@ import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 
-export interface AssemblyOptions {
+export interface AssemblyOptions extends Pick<ActorsOptions, "failsOnMismatch"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;
@@ -114,6 +114,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     beginTrace,
     chance: Math.random,
     report: alerts.report,
+    failsOnMismatch: options.failsOnMismatch,
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),

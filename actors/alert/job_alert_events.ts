@@ -3,10 +3,12 @@
  *
  * Invariants: alert.AE1. A job fails for good, misses a service level and makes up for either at most once in
  * each of its lives, and each is one event with an id of its own, however often its transition is looked at.
+ * A hold is told like a failure, once, however often the job is tried meanwhile.
  * alert.AE2. Jobs in queues of the program's own raise nothing: an alert about an alert would never end.
  * @module
  */
 import type { JobEvent } from "../job/events.ts";
+import { hasHold } from "../job/failure/hold.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
 import { traceparentOf } from "../job/job_trace.ts";
 import { OWN_PREFIX } from "../queue/namespaces.ts";
@@ -60,6 +62,10 @@ export function alertEventsOf(
   }
   if (after.state === "failed" && before.state !== "failed") {
     add("job.failed", "firing", failureText(after));
+  } else if (hasHold(after) && !hasHold(before)) {
+    add("job.failed", "firing", `${spec.name} is held${errorText(after)}`);
+  } else if (hasHold(before) && after.state === "cancelled") {
+    add("job.failed", "closed", `${spec.name} was cancelled`);
   }
   for (const level of after.breached) {
     const kind = kindOf(level, after);
@@ -74,14 +80,20 @@ export function alertEventsOf(
   if (hasSucceeded && spec.scheduleId !== undefined && spec.flowId === undefined) {
     for (const kind of RESOLVED_BY_SUCCESS) add(kind, "resolved", `${id} has succeeded`);
   }
-  if (hasSucceeded && wasRetried(after)) {
-    add("job.failed", "resolved", `${spec.name} has completed after a retry`);
-  }
-  const hasContinued = after.run !== before.run && before.running !== null;
-  if (hasContinued && wasRetried(before)) {
-    add("job.failed", "resolved", `${spec.name} has continued as new after a retry`);
-  }
+  const recovery = recoveryOf(before, after);
+  if (recovery !== null) add("job.failed", "resolved", `${spec.name} ${recovery}`);
   return events;
+}
+
+/** How a job that had failed or was held gets over that with this change; null: it doesn't. */
+function recoveryOf(before: JobState, after: JobState): string | null {
+  if (before.running === null || after.state === "failed" || after.state === "cancelled") {
+    return null;
+  }
+  if (hasHold(before) && !hasHold(after)) return "is no longer held";
+  if (!wasRetried(before)) return null;
+  if (after.state === "completed") return "has completed after a retry";
+  return after.run === before.run ? null : "has continued as new after a retry";
 }
 
 /** A job of a schedule that does not succeed in time is the schedule's affair. */
@@ -107,8 +119,13 @@ function wasRetried({ maxAttempts, spec }: JobState): boolean {
   return maxAttempts > spec.retry.attempts;
 }
 
-function failureText({ spec, counted, error }: JobState): string {
-  const why = error === null ? "" : `: ${error.name}: ${error.message}`;
+function errorText({ error }: JobState): string {
+  return error === null ? "" : `: ${error.name}: ${error.message}`;
+}
+
+function failureText(job: JobState): string {
+  const { spec, counted } = job;
+  const why = errorText(job);
   return `${spec.name} failed after ${counted} ${counted === 1 ? "attempt" : "attempts"}${why}`;
 }
 

@@ -29,6 +29,7 @@ import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
+import { released } from "./failure/hold.ts";
 import type { JobEvents } from "./events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply, StartMessage } from "./messages.ts";
 import { forgetParent, purge } from "./commands/purge.ts";
@@ -67,6 +68,8 @@ export interface JobOptions {
   readonly events?: Pick<JobEvents, "withMessages"> | undefined;
   /** Begins the trace of a job's next run; absent: that is not traced. */
   readonly beginTrace?: BeginTrace | undefined;
+  /** For test nodes: a replay's mismatch fails its job instead of holding it. */
+  readonly failsOnMismatch?: boolean | undefined;
 }
 
 /** The job as a kind of actor. */
@@ -79,6 +82,7 @@ export function jobBehaviour(
     claimSandbox,
     events,
     beginTrace,
+    failsOnMismatch,
   }: JobOptions = {},
 ): Behaviour<JobState, JobMessage, JobReply, JobEffect> {
   const terms = { armAheadMs, hasHandler, claimSandbox, beginTrace };
@@ -87,7 +91,10 @@ export function jobBehaviour(
     decode: decodeJob,
     encode: encodeJob,
     receive: (job, message, context) => {
-      const received = receive(job, message, context, terms);
+      const told = failsOnMismatch && "outcome" in message
+        ? { ...message, failsOnMismatch }
+        : message;
+      const received = receive(job, told, context, terms);
       if (received.state === job) return received;
       const changed = withAftermath(withChangedBy(received, message), job, context);
       const step = withState(changed, routed(changed.state, isForWorkers));
@@ -130,7 +137,7 @@ function withAftermath(step: JobStep, before: JobState, context: ReducerContext)
       ? withChildNews(step, before, context)
       : step;
   }
-  const told = withChildNews(step, before, context);
+  const told = withChildNews(withState(step, released(step.state)), before, context);
   if (finishedAtMs !== null) return withUnreadLogged(told, finishedAtMs);
   return run === before.run ? told : withoutEarlierRun(told, before);
 }

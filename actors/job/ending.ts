@@ -10,6 +10,7 @@
  *     ok                completed                        completed          completed: it won
  *     continues         pending, as its next run         the same           cancelled
  *     error, timeout    retrying, or failed (backoff.ts) failed             cancelled
+ *     replay mismatch   retrying, held (failure/hold.ts) the same           cancelled
  *     lost              pending; failed beyond the bound failed             cancelled
  *     interrupted       pending                          failed, if begun   cancelled
  *     postponed, waits  scheduled                        scheduled          cancelled
@@ -17,7 +18,7 @@
  *
  * Invariants: job.J7. An end under another token than the current one changes nothing (promise.P2).
  * job.J8. An at-most-once job whose handler may have been called is never run again, unless that handler says so
- * itself.
+ * itself: by waiting, postponing, or reporting a mismatch.
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
@@ -38,6 +39,7 @@ import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
+import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { orderOf } from "./start.ts";
 import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
@@ -84,6 +86,8 @@ interface Ending {
   readonly nowMs: number;
   readonly chance: number;
   readonly beginTrace?: BeginTrace | undefined;
+  /** The attempt has ended with a mismatch that holds the job. */
+  readonly holds?: boolean;
 }
 
 /** `ended`: the attempt `token` ended with `outcome` (job.J7). */
@@ -96,10 +100,15 @@ export function ended(
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
   const nowMs = Math.max(context.nowMs, running.startedAtMs);
-  const judged = job.suspicion && hasRunToItsEnd(message.outcome) ? unsuspected(job) : job;
+  const { outcome, failsOnMismatch } = message;
+  const holds = outcome.kind === "error" && isMismatch(outcome.error) && !failsOnMismatch;
+  const cleared = job.suspicion && hasRunToItsEnd(outcome) ? unsuspected(job) : job;
+  const isPastHold = hasHold(job) && !holds && outcome.kind !== "unknown-handler" &&
+    hasRunToItsEnd(outcome);
+  const judged = isPastHold ? released(cleared) : cleared;
   const concluded = conclude(
-    { id: context.id, job: judged, running, nowMs, chance: context.chance, beginTrace },
-    message.outcome,
+    { id: context.id, job: judged, running, nowMs, chance: context.chance, beginTrace, holds },
+    outcome,
   );
   if (running.worker === undefined && message.log === undefined) return concluded;
   const { state, effects, carries } = concluded;
@@ -204,7 +213,7 @@ function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
     case "cancelled":
       return cancelled(ending, outcome);
     case "error":
-      return attemptFailed(ending, "error", outcome);
+      return ending.holds ? held(ending, outcome) : attemptFailed(ending, "error", outcome);
     case "timeout":
       return timedOut(ending, outcome);
     case "lost":
@@ -318,6 +327,21 @@ function attemptFailed(
     ending,
   );
   return job === ending.job ? step : { ...step, carries: { body: encodeSpec(job) } };
+}
+
+/** (job.J26) Only the latest such try stays in the history, and losses between tries don't add up. */
+function held(ending: Ending, { error: { bases: _, ...error } }: End<"error">): JobStep {
+  const { job } = ending;
+  const attempts = job.attempts.filter((one) => !isHeldTry(one));
+  const past = recorded({ ...ending, job: { ...job, attempts } }, "interrupted", error);
+  return transitionTo(job, {
+    ...OVER,
+    ...past,
+    ...laneAfter(ending),
+    ...holdOf(job, ending),
+    lost: 0,
+    error,
+  }, ending);
 }
 
 function lost(ending: Ending, outcome: End<"lost">): JobStep {

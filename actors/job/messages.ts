@@ -58,6 +58,8 @@ type JobOrder =
     readonly outcome: AttemptOutcome;
     /** The attempt's last lines for the job's log. Versions before 0.3.0 drop them. */
     readonly log?: readonly string[];
+    /** As in `JobOptions`; set by the job's own node. */
+    readonly failsOnMismatch?: true;
   }
   /** The attempt `token`, which goes on running, reports its waits; `steps`: how many the job has stored. */
   | {
@@ -138,7 +140,7 @@ type JobOrder =
   /** A user cancels it. */
   | Signed & { readonly kind: "cancel" }
   /**
-   * A user, or its flow, runs a failed or cancelled job again; `parents`: the present results from its flow;
+   * A user, or its flow, runs a failed, cancelled or held job again; `parents`: the present results from its flow;
    * `fromStart`: without its stored steps and checkpoint, and also if it completed.
    */
   | Signed & {
@@ -146,6 +148,8 @@ type JobOrder =
     readonly parents?: string;
     readonly payload?: string;
     readonly fromStart?: boolean;
+    /** A held job goes on despite the change that its error names. */
+    readonly acceptChange?: boolean;
     /** If it has never started, it doesn't start before its time. */
     readonly keepsTime?: boolean;
   }
@@ -165,6 +169,9 @@ type JobOrder =
   | Signed & { readonly kind: "run-now" }
   /** A later submission with the same key replaces the spec. */
   | { readonly kind: "supersede"; readonly spec: JobSpec };
+
+/** The terms of a `retry`. */
+export type RetryWish = Omit<Extract<JobMessage, { readonly kind: "retry" }>, "kind">;
 
 /** A job's reply to a request (`cancel`, `retry`, `run-now`, `progress`, `checkpoint`, `start`). */
 export type JobReply =

@@ -18,6 +18,7 @@ import type { AttemptOrder, StartingJob } from "./attempt/attempt.ts";
 import type { SubmissionScope } from "./submitting/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace, RunEffect } from "./messages.ts";
+import { isHeld } from "./failure/hold.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
@@ -97,7 +98,7 @@ export function start(
     running.worker = run.worker = remote;
     if (job.suspicion) run.trialMs = job.suspicion.trialMs;
   }
-  const progress = wasPostponed(job) ? job.progress : null;
+  const progress = wasPostponed(job) || isHeld(job) ? job.progress : null;
   return transitionTo(
     job,
     { state: "running", running, startedAtMs: running.startedAtMs, waiting: null, progress },

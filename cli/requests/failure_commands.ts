@@ -56,7 +56,7 @@ const search: RunProgram = async (plan, world) => {
 /** The commands by their names. */
 export const FAILURE_COMMANDS: Commands = {
   "failures": {
-    summary: "list failed jobs grouped by error",
+    summary: "list failed and held jobs grouped by error",
     options: ["queue", "dismissed", "limit"],
     meanings: { queue: FILTER_MEANINGS.queue },
     examples: ["failures --queue billing"],
@@ -75,6 +75,7 @@ export const FAILURE_COMMANDS: Commands = {
     }),
   },
   "failure retry": onGroup("retry", "retry all jobs in a failure group"),
+  "failure cancel": onGroup("cancel", "cancel a group of held jobs, which undoes their steps"),
   "failure dismiss": onGroup("dismiss", "dismiss a failure group from the inbox"),
   "failure restore": onGroup("restore", "restore a dismissed failure group to the inbox"),
   "failure silence": {
@@ -145,19 +146,25 @@ function filterOf({ values, json }: ProgramPlan, world: World): Query {
   return given(filter) as Query;
 }
 
-function onGroup(command: "retry" | "dismiss" | "restore", summary: string): ProgramCommand {
+function onGroup(
+  command: "retry" | "cancel" | "dismiss" | "restore",
+  summary: string,
+): ProgramCommand {
+  const suffix = { retry: "", cancel: "~held", dismiss: "", restore: "~dismissed" }[command];
   return {
     takes: "GROUP",
     summary,
-    options: ["dry-run"],
-    examples: [`failure ${command} ${GROUP}${command === "restore" ? "~dismissed" : ""}`],
+    options: command === "retry" ? ["dry-run", "accept-change"] : ["dry-run"],
+    examples: [`failure ${command} ${GROUP}${suffix}`],
     run: async (plan, world) => {
       const client = connect(plan, world);
       const { id, count } = await client.failures.get(plan.operands[0] ?? "");
       world.status?.(`${count} to ${command}`);
       const counts = plan.values["dry-run"]
         ? { matched: count, done: 0, refused: 0 }
-        : await client.matching({ failure: id }).apply(command);
+        : await client.matching({ failure: id, acceptChange: plan.values["accept-change"] }).apply(
+          command,
+        );
       world.status?.("");
       world.print(plan.json ? JSON.stringify(counts) : countsText({ ...counts }));
       return counts.refused === 0 ? EXIT.done : EXIT.refused;
@@ -170,8 +177,16 @@ function countsText({ matched, done, refused }: Answer): string {
 }
 
 function groupTable({ failures, unlisted }: Answer): string {
-  const rows = (failures as Answer[]).map(({ id, count, name, location, lastAt, error, silence }) =>
-    [id, count, location ?? name, lastAt, `${silence ? "(silenced) " : ""}${errorLine(error)}`].map(
+  const rows = (failures as Answer[]).map((
+    { id, count, name, location, lastAt, error, silence, held },
+  ) =>
+    [
+      id,
+      count,
+      location ?? name,
+      lastAt,
+      `${held ? "(held) " : ""}${silence ? "(silenced) " : ""}${errorLine(error)}`,
+    ].map(
       String,
     )
   );

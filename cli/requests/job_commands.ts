@@ -2,6 +2,7 @@
  * JobCommands: what the command line can do about jobs with one request.
  * @module
  */
+import { isHeldGroup } from "../../actors/job/failure/group.ts";
 import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
 import {
   type Answer,
@@ -75,7 +76,11 @@ export const JOB_COMMANDS: Commands = {
       "failed --name send-invoice --order oldest",
       "failed --schedule nightly --during yesterday",
     ],
-    request: (_, values) => listed({ ...values, state: "failed" }, failureTable),
+    request: (_, values) =>
+      listed(
+        isHeldGroup(values.failure ?? "") ? values : { ...values, state: "failed" },
+        failureTable,
+      ),
   },
   "logs": {
     takes: "ID",
@@ -137,14 +142,23 @@ export const JOB_COMMANDS: Commands = {
   }),
   "retry": {
     takes: "ID",
-    summary: "run a finished job again",
-    options: ["payload", "from-start"],
+    summary: "run a finished or held job again",
+    options: ["payload", "from-start", "accept-change"],
     meanings: { payload: "replace the payload; JSON, @FILE or -" },
-    examples: ["retry order-7", `retry order-7 --from-start --payload '{"customer":"c-18"}'`],
-    request: ([id], { payload, "from-start": fromStart }, readText) => {
+    examples: [
+      "retry order-7",
+      "retry order-7 --accept-change",
+      `retry order-7 --from-start --payload '{"customer":"c-18"}'`,
+    ],
+    request: (
+      [id],
+      { payload, "from-start": fromStart, "accept-change": acceptChange },
+      readText,
+    ) => {
       const asked = givenAny({
         payload: payload === undefined ? undefined : readJson("--payload", payload, readText),
         fromStart,
+        acceptChange,
       });
       const request = { method: "POST", path: `${job(id)}/retry`, show: jobLine } as const;
       return { ...request, ...(asked !== undefined && jsonBody(asked)) };
@@ -162,7 +176,7 @@ export const JOB_COMMANDS: Commands = {
     }),
   },
   "cancel-all": onMany("cancel", "cancel all jobs that match a filter"),
-  "retry-all": onMany("retry", "retry all failed or cancelled jobs that match a filter"),
+  "retry-all": onMany("retry", "retry all failed, cancelled or held jobs that match a filter"),
   "dismiss-all": onMany("dismiss", "dismiss all failed jobs that match a filter"),
   "purge-all": onMany("purge", "permanently delete all finished jobs that match a filter"),
 };
@@ -191,7 +205,7 @@ function onMany(
     options: [
       ...["state", ...FILTER, "ids", "all"] as const,
       ...(command === "dismiss" ? ["undo"] as const : []),
-      ...(command === "retry" ? ["from-start"] as const : []),
+      ...(command === "retry" ? ["from-start", "accept-change"] as const : []),
       ...["limit", "cursor"] as const,
     ],
     meanings: FILTER_MEANINGS,
@@ -212,6 +226,7 @@ function onMany(
           ids,
           all,
           fromStart,
+          acceptChange: values["accept-change"],
           cursor,
           limit: optionalNumber("limit", limit),
         }),
@@ -242,8 +257,9 @@ function jobCard({ attempts, error, waitingFor, undos, ...fields }: Answer): str
 function jobTable({ jobs, cursor }: Answer): string {
   const waits = (jobs as Answer[]).map(waitTerms);
   const anyWaits = waits.some((terms) => terms !== "");
-  const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt }, at) =>
-    [id, state, name, queue, runAt, ...anyWaits ? [waits[at]] : []].map(String)
+  const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt, heldSince }, at) =>
+    [id, heldSince ? `${state} (held)` : state, name, queue, runAt, ...anyWaits ? [waits[at]] : []]
+      .map(String)
   );
   const header = ["ID", "STATE", "NAME", "QUEUE", "RUN AT", ...anyWaits ? ["WAITING FOR"] : []];
   return pageText(table(rows, header), cursor);
@@ -261,8 +277,13 @@ function listed(values: Values, show: Request["show"]): Request {
 }
 
 function failureTable({ jobs, cursor }: Answer): string {
-  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, error }) => {
-    return [id, name, finishedAt ?? "-", errorLine(error) || "-"].map(String);
+  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, heldSince, error }) => {
+    return [
+      id,
+      name,
+      finishedAt ?? (heldSince ? `held since ${heldSince}` : "-"),
+      errorLine(error) || "-",
+    ].map(String);
   });
   return pageText(table(rows, ["ID", "NAME", "FAILED AT", "ERROR"]), cursor);
 }

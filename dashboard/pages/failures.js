@@ -1,5 +1,5 @@
 /**
- * Failures: the inbox of failed jobs, grouped by error, and the jobs of one group.
+ * Failures: the inbox of failed and held jobs, grouped by error, and the jobs of one group.
  * @module
  */
 import { get, part, post } from "../api.js";
@@ -19,9 +19,10 @@ import {
   show,
 } from "../parts/dom.js";
 import { clock, count, fullMoment, many, moment } from "../parts/format.js";
-import { actOn, COMMANDS } from "../parts/job_actions.js";
+import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
 import { searchInput } from "../parts/job_filter.js";
 import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
+import { heldBadge, heldNote } from "../parts/job_waits.js";
 import { Ticks } from "../parts/ticks.js";
 import { code } from "../browse/code.js";
 
@@ -37,7 +38,7 @@ const VIEWS = {
   open: [
     "Open",
     "No open failures",
-    "Jobs that have used up their attempts appear here, grouped by error.",
+    "Jobs that have used up their attempts, or are held, appear here, grouped by error.",
   ],
   silenced: [
     "Silenced",
@@ -57,11 +58,12 @@ const GROUP_COLUMNS = [
   { label: "Last" },
   { label: "Actions", kind: "bare full acts" },
 ];
-const JOB_COLUMNS = [
+/** @param {string} id the group's */
+const jobColumns = (id) => [
   { label: "Job", kind: "mono bare brief" },
   { label: "Payload and error", kind: "bare full fill" },
   { label: "Attempts", kind: "num" },
-  { label: "Failed" },
+  { label: id.endsWith("~held") ? "Held" : "Failed" },
   { label: "Actions", kind: "bare full acts" },
 ];
 
@@ -141,7 +143,10 @@ export function failuresNote(page) {
     );
     const jobs = failures.reduce((sum, one) => sum + (one.silence ? 0 : one.count), unlisted);
     const there = link(queue ? `/failures?queue=${part(queue)}` : "/failures", "Open the inbox");
-    const text = `${many(jobs, "failed job")} ${jobs === 1 ? "needs" : "need"} attention`;
+    const what = failures.some((one) => one.held && !one.silence)
+      ? "failed or held job"
+      : "failed job";
+    const text = `${many(jobs, what)} ${jobs === 1 ? "needs" : "need"} attention`;
     refresh(node, jobs > 0 && el("div", { class: "note bad row" }, text, there));
   });
   return node;
@@ -175,6 +180,7 @@ function groupRow(group, after) {
   const { id, error, name, queue, location, silence } = group;
   const href = `/failures/${part(id)}`;
   const title = [
+    group.held && [heldBadge(), " "],
     el("b", {}, error?.name ?? "Failed"),
     " ",
     el("bdi", {}, error?.message.slice(0, 400)),
@@ -201,27 +207,41 @@ function groupRow(group, after) {
 }
 
 /**
+ * @param {api.FailureGroup} group
+ * @param {import("../parts/job_actions.js").Command} command
+ */
+function takes(group, command) {
+  if (group.held) return heldTakes(group, command);
+  return command === "retry" || command === (group.dismissed ? "restore" : "dismiss");
+}
+
+/**
  * The buttons for whole groups, or for those of their jobs that have the text `search`.
  * @param {api.FailureGroup[]} groups
  * @param {After} after
  * @param {{suffix?: string, search?: string}} [options]
  */
 function actions(groups, after, { suffix = "", search = "" } = {}) {
-  const [{ dismissed, error, silence }] = groups;
-  const which = groups.length > 1
-    ? `Jobs from ${groups.length} failure groups.`
-    : errorText(error).slice(0, 300);
-  /** @type {import("../parts/job_actions.js").Filter[]} */
-  const filters = groups.map(({ id }) => ({
-    failure: id,
-    state: "failed",
-    ...(search && { search }),
-  }));
+  const [{ silence }] = groups;
   /** @param {string} label @param {() => Promise<boolean>} work */
   const offer = (label, work) => button(label, () => after(work()), { needs: "write" });
-  const commands = /** @type {const} */ (["retry", dismissed ? "restore" : "dismiss"]).map((
-    command,
-  ) => offer(`${COMMANDS[command].verb}${suffix}…`, () => actOn(command, { filters, which })));
+  const commands = /** @type {const} */ (["retry", "accept", "cancel", "dismiss", "restore"]).map(
+    (command) => {
+      const able = groups.filter((group) => takes(group, command));
+      if (able.length === 0) return null;
+      const which = able.length > 1
+        ? `Jobs from ${able.length} failure groups.`
+        : errorText(able[0].error).slice(0, 300);
+      /** @type {import("../parts/job_actions.js").Filter[]} */
+      const filters = able.map(({ id, held }) => ({
+        failure: id,
+        ...(!held && { state: "failed" }),
+        ...(search && { search }),
+      }));
+      const verb = command === "accept" && suffix === "" ? "Accept" : COMMANDS[command].verb;
+      return offer(`${verb}${suffix}…`, () => actOn(command, { filters, which }));
+    },
+  );
   const quiet = () =>
     askSilence(`Silence ${many(groups.length, "error")}`, {
       text: "Jobs that fail this way raise no alert, and are listed under Silenced.",
@@ -254,7 +274,7 @@ export function failurePage(page) {
   /** @type {JobList} */
   const list = new JobList(page, {
     filter: () => ({ failure: id, ...(search && { search }) }),
-    columns: JOB_COLUMNS,
+    columns: jobColumns(id),
     cells: (job) => [
       link(`/jobs/${part(job.id)}`, job.id),
       [
@@ -262,7 +282,8 @@ export function failurePage(page) {
         excerpt(errorText(job.error), { search }),
       ],
       job.attempt,
-      moment(job.finishedAt),
+      moment(job.finishedAt ?? job.heldSince),
+      !job.heldSince &&
       button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), { needs: "write" }),
     ],
     none: () =>
@@ -293,6 +314,7 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
     el(
       "div",
       { class: "stack" },
+      group.held && heldNote(),
       el("p", { class: "note bad error-text" }, el("bdi", {}, error?.message || errorText(error))),
       facts([
         ["Jobs", count(group.count)],

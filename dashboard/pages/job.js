@@ -19,7 +19,7 @@ import {
 import { fullMoment, span } from "../parts/format.js";
 import { followOne } from "../live.js";
 import { jobCommands } from "../parts/job_commands.js";
-import { stateBadge, undoNotes, undosLeft, waitNotes } from "../parts/job_waits.js";
+import { heldNote, stateBadge, undoNotes, undosLeft, waitNotes } from "../parts/job_waits.js";
 import { logCard } from "../parts/journals.js";
 import { traceAddress } from "../settings.js";
 import { errorOf } from "../parts/job_error.js";
@@ -42,7 +42,7 @@ const PLACED = [
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
-  ...["waitingFor", "undos", "run"],
+  ...["waitingFor", "undos", "run", "heldSince"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -99,6 +99,7 @@ function draw(page, { job, body, timeline, log, code, load }) {
   show(
     body,
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`, ...blocker),
+    job.heldSince && heldNote(),
     undoNotes(job),
     waitNotes(job),
     error === null ? null : card("Error", { aside: group }, errorOf(error)),
@@ -126,7 +127,11 @@ function details(job) {
   const { backoff, base, max } = job.retry;
   const tags = job.tags.map((tag) => link(`/jobs?tag=${part(tag)}`, tag, { class: "tag" }));
   return facts([
-    ["Due", job.waitingFor.length === 0 ? when(job.runAt) : null],
+    ["Held since", when(job.heldSince)],
+    [
+      job.heldSince ? "Next try" : "Due",
+      job.heldSince || job.waitingFor.length === 0 ? when(job.runAt) : null,
+    ],
     ["Expires", when(job.expiresAt)],
     ["Created", when(job.createdAt)],
     [job.waitingFor.length === 0 ? "Started" : "Last ran", when(job.startedAt)],

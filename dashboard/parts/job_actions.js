@@ -12,7 +12,7 @@ import { count, many } from "./format.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/** @typedef {"retry" | "dismiss" | "restore" | "cancel" | "purge"} Command */
+/** @typedef {"retry" | "accept" | "dismiss" | "restore" | "cancel" | "purge"} Command */
 /** @typedef {Omit<api.JobAction, "cursor" | "limit" | "all">} Filter */
 
 /** Jobs of one request. */
@@ -29,6 +29,14 @@ export const COMMANDS = {
     states: ["failed", "cancelled"],
     means: "Each runs again, with new attempts.",
     kind: "primary",
+  },
+  accept: {
+    verb: "Accept the change for",
+    done: "Accepted the change for",
+    states: [],
+    means:
+      "The new code goes on from the stored results. A step that was renamed runs again. This can't be taken back.",
+    kind: "danger",
   },
   dismiss: {
     verb: "Dismiss",
@@ -61,13 +69,34 @@ export const COMMANDS = {
 };
 
 /**
+ * The commands that held jobs take, and what they mean for those.
+ * @type {Partial<Record<Command, string>>}
+ */
+const FOR_HELD = {
+  retry: "Each is tried now. If its code still doesn't fit, it stays held.",
+  accept: COMMANDS.accept.means,
+  cancel: "Their children are cancelled too, and their steps' undos run.",
+};
+
+/**
+ * Tells whether a held job, or a group of them, takes `command`.
+ * @param {Pick<api.Job, "error">} held
+ * @param {Command} command
+ */
+export function heldTakes({ error }, command) {
+  return command === "accept" ? error?.details?.change !== undefined : command in FOR_HELD;
+}
+
+/**
  * Asks, and applies `command` to the jobs of `filters` that take it.
  * @param {Command} command
- * @param {{filters: Filter[], which?: string}} jobs `which` says for people what the filters mean
+ * @param {{filters: Filter[], which?: string, held?: boolean}} jobs `which` says for people what the filters mean;
+ *   `held`: all are held jobs
  * @returns {Promise<boolean>} whether anything was tried
  */
-export async function actOn(command, { filters, which }) {
-  const { verb, means, kind, states } = COMMANDS[command];
+export async function actOn(command, { filters, which, held = filters.every(isOfHeld) }) {
+  const { verb, kind, states } = COMMANDS[command];
+  const means = held && FOR_HELD[command] || COMMANDS[command].means;
   const { promise: agreed, resolve } = Promise.withResolvers();
   const status = el("p", { role: "status" }, "Counting…");
   const away = button("Close", () => dialog.close(), { autofocus: true });
@@ -79,7 +108,9 @@ export async function actOn(command, { filters, which }) {
     el("div", { class: "row end" }, away, go),
   );
   dialog.addEventListener("close", () => resolve(false));
-  const parts = filters.flatMap((filter) => byState(filter, states))
+  const parts = filters.flatMap((filter) =>
+    isOfHeld(filter) && command in FOR_HELD ? [filter] : byState(filter, states)
+  )
     .map((filter) => ({ filter, left: 0 }));
   /** @type {string | undefined} */
   let at;
@@ -101,7 +132,12 @@ export async function actOn(command, { filters, which }) {
     dialog.children[0].textContent = dialog.ariaLabel = total === 0
       ? `Nothing to ${verb.toLowerCase()}`
       : `${verb} ${many(total, "job")}?`;
-    show(status, total === 0 ? `None of these jobs is ${states.join(" or ")}.` : means);
+    show(
+      status,
+      total === 0
+        ? `None of these jobs is ${held && command in FOR_HELD ? "held" : states.join(" or ")}.`
+        : means,
+    );
     if (total === 1) show(go, `${verb} it`);
     go.disabled = total === 0;
     if (kind !== "danger") go.focus();
@@ -113,11 +149,16 @@ export async function actOn(command, { filters, which }) {
   away.textContent = "Stop";
   away.focus();
   // Jobs that are not over change their states, and could slip from one part to another.
-  const agreedTo = command === "cancel"
+  const agreedTo = command === "cancel" && !held
     ? filters.map((filter) => ({ filter, left: total }))
     : parts;
   await apply(command, { parts: agreedTo, total, at, status, dialog });
   return true;
+}
+
+/** @param {Filter} filter */
+function isOfHeld({ failure }) {
+  return failure?.endsWith("~held") === true;
 }
 
 /**
@@ -158,9 +199,14 @@ async function* pages(filter, ask, dialog) {
 async function* steps(command, { filter, left, at }, dialog) {
   // Without a state, jobs that are over match too, and would use up the limit.
   const bounds = () =>
-    filter.ids ? {} : { to: at, limit: filter.state ? Math.min(left, STEP) : STEP };
+    filter.ids
+      ? {}
+      : { to: at, limit: filter.state || isOfHeld(filter) ? Math.min(left, STEP) : STEP };
   /** @param {api.JobAction} body */
-  const ask = (body) => post(`/jobs/${command}`, { ...body, ...bounds() });
+  const ask = (body) =>
+    command === "accept"
+      ? post("/jobs/retry", { ...body, ...bounds(), acceptChange: true })
+      : post(`/jobs/${command}`, { ...body, ...bounds() });
   for await (const { done } of pages(filter, ask, dialog)) {
     yield done;
     if ((left -= done) <= 0) return;

@@ -10,7 +10,7 @@ import { editAndRunAgain } from "../forms/run_again.js";
 import { payloadField } from "../forms/payload_field.js";
 import { ask } from "./dialogs.js";
 import { act, button, editorLink, toast } from "./dom.js";
-import { COMMANDS } from "./job_actions.js";
+import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
 import { sendSignal } from "./job_waits.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -56,6 +56,29 @@ export function jobCommands(job, load) {
   /** @param {api.OpenWait["kind"]} kind */
   const awaits = (kind) => job.waitingFor.some((wait) => wait.kind === kind);
   const signal = () => sendSignal(job, load);
+  if (job.heldSince) {
+    const jobs = {
+      filters: [{ ids: [job.id] }],
+      which: `Changed: ${job.error?.details?.change}`,
+      held: true,
+    };
+    return [
+      on(
+        WAITING,
+        "Retry now",
+        () => act(() => post(`${path}/retry`), "The job is tried now", load),
+      ),
+      on(
+        heldTakes(job, "accept") ? WAITING : [],
+        "Accept the change…",
+        () => actOn("accept", jobs).then(load),
+        "",
+      ),
+      on(WAITING, "Change…", () => change(job, load), ""),
+      on(WAITING, "Send a signal…", signal, ""),
+      on(WAITING, "Cancel…", () => cancel(job, load), "danger"),
+    ];
+  }
   return [
     on(awaits("signal") ? [...WAITING, "running"] : [], "Send a signal…", signal),
     on(
@@ -88,11 +111,15 @@ export function jobCommands(job, load) {
  * @param {api.Job} job
  * @param {() => unknown} load
  */
-async function cancel({ id, name, state }, load) {
+async function cancel({ id, name, state, heldSince }, load) {
   const agreed = await ask("Cancel this job?", {
     text: `${name} ${id} ${
       state === "running" ? "is running: its attempt is stopped." : "will not run."
-    } It can be retried later.`,
+    } ${
+      heldSince
+        ? "Its children are cancelled too, and its steps' undos run."
+        : "It can be retried later."
+    }`,
     confirm: "Cancel the job",
     kind: "danger",
   });

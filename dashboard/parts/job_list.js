@@ -10,7 +10,7 @@ import { editAndRunAgain } from "../forms/run_again.js";
 import { listen } from "../live.js";
 import { button, el, empty, failure, keepingFocus, loading, show } from "./dom.js";
 import { clock, count, many } from "./format.js";
-import { actOn, COMMANDS } from "./job_actions.js";
+import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
 import { Ticks } from "./ticks.js";
 import { downloadButton } from "../browse/download.js";
 import { Previews } from "../browse/previews.js";
@@ -101,12 +101,13 @@ export class JobList {
     const ticked = this.#jobs.filter(({ id }) => ids.includes(id));
     const buttons = /** @type {Command[]} */ (Object.keys(COMMANDS)).map((command) => {
       const { verb, states, kind } = COMMANDS[command];
-      const able = ticked.filter(({ state, failure }) =>
-        states.includes(state) &&
-        command !== (failure?.endsWith("~dismissed") ? "dismiss" : "restore")
+      const able = ticked.filter(({ state, failure, heldSince, error }) =>
+        heldSince ? heldTakes({ error }, command) : states.includes(state) &&
+          command !== (failure?.endsWith("~dismissed") ? "dismiss" : "restore")
       );
+      const held = able.every(({ heldSince }) => heldSince);
       const act = () =>
-        this.after(actOn(command, { filters: [{ ids: able.map(({ id }) => id) }] }));
+        this.after(actOn(command, { filters: [{ ids: able.map(({ id }) => id) }], held }));
       return able.length > 0 &&
         button(`${verb} ${able.length}…`, act, { kind: kind === "danger" ? kind : "" });
     });
@@ -176,7 +177,9 @@ export class JobList {
     if (Object.keys(others).some((name) => !["state", "queue", "failure"].includes(name))) return;
     if (!["any", "nothing"].includes(waitingFor)) return;
     const counted = await get("/jobs/matches", filter, this.page.signal).catch(() => null);
-    if (counted !== null && counted.total > 0) told.append(` · ${count(counted.total)} in total`);
+    if (counted?.cursor === null && counted.total > 0) {
+      told.append(` · ${count(counted.total)} in total`);
+    }
   }
 }
 

@@ -22,9 +22,25 @@ export function isWaiting({ state, waitingFor }) {
   return state === "scheduled" && waitingFor.length > 0;
 }
 
-/** @param {Pick<api.Job, "state" | "waitingFor">} job */
+/** @param {Pick<api.Job, "state" | "waitingFor" | "heldSince">} job */
 export function stateBadge(job) {
+  if (job.heldSince) return heldBadge();
   return badge(isWaiting(job) ? "waiting" : job.state);
+}
+
+export function heldBadge() {
+  return badge("held", "retrying");
+}
+
+/** What it means that a job is held. */
+export function heldNote() {
+  return el(
+    "p",
+    { class: "note" },
+    el("b", {}, "Held: "),
+    "the handler's code doesn't fit the stored history. Nothing was undone, and signals are kept. " +
+      "A held job goes on by itself within 5 minutes of a rollback or a fix.",
+  );
 }
 
 /**

@@ -62,8 +62,11 @@ export const MUTATIONS: RestFields = {
   submitJobs: { request: ({ jobs }) => post("/jobs", jobs) },
   cancelJob: { request: ({ id }) => remove(one("job", id)) },
   retryJob: {
-    request: ({ id, payload, fromStart }) => {
-      const edit = { ...(payload !== undefined && { payload }), ...given({ fromStart }) };
+    request: ({ id, payload, fromStart, acceptChange }) => {
+      const edit = {
+        ...(payload !== undefined && { payload }),
+        ...given({ fromStart, acceptChange }),
+      };
       return post(`${one("job", id)}/retry`, Object.keys(edit).length === 0 ? undefined : edit);
     },
   },

@@ -204,8 +204,8 @@ const ROOTS = /* GraphQL */ `
     "An invalid job is rejected without affecting the others."
     submitJobs(jobs: [JobInput!]!): BulkSubmission
     cancelJob(id: ID!): Job
-    "fromStart discards saved steps and checkpoints, and also reruns a completed job."
-    retryJob(id: ID!, payload: JSON, fromStart: Boolean): Job
+    "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code."
+    retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean): Job
     runJob(id: ID!): Job
     "Updates a waiting job."
     updateJob(id: ID!, changes: JobUpdateInput!): Job
@@ -213,7 +213,7 @@ const ROOTS = /* GraphQL */ `
     purgeJob(id: ID!): ID
     cancelJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
     retryJobs(
-      filter: JobFilter all: Boolean fromStart: Boolean limit: Int cursor: String
+      filter: JobFilter all: Boolean fromStart: Boolean limit: Int cursor: String acceptChange: Boolean
     ): BulkAction
     purgeJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
     dismissJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction

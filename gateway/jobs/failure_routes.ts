@@ -4,7 +4,12 @@
  * Not here: a group's jobs, and what can be done with them: `failure` is a condition of job filters (job_list_routes.ts).
  * @module
  */
-import { isDismissed, locationOf, queueOfFailure } from "../../actors/job/failure/group.ts";
+import {
+  isDismissed,
+  isHeldGroup,
+  locationOf,
+  queueOfFailure,
+} from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { AlertSettingsService } from "../../services/alerts/settings_service.ts";
@@ -37,6 +42,9 @@ const groupSchema = z.strictObject({
     description: "Where the handler threw the error, as `file:line`.",
   }),
   dismissed: z.boolean(),
+  held: z.boolean().meta({
+    description: "Its jobs have not failed: they are held until their code fits their history.",
+  }),
   silence: alertResponseSchema.shape.silence,
 }).meta({ id: "FailureGroup" });
 
@@ -67,7 +75,7 @@ export function failureRoutes(settings: AlertSettingsService, clock: Clock): Rou
       access: { scope: "read", over: "queues" },
       id: "listFailures",
       tag: "jobs",
-      summary: "List failed jobs grouped by error, the latest first",
+      summary: "List failed and held jobs grouped by error, the latest first",
       query: listQuery,
       responses: { 200: { description: "The groups", schema: failuresResponseSchema } },
       handle: async ({ query: { queue, dismissed = false, limit = GROUPS_DEFAULT } }, { jobs }) => {
@@ -139,6 +147,7 @@ function groupView(
     lastAt: iso(lastAtMs),
     location: locationOf(group.error),
     dismissed: isDismissed(group.id),
+    held: isHeldGroup(group.id),
     silence: silence === undefined ? null : { until: iso(silence.untilMs), note: silence.note },
   };
 }

@@ -8,7 +8,7 @@ import type { JobFilter } from "../../services/jobs/requests.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
 import { given } from "../schemas/validate.ts";
-import { fromStart } from "./job_request.ts";
+import { acceptChange, fromStart } from "./job_request.ts";
 import {
   instant,
   jobId,
@@ -118,7 +118,7 @@ export const jobActionSchema = z.strictObject(actionShape).superRefine(checkAll)
   .meta({ id: "JobAction" });
 
 /** The body of `POST /jobs/retry`. */
-export const jobRetryActionSchema = z.strictObject({ ...actionShape, fromStart })
+export const jobRetryActionSchema = z.strictObject({ ...actionShape, fromStart, acceptChange })
   .superRefine(checkAll).meta({ id: "JobRetryAction" });
 
 /** The query of `GET /job/{id}/logs`. */

@@ -211,9 +211,15 @@ function actionRoute(command: keyof typeof ACTIONS): Route {
           scope: "read",
         });
       }
-      const { cursor: sealed, limit = ACTION_LIMIT_MAX, fromStart = false } = body;
+      const { cursor: sealed, limit = ACTION_LIMIT_MAX, fromStart = false, acceptChange = false } =
+        body;
       const filter: JobFilter = jobFilter(body);
-      const terms = JSON.stringify([filter, command, ...(fromStart ? ["from start"] : [])]);
+      const terms = JSON.stringify([
+        filter,
+        command,
+        ...(fromStart ? ["from start"] : []),
+        ...(acceptChange ? ["accept change"] : []),
+      ]);
       const cursor = sealed === undefined ? null : openCursor(sealed, terms);
       if (cursor === undefined) return BAD_CURSOR;
       // What is searched for is a part of payloads, which stay out of the log.
@@ -224,6 +230,7 @@ function actionRoute(command: keyof typeof ACTIONS): Route {
         limit,
         ...(body.ids !== undefined && { ids: body.ids }),
         ...(fromStart && { fromStart }),
+        ...(acceptChange && { acceptChange }),
         ...(cursor !== null && { cursor }),
       });
       noteForAudit(raw, { matched: done.matched, done: done.done, ids: first });

@@ -271,8 +271,18 @@ export const fromStart = z.boolean().optional().meta({
   description: "Discards saved steps and the checkpoint. Required to rerun a completed job.",
 });
 
+/** The field of a retry that accepts a held job's change. */
+export const acceptChange = z.boolean().optional().meta({
+  description:
+    "Lets a held job go on with its new code, despite the change in `error.details.change`.",
+});
+
 /** The body of `POST /job/{id}/retry`, which may do without one. */
-export const retryRequestSchema = z.strictObject({ payload: jobShape.payload, fromStart })
+export const retryRequestSchema = z.strictObject({
+  payload: jobShape.payload,
+  fromStart,
+  acceptChange,
+})
   .meta({ id: "JobRetryRequest" });
 
 /** A spec, or why there can be none: its payload is too large. */

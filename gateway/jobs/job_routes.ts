@@ -91,11 +91,11 @@ function retryRoute(clock: Clock): Route {
     access: WRITE,
     id: "retryJob",
     tag: "jobs",
-    summary: "Run a finished job again",
+    summary: "Run a finished or held job again",
     description:
       "A payload in the body replaces the job's payload, and the old one is recorded in its " +
       "log. Completed steps and the checkpoint are kept unless fromStart is true. A completed " +
-      "job can only be rerun with fromStart.",
+      "job can only be rerun with fromStart. A held job is tried at once, and takes only acceptChange.",
     params: jobParams,
     body: { schema: retryRequestSchema, optional: true },
     responses: DONE,
@@ -109,9 +109,9 @@ function retryRoute(clock: Clock): Route {
 }
 
 function retryOptions(
-  { payload, fromStart = false }: z.output<typeof retryRequestSchema>,
+  { payload, fromStart = false, acceptChange = false }: z.output<typeof retryRequestSchema>,
 ): RetryOptions | Problem {
-  const terms = fromStart ? { fromStart } : {};
+  const terms = { ...(fromStart && { fromStart }), ...(acceptChange && { acceptChange }) };
   if (payload === undefined) return terms;
   const text = payloadText(payload);
   return typeof text === "string" ? { ...terms, payload: text } : invalid(text.errors, "too-large");

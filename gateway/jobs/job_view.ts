@@ -10,6 +10,7 @@
  */
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf } from "../../actors/job/failure/group.ts";
+import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
@@ -61,7 +62,8 @@ const attempt = z.strictObject({
   outcome: z.enum(["ok", "error", "timeout", "lost", "cancelled", "interrupted"]).meta({
     description: "An interrupted attempt is repeated with the same number. So is an attempt that " +
       "postponed the job; its error is named Postponed. While a handler waits, the last attempt is " +
-      "an interrupted one whose error is named Waiting. After it has continued as new, that name is Continued.",
+      "an interrupted one whose error is named Waiting. After it has continued as new, that name is Continued. " +
+      "The latest try of a held job is an interrupted one with a ReplayMismatchError.",
   }),
   error: errorReport.nullable(),
 }).meta({ id: "Attempt" });
@@ -119,7 +121,12 @@ export const jobResponseSchema = z.strictObject({
   result: z.unknown(),
   checkpoint: z.unknown(),
   error: errorReport.nullable(),
-  failure: z.string().nullable().meta({ description: "The failure group of a failed job." }),
+  failure: z.string().nullable().meta({
+    description: "The failure group of a failed or held job.",
+  }),
+  heldSince: moment.nullable().meta({
+    description: "Set while the job is held, because its code doesn't fit its history.",
+  }),
   progress: z.number().nullable(),
   createdAt: moment,
   runAt: moment.meta({
@@ -242,6 +249,7 @@ function remainder(record: JobRecord) {
   return {
     error: job.error,
     failure: failureOf(job),
+    heldSince: isoOrNull(heldSinceMs(job)),
     progress: job.progress,
     createdAt: iso(job.createdAtMs),
     runAt: iso(isUntimed(job) ? job.startedAtMs ?? job.createdAtMs : job.runAtMs),

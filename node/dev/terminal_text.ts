@@ -2,6 +2,7 @@
  * TerminalText: the output of `orrery dev`: lines of the node's log, and the progress of jobs.
  * @module
  */
+import { isHeld } from "../../actors/job/failure/hold.ts";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { CONTINUED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
@@ -88,6 +89,9 @@ export function jobTexts(job: JobState, sinceMs: number, paint: Paint): string[]
     );
     const more = waits.length > WAITS_SHOWN_MAX ? ", …" : "";
     return [...texts, `waits for ${waits.slice(0, WAITS_SHOWN_MAX).join(", ")}${more}`];
+  }
+  if (isHeld(job) && failed.length > 0) {
+    return [...texts, `${paint("red", "held")}, and tried again at ${timeText(job.runAtMs)}`];
   }
   switch (job.state) {
     case "completed":

@@ -27,6 +27,8 @@ import { TestExecutor } from "./test_executor.ts";
 
 /** Options besides the handlers. */
 export interface TestParts {
+  /** A replay's mismatch holds its job, as on a real node; absent: it fails it. */
+  readonly holdsJobs?: boolean;
   readonly handlers: readonly JobDefinition<never>[];
   readonly middleware?: readonly Middleware[];
   readonly strict?: boolean;
@@ -73,7 +75,16 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   const store = parts.store ??
     new MemoryStore({ wallMs: () => clock.monotonicMs() }, { shards: SHARDS });
   const memory = new MemoryBudget(clock, config.node.memoryBudgetMiB * 2 ** 20);
-  const node = assemble({ config, clock, log, store, memory, shards: SHARDS, boot: BOOT });
+  const node = assemble({
+    config,
+    clock,
+    log,
+    store,
+    memory,
+    shards: SHARDS,
+    boot: BOOT,
+    failsOnMismatch: !parts.holdsJobs,
+  });
   const { system, slots, attempts, alerts, submissions, declarations } = node;
   const executor = new TestExecutor({
     clock,

@@ -214,9 +214,13 @@ class Jobs implements JobService {
   }
 
   bulk(request: BulkRequest): Promise<BulkResult> {
-    const { command, fromStart = false } = request;
+    const { command, fromStart = false, acceptChange = false } = request;
     const asked = askedBy(request);
-    const terms = { ...(fromStart && { fromStart }), ...asked };
+    const terms = {
+      ...(fromStart && { fromStart }),
+      ...(acceptChange && { acceptChange }),
+      ...asked,
+    };
     return applyToAll(
       this.#system,
       request,

@@ -61,10 +61,12 @@ export interface RetryOptions extends RequestedBy {
   readonly payload?: string;
   /** Keep no step and no checkpoint; completed jobs too. */
   readonly fromStart?: boolean;
+  /** A held job goes on despite the change that its error names. */
+  readonly acceptChange?: boolean;
 }
 
 /** A command on all jobs of a filter. */
-export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart"> {
+export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart" | "acceptChange"> {
   readonly filter: JobFilter;
   /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
   readonly ids?: readonly string[];

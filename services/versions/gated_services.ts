@@ -91,6 +91,7 @@ export function withVersionGate(
         return requireUsed(deps, isUsed).then(() => submitOne(jobs, submission));
       }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
       command: async (id, command, terms) => {
+        if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
         if (terms?.fromStart) await requireFeature(deps, "from-start");
         return await jobs.command(id, command, terms);
       },
@@ -103,6 +104,7 @@ export function withVersionGate(
         return await jobs.signal(id, signal);
       },
       bulk: async (request) => {
+        if (request.acceptChange) await requireFeature(deps, "workflows-3");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
         return await jobs.bulk(request);

@@ -82,6 +82,8 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     [/perKey.ordered/, jobs.setQueue({ name: "q", perKey: { ordered: true } } as never)],
     [/queue-one/, submitOne(jobs, { spec: jobOf(), naming: { kind: "gated", gate } })],
     [/from the start/, jobs.command("a", "retry", { fromStart: true })],
+    [/accepted change/, jobs.command("a", "retry", { acceptChange: true })],
+    [/accepted change/, jobs.bulk({ command: "retry", filter: {}, limit: 1, acceptChange: true })],
     [/purging/, jobs.purge("a")],
     [/purging/, jobs.bulk({ command: "purge", filter: {}, limit: 1 })],
   ] as const;

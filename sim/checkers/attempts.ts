@@ -5,6 +5,7 @@
  * have ended, the states that may follow and the counters that grow.
  * @module
  */
+import { isMismatch } from "../../actors/job/failure/hold.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import {
@@ -146,6 +147,9 @@ function consequenceOf(end: End, job: JobState): Consequence {
         1,
       );
     case "error": {
+      if (isMismatch(end.error) && !cancelling) {
+        return { states: ["retrying"], counted: 0, lost: "reset" };
+      }
       const failure = { errorName: end.error.name, retryable: end.retryable };
       return as(mayRetry(job, failure) ? "retrying" : "failed", 1);
     }

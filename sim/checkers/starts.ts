@@ -2,6 +2,7 @@
  * Starts: a job starts in time, and after its start was committed.
  * @module
  */
+import { isHeld } from "../../actors/job/failure/hold.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { SimEvent } from "../record/events.ts";
 import type { Ledger } from "../record/ledger.ts";
@@ -142,8 +143,10 @@ export const backoff: Checker = {
       const failures = job.counted - (job.maxAttempts - retry.attempts);
       const growth = retry.backoff === "fixed" ? 1 : retry.factor ** (failures - 1);
       const nominalMs = Math.min(retry.baseMs * growth, retry.maxMs);
-      const leastMs = askedMs ?? nominalMs * (1 - retry.jitter) - 1;
-      const mostMs = askedMs ?? Math.min(nominalMs * (1 + retry.jitter), retry.maxMs) + 1;
+      const [leastMs, mostMs] = isHeld(job) ? [5_000, 300_000] : [
+        askedMs ?? nominalMs * (1 - retry.jitter) - 1,
+        askedMs ?? Math.min(nominalMs * (1 + retry.jitter), retry.maxMs) + 1,
+      ];
       if (delayMs < leastMs || delayMs > mostMs) {
         fail(id, `${delayMs} ms until the next attempt, not ${leastMs} to ${mostMs}`);
       }

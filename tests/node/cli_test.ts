@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { COMMANDS } from "../../cli/commands.ts";
 import { type CliOutcome, runCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
+import { holdJobs } from "../support/held_jobs.ts";
 import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 import { LONG } from "../support/test_length.ts";
 
@@ -25,7 +26,7 @@ async function done(context: SuiteContext, ...args: string[]): Promise<string> {
 }
 
 nodeSuite("the command line", {
-  handlers: ["greet", "talkative", "flaky"],
+  handlers: ["greet", "talkative", "flaky", "changing"],
   config: { handlers: { dir: "handlers" } },
 }, {
   "submits jobs and shows them": async (context) => {
@@ -241,6 +242,22 @@ nodeSuite("the command line", {
         ...["dismiss bad", "dismiss-all --queue cards --undo", `failure retry ${group}`],
       ]
     ) assert.match(await run(line), /1 done/, line);
+  },
+
+  "shows held jobs, accepts their change and cancels them": async (context) => {
+    const run = (line: string) => done(context, ...line.split(" "));
+    const group = await holdJobs(context.client, ["h1", "h2", "h3"]);
+    assert.match(await run("failures --queue deploys"), /~held +3 .*\(held\) ReplayMismatchError/);
+    assert.match(await run(`failed --failure ${group}`), /^h1 +changing +held since/m);
+    assert.match(await run("list --queue deploys"), /^h1 +retrying \(held\)/m);
+    for (
+      const [at, line] of ["retry h1", "retry-all --ids h2", `failure retry ${group}`].entries()
+    ) {
+      await run(`${line} --accept-change`);
+      assert.match(await run(`watch h${at + 1}`), /completed/);
+    }
+    await holdJobs(context.client, ["h4"]);
+    assert.match(await run(`failure cancel ${group}`), /1 done/);
   },
 
   "keeps rules and channels of alerts": async (context) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { getIntrospectionQuery } from "../../gateway/graphql/deps.ts";
+import { holdJobs } from "../support/held_jobs.ts";
 import { nodeSuite } from "../support/suite.ts";
 
 async function post(url: string, query: string, accept = "application/json"): Promise<Response> {
@@ -10,7 +11,17 @@ async function post(url: string, query: string, accept = "application/json"): Pr
   });
 }
 
-nodeSuite("GraphQL", { handlers: ["greet"] }, {
+nodeSuite("GraphQL", { handlers: ["greet", "changing"] }, {
+  "accepts the change of held jobs": async ({ node, client }) => {
+    await holdJobs(client, ["h1", "h2"]);
+    const accept = `mutation { retryJob(id: "h1", acceptChange: true) { id }
+      retryJobs(filter: { ids: ["h2"] }, acceptChange: true) { done } }`;
+    assert.equal((await (await post(node().url, accept)).json()).errors, undefined);
+    for (const id of ["h1", "h2"]) {
+      assert.match(JSON.stringify((await client.request(`/job/${id}/logs`)).body), /was accepted/);
+    }
+  },
+
   "submits, follows and reads a job": async ({ node }) => {
     const { url } = node();
     const submit = `mutation { submitJob(job: { id: "g1", name: "greet", payload: { to: "Ada" },

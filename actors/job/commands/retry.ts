@@ -8,11 +8,14 @@
  * Intuition: repeating a retry whose answer was lost must not run a job twice that has completed meanwhile, so a
  * completed one runs again only on an explicit request. That is another run: it has its own steps and another
  * idempotency key, or receivers would take it for a repetition.
+ * Not here: held jobs (retry_held.ts).
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { undismissed } from "../failure/dismiss.ts";
-import type { JobMessage } from "../messages.ts";
+import { isHeld } from "../failure/hold.ts";
+import type { RetryWish } from "../messages.ts";
+import { retryHeld } from "./retry_held.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
@@ -20,10 +23,9 @@ import { unsuspected } from "../suspicion.ts";
 import { isUndoing, NO_WAITS } from "../waits/state.ts";
 import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 
-type Wish = Omit<Extract<JobMessage, { readonly kind: "retry" }>, "kind">;
-
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
-export function retry(job: JobState, context: ReducerContext, wish: Wish = {}): JobStep {
+export function retry(job: JobState, context: ReducerContext, wish: RetryWish = {}): JobStep {
+  if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
   const { parents, payload = job.spec.payload, fromStart = false } = wish;
   const isOver = job.state === "failed" || job.state === "cancelled";
   if (!isOver && !(fromStart && job.state === "completed")) {

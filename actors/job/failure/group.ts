@@ -1,18 +1,21 @@
 /**
- * Failure groups: which failed jobs have the same error.
+ * Failure groups: which failed or held jobs have the same error.
  *
  * Intuition: those of one queue and handler whose errors read the same, once ids, numbers and quoted values are left
  * out; HTTP statuses and exit codes count. The stack doesn't count, because its lines move with every release. A group is a label of its jobs and nothing
- * else, so it always agrees with them (store.S6). Dismissed jobs form a group of their own.
+ * else, so it always agrees with them (store.S6). Dismissed jobs form a group of their own, and so do held ones,
+ * for each change: whoever accepts a group's change accepts no other.
  * @module
  */
 import { fingerprint } from "../../alert/ids.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import type { JobState } from "../state.ts";
+import { changeOf, heldSinceMs, isHeld } from "./hold.ts";
 
-/** The form of a group's id: `QUEUE~HASH`, or `QUEUE~HASH~dismissed`. */
-export const FAILURE_ID = /^[^~]{1,200}~[a-z0-9]{10}(~dismissed)?$/;
+/** The form of a group's id: `QUEUE~HASH`, `QUEUE~HASH~dismissed` or `QUEUE~HASH~held`. */
+export const FAILURE_ID = /^[^~]{1,200}~[a-z0-9]{10}(~dismissed|~held)?$/;
 const DISMISSED = "~dismissed";
+const HELD = "~held";
 /** Characters at the start of a message that count. */
 const MESSAGE_CHARS = 300;
 
@@ -23,11 +26,26 @@ const TELLING =
 const VALUE = /"[^"]*"|(?<!\w)'[^']*'|\{.*|[\w.:+-]*[\d@/][\w.:+@/?&=%~-]*/;
 const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi");
 
-/** The id of the job's group; null unless it is failed. */
-export function failureOf({ state, spec, error, dismissed }: JobState): string | null {
-  if (state !== "failed") return null;
-  const hash = fingerprint(JSON.stringify([spec.name, essenceOf(error), essenceOf(error?.cause)]));
-  return `${spec.queue}~${hash.slice(-10)}${dismissed ? DISMISSED : ""}`;
+/** The id of the job's group; null unless it is failed or held. */
+export function failureOf(job: JobState): string | null {
+  if (isHeld(job)) return groupId(job, changeOf(job)) + HELD;
+  if (job.state !== "failed") return null;
+  return groupId(job, essenceOf(job.error?.cause)) + (job.dismissed ? DISMISSED : "");
+}
+
+function groupId({ spec, error }: JobState, reason: unknown): string {
+  const hash = fingerprint(JSON.stringify([spec.name, essenceOf(error), reason]));
+  return `${spec.queue}~${hash.slice(-10)}`;
+}
+
+/** When a job of a group failed, or was first held. */
+export function failedAtMs(job: JobState): number {
+  return job.finishedAtMs ?? heldSinceMs(job) ?? job.createdAtMs;
+}
+
+/** Tells whether a group is one of held jobs. */
+export function isHeldGroup(id: string): boolean {
+  return id.endsWith(HELD);
 }
 
 /** The queue of a group's jobs. */

@@ -10,7 +10,7 @@ import {
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
-import { failureOf } from "../failure/group.ts";
+import { failedAtMs, failureOf, isHeldGroup } from "../failure/group.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
@@ -29,6 +29,9 @@ export const HANDLER_LANE_LABELS = "#handler=";
 /** The prefix of {@link label.supervisor}. */
 export const SUPERVISOR_LABELS = "#supervisor=";
 
+/** The prefix of {@link label.failure} for held jobs. The other groups must add up to the tallies of failed jobs. */
+export const HELD_LABELS = "#held=";
+
 /** The labels of jobs; values may be any text. */
 export const label = {
   state: (state: JobStateName): string => `state=${state}`,
@@ -41,7 +44,7 @@ export const label = {
   handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
   /** Counts the attempts of remote workers for which a node holds permits. */
   supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
-  failure: (id: string) => `#failure=${id}` as const,
+  failure: (id: string) => `${isHeldGroup(id) ? HELD_LABELS : "#failure="}${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
   failedAt: (id: string) => `#failed=${id}@` as const,
 } as const;
@@ -256,7 +259,7 @@ function expireAtMs(job: JobState): number | null {
   return finishedAtMs + (state === "completed" ? completedMs : failedMs);
 }
 
-/** The failure group that a job is stored in; undefined: none. */
+/** The failure group that a failed job is stored in; undefined: none. */
 export function failureIn({ labels }: Indexing): string | undefined {
   const prefix = label.failure("");
   return labels.find((one) => one.startsWith(prefix))?.slice(prefix.length);
@@ -271,7 +274,7 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {
-    const second = String(Math.floor((job.finishedAtMs ?? 0) / 1_000)).padStart(10, "0");
+    const second = String(Math.floor(failedAtMs(job) / 1_000)).padStart(10, "0");
     labels.push(label.failure(failure), label.failedAt(failure) + second);
   }
   return labels;

@@ -256,8 +256,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Run a finished job again
-         * @description A payload in the body replaces the job's payload, and the old one is recorded in its log. Completed steps and the checkpoint are kept unless fromStart is true. A completed job can only be rerun with fromStart.
+         * Run a finished or held job again
+         * @description A payload in the body replaces the job's payload, and the old one is recorded in its log. Completed steps and the checkpoint are kept unless fromStart is true. A completed job can only be rerun with fromStart. A held job is tried at once, and takes only acceptChange.
          */
         readonly post: operations["retryJob"];
         readonly delete?: never;
@@ -824,7 +824,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** List failed jobs grouped by error, the latest first */
+        /** List failed and held jobs grouped by error, the latest first */
         readonly get: operations["listFailures"];
         readonly put?: never;
         readonly post?: never;
@@ -1705,8 +1705,10 @@ export interface components {
             readonly result: unknown;
             readonly checkpoint: unknown;
             readonly error: components["schemas"]["ErrorReport"] | null;
-            /** @description The failure group of a failed job. */
+            /** @description The failure group of a failed or held job. */
             readonly failure: string | null;
+            /** @description Set while the job is held, because its code doesn't fit its history. */
+            readonly heldSince: string | null;
             readonly progress: number | null;
             /** Format: date-time */
             readonly createdAt: string;
@@ -1823,7 +1825,7 @@ export interface components {
             /** Format: date-time */
             readonly finishedAt: string;
             /**
-             * @description An interrupted attempt is repeated with the same number. So is an attempt that postponed the job; its error is named Postponed. While a handler waits, the last attempt is an interrupted one whose error is named Waiting. After it has continued as new, that name is Continued.
+             * @description An interrupted attempt is repeated with the same number. So is an attempt that postponed the job; its error is named Postponed. While a handler waits, the last attempt is an interrupted one whose error is named Waiting. After it has continued as new, that name is Continued. The latest try of a held job is an interrupted one with a ReplayMismatchError.
              * @enum {string}
              */
             readonly outcome: "ok" | "error" | "timeout" | "lost" | "cancelled" | "interrupted";
@@ -2409,6 +2411,8 @@ export interface components {
             readonly cursor?: string;
             /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
+            /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
+            readonly acceptChange?: boolean;
         };
         readonly JobAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -2442,6 +2446,8 @@ export interface components {
             readonly payload?: unknown;
             /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
+            /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
+            readonly acceptChange?: boolean;
         };
         readonly JobLog: {
             readonly lines: readonly {
@@ -3196,6 +3202,8 @@ export interface components {
             /** @description Where the handler threw the error, as `file:line`. */
             readonly location: string | null;
             readonly dismissed: boolean;
+            /** @description Its jobs have not failed: they are held until their code fits their history. */
+            readonly held: boolean;
             readonly silence: {
                 /** Format: date-time */
                 readonly until: string;
@@ -3859,6 +3867,8 @@ export interface components {
                         readonly restored: true;
                     }[];
                     readonly inner?: readonly (readonly (string | number)[])[];
+                    /** @constant */
+                    readonly nested?: true;
                     readonly try?: number;
                     readonly error?: components["schemas"]["ErrorReport"];
                     /** @constant */
@@ -3882,6 +3892,13 @@ export interface components {
                     }[];
                     readonly resumeAt?: number;
                     readonly emptyBelow?: number;
+                    readonly cursors?: readonly {
+                        readonly name: string;
+                        readonly turn: number;
+                        /** @description JSON text. */
+                        readonly value: string;
+                    }[];
+                    readonly accepted?: readonly string[];
                     readonly signals: number;
                 };
                 /** @description JSON text. */
@@ -4004,6 +4021,7 @@ export interface components {
                 string,
                 number
             ])[];
+            readonly nested?: boolean;
             readonly position?: number;
             readonly try?: number;
             readonly error?: components["schemas"]["WorkerError"];
@@ -4022,13 +4040,21 @@ export interface components {
         } | {
             readonly token: string;
             /** @constant */
+            readonly kind: "cursor";
+            readonly seq?: number;
+            readonly name: string;
+            readonly turn: number;
+            readonly value: string;
+        } | {
+            readonly token: string;
+            /** @constant */
             readonly kind: "wait";
             readonly seq?: number;
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
-            /** @constant */
-            readonly revision?: 2;
+            /** @enum {number} */
+            readonly revision?: 2 | 3;
         } | {
             readonly token: string;
             /** @constant */
@@ -4055,8 +4081,8 @@ export interface components {
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
-            /** @constant */
-            readonly revision?: 2;
+            /** @enum {number} */
+            readonly revision?: 2 | 3;
         } | {
             readonly token: string;
             /** @constant */
@@ -4172,6 +4198,7 @@ export interface components {
             readonly request: string;
             readonly payload: string;
             readonly detached?: boolean;
+            readonly undo?: string;
         } | {
             /** @constant */
             readonly kind: "each";

@@ -48,7 +48,8 @@ export class MatchingJobs {
   }
 
   async *#matches(by?: "waitingFor"): AsyncGenerator<JobMatches> {
-    const { all: _, ...filter } = this.filter;
+    const { all: _all, fromStart: _fromStart, acceptChange: _acceptChange, ...filter } =
+      this.filter;
     for (let query = filter;;) {
       const { body } = await this.requester.send<JobMatches>({
         path: withQuery("/jobs/matches", { ...query, by }),
@@ -77,7 +78,7 @@ export class MatchingJobs {
   }
 }
 
-/** Failed jobs, grouped by error. Each call rejects as `Requester.send` does. */
+/** Failed and held jobs, grouped by error. Each call rejects as `Requester.send` does. */
 export class FailureInbox {
   constructor(private readonly requester: Requester) {}
 

@@ -160,19 +160,20 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /**
    * Runs a failed or cancelled job again, under another payload when one is given. `fromStart`: without what it has
-   * kept, and also a completed one.
+   * kept, and also a completed one. A held job is tried now; `acceptChange` lets it go on with its new code.
    */
   async retry(
-    { payload, fromStart, signal }: CallOptions & {
+    { payload, fromStart, acceptChange, signal }: CallOptions & {
       readonly payload?: Payload;
       readonly fromStart?: boolean;
+      readonly acceptChange?: boolean;
     } = {},
   ): Promise<Job<Payload, Result>> {
-    const isPlain = payload === undefined && fromStart === undefined;
+    const isPlain = payload === undefined && fromStart === undefined && acceptChange === undefined;
     return await this.#ask({
       method: "POST",
       path: `${this.#path}/retry`,
-      ...(!isPlain && { json: { payload, fromStart } }),
+      ...(!isPlain && { json: { payload, fromStart, acceptChange } }),
       signal,
     });
   }

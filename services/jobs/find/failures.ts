@@ -1,5 +1,5 @@
 /**
- * Failures: the inbox, which is the failed jobs grouped by error.
+ * Failures: the inbox, which is the failed and the held jobs grouped by error.
  *
  * Intuition: the store counts the labels of the groups, and two jobs of each say the rest. Jobs that failed on an
  * earlier version have no such label: they show as a difference to the tallies, and are then indexed in the background.
@@ -8,9 +8,16 @@
  * @module
  */
 import { decodeJob, failureIn, JOB_KIND, label, parseTally } from "../../../actors/job/codec.ts";
-import { failureOf, isDismissed, queueOfFailure } from "../../../actors/job/failure/group.ts";
+import {
+  failedAtMs,
+  failureOf,
+  isDismissed,
+  isHeldGroup,
+  queueOfFailure,
+} from "../../../actors/job/failure/group.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
-import type { JobState } from "../../../actors/job/state.ts";
+import type { JobState, JobStateName } from "../../../actors/job/state.ts";
+import { HELD_LABELS } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { FoundPage } from "../../../runtime/store/port.ts";
@@ -39,7 +46,7 @@ export interface FailureQuery extends Within {
 export interface FailureGroup {
   readonly id: string;
   readonly count: number;
-  /** When the first and the last of its jobs failed, to the second. */
+  /** When the first and the last of its jobs failed or were held, to the second. */
   readonly firstAtMs: number;
   readonly lastAtMs: number;
   /** Of the job that failed at `lastAtMs`. */
@@ -47,6 +54,8 @@ export interface FailureGroup {
   readonly name: string;
   readonly error: JobState["error"];
 }
+
+type GroupCount = Pick<FailureGroup, "id" | "count">;
 
 /** The groups, the latest failure first. */
 export interface FailureGroups {
@@ -70,9 +79,10 @@ export class Failures {
 
   /** Rejects with `Fault`. Reads follow one another, so that commits get their turn in between. */
   async list(query: FailureQuery): Promise<FailureGroups> {
-    const counted: { readonly id: string; readonly count: number }[] = [];
+    const isHeld = query.id === undefined ? undefined : isHeldGroup(query.id);
+    const counted = query.dismissed || isHeld === false ? [] : await this.#heldGroups(query);
     const missing = new Map<string, number>();
-    for (const [queue, failed] of await this.#failedByQueue(query)) {
+    for (const [queue, failed] of isHeld ? [] : await this.#byQueue(["failed"], query)) {
       const prefix = label.failure(query.id ?? `${queue}~`);
       const counts = await this.system.labelCounts({
         kind: JOB_KIND,
@@ -97,31 +107,51 @@ export class Failures {
     return { groups: groups.sort((one, other) => other.lastAtMs - one.lastAtMs), unlisted };
   }
 
-  async #failedByQueue({ id, queue = id && queueOfFailure(id), within }: Partial<FailureQuery>) {
-    const failed = new Map<string, number>();
-    for (const [tally, count] of await this.system.tallies(JOB_KIND)) {
-      const of = parseTally(tally);
-      if (of?.state !== "failed" || (queue ?? of.queue) !== of.queue) continue;
-      if (covers(within ?? null, of.queue)) {
-        failed.set(of.queue, (failed.get(of.queue) ?? 0) + count);
+  async #heldGroups(query: FailureQuery): Promise<GroupCount[]> {
+    const count = (start: string, limit: number) =>
+      this.system.labelCounts({ kind: JOB_KIND, prefix: `${HELD_LABELS}${start}`, limit });
+    // Usually there is none, and this spares a read for each busy queue.
+    if ((await count("", 1)).size === 0) return [];
+    const groups: GroupCount[] = [];
+    for (const queue of (await this.#byQueue(["retrying", "pending"], query)).keys()) {
+      for (const [name, jobs] of await count(query.id ?? `${queue}~`, QUEUE_GROUPS_MAX)) {
+        groups.push({ id: name.slice(HELD_LABELS.length), count: jobs });
       }
     }
-    return failed;
+    return groups;
+  }
+
+  /** How many jobs in these states each queue of the query has. */
+  async #byQueue(
+    states: readonly JobStateName[],
+    { id, queue = id && queueOfFailure(id), within }: Partial<FailureQuery>,
+  ) {
+    const sums = new Map<string, number>();
+    for (const [tally, count] of await this.system.tallies(JOB_KIND)) {
+      const of = parseTally(tally);
+      if (of === undefined || !states.includes(of.state) || (queue ?? of.queue) !== of.queue) {
+        continue;
+      }
+      if (covers(within ?? null, of.queue)) {
+        sums.set(of.queue, (sums.get(of.queue) ?? 0) + count);
+      }
+    }
+    return sums;
   }
 
   /** Nothing if its jobs have gone meanwhile. */
-  async #described({ id, count }: Pick<FailureGroup, "id" | "count">): Promise<FailureGroup[]> {
+  async #described({ id, count }: GroupCount): Promise<FailureGroup[]> {
     const ends = await Promise.all(
       (["oldest", "newest"] as const).map((order) => this.#end(id, order)),
     );
     const [first, last = first] = ends.flatMap(({ snapshots }) => snapshots).map((snapshot) => {
       const job = decodeJob(snapshot);
-      const { spec: { name, queue }, error, finishedAtMs } = job;
+      const { spec: { name, queue }, error } = job;
       if (job.state === "failed" && failureOf(job) !== id) {
         this.#outdated.add(id);
         this.#reindexSoon(queue);
       }
-      return { jobId: snapshot.id, name, error, lastAtMs: finishedAtMs ?? snapshot.createdAtMs };
+      return { jobId: snapshot.id, name, error, lastAtMs: failedAtMs(job) };
     }).sort((one, other) => one.lastAtMs - other.lastAtMs);
     return first && last ? [{ id, count, firstAtMs: first.lastAtMs, ...last }] : [];
   }
@@ -147,7 +177,7 @@ export class Failures {
   async #ungrouped(grouped: ReadonlyMap<string, number>): Promise<number> {
     if (grouped.size === 0) return 0;
     let sum = 0;
-    for (const [queue, failed] of await this.#failedByQueue({})) {
+    for (const [queue, failed] of await this.#byQueue(["failed"], {})) {
       const more = failed - (grouped.get(queue) ?? failed);
       if (more <= 0) continue;
       sum += more;

@@ -1,0 +1,75 @@
+/**
+ * Hold: a job whose code doesn't fit its history stays unfinished, and is tried again until it does.
+ *
+ * Intuition: such a mismatch is the fault of a deploy, which can be taken back, while a failure would undo the job's
+ * steps for good. A hold lasts from the first mismatch until an attempt ends in another way. To versions before 0.5.0,
+ * the job is an ordinary retrying one.
+ *
+ * Invariant: job.J26. A mismatch uses no attempt, and changes none of the job's steps, waits, signals and children.
+ * Not here: accepting a change (commands/retry_held.ts).
+ * @module
+ */
+import { type ErrorReport, REPLAY_MISMATCH } from "../attempt/error.ts";
+import type { AttemptRecord, JobState } from "../state.ts";
+import { NO_WAITS } from "../waits/state.ts";
+
+/** The bounds of the delay before the next try, ms. */
+const DELAY_MS_MIN = 5_000;
+const DELAY_MS_MAX = 300_000;
+/** The longest delay of a try, as a multiple of its shortest one. */
+const JITTER_FACTOR = 1.25;
+/** Room for a kind and the name of any step or wait. */
+const CHANGE_CHARS_MAX = 250;
+
+/** Tells whether `error` is a job's own mismatch, and not the copy of a child's. */
+export function isMismatch(error: ErrorReport | null): boolean {
+  return error?.name === REPLAY_MISMATCH && error.details?.childId === undefined;
+}
+
+/** Tells whether `record` is of an attempt after which its job was held. */
+export function isHeldTry(record: AttemptRecord): boolean {
+  return record.outcome === "interrupted" && isMismatch(record.error);
+}
+
+/** Tells whether a hold has begun and not ended, even if a try is under way. */
+export function hasHold({ waits, finishedAtMs }: JobState): boolean {
+  return waits?.heldSinceMs !== undefined && finishedAtMs === null;
+}
+
+/** Tells whether users see the job as held. A running one is not: it may be long past the mismatch. */
+export function isHeld(job: JobState): boolean {
+  return hasHold(job) && job.running === null && isMismatch(job.error);
+}
+
+/** Null: the job is not held. */
+export function heldSinceMs(job: JobState): number | null {
+  return isHeld(job) ? job.waits!.heldSinceMs! : null;
+}
+
+/** The change that an operator may accept for a held job; undefined: there is none. */
+export function changeOf({ error }: JobState): string | undefined {
+  const change = error?.details?.change;
+  const isValid = typeof change === "string" && change !== "" && change.length <= CHANGE_CHARS_MAX;
+  return isValid ? change : undefined;
+}
+
+/** What a mismatch changes in a job. It waits about as long as it has been held, so the delays double. */
+export function holdOf(
+  { waits = NO_WAITS }: JobState,
+  { nowMs, chance }: { readonly nowMs: number; readonly chance: number },
+): Pick<JobState, "state" | "runAtMs" | "waits"> {
+  const sinceMs = waits.heldSinceMs ?? nowMs;
+  const shortestMs = Math.min(
+    DELAY_MS_MIN + Math.max(0, nowMs - sinceMs),
+    DELAY_MS_MAX / JITTER_FACTOR,
+  );
+  const delayMs = Math.round(shortestMs * (1 + chance * (JITTER_FACTOR - 1)));
+  return { state: "retrying", runAtMs: nowMs + delayMs, waits: { ...waits, heldSinceMs: sinceMs } };
+}
+
+/** The job after the end of its hold. One that has finished keeps its error. */
+export function released(job: JobState): JobState {
+  if (job.waits?.heldSinceMs === undefined) return job;
+  const { heldSinceMs: _, ...waits } = job.waits;
+  return { ...job, waits, error: job.finishedAtMs === null ? null : job.error };
+}

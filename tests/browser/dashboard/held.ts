@@ -1,0 +1,37 @@
+/** Held jobs in the inbox and on their own pages. */
+import assert from "node:assert/strict";
+import { picture, setLook } from "../../support/browser.ts";
+import { faults, LOOKS, USUAL_LOOK, type Visit } from "../../support/dashboard_look.ts";
+import { send } from "../../support/dashboard_node.ts";
+import { holdJobs } from "../../support/held_jobs.ts";
+
+export async function decidesOnHeldJobs({ page, complaints, url, client }: Visit): Promise<void> {
+  const failure = await holdJobs(client, ["held-1", "held-2", "held-3"]);
+  await send(client, "PUT /queue/deploys", { paused: true });
+  const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const open = async (name: string, path: string, button: string) => {
+    await page.goto(`${url}/#${path}`);
+    await page.getByRole("button", { name: button, exact: true }).waitFor();
+    for (const look of LOOKS) {
+      await setLook(page, look);
+      await picture(page, `held-${name}-${look.theme}-${look.width}`);
+      assert.deepEqual(await faults(page, complaints, { name }), []);
+    }
+    await setLook(page, USUAL_LOOK);
+    await click(button);
+  };
+  await open("job", "/jobs/held-1", "Accept the change…");
+  await click("Accept the change for it");
+  await page.getByText("Accepted the change for 1 job").waitFor();
+
+  await open("group", `/failures/${failure}?search=held-2`, "Cancel matching…");
+  await click("Cancel it");
+  await page.getByText("Cancelled 1 job").waitFor();
+
+  await open("inbox", "/failures", "Accept…");
+  await click("Accept the change for them");
+  await page.getByText("Accepted the change for 2 jobs").waitFor();
+  await send(client, "PUT /queue/deploys", { paused: false });
+  await page.goto(`${url}/#/jobs?queue=deploys&state=completed`);
+  await page.getByRole("link", { name: "held-3" }).waitFor();
+}
