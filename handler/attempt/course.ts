@@ -15,7 +15,7 @@ import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
 import { ReplayGuard, type Work } from "../replay/guard.ts";
-import { withKey } from "../replay/keys.ts";
+import { withKey } from "../../actors/job/attempt/keys.ts";
 import {
   patchAfterCheckpoint,
   type ReplayMismatchError,

@@ -7,7 +7,7 @@
 import { isPatch, type StoredWaits, type WaitKind } from "../../actors/job/attempt/waits.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { StoredTry } from "../steps/ledger.ts";
-import { withoutKey } from "./keys.ts";
+import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 
 /** One use of a step or wait. Its name has its key. */
 export interface Use {
@@ -17,6 +17,8 @@ export interface Use {
 }
 
 export interface Entry extends Use {
+  readonly id: string;
+  readonly key: string | undefined;
   /** Infinite for an open wait. */
   readonly position: number;
   /** A replay may pass it over. */
@@ -60,7 +62,7 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
     } else if (!("nested" in line) && !inner.has(id)) {
       const use = useOf(id);
       const isOptional = position <= optionalUpTo || accepted.includes(changeOf(use));
-      if (!isOurs(use)) entries.push({ ...use, position, isOptional });
+      if (!isOurs(use)) entries.push({ ...use, id, key: keyOf(use.name), position, isOptional });
     }
   }
   return entries;

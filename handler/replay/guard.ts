@@ -1,7 +1,7 @@
 /**
  * ReplayGuard: holds a job before its replay does new work on another way than its history took.
  *
- * A strict handler must come to every entry that has no key. Any handler must come to the one that followed a stored
+ * A strict handler must come to every entry that no checkpoint skips. Any handler must come to the one that followed a stored
  * error, because it gets only a copy of that error. Each key is a sequence of its own, so items may change their order.
  *
  * Invariant: executor.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
@@ -13,7 +13,7 @@ import type { StoredTry } from "../steps/ledger.ts";
 import type { Timeline } from "../waits/timeline.ts";
 import { never } from "../waits/watched.ts";
 import { changeOf, entriesOf, type Entry, idOf, type Use } from "./entries.ts";
-import { keyOf } from "./keys.ts";
+import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
   keyAfterCheckpoint,
   otherWay,
@@ -35,13 +35,15 @@ export interface GuardParts {
   readonly hold: (error: ReplayMismatchError) => void;
 }
 
-/** A step or wait, or the handler's end with what it has thrown. */
-export type Work = Pick<Use, "kind" | "name"> | { readonly kind: "end"; readonly cause?: unknown };
+/** A new step or wait, waiting for stored waits, or the handler's end with what it has thrown. */
+export type Work = Pick<Use, "kind" | "name"> | { readonly kind: "waiting" } | {
+  readonly kind: "end";
+  readonly cause?: unknown;
+};
 
 /** A stored error that the handler has got again. */
 interface Fork {
   readonly failed: Entry;
-  readonly key: string | undefined;
   readonly next: Entry | undefined;
 }
 
@@ -79,8 +81,8 @@ export class ReplayGuard {
       return isRepeated ? repeatedName(use) : undefined;
     }
     // A loop that followed an error may begin with another item now.
-    this.#forks = this.#forks.filter(({ key, next }) =>
-      key !== undefined || changeOf(next!) !== changeOf(use)
+    this.#forks = this.#forks.filter(({ failed, next }) =>
+      failed.key !== undefined || changeOf(next!) !== changeOf(use)
     );
     return use.turn > 1 ? repeatedKey(use) : undefined;
   }
@@ -89,11 +91,11 @@ export class ReplayGuard {
   thrownAgain(position: number): void {
     const failed = this.#entries.find((entry) => entry.position === position);
     if (failed === undefined) return;
-    const key = keyOf(failed.name);
+    const { key } = failed;
     const next = this.#entries.find((entry) =>
-      entry.position > position && (key === undefined || keyOf(entry.name) === key)
+      entry.position > position && (key === undefined || entry.key === key)
     );
-    if ((key ?? next) !== undefined) this.#forks.push({ failed, key, next });
+    if ((key ?? next) !== undefined) this.#forks.push({ failed, next });
   }
 
   /** Undefined: `work` may begin now. Otherwise it waits for the promise, which never settles if the job is held. */
@@ -128,25 +130,26 @@ export class ReplayGuard {
 
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
     const { isStrict, isReplaying } = this.#parts.timeline;
-    const key = work.kind === "end" ? undefined : keyOf(work.name);
+    const key = "name" in work ? keyOf(work.name) : undefined;
     this.#forks = this.#forks.filter(({ failed, next }) =>
       next === undefined ? isReplaying && !this.hasResumed && !failed.isOptional : this.#lacks(next)
     );
-    const fork = this.#forks.find((one) => {
-      if (key !== undefined && one.key !== undefined) {
-        return key === one.key && (one.next !== undefined || work.kind === "step");
-      }
-      return one.next !== undefined && !this.hasResumed;
+    const blocks = ({ key: own }: Entry) =>
+      own === undefined || work.kind !== "waiting" && (key ?? own) === own;
+    const fork = this.#forks.find(({ failed, next }) => {
+      const isSameItem = key !== undefined && key === failed.key;
+      if (next === undefined) return isSameItem && work.kind === "step";
+      return this.hasResumed ? isSameItem : blocks(next);
     });
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
     if (!isStrict) return undefined;
-    const required = this.#required ??= this.#entries
-      .filter(({ name }) => keyOf(name) === undefined).reverse();
-    while (required.length > 0 && !this.#lacks(required.at(-1)!)) required.pop();
-    return required.length === 0 ? undefined : unreached(required.at(-1)!);
+    this.#required = (this.#required ?? this.#entries)
+      .filter((entry) => this.#lacks(entry) && !(this.hasResumed && entry.key !== undefined));
+    const entry = this.#required.find(blocks);
+    return entry && unreached(entry);
   }
 
   #lacks(entry: Entry): boolean {
-    return !entry.isOptional && !this.#reached.has(idOf(entry));
+    return !entry.isOptional && !this.#reached.has(entry.id);
   }
 }

@@ -11,7 +11,7 @@
  * @module
  */
 import { Map } from "../attempt/primordials.ts";
-import { keyOf } from "../replay/keys.ts";
+import { keyOf } from "../../actors/job/attempt/keys.ts";
 import { ReplayMismatchError } from "../replay/mismatches.ts";
 
 /** A step outside of others, or a wait, that is about to run or to get its stored result. */

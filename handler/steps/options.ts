@@ -10,7 +10,7 @@ import { parseDuration } from "../../runtime/duration.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Object } from "../attempt/primordials.ts";
 import { retryProblems } from "../description.ts";
-import { withKey } from "../replay/keys.ts";
+import { withKey } from "../../actors/job/attempt/keys.ts";
 
 /** A step that cannot be identified, has wrong options, or is one too many. Not retried: the same code would do the same. */
 export class StepRefusedError extends Error {

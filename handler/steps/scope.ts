@@ -9,7 +9,7 @@ import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/sub
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { AsyncStorage } from "../attempt/async_storage.ts";
 import { AbortController, Error, JSON, Promise } from "../attempt/primordials.ts";
-import { keyOf } from "../replay/keys.ts";
+import { keyOf } from "../../actors/job/attempt/keys.ts";
 
 class StepTimeoutError extends Error {
   override readonly name = "StepTimeoutError";

@@ -33,7 +33,7 @@ import { encodeJson } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
 import type { ReplayGuard } from "../replay/guard.ts";
-import { keyOf } from "../replay/keys.ts";
+import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
   keyInStep,
   repeatedKey,

@@ -25,7 +25,7 @@ import { reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { encodeJson, type EncodeOptions, lostIfRepeated } from "../attempt/json.ts";
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
-import { withKey } from "../replay/keys.ts";
+import { withKey } from "../../actors/job/attempt/keys.ts";
 import { undoOf } from "../steps/options.ts";
 import type { Backoff } from "../steps/steps.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";

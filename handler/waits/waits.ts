@@ -154,7 +154,7 @@ export class Waits {
       const isBackoff = backoff !== undefined;
       const wait = {
         listeners,
-        work: { kind, name },
+        work: isNew ? { kind, name } : { kind: "waiting" } as const,
         isBackoff,
         isInPlace: backoff?.isInPlace === true,
         signalWait,

@@ -217,3 +217,18 @@ Deno.test("middleware learns that a step's last error ends the job", async () =>
   await assert.rejects(job.result());
   assert.deepEqual(seen, [false, true]);
 });
+
+Deno.test("a retry runs the child again that has failed the job, also after calls with other keys", async () => {
+  const { done, effect } = effects();
+  let items = ["ann", "bob"];
+  const { job } = await start({
+    main: async (ctx) => {
+      for (const key of items) await ctx.call("pay", key, { key, retry: { attempts: 1 } });
+    },
+    pay: (_, who) => (items = ["bob", "ann"], effect(who, Number(who === "ann"))()),
+  }, { strict: true });
+  await assert.rejects(job.result(), /ann is down/);
+  await job.retry();
+  await job.result();
+  assert.deepEqual(done, ["ann failed", "bob", "ann"]);
+});

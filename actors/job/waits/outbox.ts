@@ -18,7 +18,7 @@ import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
-import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
+import { type ChildEnd, isUndoing, type JobWaits, type OpenWait } from "./state.ts";
 
 /** The `cancelledBy` of such a child. */
 export const BY_PARENT = "(parent job)";
@@ -91,14 +91,22 @@ export function withChildNews(
 
 /** Opens the failed calls again if one of them has failed the job. Their first outcomes stay, so they count once more. */
 function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
-  const { open } = waits;
+  const { open, keyedFailedCalls: keyed = [] } = waits;
+  const isCause = ({ child }: OpenWait) => child === childIdIn(error);
   const list = (["failedCalls", "earlierFailedCalls"] as const)
-    .find((name) => waits[name]?.some(({ child }) => child === childIdIn(error)));
-  if (list === undefined) return waits;
-  const failedCalls = waits[list]!;
+    .find((name) => waits[name]?.some(isCause));
+  const failedCalls = list === undefined ? keyed.filter(isCause) : waits[list]!;
+  if (failedCalls.length === 0) return waits;
   const begun = waits.begun + failedCalls.length;
   if (begun > JOURNAL_LINES_MAX) return waits;
-  return { ...waits, open: [...open, ...failedCalls], begun, [list]: undefined };
+  const left = keyed.filter(({ child }) => !failedCalls.some((one) => one.child === child));
+  return {
+    ...waits,
+    open: [...open, ...failedCalls],
+    begun,
+    keyedFailedCalls: left.length === 0 ? undefined : left,
+    ...(list && { [list]: undefined }),
+  };
 }
 
 /** The child whose error this is, or has caused it. */

@@ -149,6 +149,8 @@ export interface JobWaits {
   readonly failedCalls?: readonly OpenWait[] | undefined;
   /** The ones before these, if the job has called no child since. */
   readonly earlierFailedCalls?: readonly OpenWait[] | undefined;
+  /** The failed calls with a key, if only children with other keys were called since: their errors may yet be thrown. */
+  readonly keyedFailedCalls?: readonly OpenWait[] | undefined;
   /** When the run before this one continued the job as new; absent: it didn't. */
   readonly continuedAtMs?: number | undefined;
   /** How many pages of items each fan-out has stored, by its name: stores don't list a job's journals. */

@@ -182,6 +182,7 @@ export function afterUndo(waits: JobWaits | undefined, nowMs: number): JobPatch 
       undone: undefined,
       failedCalls: undefined,
       earlierFailedCalls: undefined,
+      keyedFailedCalls: undefined,
       checkpointFinal: undefined,
       cursors: undefined,
       seen: undefined,

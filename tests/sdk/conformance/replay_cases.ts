@@ -139,6 +139,36 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     }));
   },
 
+  async "a stored step with a key is required before work with that key or with none"(
+    scene,
+    worker,
+  ) {
+    await Promise.all([work("new", "1"), work("new"), value(1)].map(async (action) => {
+      const id = await strict(scene, [before(work("old", "1")), FAIL_FIRST, action]);
+      await isHeld(scene, id, "step:old");
+      await hasSaid(worker, id, ["old1"]);
+      await accepted(scene, id);
+    }));
+  },
+
+  async "a loop after a caught error may begin with another item and another step"(scene) {
+    const [ann, bob] = [work("gift", "ann"), work("bill", "bob")];
+    const actions = [caught(step("ship", FAIL)), before(ann), FAIL_FIRST, bob, ann];
+    await scene.ends(await scene.script(actions));
+    await scene.ends(await strict(scene, actions));
+  },
+
+  async "a signal whose wait a checkpoint skips is not unread"(scene) {
+    const id = await scene.script([
+      signal("go", { key: "1", fresh: true }),
+      CHECKPOINT,
+      FAIL_FIRST,
+    ]);
+    await scene.api("POST", `/job/${id}/signal/go`, 1);
+    await scene.ends(id);
+    assert.doesNotMatch(`${await scene.log(id)}`, /unread/);
+  },
+
   async "a strict retry runs a step again whose inner step is stored"(scene, worker) {
     const id = await strict(scene, [step("outer", work("inner"), FAIL_FIRST), work("last")]);
     await scene.ends(id);

@@ -1,8 +1,8 @@
 /**
- * Keys: a step or wait with a key is stored under the name `NAME [key KEY]`, so nodes need not know of keys.
+ * Keys: a step or wait with a key is stored under the name `NAME [key KEY]`.
  * @module
  */
-import { WAIT_NAME_CHARS_MAX } from "../../actors/job/attempt/waits.ts";
+import { WAIT_NAME_CHARS_MAX } from "./waits.ts";
 
 const KEYED = /^(.*?) \[key (.*)\]$/s;
 
