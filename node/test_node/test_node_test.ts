@@ -147,3 +147,12 @@ Deno.test("a job that reuses the id of a purged one expires at its own time", as
   await node.pass("2s");
   assert.equal((await second.get()).error?.name, "JobExpired");
 });
+
+Deno.test("a retry begins exactly at its time", async () => {
+  for (const base of [300, 10_000, 600_000]) {
+    const node = createTestNode();
+    const job = await node.client.submit("fail", null, { retry: { attempts: 2, base, jitter: 0 } });
+    const [first, second] = (await job.ended()).attempts!;
+    assert.equal(Date.parse(second!.startedAt) - Date.parse(first!.finishedAt!), base);
+  }
+});

@@ -9,6 +9,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as nodeSetTimeout } from "node:timers";
 import { handlerOfLane } from "../../actors/job/codec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
+import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
 import type { TestWorld } from "./test_node.ts";
 
@@ -21,8 +22,6 @@ const QUIET_LOOKS = 3;
 const QUICK_LOOKS = 10;
 /** The most of the patience that one look uses, ms: while the machine holds this process, handlers get no time. */
 const LOOK_MS_MAX = 5;
-/** Time is skipped to shortly before the next due time, so that the node handles it as usual. */
-const AHEAD_MS = 50;
 
 /** Ticks that a wait may last while only hanging handlers without a time-out are under way. */
 const HOPELESS_TICKS = 10_000;
@@ -179,7 +178,8 @@ export class TimeKeeper {
     const nowMs = clock.wallMs();
     const ends = Array.from(this.#waits, ({ untilMs }) => untilMs ?? Infinity);
     const dueMs = await this.#nextDueMs();
-    const nextMs = Math.min(dueMs - AHEAD_MS, ...ends);
+    // There the node takes what is due at once: its timers don't notice a skip.
+    const nextMs = Math.min(dueMs - ARM_AHEAD_MS, ...ends);
     if (nextMs === Infinity) {
       if (quiet < QUIET_LOOKS + POLLING_TICKS) return false;
       this.#giveUp("nothing is running and nothing is due");
