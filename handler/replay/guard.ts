@@ -58,6 +58,8 @@ export class ReplayGuard {
   #required: Entry[] | undefined;
   #forks: Fork[] = [];
   #hasEnded = false;
+  /** An item's error may have ended its loop, before items that came earlier in another attempt. */
+  #hasItemFailed = false;
 
   constructor(parts: GuardParts) {
     this.#parts = parts;
@@ -85,6 +87,11 @@ export class ReplayGuard {
       failed.key !== undefined || changeOf(next!) !== changeOf(use)
     );
     return use.turn > 1 ? repeatedKey(use) : undefined;
+  }
+
+  /** The handler gets an error, new or stored, from the step or call of this name. */
+  thrown(name: string): void {
+    this.#hasItemFailed ||= keyOf(name) !== undefined;
   }
 
   /** The handler gets the stored error at this position. */
@@ -135,18 +142,27 @@ export class ReplayGuard {
       next === undefined ? isReplaying && !this.hasResumed && !failed.isOptional : this.#lacks(next)
     );
     const blocks = ({ key: own }: Entry) =>
-      own === undefined || work.kind !== "waiting" && (key ?? own) === own;
+      own === undefined || own === key ||
+      key === undefined && work.kind !== "waiting";
     const fork = this.#forks.find(({ failed, next }) => {
       const isSameItem = key !== undefined && key === failed.key;
-      if (next === undefined) return isSameItem && work.kind === "step";
+      if (next === undefined) {
+        return isSameItem && work.kind === "step" && !this.#wasTried(work.name);
+      }
       return this.hasResumed ? isSameItem : blocks(next);
     });
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
     if (!isStrict) return undefined;
     this.#required = (this.#required ?? this.#entries)
       .filter((entry) => this.#lacks(entry) && !(this.hasResumed && entry.key !== undefined));
-    const entry = this.#required.find(blocks);
+    const entry = this.#required.find((one) =>
+      this.#hasItemFailed ? (one.key ?? key) === key : blocks(one)
+    );
     return entry && unreached(entry);
+  }
+
+  #wasTried(step: string): boolean {
+    return this.#parts.tries.some(({ name }) => name === step);
   }
 
   #lacks(entry: Entry): boolean {

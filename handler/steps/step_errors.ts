@@ -32,6 +32,8 @@ interface Tracked {
   readonly hadWork: boolean;
   /** The first step that has completed, or child that was called, since the handler got the error. */
   reaction?: string;
+  /** The steps that have begun since, and not ended. */
+  running: number;
   /** It has waited since. */
   hasWaited?: true;
   /** The ids of the unnamed sleeps since. If the step succeeds in a retry, other sleeps get their turns. */
@@ -64,13 +66,16 @@ export class StepErrors {
   }
 
   add(step: ThrownStep): void {
-    this.#tracked.push({ step, hadWork: this.#hasWork, sleeps: [] });
+    this.#tracked.push({ step, hadWork: this.#hasWork, running: 0, sleeps: [] });
   }
 
-  /** A step begins. Returns the function to call if it completes. */
-  stepBegins(name: string): () => void {
+  /** A step begins. Returns the function to call at its end. */
+  stepBegins(name: string): (how: "completed" | "failed") => void {
     const received = this.#received();
-    return () => {
+    for (const one of received) one.running++;
+    return (how) => {
+      for (const one of received) one.running--;
+      if (how === "failed") return;
       this.#hasWork = true;
       for (const one of received) {
         one.reaction ??= name;
@@ -102,7 +107,7 @@ export class StepErrors {
     if (strayed !== undefined) return { rerun: [], mayRetry: false, note: strayedNote(strayed) };
     const isAnotherSteps = !escaped.every(isBuiltOn);
     const rerun = this.#tracked.filter((one) =>
-      hasEscaped(one) || !isBuiltOn(one) ||
+      hasEscaped(one) || !isBuiltOn(one) && !(this.isStrict && one.running > 0) ||
       !(this.isStrict || one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);

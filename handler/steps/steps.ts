@@ -299,6 +299,7 @@ export class Steps {
 
   async #take(call: StepCall): Promise<unknown> {
     const { name, uses, outer } = call;
+    let ended: ((how: "completed" | "failed") => void) | undefined;
     uses.busy = true;
     try {
       const turn = uses.nextTurn();
@@ -313,16 +314,19 @@ export class Steps {
       }
       const kept = this.#keptOf(uses, turn);
       const isStored = kept !== undefined && isOver(kept);
-      let completed: (() => void) | undefined;
       if (outer === undefined) {
-        completed = this.errors.stepBegins(name);
+        ended = this.errors.stepBegins(name);
         const stored = this.#parts.host.checkpoints.before({ kind: "step", name, isStored });
         if (stored !== undefined) await stored;
         if (this.timeline.isClosed) return await never();
       }
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
-      completed?.();
+      ended?.("completed");
       return parseOwnJson(text, this.#parts.bigint);
+    } catch (error) {
+      ended?.("failed");
+      if (outer === undefined) this.#parts.host.guard.thrown(name);
+      throw error;
     } finally {
       uses.busy = false;
     }

@@ -19,7 +19,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
     spans,
     host: {
       checkpoints: { before: () => undefined },
-      guard: { reach() {}, before() {} },
+      guard: { reach() {}, thrown() {}, before() {} },
       stepCompleted() {},
       hasRevision: false,
     } as unknown as StepHost,

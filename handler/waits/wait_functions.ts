@@ -123,6 +123,7 @@ export class WaitFunctions {
         }),
         valueOf: (outcome) => {
           if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
+          else this.#parts.guard.thrown(name);
           return this.#valueOf(outcome, "the child's result");
         },
       };

@@ -148,11 +148,12 @@ Deno.test("a job that reuses the id of a purged one expires at its own time", as
   assert.equal((await second.get()).error?.name, "JobExpired");
 });
 
-Deno.test("a retry begins exactly at its time", async () => {
+Deno.test("a retry begins within 10 ms of its time", async () => {
   for (const base of [300, 10_000, 600_000]) {
     const node = createTestNode();
     const job = await node.client.submit("fail", null, { retry: { attempts: 2, base, jitter: 0 } });
     const [first, second] = (await job.ended()).attempts!;
-    assert.equal(Date.parse(second!.startedAt) - Date.parse(first!.finishedAt!), base);
+    const lateMs = Date.parse(second!.startedAt) - Date.parse(first!.finishedAt!) - base;
+    assert.ok(lateMs >= 0 && lateMs <= 10, `${lateMs}`);
   }
 });

@@ -174,3 +174,19 @@ Deno.test("a process with only strict handlers keeps its Promise and Error", asy
   const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", program] }).output();
   assert.equal(new TextDecoder().decode(stdout), "0\n5\n");
 });
+
+Deno.test("a step whose fallback is running when another branch fails is not run again", async () => {
+  const { done, effect } = effects();
+  const begun = Promise.withResolvers<void>();
+  const { job } = await start({
+    main: (ctx) => {
+      const fallback = () => (begun.resolve(), ctx.attempt > 1 || new Promise(() => {}));
+      return Promise.all([
+        ctx.step("print", () => begun.promise.then(effect("print", 1))),
+        ctx.step("book", effect("book", 1)).catch(() => ctx.step("fallback", fallback)),
+      ]);
+    },
+  }, STRICT);
+  await job.result();
+  assert.deepEqual(done, ["book failed", "print failed", "print"]);
+});

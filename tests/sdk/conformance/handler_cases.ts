@@ -119,16 +119,19 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     assert.deepEqual(texts(worker, id), ["declined", "paid"]);
   },
 
-  async "a retry that leaves out a use of a step's name fails, and repeats no step"(scene, worker) {
+  async "a retry that leaves out a use of a step's name is held, and repeats no step"(
+    scene,
+    worker,
+  ) {
     const id = await scene.script([
       step("send", say("one")),
       { ...caught(step("send", FAIL)), attempt: 1 },
       step("send", say("three")),
       FAIL_FIRST,
     ]);
-    const job = await scene.ends(id, "failed");
-    assert.deepEqual([job.attempts.length, texts(worker, id)], [2, ["one", "three"]]);
-    assert.match((await scene.log(id)).join(), /went on after the error of the step "send"/);
+    await scene.reach(id, ({ error }) => error?.name === "ReplayMismatchError");
+    assert.deepEqual(texts(worker, id), ["one", "three"]);
+    await scene.api("DELETE", `/job/${id}`);
   },
 
   async "two steps of one name at once fail the job, even if that is caught"(scene) {
@@ -281,6 +284,6 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     }, () => "the worker in the list");
     assert.match(listed.sdk, /^orrery-\w+\/\d/);
     const declared = listed.handlers.find(({ name }) => name === scene.name("declared"));
-    assert.deepEqual([listed.handlers.length, declared?.queue], [4, scene.queue]);
+    assert.deepEqual([listed.handlers.length, declared?.queue], [5, scene.queue]);
   },
 };

@@ -151,6 +151,19 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     }));
   },
 
+  async "an item's error may end a loop before an item that is stored"(scene) {
+    const fatal = { ...FAIL, retryable: false };
+    await Promise.all(
+      [step("pay", fatal), call(scene, "script", { do: [fatal] })].map(async (pay) => {
+        const id = await strict(scene, [before(work("pay", "bob")), FAIL_FIRST, {
+          ...pay,
+          key: "ann",
+        }]);
+        assert.equal((await scene.ends(id, "failed")).error?.name, "Flaky");
+      }),
+    );
+  },
+
   async "a loop after a caught error may begin with another item and another step"(scene) {
     const [ann, bob] = [work("gift", "ann"), work("bill", "bob")];
     const actions = [caught(step("ship", FAIL)), before(ann), FAIL_FIRST, bob, ann];
