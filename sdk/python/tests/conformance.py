@@ -42,10 +42,15 @@ def options_of(fields: Action) -> Any:
     return options
 
 
-def undo_of(action: Action) -> orrery.Undo | None:
-    if (undo := action.get("undo")) is None:
-        return None
-    return {"name": undo["name"], "queue": undo["queue"], "payload": lambda _: undo["payload"]}
+def step_options_of(action: Action) -> dict[str, Any]:
+    options = {"key": action.get("key")}
+    if undo := action.get("undo"):
+        options["undo"] = undo | {"payload": lambda _: undo["payload"]}
+    if "timeoutMs" in action:
+        options["timeout"] = timedelta(milliseconds=action["timeoutMs"])
+    if "attempts" in action:
+        options["retry"] = {"attempts": action["attempts"], "backoff": "fixed", "base": "50ms"}
+    return options
 
 
 def due(ctx: AnyContext, actions: list[Action]) -> list[Action]:
@@ -76,6 +81,11 @@ def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
                     "parents": ctx.parents,
                 }
             ]
+        case "current":
+            step = ctx.current_step()
+            return [{"idempotencyKey": step.idempotency_key, "cursor": step.cursor}]
+        case "patched":
+            return [ctx.patched(action["name"])]
         case "say":
             say(ctx, action["text"])
         case "log":
@@ -116,6 +126,7 @@ def start_wait(ctx: AnyContext, action: Action) -> Any:
             return method("wait_for")(action["signal"], **options)
         case "call":
             options["detached"] = action.get("detached", False)
+            options["undo"] = action.get("undo")
             return method("call")(action["name"], action["payload"], **options)
         case "each":
             options["concurrency"] = action.get("concurrency", 100)
@@ -166,6 +177,8 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
         match action["op"]:
             case "checkpoint":
                 ctx.checkpoint(action["value"])
+            case "cursor":
+                ctx.current_step().save_cursor(action["value"])
             case "sleep":
                 try:
                     ctx.pause(action["ms"] / 1000)
@@ -177,8 +190,8 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
             case "submit":
                 values.append(ctx.submit(action["name"], action["payload"], **options_of(action)))
             case "step":
-                undo = undo_of(action)
-                values.append(ctx.step(action["name"], perform, ctx, action["do"], undo=undo))
+                options = step_options_of(action)
+                values.append(ctx.step(action["name"], perform, ctx, action["do"], **options))
             case "try":
                 try:
                     values.append(perform(ctx, action["do"]))
@@ -219,6 +232,8 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
         match action["op"]:
             case "checkpoint":
                 await ctx.checkpoint(action["value"])
+            case "cursor":
+                await ctx.current_step().save_cursor(action["value"])
             case "sleep":
                 try:
                     await asyncio.sleep(action["ms"] / 1000)
@@ -234,8 +249,8 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
                 options = options_of(action)
                 values.append(await ctx.submit(action["name"], action["payload"], **options))
             case "step":
-                name, undo = action["name"], undo_of(action)
-                values.append(await ctx.step(name, perform_async, ctx, action["do"], undo=undo))
+                name, options = action["name"], step_options_of(action)
+                values.append(await ctx.step(name, perform_async, ctx, action["do"], **options))
             case "try":
                 try:
                     values.append(await perform_async(ctx, action["do"]))
@@ -295,6 +310,7 @@ async def work(settings: dict[str, Any]) -> None:
     handlers = [
         orrery.handler(f"{prefix}echo")(echoes),
         orrery.handler(f"{prefix}script", grace="1s")(scripts),
+        orrery.handler(f"{prefix}strict", strict=True)(scripts),
         orrery.handler(f"{prefix}declared", queue=queue, timeout="1s", retry=retry)(scripts),
         orrery.handler(f"{prefix}scheduled", queue=queue, schedule={"cron": "0 3 1 1 *"})(echoes),
     ]

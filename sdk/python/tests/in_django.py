@@ -1,6 +1,9 @@
 """Jobs reach the thread that has Django's connection. test_testing.py runs this in a process."""
 
+import contextlib
+
 import django
+import pytest
 from asgiref.sync import async_to_sync, sync_to_async
 from django.conf import settings
 from django.db import connection, transaction
@@ -55,3 +58,23 @@ def test_the_fixture_is_the_projects_and_gets_a_job_on_commit(orrery_node: TestN
         read.delay_on_commit()
         orrery_node.assert_not_submitted()
     assert orrery_node.assert_submitted(read).result() == 7
+
+
+def test_a_wait_that_would_roll_back_a_step_is_refused() -> None:
+    """Django's `TestCase` has a transaction around the test."""
+    answers: list[str] = []
+
+    @orrery.handler
+    def order(ctx: orrery.Context, backoff: str) -> None:
+        ctx.step("before", read.function)
+        ctx.sleep("1h")
+        with transaction.atomic():
+            ctx.step("order", lambda: answers.extend(["1", "declined"]))
+            ctx.step("pay", lambda: int(answers.pop()), retry={"base": backoff})
+        ctx.sleep("1h")
+
+    for around in (contextlib.nullcontext(), transaction.atomic()):
+        with around, TestNode(eager=True) as node:
+            assert node.client.submit(order, "1s").get().state == "completed"
+            with pytest.raises(orrery.WaitRefusedError, match='rolls back "order"'):
+                node.client.submit(order, "1m")

@@ -1,7 +1,9 @@
 """The options of steps, and the values that replays compare. with_node/ has whole workflows."""
 
+import functools
 from dataclasses import dataclass
 from typing import Any
+from uuid import UUID
 
 import pytest
 
@@ -9,7 +11,8 @@ import orrery
 from orrery._checks import PayloadCheck, hash_of
 from orrery._failure import failure_report
 from orrery._json import to_text
-from orrery._step_options import RetryPolicy, UndoCall, take_options
+from orrery._keys import stored_name
+from orrery._step_options import RetryPolicy, UndoCall, take_options, timeout_seconds, undo_of_call
 
 
 def test_a_function_keeps_its_own_arguments_named_retry_and_undo() -> None:
@@ -22,6 +25,23 @@ def test_a_function_keeps_its_own_arguments_named_retry_and_undo() -> None:
     assert take_options(send, dict(own)) == own
     assert take_options(send, kwargs := {"retry": True, "undo": False}) == {}
     assert kwargs == {"retry": True, "undo": False}
+
+
+def test_a_function_that_can_take_key_or_timeout_gets_it() -> None:
+    def pay() -> None: ...
+    def get(**options: object) -> None: ...
+    @functools.wraps(pay)
+    def locked(key: str, **options: object) -> None: ...
+
+    given: dict[str, Any] = {"key": "a", "timeout": "5s"}
+    assert take_options(pay, dict(given)) == given
+    assert take_options(get, dict(given)) == take_options(max, {"key": len}) == {}
+    assert take_options(locked, {"key": "a", "timeout": 5}) == {}
+
+
+def test_a_key_is_stored_as_its_text() -> None:
+    assert stored_name("pay", 0) == stored_name("pay", "0") == "pay [key 0]"
+    assert stored_name("pay", UUID(int=1)) == "pay [key 00000000-0000-0000-0000-000000000001]"
 
 
 def test_a_backoff_follows_the_rules_of_a_job() -> None:
@@ -49,6 +69,13 @@ def test_a_backoff_follows_the_rules_of_a_job() -> None:
         (RetryPolicy, {"attempts": 2.5}, "must be a whole number"),
         (RetryPolicy, {"base": 5}, "retry.base must be a timedelta"),
         (RetryPolicy, {"on": KeyError}, "retry.on must be a list"),
+        (timeout_seconds, 5, "timeout must be a timedelta"),
+        (timeout_seconds, "0s", "timeout must be from 1 ms"),
+        (lambda key: stored_name("pay", key), "", "key must be text"),
+        (lambda key: stored_name("pay", key), True, "key must be text"),
+        (lambda key: stored_name("pay", key), "x" * 191, "201 characters"),
+        (lambda undo: undo_of_call(undo, True), "unbook", "a detached child can't"),
+        (lambda undo: undo_of_call(undo, False), {"name": "a", "payload": str}, "child's result"),
         (UndoCall.of, print, "not a plain function"),
         (UndoCall.of, {"name": "unbook", "id": "a"}, "undo has no field 'id'"),
         (UndoCall.of, {"name": "unbook", "payload": 1}, "undo.payload must be a function"),

@@ -257,3 +257,22 @@ def test_a_fan_out_that_an_older_library_found_empty_stays_empty() -> None:
     job.finish("sleep:1:sleep")
     rows.append(1)
     assert job.run(empty_below=0, revision=2)["awaited"] == ["each:2:child"]
+
+
+@pytest.mark.parametrize(
+    "needs_more",
+    [
+        lambda ctx: ctx.step("walk", lambda: ctx.current_step().cursor),
+        lambda ctx: ctx.call("book", undo="unbook"),
+        lambda ctx: ctx.step("outer", lambda: 1, key=1),
+    ],
+    ids=["a cursor", "the undo of a call", "a mismatch"],
+)
+def test_what_the_second_revision_lacks_postpones_the_job(needs_more: Any) -> None:
+    def run(ctx: orrery.Context, payload: None) -> None:
+        ctx.step("outer", lambda: ctx.step("inner", int), key=1)
+        needs_more(ctx)
+
+    job = Job(run)
+    assert job.run(revision=2) == {"kind": "postponed", "delayMs": 10_000}
+    assert ["nested" in line for line in job.history] == [False, False]

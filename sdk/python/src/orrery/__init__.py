@@ -8,6 +8,7 @@ from ._async_context import AsyncContext
 from ._calls import Outcome
 from ._client import Client, JobHandle
 from ._context import BaseContext, JobLogHandler, Parent, current_context
+from ._current_step import AsyncCurrentStep, CurrentStep
 from ._default_client import configure, default_client
 from ._discovery import discover
 from ._durations import Duration
@@ -20,9 +21,11 @@ from ._errors import (
     OrreryError,
     ProcessDiedError,
     RefusedError,
+    ReplayMismatchError,
     ReportRefusedError,
     SignalTimeoutError,
     StepRefusedError,
+    StepTimeoutError,
     Stopped,
     Suspended,
     UnreachableError,
@@ -46,6 +49,7 @@ from ._worker import Worker
 __all__ = [
     "AsyncClient",
     "AsyncContext",
+    "AsyncCurrentStep",
     "AsyncFanOut",
     "AsyncJobHandle",
     "AsyncTask",
@@ -55,6 +59,7 @@ __all__ = [
     "Client",
     "Context",
     "ContinueRefusedError",
+    "CurrentStep",
     "Duration",
     "FanOut",
     "Group",
@@ -76,10 +81,12 @@ __all__ = [
     "Pending",
     "ProcessDiedError",
     "RefusedError",
+    "ReplayMismatchError",
     "ReportRefusedError",
     "Retry",
     "SignalTimeoutError",
     "StepRefusedError",
+    "StepTimeoutError",
     "Stopped",
     "SubmitOptions",
     "Submitter",

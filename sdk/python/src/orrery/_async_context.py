@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import math
 import time
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from concurrent.futures import Future
@@ -17,12 +18,16 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 from . import _wait_calls as calls
 from ._attempt import Attempt
 from ._context import BaseContext, HandlerSubmitOptions
+from ._current_step import AsyncCurrentStep
 from ._durations import Duration
+from ._errors import Stopped
 from ._fan_out import AsyncFanOut, Items, call_each
+from ._guard import Work
 from ._handler import Handler
-from ._options import job_request
+from ._keys import Key
+from ._options import Named, job_request
 from ._outbox import Verdict
-from ._step_options import StepOptions
+from ._step_options import StepOptions, Undo, undo_of_call
 from ._step_types import Json, P, Record
 from ._steps import Step
 from ._timeline import Timeline
@@ -121,27 +126,40 @@ class AsyncContext(BaseContext):
 
         Returns the result as parsed from its JSON, so that every attempt sees the same. The option
         `retry` tries the function again before its error is raised. `undo` names a handler that
-        gets the result if the job fails for good or is cancelled.
+        gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
+        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead.
         """
         steps, timeline = self._attempt.steps, self._timeline
-        with steps.use(name, function, kwargs) as step:
+        with steps.use(name, function, kwargs) as step, timeline.noting_errors():
             while True:
                 if (backoff := step.backoff) is not None:
                     await timeline.turn_of(backoff)
                     steps.end_backoff(step, backoff)
+                if step.stored is None and step.outer is None:
+                    try:
+                        await self._pass_guard(Work.of("step", step.name))
+                    except asyncio.CancelledError as cancellation:
+                        steps.fail(step, cancellation)
+                        raise
                 if step.stored is not None or steps.must_leave(step):
                     await timeline.turn_of(step)
                     return step.value()
                 try:
                     one_try = self._try(step, lambda: function(*args, **kwargs))
                     await (one_try if step.undo is None else self._outlast_stop(one_try))
-                except Exception:
-                    if step.backoff is None:
+                except BaseException as error:
+                    if steps.outlasts_error(step, error):
+                        continue
+                    if isinstance(error, Exception):
                         await timeline.turn_of_new(step)
-                        raise
+                    raise
                 else:
                     await timeline.turn_of_new(step)
                     return step.value()
+
+    def current_step(self) -> AsyncCurrentStep:
+        """Inside a step's function: the step's idempotency key and cursor."""
+        return AsyncCurrentStep(self._attempt)
 
     async def checkpoint(self, value: object) -> None:
         """Stores a value, which later attempts find in `last_checkpoint`."""
@@ -168,15 +186,22 @@ class AsyncContext(BaseContext):
 
     # The waits take their turns when they are called, whichever task awaits them first.
 
-    def sleep(self, when: Duration | datetime, *, name: str = "sleep") -> Coroutine[Any, Any, None]:
+    def sleep(
+        self, when: Duration | datetime, *, name: str = "sleep", key: Key | None = None
+    ) -> Coroutine[Any, Any, None]:
         """Suspends the job for a duration or until a time. It holds no slot meanwhile."""
-        return self._value_of(*self._begin_wait("ctx.sleep", lambda: calls.sleep(when, name)))
+        return self._value_of(*self._begin_wait("ctx.sleep", key, lambda: calls.sleep(when, name)))
 
     def wait_for(
-        self, signal: str, *, timeout: Duration | datetime | None = None, name: str | None = None
+        self,
+        signal: str,
+        *,
+        timeout: Duration | datetime | None = None,
+        name: str | None = None,
+        key: Key | None = None,
     ) -> Coroutine[Any, Any, Any]:
         """Returns the body of the next signal of this name, or raises `SignalTimeoutError`."""
-        begun = self._begin_wait("ctx.wait_for", lambda: calls.wait_for(signal, timeout, name))
+        begun = self._begin_wait("ctx.wait_for", key, lambda: calls.wait_for(signal, timeout, name))
         return self._value_of(*begun)
 
     @overload
@@ -186,7 +211,9 @@ class AsyncContext(BaseContext):
         payload: T,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, R]: ...
     @overload
@@ -196,7 +223,9 @@ class AsyncContext(BaseContext):
         payload: object = None,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, Any]: ...
     def call(
@@ -205,12 +234,24 @@ class AsyncContext(BaseContext):
         payload: object = None,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, Any]:
         """Runs a child job once and returns its result, or raises `ChildError`."""
         begun = self._begin_wait(
-            "ctx.call", lambda: calls.call(job, payload, name, detached, options)
+            "ctx.call",
+            key,
+            lambda: calls.call(
+                job,
+                payload,
+                name,
+                detached,
+                options,
+                has_key=key is not None,
+                undo=undo_of_call(undo, detached),
+            ),
         )
         return self._value_of(*begun)
 
@@ -221,6 +262,7 @@ class AsyncContext(BaseContext):
         items: Iterable[T] | AsyncIterable[T],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, AsyncFanOut[R]]: ...
@@ -231,6 +273,7 @@ class AsyncContext(BaseContext):
         items: Iterable[object] | AsyncIterable[object],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, AsyncFanOut[Any]]: ...
@@ -240,12 +283,14 @@ class AsyncContext(BaseContext):
         items: Iterable[object] | AsyncIterable[object],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, AsyncFanOut[Any]]:
         """Runs a child job for each item, and returns when all have ended."""
         wait, call = self._begin_wait(
             "ctx.call_each",
+            key,
             lambda: call_each(
                 job,
                 items,
@@ -257,6 +302,8 @@ class AsyncContext(BaseContext):
         )
 
         async def fan_out() -> Any:
+            if wait.is_new:
+                await self._pass_guard(Work.of("each", call.name))
             if wait.is_new and self._attempt.leaving is None:
                 with self._timeline.request(), Items(self._attempt, wait, call, job) as pages:
                     async for item in _each_of(items):
@@ -283,25 +330,38 @@ class AsyncContext(BaseContext):
         if self._started_timeline is not None:
             self._started_timeline.close()
 
+    async def _pass_guard(self, work: Work | None) -> None:
+        """Returns when the work may be done, or the attempt is leaving or was told to stop."""
+        if work is not None:
+            with self._attempt.lock:
+                is_blocked = self._attempt.steps.guard.blocks(work)
+            if is_blocked:
+                await self._timeline.turn_of_work(work)
+
     async def _try(self, step: Step, function: Callable[[], Any]) -> None:
         steps = self._attempt.steps
         with steps.running(step) as before:
             for verdict in before:
                 await self._wait(verdict)
-            result = function()
-            if inspect.isawaitable(result):
-                result = await result
+            with steps.calling(step):
+                result = function()
+                if inspect.isawaitable(result):
+                    result = await (result if step.deadline == math.inf else _in_time(step, result))
             with self._timeline.storing(step):
                 await self._wait(steps.store(step, result))
 
     async def _outlast_stop(self, one_try: Coroutine[Any, Any, None]) -> None:
-        """Gives a step the grace period to finish. Cut off, it may have an effect but no undo."""
+        """Gives a step the grace period to finish. Cut off, it may have an effect but no undo.
+
+        That is when the attempt stops, and when another error cancels it, as in a `TaskGroup`.
+        """
         attempt, task = self._attempt, asyncio.create_task(one_try)
         try:
             await asyncio.wait([task])
         except asyncio.CancelledError:
             try:
-                if attempt.stop_report is not None and attempt.stop_report["kind"] != "stale":
+                stop = attempt.stop_report
+                if self._timeline.has_new_error if stop is None else stop["kind"] != "stale":
                     left = min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
                     await asyncio.wait([task], timeout=left)
             finally:
@@ -319,7 +379,8 @@ class AsyncContext(BaseContext):
             wait.is_awaited = False
         with self._attempt.lock:
             self._attempt.waits.note_delivery(wait)
-        return call.value_of(wait.outcome or {})
+        with self._timeline.noting_errors():
+            return call.value_of(wait.outcome or {})
 
     async def _ask(self, report: dict[str, Any]) -> Verdict:
         with self._timeline.request():
@@ -328,6 +389,20 @@ class AsyncContext(BaseContext):
     async def _wait(self, verdict: Future[Verdict]) -> Verdict:
         with self._timeline.request():
             return self._attempt.check(await asyncio.wrap_future(verdict))
+
+
+async def _in_time(step: Step, running: Awaitable[T]) -> T:
+    """Cancels a step's function at its timeout. If it returns all the same, that counts."""
+    task = asyncio.ensure_future(running)
+    try:
+        await asyncio.wait([task], timeout=step.deadline - time.monotonic())
+    finally:
+        if is_late := task.cancel():
+            step.deadline = -math.inf  # The loop's timer may be a little early.
+            await asyncio.gather(task, return_exceptions=True)
+    if is_late and task.cancelled():
+        raise Stopped("the step has timed out")
+    return task.result()
 
 
 async def _each_of(items: Iterable[T] | AsyncIterable[T]) -> AsyncIterator[T]:

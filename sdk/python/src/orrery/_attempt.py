@@ -11,25 +11,30 @@ from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future
 from contextvars import Context, ContextVar
 from types import FrameType
-from typing import TYPE_CHECKING, Any, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, Protocol
 
+from ._atomic_blocks import AtomicBlocks
 from ._checkpoints import Checkpoints
 from ._errors import (
     ContinueRefusedError,
     InvalidPayloadError,
     JobError,
+    ReplayMismatchError,
     ReportRefusedError,
     Stopped,
     Suspended,
     WaitRefusedError,
 )
 from ._failure import failure_report, timeout_error
+from ._guard import Work
 from ._json import to_text
 from ._middleware import NO_HOOKS, Hooks
 from ._options import payload_for
 from ._outbox import Report, Verdict, after, pending_verdict
+from ._rules import broken_by_submission
 from ._sets import keep_hash_order
-from ._step_runs import StepRuns, current_step
+from ._step_runs import StepRuns
+from ._steps import Step, current_step
 from ._values.parsing import parse
 from ._wait_calls import payload_text
 from ._waits import REVISION, Waits
@@ -69,7 +74,10 @@ class Attempt:
         handler: Handler[Any, Any],
         data: Mapping[str, Any],
         hooks: Hooks = NO_HOOKS,
+        strict: bool = False,
     ) -> None:
+        self.is_strict = strict if handler.strict is None else handler.strict
+        self.began_at = time.monotonic()
         self.handler = handler
         self.hooks = hooks
         self.data = data
@@ -98,6 +106,13 @@ class Attempt:
         """Its handler has raised."""
         self.is_revised: bool = data.get("revision", 1) >= REVISION
         """All nodes know the protocol's second revision."""
+        self.has_revision_3: bool = data.get("revision", 1) >= 3
+        """They hold a job at a mismatch, and know cursors and the undo of calls."""
+        self.is_mismatched = False
+        """That is why it is leaving."""
+        self.is_spent = False
+        """The last error of a step with `retry` has left its handler."""
+        self.atomic_blocks: AtomicBlocks | None = None
         self._reached = -math.inf
         """The highest position that the handler has got."""
         self._checkpoints: Checkpoints | None = None
@@ -153,7 +168,9 @@ class Attempt:
 
     @property
     def goes_on_later(self) -> bool:
-        """It has stopped itself to wait, or was postponed."""
+        """It has stopped itself to wait, was postponed, or its job will be held."""
+        if self.is_mismatched:
+            return True
         return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
 
     def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
@@ -178,6 +195,17 @@ class Attempt:
         except ValueError as error:
             raise InvalidPayloadError(str(error), retryable=False) from None
 
+    def note_end(self, thrown: Exception | None) -> Work | None:
+        """The handler returns or raises. Returns that as work, if the guard must let it pass."""
+        if self._steps is None and not self.is_strict:
+            return None
+        with self.lock:
+            self.is_spent = self.steps.errors.is_spent(thrown)
+            if self.refusal() is not None:
+                return None
+            title = "return" if thrown is None else f"raise {type(thrown).__name__}"
+            return Work(title, {None, *self.waits.work().keys}, thrown)
+
     def returned(self, result: object) -> None:
         self.result = result
         try:
@@ -190,7 +218,7 @@ class Attempt:
             if result is not None:
                 self._refuse_to_continue("the handler then returned a result: return only the call")
             elif not self.is_revised:
-                self.postpone_until_upgrade("ctx.continue_as_new")
+                self.postpone_until_upgrade("ctx.continue_as_new", "0.4.0")
         if self._waits is None:
             return self._end_after_calls(report)
         with self.lock:
@@ -240,16 +268,50 @@ class Attempt:
     def restart(self) -> None:
         self.leave({"kind": "postponed", "delayMs": 0})
 
-    def postpone_until_upgrade(self, what: str) -> None:
+    def postpone_until_upgrade(self, what: str, version: str) -> None:
         if self.leaving is None:
             self.explain(
-                f"{what} needs version 0.4.0 on all nodes, so the job waits for their upgrade"
+                f"{what} needs version {version} on all nodes, so the job waits for their upgrade"
             )
         self.leave({"kind": "postponed", "delayMs": _UPGRADE_DELAY_MS})
+
+    def mismatch(
+        self, message: str, change: str | None = None, cause: BaseException | None = None
+    ) -> None:
+        """Leaves with a `ReplayMismatchError`. An operator can accept one that has a `change`."""
+        with self.lock:
+            if self.leaving is not None or self.stop_report is not None:
+                return
+            self.is_mismatched = True
+            if not self.has_revision_3:  # An older node would fail the job, and undo its steps.
+                self.explain(f"ReplayMismatchError: {message}")
+                return self.postpone_until_upgrade("holding a job", "0.5.0")
+            self.error = error = ReplayMismatchError(message, retryable=False)
+            error.change, error.__cause__ = change, cause
+            self.leave(failure_report(error))
+
+    def enforce(self, broken_rule: str | None, within: Step | None) -> None:
+        """Unwinds the calling code if it breaks a rule, or if its step has done so before."""
+        if broken_rule is not None:
+            self.mismatch(broken_rule)
+        if broken_rule is not None or (within is not None and within.is_abandoned):
+            self.abandon(within)
+
+    def abandon(self, within: Step | None) -> NoReturn:
+        """Unwinds code that can't go on, with the steps around it. The attempt is leaving."""
+        for step in () if within is None else within.outwards():
+            step.is_abandoned = True
+        raise asyncio.CancelledError if self.handler.is_async else Suspended
 
     def suspend(self, report: dict[str, Any]) -> None:
         """Unwinds the handler without an error that it could handle, and ends with `report`."""
         with self.lock:
+            if self.atomic_blocks is not None and (objection := self.atomic_blocks.objection()):
+                if report["kind"] == "failed" or self.is_mismatched:
+                    self.explain(objection)
+                else:
+                    self.error = self.refuse_wait(objection)
+                    report = failure_report(self.error)
             self.is_suspended = self.is_suspended or self.stop_report is None
             self.stop(report)
 
@@ -259,12 +321,16 @@ class Attempt:
             if self._ended or self.stop_report is not None:
                 return
             grace = self.handler.grace_seconds
+            if self.is_mismatched and report["kind"] in ("timeout", "postponed"):
+                report = self.leaving or report
             if report["kind"] == "interrupted":
                 grace = min(grace, SHUTDOWN_GRACE_SECONDS_MAX)
                 report = {**report, "begun": self.has_begun}
             elif report["kind"] == "timeout":
                 self.error = timeout_error(self.data.get("timeoutMs"), self.frames())
             self.stop_report = report
+            if self._steps is not None:
+                self._steps.note_stop(self.error if report["kind"] == "timeout" else None)
             self._session.set_deadline(self, time.monotonic() + grace)
             if self._stop_event is not None:
                 self._stop_event.set()
@@ -282,6 +348,8 @@ class Attempt:
 
     def with_rerun(self, report: dict[str, Any]) -> dict[str, Any]:
         """An end, with the steps that the next attempt must run again."""
+        if self.is_mismatched:
+            return report
         has_steps = "steps" in self.data or self._steps is not None
         if report["kind"] in ("failed", "postponed") and has_steps and self.steps.rerun:
             return report | {"rerun": self.steps.rerun}
@@ -315,6 +383,8 @@ class Attempt:
         self.raise_if_suspended()
         if self.stop_report is not None:
             raise Stopped(self.stop_report["kind"])
+        if (step := current_step.get()) is not None and step.seconds_left <= 0:
+            raise Stopped("the step has timed out")
 
     def notify(self, fields: dict[str, Any]) -> None:
         """Sends a report whose verdict nobody waits for."""
@@ -363,6 +433,7 @@ class Attempt:
             raise
         step = current_step.get()
         with self.lock:
+            self.enforce(broken_by_submission(self, step), step)
             if step is None:
                 self._calls_outside_steps += 1
                 call["number"] = self._calls_outside_steps
@@ -439,12 +510,13 @@ class Attempt:
         """A job that may fail or be cancelled must first know what undoes its running steps."""
         with self.lock:
             kind = (self.stop_report or self.leaving or report)["kind"]
-            if kind == "failed":
+            if kind == "failed" and not self.is_mismatched:
                 self._judge(None, report)  # It was bound to fail, whatever its handler did.
-            undoable = [] if self._steps is None else list(self._steps.undoable.values())
-            if not undoable or kind in ("completed", "continued", "stale"):
+            running = {} if self._steps is None else self._steps.unfinished
+            awaited = [end for step, end in running.items() if step.undo or self.is_mismatched]
+            if not awaited or kind in ("completed", "continued", "stale"):
                 return self._end_now(report)
-            after(undoable, lambda _: self._end_now(report))
+            after(awaited, lambda _: self._end_now(report))
 
     def _end_now(self, report: dict[str, Any]) -> None:
         with self.lock:

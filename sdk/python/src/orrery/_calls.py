@@ -251,8 +251,12 @@ class Calls:
     def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
         return self.job("PATCH", job_id, body=for_api(changes))
 
-    def retry(self, job_id: str, payload: object, from_start: bool) -> Call[Job]:
+    def retry(
+        self, job_id: str, payload: object, from_start: bool, accept_change: bool
+    ) -> Call[Job]:
         body = {"fromStart": from_start} | ({} if payload is ... else {"payload": payload})
+        if accept_change:
+            body["acceptChange"] = True
         return self.job("POST", job_id, "/retry", body)
 
     def cancel(self, job_id: str) -> Call[Job]:

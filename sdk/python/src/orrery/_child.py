@@ -52,12 +52,17 @@ class Child:
     """The host of the attempts in this process. Handlers run in its main thread."""
 
     def __init__(
-        self, link: socket.socket, handlers: Mapping[str, Handler[Any, Any]], hooks: Hooks
+        self,
+        link: socket.socket,
+        handlers: Mapping[str, Handler[Any, Any]],
+        hooks: Hooks,
+        strict: bool,
     ) -> None:
         self.lock = threading.RLock()
         self._worker = Connection(link.detach())
         self._handlers = handlers
         self._hooks = hooks
+        self._strict = strict
         self._attempt: Attempt | None = None
         self._orders: queue.SimpleQueue[Message] = queue.SimpleQueue()
         self._numbers = itertools.count(1)
@@ -156,7 +161,9 @@ class Child:
             data, *ended = details
             if self._attempt is not None:
                 self._attempt.release()
-            self._attempt = Attempt(self, self._handlers[data["name"]], data, self._hooks)
+            self._attempt = Attempt(
+                self, self._handlers[data["name"]], data, self._hooks, self._strict
+            )
             if kind == "run":
                 self._orders.put((kind, self._attempt))
             else:

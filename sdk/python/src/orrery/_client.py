@@ -218,11 +218,16 @@ class JobHandle(Generic[R]):
         """Cancels it. A running attempt is stopped afterwards."""
         return self._client._run(self._calls.cancel(self.id))
 
-    def retry(self, payload: object = ..., *, from_start: bool = False) -> Job:
-        """Runs a finished job again. `from_start` discards its steps and its checkpoint."""
+    def retry(
+        self, payload: object = ..., *, from_start: bool = False, accept_change: bool = False
+    ) -> Job:
+        """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
+
+        With `accept_change`, a held job goes on although its code no longer fits its history.
+        """
         if payload is not ...:
             payload = payload_for(self._handler, payload)
-        return self._client._run(self._calls.retry(self.id, payload, from_start))
+        return self._client._run(self._calls.retry(self.id, payload, from_start, accept_change))
 
     def run_now(self) -> Job:
         """Runs a scheduled or retrying job now."""

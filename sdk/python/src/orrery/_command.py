@@ -37,6 +37,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": "append",
         "help": "such as shop.jobs.Audit; can be repeated",
     },
+    "strict": {"action": "store_const", "const": True, "help": "handlers are strict by default"},
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},
     "name": {"help": "the application's name in the list of workers"},
     "lease": {

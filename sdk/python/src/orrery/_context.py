@@ -11,9 +11,10 @@ from typing import Any, NoReturn, TypeVar, cast
 from ._attempt import Attempt, current_attempt
 from ._durations import Duration, milliseconds, with_time_zone
 from ._errors import Stopped
+from ._keys import Key, stored_name
 from ._options import JobOptions
 from ._outbox import Verdict
-from ._step_runs import current_step
+from ._steps import current_step
 from ._values.parsing import parse
 from ._wait_calls import WaitCall
 from ._waits import Wait
@@ -72,7 +73,7 @@ class BaseContext:
     @property
     def is_last_attempt(self) -> bool:
         """True if no attempt is left, should this one fail."""
-        return self.attempt >= self.max_attempts
+        return self.attempt >= self.max_attempts or self._attempt.is_spent
 
     @property
     def idempotency_key(self) -> str:
@@ -91,7 +92,7 @@ class BaseContext:
 
     @property
     def last_checkpoint(self) -> Any:
-        """The last checkpoint of earlier attempts, or `None`."""
+        """The last checkpoint of this attempt or an earlier one, or `None`."""
         return parse(self._attempt.checkpoints.read())
 
     @property
@@ -110,8 +111,12 @@ class BaseContext:
 
     @property
     def stopped(self) -> bool:
-        """True once the attempt has timed out, was cancelled, or must end for a shutdown."""
-        return self._attempt.stop_report is not None
+        """True once the attempt has timed out, was cancelled, or must end for a shutdown.
+
+        Inside a step, also once the step's `timeout` has passed.
+        """
+        step = current_step.get()
+        return self._attempt.stop_report is not None or bool(step and step.seconds_left <= 0)
 
     @property
     def suspended(self) -> bool:
@@ -119,7 +124,7 @@ class BaseContext:
         return self._attempt.is_suspended
 
     def raise_if_stopped(self) -> None:
-        """Raises `Stopped` if the attempt was told to stop. Call it in long loops."""
+        """Raises `Stopped` if `stopped` is true. Call it in long loops."""
         self._attempt.raise_if_stopped()
 
     def log(self, *values: object) -> None:
@@ -150,18 +155,30 @@ class BaseContext:
         self._attempt.continue_as_new(payload)
         return cast(R, None)
 
-    def _begin_wait(self, title: str, describe: Callable[[], WaitCall]) -> tuple[Wait, WaitCall]:
+    def patched(self, patch_id: str, /) -> bool:
+        """False for a job that passed this place before the call was added, and otherwise true.
+
+        Put new steps and waits behind it, and jobs that are under way keep to the old ones.
+        """
+        return self._attempt.steps.patched(patch_id)
+
+    def _begin_wait(
+        self, title: str, key: Key | None, describe: Callable[[], WaitCall]
+    ) -> tuple[Wait, WaitCall]:
         """Gives a wait its turn. The items of a new fan-out have yet to be sent."""
         attempt = self._attempt
         self._check_may_wait(title)
         try:
             call = describe()
+            call.name = stored_name(call.name, key)
         except ValueError as error:
             raise attempt.refuse_wait(f"{title}: {error}") from None
         with attempt.lock:
             wait = attempt.waits.use(call.kind, call.name, call.check)
             if wait.is_new and call.refusal is not None:
                 raise attempt.refuse_wait(f"{title}: {call.refusal}")
+            if wait.is_new and "undo" in call.terms and not attempt.has_revision_3:
+                attempt.postpone_until_upgrade(f'the undo of the call "{call.name}"', "0.5.0")
             if wait.is_new and call.kind != "each":
                 attempt.waits.prepare(wait, call.terms)
             elif wait.is_new and attempt.is_before("emptyBelow"):

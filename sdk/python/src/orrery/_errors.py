@@ -99,6 +99,20 @@ class StepRefusedError(JobError):
     """A step doesn't match those of earlier attempts, its name is in use, or an option is wrong."""
 
 
+class StepTimeoutError(JobError, TimeoutError):
+    """One try of a step has run longer than the step's `timeout`."""
+
+
+class ReplayMismatchError(JobError):
+    """The handler doesn't fit its job's history, or breaks a rule of replays.
+
+    The handler never sees it. A node holds the job, and a test node fails it.
+    """
+
+    change: str | None = None
+    """What `job.retry(accept_change=True)` accepts, such as `step:pay`. A broken rule has none."""
+
+
 class ReportRefusedError(JobError):
     """The node refused a step, checkpoint or submission, for example because it is too large."""
 

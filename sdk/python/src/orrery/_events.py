@@ -58,6 +58,8 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
             "cancelled": (logging.WARNING, "and the job was cancelled", []),
             "unknown": (logging.WARNING, _UNCONFIRMED, []),
         }.get(state, (logging.WARNING, "and will be retried", hooks.on_retry))
+        if attempt.is_mismatched and state not in ("failed", "cancelled", "unknown"):
+            message = "and the job is held until its code fits its history"
         facts = (ctx.job_id, ctx.name, ctx.attempt)
         message = f"Job %s (%s) failed in attempt %d, {message}"
         logger.log(level, message, *facts, exc_info=error, extra=job)

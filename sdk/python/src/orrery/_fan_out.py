@@ -189,7 +189,7 @@ class Items:
         """Returns a report if any items are in none yet."""
         if not self._payloads:
             return []
-        key = {"name": self._wait.key["name"], "turn": self._wait.key["turn"]}
+        key = {"name": self._wait.identity["name"], "turn": self._wait.identity["turn"]}
         page = {"request": self._terms["request"], "page": self._page, "payloads": self._payloads}
         self._page += 1
         self._payloads, self._page_chars = [], 0

@@ -34,6 +34,8 @@ R = TypeVar("R")
 class Handler(Generic[P, R]):
     """A function that runs jobs with a payload `P` and a result `R`. Made by `handler`."""
 
+    _is_task = False
+
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
     ) -> None:
@@ -45,6 +47,8 @@ class Handler(Generic[P, R]):
         self.is_async = inspect.iscoroutinefunction(function)
         self.grace_seconds = milliseconds(declared.get("grace", "5s"), "grace") / 1000
         self.declaration = for_api({"name": self.name, **declared})
+        self.strict: bool | None = self.declaration.pop("strict", None)
+        """`None`: as its worker says."""
         self._has_warned = False
         self._read_signature()
 
@@ -83,6 +87,10 @@ class Handler(Generic[P, R]):
                     self._omitted_payload()
                     return None
             raise UnsendableError(why_refused(problem, what, "payload")) from None
+
+    def _payload_of_one(self, value: object) -> object:
+        """The payload that gives the function this one value. May raise `ValueError`."""
+        return value
 
     def _write_result(self, result: object) -> object:
         """The work is done, so an annotation never fails the job."""
@@ -154,6 +162,7 @@ def handler(
     timeout: Duration | None = None,
     grace: Duration | None = None,
     schedule: Mapping[str, Any] | None = None,
+    strict: bool | None = None,
 ) -> _Decorator: ...
 def handler(
     name: str | Callable[..., Any] | None = None,
@@ -163,6 +172,7 @@ def handler(
     timeout: Duration | None = None,
     grace: Duration | None = None,
     schedule: Mapping[str, Any] | None = None,
+    strict: bool | None = None,
 ) -> Handler[Any, Any] | _Decorator:
     """Makes a handler of a function `(ctx, payload)`, with `def` or `async def`.
 
@@ -173,10 +183,11 @@ def handler(
         timeout: the longest that one attempt may run, for jobs without their own.
         grace: the time to clean up after an attempt was told to stop. Default: 5 s.
         schedule: when it runs by itself, such as `{"cron": "0 2 * * *"}`.
+        strict: its replays follow fixed rules and never guess. Default: as the worker says.
     """
     if callable(name):
         return Handler(name, None, {})
     declared = declared_of(
-        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule
+        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule, strict=strict
     )
     return _Decorator(name, declared)

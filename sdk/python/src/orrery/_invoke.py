@@ -17,6 +17,7 @@ from types import FrameType
 from typing import Any
 
 from ._async_context import AsyncContext
+from ._atomic_blocks import AtomicBlocks
 from ._attempt import Attempt, current_attempt
 from ._errors import JobError
 from ._sync_context import Context
@@ -89,8 +90,14 @@ async def run_async(attempt: Attempt) -> None:
 def _call(attempt: Attempt, ctx: Context) -> object:
     # Events see the variables that middleware and the handler have set, or that of a stuck handler.
     attempt.variables = contextvars.copy_context()
+    attempt.atomic_blocks = AtomicBlocks()
     try:
         result = attempt.handler.run(ctx, attempt.begin())
+    except Exception as error:
+        ctx._pass_guard(attempt.note_end(error))
+        raise
+    else:
+        ctx._pass_guard(attempt.note_end(None))
     finally:
         attempt.variables = contextvars.copy_context()
     if inspect.iscoroutine(result):
@@ -107,7 +114,13 @@ def _call(attempt: Attempt, ctx: Context) -> object:
 async def _call_async(attempt: Attempt, ctx: AsyncContext) -> object:
     attempt.variables = contextvars.copy_context()
     try:
-        return await attempt.handler.run(ctx, attempt.begin())
+        result = await attempt.handler.run(ctx, attempt.begin())
+    except Exception as error:
+        await ctx._pass_guard(attempt.note_end(error))
+        raise
+    else:
+        await ctx._pass_guard(attempt.note_end(None))
+        return result
     finally:
         attempt.variables = contextvars.copy_context()
 

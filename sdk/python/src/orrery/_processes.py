@@ -105,7 +105,7 @@ class Processes:
         self._orphans: dict[Attempt, Future[Verdict]] = {}
         """Those of them whose own children have ended."""
         self._closed = threading.Event()
-        self._forker = Forker(lambda link: Child(link, handlers, hooks).serve())
+        self._forker = Forker(lambda link: Child(link, handlers, hooks, session.strict).serve())
         self._slots = [
             threading.Thread(target=self._serve, args=[one], name="orrery-slot", daemon=True)
             for one in self._start_first(count)

@@ -46,7 +46,10 @@ class Session:
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
         start_runners: Callable[["Session"], Runners],
+        strict: bool,
     ) -> None:
+        self.strict = strict
+        """The default of its handlers."""
         self.lock = threading.RLock()
         self._can_poll = threading.Condition(self.lock)
         self._can_report = threading.Condition(self.lock)
@@ -259,7 +262,9 @@ class Session:
                 self._forgotten.notify_all()
             else:
                 for data in received:
-                    attempt = Attempt(self, self._handlers[data["name"]], data, self._hooks)
+                    attempt = Attempt(
+                        self, self._handlers[data["name"]], data, self._hooks, self.strict
+                    )
                     self._held[attempt.token] = self._running[attempt.token] = attempt
                     if "timeoutMs" in data:
                         self.set_deadline(attempt, now + data["timeoutMs"] / 1000)

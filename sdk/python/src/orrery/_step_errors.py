@@ -71,7 +71,8 @@ class Ruling:
 class StepErrors:
     """Not thread-safe: the session's lock guards it."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_strict: bool) -> None:
+        self._is_strict = is_strict
         self._failures: dict[Step, _Failure] = {}
         self._clock = itertools.count()
         self._has_work = False
@@ -113,21 +114,24 @@ class StepErrors:
     def note_completed_child(self) -> None:
         self._has_work = True
 
+    def is_spent(self, thrown: BaseException | None) -> bool:
+        """Whether this is the last error of a step with `retry`."""
+        return any(failure.step.retry is not None for failure in self._escaped(thrown))
+
     def rule(self, thrown: BaseException | None, is_behind: Callable[[Step], bool]) -> Ruling:
         """`is_behind`: after this step, an earlier attempt came further than the replay has."""
         ruling = Ruling()
-        thrown_ids = _ids_in(thrown)
         cause = None if thrown is None else thrown.__cause__
-        escaped = [
-            failure
-            for failure in self._failures.values()
-            if id(failure.error) in thrown_ids and not failure.is_cancellation
-        ]
+        escaped = self._escaped(thrown)
         is_direct = any(failure.is_untouched for failure in escaped)
         for failure in self._failures.values():
             step = failure.step
             is_handled = not failure.is_untouched and (
-                failure.waited or failure.superseded or step.retry is not None or is_direct
+                self._is_strict
+                or failure.waited
+                or failure.superseded
+                or step.retry is not None
+                or is_direct
             )
             if step.error is not None and is_behind(step):
                 stays = True
@@ -147,12 +151,18 @@ class StepErrors:
                 ruling.message = ruling.message or _may_be_undone(failure)
         return ruling
 
+    def _escaped(self, thrown: BaseException | None) -> list[_Failure]:
+        ids, failures = _ids_in(thrown), self._failures.values()
+        return [one for one in failures if id(one.error) in ids and not one.is_cancellation]
+
     def _rule_escaped(self, failure: _Failure, stays: bool, ruling: Ruling) -> None:
         step = failure.step
         if stays:
             ruling.forbid_retry(_no_longer_caught(step))
         elif step.retry is not None or (step.error is not None and not step.is_retryable):
             ruling.is_retryable = False
+        elif self._is_strict and not failure.is_untouched:
+            ruling.forbid_retry(_built_on(step))
         elif failure.reaction and failure.had_work and failure.waited:
             ruling.forbid_retry(_not_retried(failure))
 
@@ -187,6 +197,14 @@ def _not_retried(failure: _Failure) -> str:
         f'the step "{failure.step.name}" failed, and the handler then ran "{failure.reaction}",'
         " which may have undone earlier steps. So the job is not retried, unless you retry it by"
         " hand. Give the step the option retry, which tries it again before except and finally run"
+    )
+
+
+def _built_on(step: Step) -> str:
+    return (
+        f'the step "{step.name}" failed, and this strict handler used other steps or waits before'
+        " it raised that error. So the job is not retried, unless you retry it by hand. Give the"
+        " step the option retry, which tries it again before except and finally run"
     )
 
 

@@ -1,13 +1,16 @@
-"""The options `retry` and `undo` of a step: tells them from its function's, and checks them."""
+"""The options of a step: tells them from its function's, and checks them."""
 
+import contextlib
+import math
 import random
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
-from ._durations import milliseconds
+from ._durations import Duration, milliseconds
 from ._failure import error_name
 from ._handler import Handler
+from ._keys import Key
 from ._options import Named, Retry
 from ._values.annotations import signature_of
 from ._values.parsing import parse
@@ -30,17 +33,21 @@ class Undo(_UndoOptions):
 class StepOptions(TypedDict, total=False):
     retry: Retry | None
     undo: Named | str | Undo | None
+    key: Key | None
+    timeout: Duration | None
 
 
 def take_options(function: Callable[..., Any], kwargs: dict[str, Any]) -> dict[str, Any]:
     """Removes the step's own options from `kwargs`, and returns those that aren't `None`."""
-    given = [key for key in ("retry", "undo") if key in kwargs]
+    given = [key for key in StepOptions.__annotations__ if key in kwargs]
     own = {key: kwargs.pop(key) for key in given if not _is_argument(function, key, kwargs[key])}
     return {key: value for key, value in own.items() if value is not None}
 
 
 def _is_argument(function: Callable[..., Any], key: str, value: object) -> bool:
     """A function gets the keywords that it names, and with `**kwargs` what is no such option."""
+    if key in ("key", "timeout") and _is_for_decorator(function, key, value):
+        return True
     try:
         parameters = signature_of(function).parameters
     except (TypeError, ValueError):
@@ -51,10 +58,30 @@ def _is_argument(function: Callable[..., Any], key: str, value: object) -> bool:
     return takes_any and not _looks_like_option(key, value)
 
 
+def _is_for_decorator(function: Callable[..., Any], key: str, value: object) -> bool:
+    """A wrapper may take a keyword that the signature of its function doesn't show."""
+    if not (hasattr(function, "__code__") and hasattr(function, "__wrapped__")):
+        return False
+    code = function.__code__
+    is_named = key in code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+    return is_named or (key == "timeout" and isinstance(value, int | float))
+
+
 def _looks_like_option(key: str, value: object) -> bool:
+    if key in ("key", "timeout"):
+        return False  # Any value may be meant for the function.
     if key == "undo":
         return isinstance(value, Handler | str) or (isinstance(value, Mapping) and "name" in value)
     return isinstance(value, Mapping) and (not value or bool(Retry.__optional_keys__ & {*value}))
+
+
+def timeout_seconds(option: object) -> float:
+    """Raises `ValueError` for a wrong option."""
+    if option is None:
+        return math.inf
+    if not 0 < (ms := milliseconds(option, "timeout")) <= DELAY_MS_MAX:
+        raise ValueError(f"timeout must be from 1 ms to {DELAY_MS_MAX // 86_400_000} days")
+    return ms / 1000
 
 
 class RetryPolicy:
@@ -95,6 +122,8 @@ class UndoCall:
 
     request: str
     payload_of: Callable[[Any], object] | None
+    handler: Handler[Any, Any] | None
+    """Unless only its name was given."""
 
     @staticmethod
     def of(option: object) -> "UndoCall":
@@ -113,13 +142,47 @@ class UndoCall:
             raise ValueError("undo.payload must be a function that takes the step's result")
         if "retry" in options:
             RetryPolicy(options["retry"])
-        return UndoCall(child_request(job, options)[1], payload_of)
+        handler = job if isinstance(job, Handler) else None
+        return UndoCall(child_request(job, options)[1], payload_of, handler)
 
-    def report(self, result: str) -> dict[str, Any]:
-        """Calls the user's function, which may raise anything."""
+    def payload(self, result: object, stored: str | None) -> tuple[str, str | None]:
+        """Its JSON text, and why the handler can't take that. `stored` is the text of the result.
+
+        Calls the user's function, which may raise anything.
+        """
         if self.payload_of is not None:
-            result = payload_text(self.payload_of(parse(result)), "the payload")
-        return {"kind": "undo", "request": self.request, "payload": result}
+            result, stored = self.payload_of(result if stored is None else parse(stored)), None
+        text = stored or payload_text(result, "the payload")
+        if self.handler is None or (misfit := _misfit(self.handler, text)) is None:
+            return text, None
+        with contextlib.suppress(ValueError):
+            as_argument = payload_text(self.handler._payload_of_one(result), "the payload")
+            if _misfit(self.handler, as_argument) is None:
+                return as_argument, None
+        return text, misfit
+
+
+def undo_of_call(option: object, detached: bool) -> str | None:
+    """The request of the job that undoes a call. Raises `ValueError` for a wrong option."""
+    if option is None:
+        return None
+    undo = UndoCall.of(option)
+    if detached:
+        raise ValueError("a detached child can't have undo, because it may outlive this job")
+    if undo.payload_of is not None or (undo.handler is not None and undo.handler._is_task):
+        raise ValueError(
+            "the undo of a call always gets the child's result as its payload: name a function"
+            " with @orrery.handler, not a task, and give no undo.payload"
+        )
+    return undo.request
+
+
+def _misfit(handler: Handler[Any, Any], payload: str) -> str | None:
+    try:
+        handler.read_payload(parse(payload))
+    except Exception as error:
+        return f"{handler.name} can't take its payload: {error}"
+    return None
 
 
 def _fields(option: object, form: type, what: str, example: str) -> dict[str, Any]:

@@ -7,27 +7,39 @@ each try of it in `running`.
 from __future__ import annotations
 
 import asyncio
+import logging
+import math
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager
-from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
-from ._errors import StepRefusedError, Stopped
+from ._errors import (
+    ReportRefusedError,
+    StepRefusedError,
+    StepTimeoutError,
+    Stopped,
+    UnsendableError,
+)
 from ._failure import failure_report, is_cancellation, step_error_report
+from ._guard import PATCH_MARKER, Guard
 from ._json import to_text
+from ._keys import stored_name
 from ._outbox import Verdict, after, pending_verdict
+from ._rules import broken_by_use
 from ._step_errors import StepErrors
-from ._step_options import RetryPolicy, UndoCall, take_options
-from ._steps import Step, Steps
+from ._step_options import RetryPolicy, UndoCall, take_options, timeout_seconds
+from ._steps import Step, Steps, current_step
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
     from ._waits import Wait
 
-current_step: ContextVar[Step | None] = ContextVar("orrery_step", default=None)
+logger = logging.getLogger("orrery")
 
 _RERUN_MAX = 1000
+_IN_PLACE_MS_MAX = 5_000
 
 
 class StepRuns:
@@ -36,15 +48,19 @@ class StepRuns:
     def __init__(self, attempt: Attempt) -> None:
         data = attempt.data
         self.stored = Steps(data.get("steps", ()), data.get("waits", {}).get("ended", ()))
-        self.errors = StepErrors()
+        self.errors = StepErrors(attempt.is_strict)
+        self.guard = Guard(attempt, self.stored.tries)
         self.under_way: set[str] = set()
         self.rerun: list[tuple[str, int, int] | str] = [*self.stored.again]
         """The stored tries that the next attempt runs again, if this one fails."""
-        self.undoable: dict[Step, Future[Verdict]] = {}
-        """The running steps with `undo`. Each future ends when its step is stored or has failed."""
+        self.unfinished: dict[Step, Future[Verdict]] = {}
+        """The running outer steps. Each future ends when its step is stored or has failed."""
         self._attempt = attempt
         self._waits = attempt.waits
         self._has_run_again = False
+        self._patches: dict[str, bool] = {}
+        cursors = data.get("waits", {}).get("cursors", ())
+        self._cursors = {(one["name"], one["turn"]): one["value"] for one in cursors}
 
     @contextmanager
     def use(
@@ -61,6 +77,8 @@ class StepRuns:
             with attempt.lock:
                 if isinstance(error, Exception):
                     attempt.note_delivery(step.position)
+                    if step.error is not None:
+                        self.guard.note_stored_error(step)
                 self.errors.note_raised(step, error)
             raise
         else:
@@ -70,12 +88,36 @@ class StepRuns:
                     self.errors.note_completed(step, used_at)
         finally:
             with attempt.lock:
-                self.under_way.discard(name)
+                self.under_way.discard(step.name)
                 self._drop_backoff(step)
+
+    def patched(self, patch_id: str) -> bool:
+        attempt = self._attempt
+        attempt.raise_if_suspended()
+        try:
+            if (outer := current_step.get()) is not None:
+                raise ValueError(f'it was called inside the step "{outer.name}": call it before')
+            name = stored_name(PATCH_MARKER, "" if patch_id is None else patch_id)
+        except ValueError as error:
+            raise self._refuse(f"ctx.patched: {error}") from None
+        with attempt.lock:
+            if name not in self._patches:
+                marker = self.stored.use(name, None)
+                is_new = marker.stored is None and not self.guard.has_unreached
+                self._patches[name] = is_new or marker.stored is not None
+                if is_new and attempt.leaving is None:
+                    self._waits.require(self._waits.store_step(marker, marker.report("true")))
+            return self._patches[name]
 
     def must_leave(self, step: Step) -> bool:
         """Whether the step may not go on, because the attempt ends when the running ones have."""
         return step.outer is None and self._attempt.leaving is not None
+
+    def outlasts_error(self, step: Step, error: BaseException) -> bool:
+        """Whether the handler doesn't get it: another try follows, or the attempt's end."""
+        if step.is_abandoned:
+            return self.must_leave(step)
+        return step.backoff is not None and isinstance(error, Exception)
 
     def end_backoff(self, step: Step, backoff: Wait) -> None:
         """The sleep before its next try is over."""
@@ -98,9 +140,10 @@ class StepRuns:
                 raise asyncio.CancelledError if attempt.handler.is_async else Stopped("failed")
             self._drop_backoff(step)
             self._has_run_again |= bool(step.line and step.line.get("again"))
+            step.has_ended_try = False
             waits.working += 1
-            if step.undo is not None:
-                self.undoable[step] = pending_verdict()
+            if step.outer is None:
+                self.unfinished[step] = pending_verdict()
             if step.outer is None and attempt.is_revised:
                 waits.store_failures()
             before = waits.unsettled() if step.outer is None else []
@@ -108,22 +151,70 @@ class StepRuns:
         try:
             yield before
         except BaseException as error:
-            with attempt.lock:
-                self._fail(step, error)
+            self.fail(step, error)
             raise
         finally:
             with attempt.lock:
                 self._end_work(step if step.stored is None else None)
             current_step.reset(previous)
 
+    @contextmanager
+    def calling(self, step: Step) -> Iterator[None]:
+        """Encloses the call of the step's function, which its `timeout` bounds."""
+        step.deadline = time.monotonic() + step.timeout_seconds
+        try:
+            yield
+        except (Stopped, asyncio.CancelledError) as stop:
+            if self._attempt.stop_report is not None:
+                raise
+            self._warn_of_stop(step)
+            if isinstance(stop, Stopped) and time.monotonic() >= step.deadline:
+                limit = f"its timeout of {step.timeout_seconds:g} s"
+                raise StepTimeoutError(f'the step "{step.name}" ran longer than {limit}') from stop
+            raise
+        finally:
+            step.deadline = math.inf
+
+    def fail(self, step: Step, error: BaseException) -> None:
+        """Its try has ended with this error, or its task was cancelled."""
+        if step.has_returned and isinstance(error, UnsendableError | ReportRefusedError):
+            vars(error)["retryable"] = False  # A retry would repeat its effect, and fail again.
+        if step.retry is not None and isinstance(error, Exception):
+            self._log(f'try {step.try_number} of the step "{step.name}" failed', error)
+        with self._attempt.lock:
+            self._note_failure(step, error)
+
+    def note_stop(self, timeout: BaseException | None) -> None:
+        """The attempt is told to stop, perhaps for its timeout. The caller holds the lock."""
+        for step in [one for one in self.unfinished if not one.has_ended_try]:
+            self._warn_of_stop(step)
+            if timeout is not None and step.retry is not None:
+                fields = step.report("null") | {"error": step_error_report(timeout)}
+                delay_ms = step.retry.backoff_ms(failure_report(timeout), step.failures + 1)
+                backoff = {} if delay_ms is None else {"backoffMs": delay_ms}
+                self._waits.store_try(step, fields | {"retryable": True} | backoff)
+                step.try_number += 1  # It may still return.
+
     def store(self, step: Step, result: object) -> Future[Verdict]:
         """Stores the undo and then the result. A task's cancellation can't come between them."""
-        step.has_returned = True
-        text = to_text(result, f'the result of the step "{step.name}"')
-        undo = self._undo_report(step, text)
+        self._attempt.enforce(None, step)
+        with self._attempt.lock:
+            step.has_returned = step.has_ended_try = True
+        try:
+            text = to_text(result, f'the result of the step "{step.name}"')
+        except UnsendableError:
+            if undo := self._undo_report(step, result, None):  # It has had its effect all the same.
+                with self._attempt.lock:
+                    self._waits.require(self._attempt.send(undo))
+            raise
+        undo = self._undo_report(step, result, text)
+        is_nested = step.outer is not None and self._attempt.has_revision_3
+        nested = {"nested": True} if is_nested else {}
         stored = pending_verdict()
 
         def end(verdict: Verdict) -> None:
+            if verdict["verdict"] == "ok" and step.cursor != "null":
+                self._attempt.send(step.cursor_report("null"))
             stored.set_result(verdict)
             self._end_work(step)
 
@@ -135,7 +226,7 @@ class StepRuns:
                 )
             if others := [verdict for verdict in verdicts if verdict["verdict"] != "ok"]:
                 return end(others[0])
-            sent = self._waits.store_step(step, step.report(text))
+            sent = self._waits.store_step(step, step.report(text) | nested)
             sent.add_done_callback(lambda _: end(sent.result()))
 
         with self._attempt.lock:
@@ -170,25 +261,39 @@ class StepRuns:
     def _begin(self, name: str, options: dict[str, Any]) -> Step:
         attempt, outer = self._attempt, current_step.get()
         attempt.raise_if_suspended()
-        if name in self.under_way:
-            raise self._refuse(f'two steps named "{name}" run at once. Give each a name of its own')
+        timeout, key = options.pop("timeout", None), options.pop("key", None)
         if options and outer is not None:
             raise self._refuse(
                 f'the step "{name}" is inside the step "{outer.name}", so it can\'t have retry or'
                 " undo. Move it out of that step, or give that one the option"
             )
         try:
+            seconds, name = timeout_seconds(timeout), stored_name(name, key)
             retry = RetryPolicy(options["retry"]) if "retry" in options else None
             undo = UndoCall.of(options["undo"]) if "undo" in options else None
         except ValueError as error:
             raise self._refuse(f'the step "{name}": {error}') from None
+        broken = broken_by_use(attempt, "step", name, self.stored.next_turn(name), outer)
+        if outer is not None:
+            attempt.enforce(broken, outer)
+        elif broken is not None:
+            attempt.mismatch(broken)
+            return Step(name, 0, None)  # It only waits for the attempt's end.
+        if name in self.under_way:
+            raise self._refuse(
+                f'two steps named "{name}" run at once. Give each a name or key of its own'
+            )
         step = self.stored.use(name, outer)
-        step.retry, step.undo = retry, undo
+        step.retry, step.undo, step.timeout_seconds = retry, undo, seconds
+        step.cursor = self._cursors.get((name, step.turn), "null")
+        self.guard.reach_step(step)
         self.under_way.add(name)
         if outer is None:
             attempt.checkpoints.note_use("step", name, step.stored is not None)
         if step.stored is None and options and not attempt.is_revised:
-            attempt.postpone_until_upgrade(f'the option {min(options)} of the step "{name}"')
+            attempt.postpone_until_upgrade(
+                f'the option {min(options)} of the step "{name}"', "0.4.0"
+            )
         elif step.line is not None and "backoffMs" in step.line:
             step.backoff = self._waits.begin_backoff(
                 name, step.line["backoffTurn"], step.line["backoffMs"]
@@ -200,10 +305,11 @@ class StepRuns:
                 step.position = None  # It never ended: the handler will cancel it again.
         return step
 
-    def _fail(self, step: Step, error: BaseException) -> None:
+    def _note_failure(self, step: Step, error: BaseException) -> None:
         attempt, waits = self._attempt, self._waits
         is_cancelled = isinstance(error, asyncio.CancelledError)
-        if is_cancelled and step.has_returned:
+        step.has_ended_try = True
+        if step.is_abandoned or (is_cancelled and step.has_returned):
             return
         step.position = waits.length - 0.5
         if step.outer is not None:
@@ -228,18 +334,44 @@ class StepRuns:
             step.try_number += 1
             self.stored.backoffs[step.name] += 1
             step.backoff = waits.begin_backoff(step.name, self.stored.backoffs[step.name], delay_ms)
+            step.backoff.is_in_place = self._waits_in_place(step, delay_ms)
             return
         if attempt.is_revised:
             self.errors.note_failure(step)
 
-    def _undo_report(self, step: Step, result: str) -> dict[str, Any] | None:
+    def _waits_in_place(self, step: Step, delay_ms: int) -> bool:
+        if delay_ms > _IN_PLACE_MS_MAX or step.calls or step.inner:  # These need a replay anyway.
+            return False
+        ends_at_ms = (time.monotonic() - self._attempt.began_at) * 1000 + delay_ms
+        return bool(ends_at_ms <= self._attempt.data.get("timeoutMs", math.inf) / 2)
+
+    def _undo_report(self, step: Step, result: object, text: str | None) -> dict[str, Any] | None:
+        if step.undo is None:
+            return None
         try:
-            return None if step.undo is None else step.undo.report(result) | step.key
+            payload, misfit = step.undo.payload(result, text)
         except Exception as error:
             raise self._refuse(
-                f'the step "{step.name}" has run, but nothing will undo it, because undo.payload'
-                f" failed with {type(error).__name__}: {error}"
+                f'the step "{step.name}" has run, but nothing will undo it, because making'
+                f" undo.payload failed with {type(error).__name__}: {error}"
             ) from error
+        if misfit is not None:
+            line = f'undoing the step "{step.name}" would fail, because {misfit}. Set undo.payload'
+            self._attempt.explain(line)
+            self._log(line)
+        return {"kind": "undo", "request": step.undo.request, "payload": payload, **step.identity}
+
+    def _warn_of_stop(self, step: Step) -> None:
+        if step.undo is not None:
+            self._attempt.explain(
+                f'the step "{step.name}" was told to stop while it was running. If it still takes'
+                " effect, it is not undone unless this log says so"
+            )
+
+    def _log(self, line: str, error: Exception | None = None) -> None:
+        job_id, name = self._attempt.data["jobId"], self._attempt.handler.name
+        job = {"orrery_job_id": job_id, "orrery_job_name": name}
+        logger.warning("Job %s (%s): %s", job_id, name, line, exc_info=error, extra=job)
 
     def _refuse(self, message: str) -> Exception:
         return self._attempt.refuse(StepRefusedError(message, retryable=False))
@@ -251,7 +383,7 @@ class StepRuns:
 
     def _end_work(self, finished: Step | None) -> None:
         self._waits.working -= 1
-        if finished in self.undoable:
-            self.undoable.pop(finished).set_result({})
+        if finished in self.unfinished:
+            self.unfinished.pop(finished).set_result({})
         if self._waits.in_use:
             self._waits.on_change()

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import itertools
+import math
+import time
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
@@ -18,12 +21,15 @@ if TYPE_CHECKING:
     from ._step_options import RetryPolicy, UndoCall
     from ._waits import Wait
 
+current_step: ContextVar[Step | None] = ContextVar("orrery_step", default=None)
+
 
 @dataclass(eq=False)
 class Step:
     """One use of a step's name."""
 
     name: str
+    """As it is stored: with its key."""
     turn: int
     outer: Step | None
     line: Mapping[str, Any] | None = None
@@ -39,18 +45,33 @@ class Step:
     """The sleep before its next try."""
     retry: RetryPolicy | None = None
     undo: UndoCall | None = None
+    timeout_seconds: float = math.inf
+    deadline: float = math.inf
+    """When its running try is told to stop, by `time.monotonic`."""
+    cursor: str = "null"
+    resumes: bool = False
+    """It has read its cursor or the checkpoint, so another try may skip a part of it."""
+    is_abandoned: bool = False
+    """The attempt leaves in the middle of it, and nothing of this try is stored."""
     has_returned: bool = False
     """Its function has, in this attempt."""
+    has_ended_try: bool = False
+    """Its latest try has returned or raised."""
     own_calls: int = 0
     calls: list[dict[str, Any]] = field(default_factory=list)
     verdicts: list[Future[Verdict]] = field(default_factory=list)
     inner: list[tuple[str, int]] = field(default_factory=list)
 
     @property
-    def key(self) -> dict[str, Any]:
+    def identity(self) -> dict[str, Any]:
         """What tells this try from all others in a report."""
-        key = {"name": self.name, "turn": self.turn}
-        return key if self.try_number == 1 else key | {"try": self.try_number}
+        use = {"name": self.name, "turn": self.turn}
+        return use if self.try_number == 1 else use | {"try": self.try_number}
+
+    @property
+    def seconds_left(self) -> float:
+        """Until its own timeout, or that of a step around it."""
+        return min(one.deadline for one in self.outwards()) - time.monotonic()
 
     @property
     def stored_try(self) -> tuple[str, int, int]:
@@ -67,8 +88,17 @@ class Step:
         """Whether its stored error allows a retry."""
         return self.line is not None and self.line.get("retryable") is True
 
+    def outwards(self) -> Iterator[Step]:
+        """Itself, and the steps around it."""
+        yield self
+        if self.outer is not None:
+            yield from self.outer.outwards()
+
+    def cursor_report(self, value: str) -> dict[str, Any]:
+        return {"kind": "cursor", "name": self.name, "turn": self.turn, "value": value}
+
     def report(self, result: str) -> dict[str, Any]:
-        fields = {"kind": "step", **self.key, "result": result}
+        fields = {"kind": "step", **self.identity, "result": result}
         lists: dict[str, list[Any]] = {"submitted": self.calls, "inner": self.inner}
         return fields | {name: list(items) for name, items in lists.items() if items}
 
@@ -86,6 +116,8 @@ class Steps:
     ) -> None:
         self.backoffs: Counter[str] = Counter()
         """How many tries with a backoff are stored for each name."""
+        self.tries: list[Mapping[str, Any]] = []
+        """All that are stored, in order and with their positions."""
         self._last_tries = self._read(stored, {outcome["position"] for outcome in outcomes})
         self._ended = [line for line in self._last_tries.values() if not _is_due(line)]
         self._skipped = {
@@ -113,15 +145,16 @@ class Steps:
         """Whether an earlier attempt has used the name more often than this one so far."""
         return any(turn > self._turns.get(name, 0) for turn in self._results.get(name, ()))
 
-    def use(self, name: str, outer: Step | None) -> Step:
+    def next_turn(self, name: str) -> int:
         turn = self._turns.get(name, 0) + 1
         while (name, turn) in self._skipped:
             turn += 1
-        self._turns[name] = turn
-        around = outer
-        while around is not None:
+        return turn
+
+    def use(self, name: str, outer: Step | None) -> Step:
+        turn = self._turns[name] = self.next_turn(name)
+        for around in () if outer is None else outer.outwards():
             around.inner.append((name, turn))
-            around = around.outer
         if (last := self._last_tries.get((name, turn))) is not None and _is_due(last):
             return Step(
                 name, turn, outer, last, try_number=last["try"] + 1, failures=last["failures"]
@@ -144,6 +177,7 @@ class Steps:
                 self.backoffs[step["name"]] += 1
                 line["backoffTurn"] = self.backoffs[step["name"]]
                 line["failures"] = before["failures"] + 1
+            self.tries.append(line)
             if line["try"] > before["try"]:
                 last_tries[use] = line
         return last_tries

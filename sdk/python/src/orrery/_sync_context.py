@@ -16,14 +16,18 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overlo
 from . import _wait_calls as calls
 from ._attempt import Attempt
 from ._context import BaseContext, HandlerSubmitOptions
+from ._current_step import CurrentStep
 from ._durations import Duration
 from ._errors import Stopped
 from ._fan_out import FanOut, Items, call_each
+from ._guard import Work
 from ._handler import Handler
-from ._options import job_request
+from ._keys import Key
+from ._options import Named, job_request
 from ._outbox import Verdict
-from ._step_options import StepOptions
+from ._step_options import StepOptions, Undo, undo_of_call
 from ._step_types import Json, P, Record
+from ._steps import Step, current_step
 from ._wait_calls import ChildOptions, WaitCall
 from ._waits import Wait
 
@@ -120,7 +124,8 @@ class Context(BaseContext):
 
         Returns the result as parsed from its JSON, so that every attempt sees the same. The option
         `retry` tries the function again before its error is raised. `undo` names a handler that
-        gets the result if the job fails for good or is cancelled.
+        gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
+        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead.
         """
         steps = self._attempt.steps
         with steps.use(name, function, kwargs) as step:
@@ -128,21 +133,23 @@ class Context(BaseContext):
                 if (backoff := step.backoff) is not None:
                     self._block([backoff])
                     steps.end_backoff(step, backoff)
+                if step.stored is None and step.outer is None:
+                    self._pass_guard(Work.of("step", step.name))
                 if steps.must_leave(step):
                     self._block([])
                 if step.stored is not None:
                     return step.value()
                 try:
-                    with steps.running(step) as before:
-                        for verdict in before:
-                            self._wait(verdict)
-                        self._report_started_waits()
-                        self._wait(steps.store(step, function(*args, **kwargs)))
-                except Exception:
-                    if step.backoff is None:
+                    self._try(step, lambda: function(*args, **kwargs))
+                except BaseException as error:
+                    if not steps.outlasts_error(step, error):
                         raise
                 else:
                     return step.value()
+
+    def current_step(self) -> CurrentStep:
+        """Inside a step's function: the step's idempotency key and cursor."""
+        return CurrentStep(self._attempt)
 
     def checkpoint(self, value: object) -> None:
         """Stores a value, which later attempts find in `last_checkpoint`."""
@@ -166,15 +173,22 @@ class Context(BaseContext):
         """Submits a job, which is created when this one completes. Returns its id."""
         return str(self._wait(self._attempt.submit(job, job_request(job, options), payload))["id"])
 
-    def sleep(self, when: Duration | datetime, *, name: str = "sleep") -> None:
+    def sleep(
+        self, when: Duration | datetime, *, name: str = "sleep", key: Key | None = None
+    ) -> None:
         """Suspends the job for a duration or until a time. It holds no slot meanwhile."""
-        self.start_sleep(when, name=name).result()
+        self.start_sleep(when, name=name, key=key).result()
 
     def wait_for(
-        self, signal: str, *, timeout: Duration | datetime | None = None, name: str | None = None
+        self,
+        signal: str,
+        *,
+        timeout: Duration | datetime | None = None,
+        name: str | None = None,
+        key: Key | None = None,
     ) -> Any:
         """Returns the body of the next signal of this name, or raises `SignalTimeoutError`."""
-        return self.start_wait_for(signal, timeout=timeout, name=name).result()
+        return self.start_wait_for(signal, timeout=timeout, name=name, key=key).result()
 
     @overload
     def call(
@@ -183,7 +197,9 @@ class Context(BaseContext):
         payload: T,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
@@ -193,7 +209,9 @@ class Context(BaseContext):
         payload: object = None,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Any: ...
     def call(
@@ -202,11 +220,15 @@ class Context(BaseContext):
         payload: object = None,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Any:
         """Runs a child job once and returns its result, or raises `ChildError`."""
-        return self.start_call(job, payload, name=name, detached=detached, **options).result()
+        return self.start_call(
+            job, payload, name=name, key=key, detached=detached, undo=undo, **options
+        ).result()
 
     @overload
     def call_each(
@@ -215,6 +237,7 @@ class Context(BaseContext):
         items: Iterable[T],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> FanOut[R]: ...
@@ -225,6 +248,7 @@ class Context(BaseContext):
         items: Iterable[object],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> FanOut[Any]: ...
@@ -234,23 +258,31 @@ class Context(BaseContext):
         items: Iterable[object],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> FanOut[Any]:
         """Runs a child job for each item, and returns when all have ended."""
         return self.start_call_each(
-            job, items, name=name, concurrency=concurrency, **options
+            job, items, name=name, key=key, concurrency=concurrency, **options
         ).result()
 
-    def start_sleep(self, when: Duration | datetime, *, name: str = "sleep") -> Pending[None]:
+    def start_sleep(
+        self, when: Duration | datetime, *, name: str = "sleep", key: Key | None = None
+    ) -> Pending[None]:
         """Starts a `sleep` without waiting for it."""
-        return self._start("ctx.sleep", lambda: calls.sleep(when, name))
+        return self._start("ctx.sleep", key, lambda: calls.sleep(when, name))
 
     def start_wait_for(
-        self, signal: str, *, timeout: Duration | datetime | None = None, name: str | None = None
+        self,
+        signal: str,
+        *,
+        timeout: Duration | datetime | None = None,
+        name: str | None = None,
+        key: Key | None = None,
     ) -> Pending[Any]:
         """Starts a `wait_for` without waiting for it."""
-        return self._start("ctx.wait_for", lambda: calls.wait_for(signal, timeout, name))
+        return self._start("ctx.wait_for", key, lambda: calls.wait_for(signal, timeout, name))
 
     @overload
     def start_call(
@@ -259,7 +291,9 @@ class Context(BaseContext):
         payload: T,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Pending[R]: ...
     @overload
@@ -269,7 +303,9 @@ class Context(BaseContext):
         payload: object = None,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Pending[Any]: ...
     def start_call(
@@ -278,11 +314,25 @@ class Context(BaseContext):
         payload: object = None,
         *,
         name: str | None = None,
+        key: Key | None = None,
         detached: bool = False,
+        undo: Named | str | Undo | None = None,
         **options: Unpack[ChildOptions],
     ) -> Pending[Any]:
         """Starts a `call` without waiting for it."""
-        return self._start("ctx.call", lambda: calls.call(job, payload, name, detached, options))
+        return self._start(
+            "ctx.call",
+            key,
+            lambda: calls.call(
+                job,
+                payload,
+                name,
+                detached,
+                options,
+                has_key=key is not None,
+                undo=undo_of_call(undo, detached),
+            ),
+        )
 
     @overload
     def start_call_each(
@@ -291,6 +341,7 @@ class Context(BaseContext):
         items: Iterable[T],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> Pending[FanOut[R]]: ...
@@ -301,6 +352,7 @@ class Context(BaseContext):
         items: Iterable[object],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> Pending[FanOut[Any]]: ...
@@ -310,12 +362,14 @@ class Context(BaseContext):
         items: Iterable[object],
         *,
         name: str | None = None,
+        key: Key | None = None,
         concurrency: int = 100,
         **options: Unpack[ChildOptions],
     ) -> Pending[FanOut[Any]]:
         """Starts a `call_each` without waiting for it."""
         pending = self._start(
             "ctx.call_each",
+            key,
             lambda: call_each(
                 job,
                 items,
@@ -326,6 +380,9 @@ class Context(BaseContext):
             ),
         )
         if pending._wait.is_new:
+            self._pass_guard(Work.of("each", pending._call.name))
+            if self._attempt.leaving is not None:
+                self._block([])
             with Items(self._attempt, pending._wait, pending._call, job) as pages:
                 for item in items:
                     for report in pages.add(item):
@@ -344,12 +401,33 @@ class Context(BaseContext):
         return pending[self._await_first("ctx.first", [one._wait for one in pending])]
 
     def pause(self, seconds: float) -> None:
-        """Like `time.sleep`, but raises `Stopped` as soon as the attempt is told to stop."""
-        self._attempt.stop_event().wait(seconds)
+        """Like `time.sleep`, but raises `Stopped` as soon as `stopped` is true."""
+        step, until = current_step.get(), time.monotonic() + seconds
+        while not self.stopped and (left := until - time.monotonic()) > 0:
+            self._attempt.stop_event().wait(left if step is None else min(left, step.seconds_left))
         self.raise_if_stopped()
 
-    def _start(self, title: str, describe: Callable[[], WaitCall]) -> Pending[Any]:
-        wait, call = self._begin_wait(title, describe)
+    def _try(self, step: Step, function: Callable[[], object]) -> None:
+        steps, blocks = self._attempt.steps, self._attempt.atomic_blocks
+        with steps.running(step) as before:
+            for verdict in before:
+                self._wait(verdict)
+            self._report_started_waits()
+            with steps.calling(step):
+                result = function()
+            self._wait(steps.store(step, result))
+        if blocks is not None and threading.get_ident() == self._thread:
+            blocks.note_step(step.name)
+
+    def _pass_guard(self, work: Work | None) -> None:
+        """Returns when the work may be done, or the attempt is leaving or was told to stop."""
+        if work is not None:
+            with self._attempt.lock:
+                while seconds := self._attempt.steps.guard.insist(work):
+                    self._changes().wait(seconds)
+
+    def _start(self, title: str, key: Key | None, describe: Callable[[], WaitCall]) -> Pending[Any]:
+        wait, call = self._begin_wait(title, key, describe)
         with self._changes():
             wait.is_awaited = True
             if self._attempt.leaving is not None:

@@ -109,6 +109,8 @@ class Submitter(Generic[A, R]):
 class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     """A function with the parameters `A` and a result `R` that can run as a job. Made by `task`."""
 
+    _is_task = True
+
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
     ) -> None:
@@ -167,6 +169,9 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
 
     def _write_payload(self, payload: object, what: str) -> object:
         return self._arguments.check(payload)
+
+    def _payload_of_one(self, value: object) -> object:
+        return self._arguments.payload([value], {})
 
     def _write_result(self, result: object) -> object:
         if result is None:
@@ -249,6 +254,7 @@ def task(
     timeout: Duration | None = None,
     grace: Duration | None = None,
     schedule: Mapping[str, Any] | None = None,
+    strict: bool | None = None,
 ) -> _Decorator: ...
 def task(
     name: str | Callable[..., Any] | None = None,
@@ -258,6 +264,7 @@ def task(
     timeout: Duration | None = None,
     grace: Duration | None = None,
     schedule: Mapping[str, Any] | None = None,
+    strict: bool | None = None,
 ) -> Task[..., Any] | _Decorator:
     """Makes a task of a function with any parameters, with `def` or `async def`.
 
@@ -267,6 +274,6 @@ def task(
     if callable(name):
         return cast("Task[..., Any]", _Decorator(None, {})(name))
     declared = declared_of(
-        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule
+        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule, strict=strict
     )
     return _Decorator(name, declared)

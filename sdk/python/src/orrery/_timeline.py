@@ -10,10 +10,15 @@ import asyncio
 import contextlib
 import time
 from collections.abc import Iterator
+from typing import TypeVar
 
 from ._attempt import Attempt
+from ._errors import SignalTimeoutError
+from ._guard import Work
 from ._steps import Step
 from ._waits import Wait
+
+T = TypeVar("T")
 
 _ROUNDS_TO_REACT = 64
 """Rounds of a busy event loop. A result takes up to four to pass one `gather` or `TaskGroup`."""
@@ -23,10 +28,13 @@ class Timeline:
     """Its methods must be called in the handler's event loop."""
 
     def __init__(self, attempt: Attempt) -> None:
+        self.has_new_error = False
+        """The handler is still reacting to the error of a step or child."""
         self._attempt = attempt
         self._waits = attempt.waits
         self._loop = asyncio.get_running_loop()
         self._asked: dict[asyncio.Future[None], Step | Wait] = {}
+        self._guarded: dict[asyncio.Future[None], Work] = {}
         self._stored_length = self._waits.length
         self._requests = 0
         self._storing: set[Step] = set()
@@ -37,16 +45,11 @@ class Timeline:
 
     async def turn_of(self, result: Step | Wait) -> None:
         """Returns when the handler may have this result."""
-        if self._closed:
-            raise asyncio.CancelledError
-        turn = self._loop.create_future()
-        self._asked[turn] = result
-        self.schedule()
-        try:
-            await turn
-        finally:
-            self._asked.pop(turn, None)
-            self.schedule()
+        await self._queue_in(self._asked, result)
+
+    async def turn_of_work(self, work: Work) -> None:
+        """Returns when the guard no longer blocks it."""
+        await self._queue_in(self._guarded, work)
 
     async def turn_of_new(self, step: Step) -> None:
         """A step that nothing can race with needs no turn."""
@@ -63,7 +66,7 @@ class Timeline:
             yield
         finally:
             self._requests -= 1
-            if self._asked or self._waits.in_use:
+            if self._asked or self._guarded or self._waits.in_use:
                 self.schedule()
 
     @contextlib.contextmanager
@@ -74,6 +77,16 @@ class Timeline:
             yield
         finally:
             self._storing.discard(step)
+
+    @contextlib.contextmanager
+    def noting_errors(self) -> Iterator[None]:
+        """Encloses what gives the handler a result."""
+        try:
+            yield
+        except Exception as error:
+            self.has_new_error = not isinstance(error, SignalTimeoutError)
+            self.schedule()
+            raise
 
     def schedule(self) -> None:
         """Looks at the handler again when it has run as far as it can."""
@@ -86,8 +99,20 @@ class Timeline:
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
-        for turn in self._asked:
+        for turn in (*self._asked, *self._guarded):
             turn.cancel()
+
+    async def _queue_in(self, queue: dict[asyncio.Future[None], T], item: T) -> None:
+        if self._closed:
+            raise asyncio.CancelledError
+        turn = self._loop.create_future()
+        queue[turn] = item
+        self.schedule()
+        try:
+            await turn
+        finally:
+            del queue[turn]
+            self.schedule()
 
     def _schedule_from_any_thread(self) -> None:
         with contextlib.suppress(RuntimeError):  # The application has closed its loop.
@@ -103,6 +128,10 @@ class Timeline:
                 self._deliver_next()
 
     def _deliver_next(self) -> None:
+        self.has_new_error = False
+        for turn, work in self._guarded.items():
+            if not turn.done() and not self._attempt.steps.guard.blocks(work):
+                return turn.set_result(None)
         is_leaving = self._attempt.leaving is not None
         ready = {
             turn: position
@@ -120,14 +149,22 @@ class Timeline:
             turn.set_result(None)
 
     def _advance(self) -> None:
+        if self._guarded:
+            if not self._requests:
+                self._look_in(self._attempt.steps.guard.insist(next(iter(self._guarded.values()))))
+            return
         if not any(isinstance(result, Wait) for result in self._asked.values()):
             if self._waits.has_unsent or self._attempt.leaving is not None:
                 self._waits.advance(is_blocked=False)
             return
         if self._attempt.stop_report is not None:
             return self.close()
+        now = time.monotonic()
         self._waits.advance(is_blocked=not self._requests)
+        self._look_in(self._waits.ask_at - now)
+
+    def _look_in(self, seconds: float) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        if (seconds := self._waits.ask_at - time.monotonic()) > 0:
+        if seconds > 0:
             self._timer = self._loop.call_later(seconds + 0.001, self.schedule)

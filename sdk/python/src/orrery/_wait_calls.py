@@ -13,13 +13,13 @@ from ._durations import Duration, milliseconds, with_time_zone
 from ._errors import ChildError, SignalTimeoutError, UnsendableError
 from ._handler import Handler
 from ._json import to_text
+from ._keys import NAME_MAX
 from ._options import JobSettings, Retention, Sla, job_request, payload_for
 from ._sets import in_stable_order
 from ._task_results import read_any_result
 from ._values.parsing import parse
 from ._waits import PAYLOAD_CHARS_MAX
 
-_NAME_MAX = 200
 _SIGNAL_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}")
 _DELAY_DAYS_MAX = 3_653
 DELAY_MS_MAX = _DELAY_DAYS_MAX * 86_400_000
@@ -47,8 +47,8 @@ class WaitCall:
     """Why it can't be begun. One that an older library has begun goes on."""
 
     def __post_init__(self) -> None:
-        if not isinstance(self.name, str) or not 0 < chars(self.name) <= _NAME_MAX:
-            raise ValueError(f"name must be text of 1 to {_NAME_MAX} characters")
+        if not isinstance(self.name, str) or not 0 < chars(self.name) <= NAME_MAX:
+            raise ValueError(f"name must be text of 1 to {NAME_MAX} characters")
 
 
 def sleep(when: Duration | datetime, name: str) -> WaitCall:
@@ -76,6 +76,9 @@ def call(
     name: str | None,
     detached: bool,
     options: ChildOptions,
+    *,
+    has_key: bool,
+    undo: str | None,
 ) -> WaitCall:
     def result(outcome: Mapping[str, Any]) -> Any:
         if "error" in outcome:
@@ -93,9 +96,12 @@ def call(
         except ValueError:
             raise error from None
     terms = {"request": request, "payload": text, "detached": bool(detached)}
-    if name is None:
+    if undo is not None:
+        terms["undo"] = undo
+    if name is None and not has_key:
         # Only its payload tells it from another call that new code has put before it.
         return WaitCall("call", handler, PayloadCheck(payload, text), terms, result, refusal)
+    name = handler if name is None else name
     return WaitCall("call", name, Check(hash_of(handler)), terms, result, refusal)
 
 

@@ -12,9 +12,11 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from ._checks import Check, chars
-from ._errors import JobError
 from ._failure import failure_report
+from ._guard import Entry, Work
+from ._keys import BACKOFF_SUFFIX, key_of, title_of
 from ._outbox import Verdict, pending_verdict
+from ._rules import broken_by_use
 from ._steps import Step
 
 if TYPE_CHECKING:
@@ -32,7 +34,7 @@ class Wait:
     """One use of a wait's name."""
 
     id: str
-    key: dict[str, Any]
+    identity: dict[str, Any]
     """Its kind, name, turn and check."""
     is_new: bool
     outcome: Mapping[str, Any] | None
@@ -40,6 +42,8 @@ class Wait:
     """What it waits for, until the node has that."""
     is_awaited: bool = False
     """Only then does it take a signal or wake the job."""
+    is_in_place: bool = False
+    """A short backoff, for which the job isn't suspended."""
 
     @property
     def position(self) -> float | None:
@@ -98,25 +102,41 @@ class Waits:
             and self._attempt.stop_report is None
             and self._attempt.leaving is None
             and self._attempt.refusal() is None
+            and not self._attempt.steps.guard.blocks(self.work())
         )
+
+    @property
+    def is_waiting_in_place(self) -> bool:
+        return any(wait.is_in_place and wait.outcome is None for wait in self._backoffs)
+
+    def work(self) -> Work:
+        """A report of the waits, as the guard sees it."""
+        names = [w.identity["name"] for w in self._pending.values() if w.unsent or w.is_awaited]
+        return Work("wait", {key_of(name.removesuffix(BACKOFF_SUFFIX)) for name in names})
 
     def use(self, kind: str, name: str, check: Check | None) -> Wait:
         """The next use of a name. Ends the attempt if it was stored for something else."""
         attempt = self._attempt
         turn = self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
         wait = self._find(kind, name, turn)
+        if (broken := broken_by_use(attempt, kind, name, turn)) is not None:
+            attempt.mismatch(broken)
+        guard, entry = attempt.steps.guard, Entry(kind, name, turn)
+        guard.reach(entry)
         attempt.steps.errors.note_wait(kind, name, wait.id)
         attempt.checkpoints.note_use(kind, name, not wait.is_new)
         stored = wait.outcome or self._open.get(wait.id)
         if check is not None and stored is None:
-            wait.key["check"] = check.for_new_wait()
-        elif check is not None and stored is not None and not check.accepts(stored.get("check")):
-            attempt.leave(failure_report(_mismatch(kind, name, turn)))
+            wait.identity["check"] = check.for_new_wait()
+        elif check is not None and stored is not None:
+            fits = guard.is_accepted(entry.change) or check.accepts(stored.get("check"))
+            if not fits:
+                attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
         return wait
 
     def begin_backoff(self, step_name: str, turn: int, delay_ms: int) -> Wait:
         """The sleep before a step's next try. The handler's own waits don't count it."""
-        wait = self._find("sleep", f"{step_name} (retry)", turn)
+        wait = self._find("sleep", f"{step_name}{BACKOFF_SUFFIX}", turn)
         if wait.is_new:
             self.prepare(wait, {"delayMs": delay_ms})
         wait.is_awaited = True
@@ -131,7 +151,7 @@ class Waits:
         """The handler gets its outcome."""
         self._delivered.add(wait.id)
         self._attempt.note_delivery(wait.position)
-        if wait.key["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
+        if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
             self._attempt.steps.errors.note_completed_child()
 
     def unread_signals(self) -> list[dict[str, str]]:
@@ -150,7 +170,7 @@ class Waits:
             self._pending.pop(wait.id, None)
             wait.is_new, wait.outcome = False, {"position": -1}
         else:
-            wait.unsent = wait.key | terms
+            wait.unsent = wait.identity | terms
 
     def store_step(self, step: Step, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a step's report, and gives the step the next position."""
@@ -213,6 +233,11 @@ class Waits:
             if is_idle:
                 attempt.suspend(failure_report(refusal))
             return
+        if attempt.steps.guard.blocks(work := self.work()):
+            if is_blocked or not attempt.handler.is_async:
+                self.ask_at = time.monotonic() + attempt.steps.guard.insist(work)
+            return
+        is_idle = is_idle and not self.is_waiting_in_place
         unsent = [wait for wait in self._pending.values() if wait.unsent]
         if self._failed and (is_idle or unsent):
             return self.store_failures()
@@ -271,7 +296,8 @@ class Waits:
     def _leave(self, report: dict[str, Any]) -> None:
         if self.working > 0:
             return
-        if self._failed and report["kind"] == "postponed" and self._attempt.is_revised:
+        goes_on = report["kind"] == "postponed" and not self._attempt.is_mismatched
+        if self._failed and goes_on and self._attempt.is_revised:
             return self.store_failures()
         self._attempt.suspend(report)
 
@@ -338,13 +364,11 @@ def _first_report_of(unsent: list[Wait]) -> list[Wait]:
     return unsent
 
 
-def _mismatch(kind: str, name: str, turn: int) -> JobError:
+def _stored_for_another(kind: str, name: str, turn: int) -> str:
     other = "another signal" if kind == "signal" else "another handler or payload"
-    return JobError(
-        f"the replay doesn't fit this job's history: use {turn} of the"
-        f' {"fan-out" if kind == "each" else kind} "{name}" was stored for {other}. Either the code'
-        " has changed, or a payload differs from run to run. Give each wait a name of its own with"
-        " name=, or compute the payload in a step; then retry the job",
-        name="ReplayMismatchError",
-        retryable=False,
+    return (
+        f"the replay doesn't fit this job's history: use {turn} of {title_of(kind, name)} was"
+        f" stored for {other}. Either the code has changed, or a payload differs from run to run."
+        " Restore the earlier code, or retry the job and accept the change. For new jobs, give each"
+        " wait its own name= or key=, or compute the payload in a step"
     )

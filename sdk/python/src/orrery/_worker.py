@@ -54,6 +54,7 @@ class Worker:
         processes: instead of `concurrency`: so many child processes run one job at a time each.
         max_jobs_per_process: a child process is replaced after so many attempts.
         middleware: runs around each attempt, the first one outermost, and is told how it ended.
+        strict: the default of the handlers' `strict`.
         timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
         name: the application's name in the list of workers.
@@ -76,6 +77,7 @@ class Worker:
         processes: int | None = None,
         max_jobs_per_process: int | None = None,
         middleware: Iterable[Middleware] = (),
+        strict: bool = False,
         timezone: str | None = None,
         queues: Sequence[str] | None = None,
         name: str | None = None,
@@ -101,6 +103,7 @@ class Worker:
         _check_count(concurrency, "concurrency", HELD_MAX)
         _check_count(processes, "processes", _PROCESSES_MAX)
         _check_count(max_jobs_per_process, "max_jobs_per_process", 1_000_000_000)
+        self._strict = strict
         self._processes = processes
         self._jobs_per_process = max_jobs_per_process
         self._middleware = list(middleware)
@@ -161,7 +164,9 @@ class Worker:
                 return Processes(session, self._handlers, hooks, threads, *counts, self._break_down)
 
             self._breakdown = None
-            self._session = Session(self._endpoint, worker, self._handlers, hooks, start_runners)
+            self._session = Session(
+                self._endpoint, worker, self._handlers, hooks, start_runners, self._strict
+            )
         logger.info(
             "The worker runs %s for %s", ", ".join(self._handlers), ", ".join(self._endpoint.urls)
         )

@@ -42,3 +42,9 @@ def rig(shared_rig: Rig, request: pytest.FixtureRequest) -> Rig:
     """Runs the test with both kinds of handlers."""
     shared_rig.kind = request.param
     return shared_rig
+
+
+@pytest.fixture
+def no_patience(monkeypatch: pytest.MonkeyPatch) -> None:
+    """For handlers without parallel branches: a mismatch comes at once."""
+    monkeypatch.setattr("orrery._guard.PATIENCE_SECONDS", 0)

@@ -81,6 +81,10 @@ class Rig:
             "record": lambda _, payload: self.effects.do(["recorded", payload]),
         }
         self.handlers = [orrery.handler(name, grace="1m")(one) for name, one in handlers.items()]
+        self.handlers += [
+            orrery.handler(f"strict-{kind}", strict=True)(handlers[kind])
+            for kind in ("def", "async", "plain")
+        ]
         self.events = Events()
         self.worker = orrery.Worker(self.handlers, concurrency=1, middleware=[self.events])
 
@@ -88,6 +92,11 @@ class Rig:
         self, function: Function, payload: object = None, **options: Any
     ) -> orrery.JobHandle[Any]:
         return self._submit(self.kind, function, payload, **options)
+
+    def start_strict(
+        self, function: Callable[..., Any], kind: str | None = None
+    ) -> orrery.JobHandle[Any]:
+        return self._submit(f"strict-{kind or self.kind}", function, None)
 
     def start_async(self, function: Function) -> orrery.JobHandle[Any]:
         return self._submit("async", function, None)
@@ -177,6 +186,22 @@ def failure_of(job: orrery.JobHandle[Any]) -> tuple[int, str]:
     assert ended.error is not None, ended.result
     assert ended.state == "failed"
     return ended.attempt, f"{ended.error['name']}: {ended.error['message']}"
+
+
+def mismatch_of(job: orrery.JobHandle[Any], cancels: bool = True) -> tuple[str | None, str]:
+    """Its change and message. A real node holds the job, and a test node fails it."""
+
+    def is_mismatched() -> bool:
+        now = job.get()
+        error.update(now.error or {})
+        assert error.get("name") == "ReplayMismatchError" or not now.finished, now
+        return error.get("name") == "ReplayMismatchError"
+
+    error: dict[str, Any] = {}
+    until(is_mismatched)
+    if cancels and not job.get().finished:
+        job.cancel()
+    return error.get("details", {}).get("change"), error["message"]
 
 
 def log_of(job: orrery.JobHandle[Any]) -> str:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, failure_of, log_of, result_of, until_waiting
+from rig import Effects, Rig, failure_of, log_of, mismatch_of, result_of, until_waiting
 
 import orrery
 
@@ -38,10 +38,11 @@ def test_a_retry_of_a_loop_with_a_checkpoint_skips_nothing(
     rig: Rig, effects: Effects, name: str, resumes_at: int | None
 ) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
-        for at in range(ctx.last_checkpoint or 0, 4):
+        start = ctx.last_checkpoint
+        for at in range(start or 0, 4):
             await ctx.step(name.format(at), effects.do, at, fails=at == 2)
             await ctx.checkpoint(at + 1)
-        return ctx.last_checkpoint
+        return start
 
     assert result_of(rig.start(run)) == resumes_at
     assert effects == [0, 1, 2, 2, 3]
@@ -59,13 +60,13 @@ def test_a_loop_that_resumed_at_the_wrong_turn_begins_again(rig: Rig, effects: E
     assert effects == [0, 1, 2]
 
 
-def test_a_checkpoint_that_skips_a_sleep_without_steps_fails_the_job(rig: Rig) -> None:
+def test_a_checkpoint_that_skips_a_sleep_without_steps_is_a_mismatch(rig: Rig) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         for at in range(ctx.last_checkpoint or 0, 3):
             await ctx.checkpoint(at + 1)
             await ctx.sleep("1ms")
 
-    assert "do the work of each round in a step" in failure_of(rig.start(run))[1]
+    assert "do the work of each round in a step" in mismatch_of(rig.start(run))[1]
 
 
 def test_an_empty_fan_out_stays_empty(rig: Rig, effects: Effects) -> None:

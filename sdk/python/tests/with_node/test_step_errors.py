@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, failure_of, log_of, result_of
+from rig import Effects, Rig, failure_of, log_of, mismatch_of, result_of
 
 import orrery
 
@@ -129,17 +129,19 @@ def test_a_postponed_job_runs_its_failed_step_again(rig: Rig, effects: Effects) 
     assert effects == ["check", "note", "check"]
 
 
-def test_a_replay_that_misses_a_caught_error_fails_for_good(rig: Rig, effects: Effects) -> None:
+@pytest.mark.usefixtures("no_patience")
+def test_a_replay_that_misses_a_caught_error_is_a_mismatch(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         with suppress(KeyError if effects else ConnectionError):
             await ctx.step("pay", effects.do, "pay", fails=1)
         await ctx.sleep("1ms")
 
-    job = rig.start(run)
-    assert failure_of(job)[0] == 1
-    assert "but its replay doesn't" in log_of(job)
+    change, message = mismatch_of(rig.start(run))
+    assert change == "sleep:sleep"
+    assert "about to raise ConnectionError" in message
 
 
+@pytest.mark.usefixtures("no_patience")
 def test_a_retry_that_skips_the_handlers_own_retry_does_not_pay_twice(
     rig: Rig, effects: Effects
 ) -> None:
@@ -150,5 +152,5 @@ def test_a_retry_that_skips_the_handlers_own_retry_does_not_pay_twice(
         await ctx.step("pay", effects.do, "pay")
         effects.do("close", fails=1)
 
-    assert failure_of(rig.start(run))[0] == 2
+    assert mismatch_of(rig.start(run))[0] == "step:pay"
     assert effects == ["pay", "pay", "close"]

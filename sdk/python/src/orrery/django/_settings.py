@@ -87,6 +87,7 @@ _WORKER: dict[str, Rule] = {
     "NAME": _text,
     "LEASE": _duration,
     "STOP_TIMEOUT": _duration,
+    "STRICT": _flag,
     "TIMEZONE": _zone,
 }
 _RULES: dict[str, Rule] = {

@@ -9,7 +9,7 @@ from .._handler import Handler
 from .._middleware import Middleware
 from ._discovery import import_tasks, task_signals
 from ._middleware import DefaultLocale
-from ._settings import project_middleware, with_defaults
+from ._settings import project_middleware, setting, with_defaults
 
 __all__ = ["TestNode"]
 
@@ -28,6 +28,7 @@ class TestNode(testing.TestNode):
         *,
         now: datetime | None = None,
         raise_failures: bool = True,
+        strict: bool | None = None,
     ) -> None:
         super().__init__(
             eager,
@@ -35,6 +36,7 @@ class TestNode(testing.TestNode):
             [DefaultLocale(), *task_signals(), *project_middleware(), *middleware],
             now=now,
             raise_failures=raise_failures,
+            strict=bool(setting("STRICT")) if strict is None else strict,
         )
 
     def _prepare(self, handler: Handler[Any, Any]) -> None:

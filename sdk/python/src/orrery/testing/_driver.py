@@ -81,10 +81,13 @@ async def drive_async(work: Work[T]) -> T:
 
 
 class Driver:
-    def __init__(self, jobs: Jobs, hooks: Hooks, eager: bool, raise_failures: bool) -> None:
+    def __init__(
+        self, jobs: Jobs, hooks: Hooks, eager: bool, raise_failures: bool, strict: bool
+    ) -> None:
         self.stand_ins: dict[str, Callable[..., Any]] = {}
         self._jobs = jobs
         self._hooks = hooks
+        self._strict = strict
         self._is_eager = eager
         self._raises_failures = raise_failures
 
@@ -209,7 +212,7 @@ class Driver:
                     job.error = {"name": "JobExpired", "message": "it did not start in time"}
                     self._jobs.finish(job, "cancelled")
                 elif (handler := self._handler_of(job)) is not None:
-                    return Host(self._jobs, job, handler, self._hooks)
+                    return Host(self._jobs, job, handler, self._hooks, self._strict)
                 elif self._is_eager:
                     job.error = {"name": "LookupError", "message": _no_handler(job)}
                     logger.error("Job %s can't run: %s", job.id, _no_handler(job))

@@ -47,6 +47,8 @@ class History:
         """An awaited wait has ended since the handler's last report."""
         self.checkpoint: dict[str, Any] = {}
         """The fields that attempts get."""
+        self.cursors: dict[tuple[str, int], Mapping[str, Any]] = {}
+        self.accepted: list[str] = []
         self.undos: list[Mapping[str, Any]] = []
         self.is_plain = True
         """It has had no undo and no failed child, which a retry by hand would have to deal with."""
@@ -83,12 +85,15 @@ class History:
             "ended": ended,
             "open": [{"id": one.id, "check": one.terms.get("check")} for one in self.open.values()],
             "signals": len(self.mailbox),
+            "cursors": list(self.cursors.values()),
+            "accepted": list(self.accepted),
         }
         if self.seen is not None:
             is_ahead = self.seen < len(ended)
             waits["resumeAt"] = ended[self.seen]["position"] if is_ahead else len(self._lines)
         fields = self.checkpoint | ({"steps": steps} if steps else {})
-        return fields | ({"waits": waits} if self.begun or self.mailbox else {})
+        has_waits = self.begun or self.mailbox or self.cursors or self.accepted
+        return fields | ({"waits": waits} if has_waits else {})
 
     def timeline(self) -> list[dict[str, Any]]:
         """The kind, name and turn of its steps and ended waits, and then of the open ones."""
@@ -100,6 +105,11 @@ class History:
         restored = [call | {"restored": True} for call in report.get("submitted", ())]
         line = {**report, "submitted": restored}
         self._lines.insert(report.get("position", len(self._lines)), line)
+
+    def note_completed_child(self, wait: OpenWait, result: str) -> None:
+        if "undo" in wait.terms and self.open.get(wait.id) is wait:
+            self.is_plain = False
+            self.undos.append({"request": wait.terms["undo"], "payload": result})
 
     def rerun(self, listed: list[Any]) -> None:
         """Marks the tries of steps that run again, and forgets the sleeps that count as new."""

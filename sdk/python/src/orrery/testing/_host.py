@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import threading
 import time
 from collections.abc import Mapping
@@ -12,15 +13,17 @@ from typing import Any
 from .._attempt import Attempt
 from .._checks import chars
 from .._handler import Handler
+from .._keys import BACKOFF_SUFFIX
 from .._middleware import Hooks
 from .._outbox import Report, Verdict, pending_verdict
-from .._waits import PAYLOAD_CHARS_MAX, REVISION
+from .._waits import PAYLOAD_CHARS_MAX
 from ._history import wait_id
 from ._jobs import Jobs, derived_id, outcome_of
 from ._requests import Refusal, check, moment_ms, retry_policy
 from ._stored_job import StoredJob
 from ._submissions import submit
 
+_REVISION = 3
 _HISTORY_MAX = 1_000
 _SUBMITTED_MAX = 96
 _CHECKPOINT_CHARS_MAX = 65_536
@@ -35,7 +38,9 @@ _TOO_MANY = (
 class Host:
     """Starts an attempt of the job. The caller holds the lock, and then calls the handler."""
 
-    def __init__(self, jobs: Jobs, job: StoredJob, handler: Handler[Any, Any], hooks: Hooks):
+    def __init__(
+        self, jobs: Jobs, job: StoredJob, handler: Handler[Any, Any], hooks: Hooks, strict: bool
+    ):
         self.lock = jobs.lock
         self.job = job
         self.ended: Future[Verdict] = pending_verdict()
@@ -62,12 +67,12 @@ class Host:
             "idempotencyKey": job.id if job.run == 1 else f"{job.id}#{job.run}",
             "fence": job.fence,
             "scheduledForMs": job.first_due_ms,
-            "revision": REVISION,
+            "revision": _REVISION,
             **job.history.for_attempt(),
         }
         if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):
             data["timeoutMs"] = moment_ms(timeout, 0)
-        self.attempt = job.attempt = Attempt(self, handler, data, hooks)
+        self.attempt = job.attempt = Attempt(self, handler, data, hooks, strict)
         job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
         job.agenda.running.add(job)
         if timeout:
@@ -136,6 +141,8 @@ class Host:
                 if history.size >= _HISTORY_MAX:
                     raise Refusal(422, _TOO_MANY)
                 history.store_step(report)
+            case "cursor":
+                history.cursors[report["name"], report["turn"]] = report
             case "undo":
                 _check_child(report)
                 history.is_plain = False
@@ -164,8 +171,10 @@ class Host:
         if self.thread not in (None, threading.get_ident()):
             # A step in another thread can't suspend the job, so no clock would end its backoff.
             for wait in history.awaited:
-                if wait.terms["kind"] == "sleep" and wait.id.endswith(" (retry)"):
+                if wait.terms["kind"] == "sleep" and wait.id.endswith(BACKOFF_SUFFIX):
                     history.end(wait)
+        elif is_begun and not history.has_news:
+            self._pass_backoff()
         return {
             "begun": is_begun,
             "ended": history.outcomes[report["known"] :],
@@ -173,12 +182,21 @@ class Host:
             "askInMs": _ASK_IN_MS,
         }
 
+    def _pass_backoff(self) -> None:
+        """A handler that waits in place keeps the test's thread, so the clock must move here."""
+        waits, agenda, history = self.attempt.waits, self.job.agenda, self.job.history
+        if waits.is_waiting_in_place and not waits.working and history.next_ms < math.inf:
+            agenda.move_by(history.next_ms - agenda.now_ms)
+            history.settle(agenda.now_ms, takes_signals=True)
+
     def _begin_waits(self, report: dict[str, Any]) -> bool:
         if report["begin"] and self.job.history.size + len(report["begin"]) > _HISTORY_MAX:
             raise Refusal(422, _TOO_MANY)
         for terms in report["begin"]:
             if "request" in terms:
                 _check_child(terms)
+            if "undo" in terms:
+                _check_child({"request": terms["undo"], "payload": "null"})
         return self._jobs.begin_waits(self.job, report)
 
     def _read_call(self, call: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:

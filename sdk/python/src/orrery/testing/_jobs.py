@@ -132,13 +132,19 @@ class Jobs:
         job.history.end(min(sleeps, key=lambda wait: wait.until_ms))
         self.wake(job)
 
-    def retry(self, job: StoredJob, payload: str | None, from_start: bool) -> None:
+    def retry(
+        self, job: StoredJob, payload: str | None, from_start: bool, accept_change: bool
+    ) -> None:
         if not job.is_finished or (job.state == "completed" and not from_start):
             why = f"only a failed or cancelled job can be retried; this one is {job.state}"
             raise Refusal(409, why)
         is_plain = job.history.is_plain and not any(w.children for w in job.history.open.values())
         if job.parent or job.is_undoing or not (from_start or is_plain):
             raise not_modelled("retry by hand of children, or after undos or unsuccessful children")
+        if accept_change:
+            if (change := (job.error or {}).get("details", {}).get("change")) is None:
+                raise Refusal(409, "the job's error names no change that could be accepted")
+            job.history.accepted.append(change)
         if from_start:
             job.run, job.history, job.result = job.run + 1, History(), "null"
         job.payload, job.spent_before = payload or job.payload, job.counted
@@ -243,6 +249,8 @@ class Jobs:
                 parent.is_undoing = False
             else:
                 wait.unfinished -= 1
+                if job.state == "completed" and parent.state != "completed":
+                    parent.history.note_completed_child(wait, job.result)
             if parent.is_finished:
                 self._wind_up(parent)
             elif wait is not None and parent.history.open.get(wait.id) is wait:

@@ -39,6 +39,7 @@ class TestNode:
         middleware: as for a worker.
         now: the time at the start. Default: the real time.
         raise_failures: a call that has run a job raises its exception if it fails for good.
+        strict: as for a worker.
     """
 
     __test__ = False
@@ -51,10 +52,11 @@ class TestNode:
         *,
         now: datetime | None = None,
         raise_failures: bool = True,
+        strict: bool = False,
     ) -> None:
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
-        self._driver = Driver(self._jobs, Hooks(middleware), eager, raise_failures)
+        self._driver = Driver(self._jobs, Hooks(middleware), eager, raise_failures, strict)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)
         self.client: Client = ApiClient(api)

@@ -12,7 +12,7 @@ from typing import Any
 from .._attempt import current_attempt
 from .._events import announce, has_news
 from .._invoke import run_async, run_def
-from .._step_runs import current_step
+from .._steps import current_step
 from ._host import Host
 
 

@@ -1,0 +1,209 @@
+"""Keeps a replay from new work while it hasn't reached a stored step or wait that it must.
+
+A parallel branch may still reach it, so the work first waits. The rules are in
+docs/worker-protocol.md.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from ._keys import BACKOFF_SUFFIX, change_of, key_of, title_of
+from ._steps import Step
+
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+
+PATCH_MARKER = "patched"
+"""The name of the steps that `ctx.patched` stores."""
+PATIENCE_SECONDS = 2.0
+"""For branches whose progress can't be seen: other threads, and I/O outside of steps."""
+
+_BY_THE_COPY = (
+    "Either the code has changed, or except decides by something that the stored copy of the error"
+    " lacks. Decide by its class, text or plain attributes, or catch it inside the step; restore"
+    " the earlier code; or retry the job and accept the change"
+)
+
+
+class Entry(NamedTuple):
+    """A use of a wait, or of a step outside of other steps."""
+
+    kind: str
+    name: str
+    turn: int
+
+    @property
+    def change(self) -> str:
+        return change_of(self.kind, self.name)
+
+
+@dataclass(frozen=True)
+class Work:
+    """Something new that the handler is about to do."""
+
+    title: str
+    keys: Collection[str | None]
+    """Those of its steps or waits. `None` stands for anything without a key."""
+    thrown: BaseException | None = None
+
+    @staticmethod
+    def of(kind: str, name: str) -> Work:
+        return Work(f"run {title_of(kind, name)}", [key_of(name)])
+
+
+class Guard:
+    """Not thread-safe: the session's lock guards it."""
+
+    def __init__(self, attempt: Attempt, tries: Sequence[Mapping[str, Any]]) -> None:
+        self._attempt = attempt
+        self._tries = tries
+        self._reached: set[Entry] = set()
+        self._after_errors: dict[Step, Entry] = {}
+        """For each stored error that was raised again: what followed it, until that is reached."""
+        self._last_of_key: dict[str | None, Step] = {}
+        """Those of them with a key that nothing with their key followed."""
+        self._deadline: float | None = None
+
+    @property
+    def has_unreached(self) -> bool:
+        return any(counts and one not in self._reached for one, counts in self._entries.items())
+
+    def is_accepted(self, change: str) -> bool:
+        return change in self._attempt.data.get("waits", {}).get("accepted", ())
+
+    def reach(self, entry: Entry) -> None:
+        """The handler calls a step or wait, stored or not."""
+        self._reached.add(entry)
+        for failed, next_one in list(self._after_errors.items()):
+            # The items of a loop may come in another order.
+            takes_any_key = key_of(failed.name) is None and key_of(next_one.name) is not None
+            if next_one == entry or (takes_any_key and next_one.change == entry.change):
+                del self._after_errors[failed]
+        if self._deadline is not None:
+            self._deadline = None
+            self._attempt.waits.on_change()
+
+    def reach_step(self, step: Step) -> None:
+        self.reach(_entry_of(step))
+        failed = self._last_of_key.get(key_of(step.name))
+        if failed and step.line is None and step.outer is None and self._attempt.is_replaying:
+            self._attempt.mismatch(
+                f'after the error of the step "{failed.name}", the replay is about to run the step'
+                f' "{step.name}", which the job did not do before. {_BY_THE_COPY}',
+                _entry_of(failed).change,
+            )
+
+    def note_stored_error(self, step: Step) -> None:
+        """The handler gets it again, and must go on as it did before."""
+        own, key, entries = _entry_of(step), key_of(step.name), list(self._entries)
+        if own not in self._entries:
+            return
+        later = entries[entries.index(own) + 1 :]
+        next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
+        if next_one is None:
+            if key is not None and not self.is_accepted(own.change):
+                self._last_of_key[key] = step
+        elif self._entries[next_one] and next_one not in self._reached:
+            self._after_errors[step] = next_one
+
+    def blocks(self, work: Work) -> bool:
+        return self._blocker(work) is not None
+
+    def insist(self, work: Work) -> float:
+        """The replay has come to rest. Returns the seconds that the work must still wait.
+
+        With 0, it isn't blocked, or the attempt is now leaving with a mismatch.
+        """
+        if (blocker := self._blocker(work)) is None:
+            return 0
+        attempt, now = self._attempt, time.monotonic()
+        if not (attempt.is_strict and attempt.handler.is_async):
+            self._deadline = self._deadline or now + PATIENCE_SECONDS
+            if now < self._deadline:
+                return self._deadline - now
+        entry, failed = blocker
+        attempt.mismatch(_unreached(work, entry, failed), entry.change, work.thrown)
+        return 0
+
+    def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
+        """An unreached entry, and the step whose error requires it."""
+        attempt = self._attempt
+        if attempt.stop_report is not None or attempt.leaving is not None:
+            return None
+        for failed, entry in self._after_errors.items():
+            key = key_of(failed.name)
+            if key is not None and key in work.keys:
+                return entry, failed
+            if (key is None or None in work.keys) and not attempt.checkpoints.may_skip:
+                return entry, failed
+        while attempt.is_strict and self._without_keys:
+            if self._without_keys[-1] not in self._reached:
+                return self._without_keys[-1], None
+            self._without_keys.pop()
+        return None
+
+    @cached_property
+    def _without_keys(self) -> list[Entry]:
+        """What a strict handler must reach, the first one last."""
+        entries = reversed(self._entries.items())
+        return [one for one, counts in entries if counts and key_of(one.name) is None]
+
+    @cached_property
+    def _entries(self) -> dict[Entry, bool]:
+        """In their order, each with whether it can be required."""
+        positions = _positions(self._tries, self._attempt.data.get("waits", {}))
+        detours = _detours(self._tries)
+        return {
+            entry: not self.is_accepted(entry.change)
+            and not any(first <= positions[entry] <= last for first, last in detours)
+            for entry in sorted(positions, key=positions.__getitem__)
+        }
+
+
+def _entry_of(step: Step) -> Entry:
+    return Entry("step", *step.stored_try[:2])
+
+
+def _positions(tries: Sequence[Mapping[str, Any]], waits: Mapping[str, Any]) -> dict[Entry, float]:
+    inner = {(name, turn) for line in tries for name, turn in line.get("inner", ())}
+    positions = {
+        Entry("step", line["name"], line["turn"]): line["position"]
+        for line in tries
+        if not line.get("nested") and (line["name"], line["turn"]) not in inner
+        if not line["name"].startswith(f"{PATCH_MARKER} [key ")
+    }
+    for wait in (*waits.get("ended", ()), *waits.get("open", ())):
+        if wait["id"]:
+            kind, turn, name = wait["id"].split(":", 2)
+            if not (kind == "sleep" and name.endswith(BACKOFF_SUFFIX)):
+                positions[Entry(kind, name, int(turn))] = wait.get("position", math.inf)
+    return positions
+
+
+def _detours(tries: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
+    """The first and last positions of what was done about errors that no replay raises again."""
+    detours = []
+    next_tries: dict[tuple[str, int], float] = {}
+    for line in reversed(tries):
+        use = line["name"], line["turn"]
+        if line.get("again") or (use in next_tries and "backoffMs" not in line):
+            detours.append((line["position"], next_tries.get(use, math.inf) - 1))
+        next_tries[use] = line["position"]
+    return detours
+
+
+def _unreached(work: Work, entry: Entry, failed: Step | None) -> str:
+    start = f"the replay is about to {work.title}, but has not reached {title_of(*entry[:2])}"
+    if failed is not None:
+        return f'{start}, which followed the error of the step "{failed.name}". {_BY_THE_COPY}'
+    return (
+        f"{start}, which this job has stored. Either the code has changed, or it decides by"
+        " something outside of steps. Restore the earlier code, put the change behind ctx.patched,"
+        " or retry the job and accept the change"
+    )

@@ -1,0 +1,56 @@
+"""The rules by which each step, wait and submission is the same one in every replay.
+
+Each function returns the message for the rule that is broken, if one is.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ._keys import key_of, title_of
+from ._steps import Step
+
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+
+
+def broken_by_use(
+    attempt: Attempt, kind: str, name: str, turn: int, outer: Step | None = None
+) -> str | None:
+    title = title_of(kind, name)
+    if key_of(name) is not None:
+        return (
+            f"{title} is used a second time. Give each use a key of its own" if turn > 1 else None
+        )
+    remedy = "Give it key=, such as the item's id"
+    if kind == "step":
+        remedy += ". If its function takes key or **kwargs itself, wrap that in a lambda"
+    for around in () if outer is None else outer.outwards():
+        if around.resumes:
+            return (
+                f'{title} has no key, but the step "{around.name}" around it has read its cursor'
+                f" or the checkpoint, and so may skip it in a retry. {remedy}"
+            )
+    if attempt.is_strict and kind == "step" and turn > 1:
+        return f"{title} is used a second time without a key, in a strict handler. {remedy}"
+    if attempt.is_strict and outer is None and attempt.checkpoints.is_read:
+        return f"{title} has no key, but this strict handler has read its checkpoint. {remedy}"
+    return None
+
+
+def broken_by_submission(attempt: Attempt, step: Step | None) -> str | None:
+    if attempt.is_strict and step is None and attempt.checkpoints.is_read:
+        return (
+            "ctx.submit is called outside of steps, but this strict handler has read its"
+            " checkpoint, so a replay may drop that job. Submit it in a step with a key"
+        )
+    return None
+
+
+def broken_by_saving(step: Step, what: str) -> str | None:
+    if step.own_calls:
+        return (
+            f'the step "{step.name}" saves {what} after ctx.submit, so a retry would drop that job.'
+            " Submit it in an inner step with a key"
+        )
+    return None
