@@ -3,7 +3,8 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { HandlerContext } from "../define.ts";
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
-import { type StepHost, StepRefusedError, Steps } from "./steps.ts";
+import { StepRefusedError } from "./options.ts";
+import { type StepHost, Steps } from "./steps.ts";
 
 /** An attempt with the stored steps `kept`; new results are added to them, for the next one. */
 function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
@@ -16,7 +17,12 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
     submit: () => Promise.resolve("id"),
     signal: () => controller.signal,
     spans,
-    host: { checkpoints: { before: () => undefined }, hasRevision: false } as unknown as StepHost,
+    host: {
+      checkpoints: { before: () => undefined },
+      guard: { reach() {}, before() {} },
+      stepCompleted() {},
+      hasRevision: false,
+    } as unknown as StepHost,
     log: (...parts) => logged.push(parts.join(" ")),
     lost: (...parts) => logged.push(parts.join(" ")),
     fail: (error) => failed.push(error),
@@ -94,7 +100,7 @@ Deno.test("ctx.step() fails the attempt at two uses of a name at once, also when
       assert.ok(error instanceof StepRefusedError && !error.retryable);
       assert.match(
         error.message,
-        /"send" is still running.*give each a unique name.*`send \$\{id\}`/,
+        /"send" is still running.*give each a key/,
       );
       return true;
     });
@@ -128,7 +134,7 @@ Deno.test("ctx.step() refuses to guess which use of a name an earlier attempt fa
     assert.deepEqual(sent, rest, "nothing is done twice");
     assert.match(
       String(got[LIST.indexOf(bounced)]),
-      /failed in an earlier attempt.*`send \$\{id\}`/,
+      /failed in an earlier attempt.*give each a key/,
     );
     assert.deepEqual(
       got.filter((value) => !String(value).includes("Refused")),
