@@ -157,8 +157,9 @@ class Guard:
     @cached_property
     def _entries(self) -> dict[Entry, bool]:
         """In their order, each with whether it can be required."""
-        positions = _positions(self._tries, self._attempt.data.get("waits", {}))
-        detours = _detours(self._tries)
+        waits = self._attempt.data.get("waits", {})
+        positions = _positions(self._tries, waits)
+        detours = _detours([*self._tries, *waits.get("ended", ())])
         return {
             entry: not self.is_accepted(entry.change)
             and not any(first <= positions[entry] <= last for first, last in detours)
@@ -186,15 +187,15 @@ def _positions(tries: Sequence[Mapping[str, Any]], waits: Mapping[str, Any]) -> 
     return positions
 
 
-def _detours(tries: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
-    """The first and last positions of what was done about errors that no replay raises again."""
+def _detours(lines: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
+    """The first and last positions of what followed steps and waits that a retry begins again."""
     detours = []
-    next_tries: dict[tuple[str, int], float] = {}
-    for line in reversed(tries):
-        use = line["name"], line["turn"]
-        if line.get("again") or (use in next_tries and "backoffMs" not in line):
-            detours.append((line["position"], next_tries.get(use, math.inf) - 1))
-        next_tries[use] = line["position"]
+    later: dict[object, float] = {}
+    for line in reversed(lines):
+        use = line["id"] if "id" in line else (line["name"], line["turn"])
+        if use == "" or line.get("again") or (use in later and "backoffMs" not in line):
+            detours.append((line["position"], later.get(use, math.inf) - 1))
+        later[use] = line["position"]
     return detours
 
 
