@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Awaitable
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import ContextVar
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
@@ -18,6 +19,8 @@ import orrery
 
 Action = dict[str, Any]
 AnyContext = orrery.Context | orrery.AsyncContext
+
+is_resumed: ContextVar[bool] = ContextVar("is_resumed")
 
 
 def write(line: object) -> None:
@@ -53,12 +56,16 @@ def step_options_of(action: Action) -> dict[str, Any]:
     return options
 
 
+def note_start(ctx: AnyContext) -> None:
+    is_resumed.set(not ctx.name.endswith("strict") and ctx.last_checkpoint is not None)
+
+
 def due(ctx: AnyContext, actions: list[Action]) -> list[Action]:
     return [
         action
         for action in actions
         if action.get("attempt", ctx.attempt) == ctx.attempt
-        and not (action.get("fresh") and ctx.last_checkpoint is not None)
+        and not (action.get("fresh") and is_resumed.get())
     ]
 
 
@@ -295,10 +302,12 @@ async def echo_async(ctx: orrery.AsyncContext, payload: Any) -> Any:
 
 
 def script(ctx: orrery.Context, payload: Any) -> list[Any]:
+    note_start(ctx)
     return perform(ctx, payload["do"])
 
 
 async def script_async(ctx: orrery.AsyncContext, payload: Any) -> list[Any]:
+    note_start(ctx)
     return await perform_async(ctx, payload["do"])
 
 

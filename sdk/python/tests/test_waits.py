@@ -20,10 +20,10 @@ from orrery._runners import Threads
 class Job:
     """Stands in for a node with one job, and for the worker's session."""
 
-    def __init__(self, function: Callable[..., Any]) -> None:
+    def __init__(self, function: Callable[..., Any], strict: bool = False) -> None:
         self.lock = threading.RLock()
         self.history: list[dict[str, Any]] = []
-        self._handler = orrery.handler("test")(function)
+        self._handler = orrery.handler("test", strict=strict)(function)
         self._open: dict[str, dict[str, Any]] = {}
         self._end: Future[dict[str, Any]] = Future()
 
@@ -276,3 +276,9 @@ def test_what_the_second_revision_lacks_postpones_the_job(needs_more: Any) -> No
     job = Job(run)
     assert job.run(revision=2) == {"kind": "postponed", "delayMs": 10_000}
     assert ["nested" in line for line in job.history] == [False, False]
+
+
+def test_a_strict_handlers_inner_step_waits_for_the_third_revision() -> None:
+    job = Job(lambda ctx, _: ctx.step("outer", lambda: ctx.step("inner", int)), strict=True)
+    assert (job.run(revision=2)["kind"], job.history) == ("postponed", [])
+    assert (job.run(revision=3)["kind"], job.history[0]["nested"]) == ("completed", True)

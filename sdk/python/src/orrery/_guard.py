@@ -92,7 +92,9 @@ class Guard:
     def reach_step(self, step: Step) -> None:
         self.reach(_entry_of(step))
         failed = self._last_of_key.get(key_of(step.name))
-        if failed and step.line is None and step.outer is None and self._attempt.is_replaying:
+        if failed is None or step.line is not None or step.outer is not None:
+            return
+        if self._attempt.is_replaying and not self._attempt.checkpoints.may_skip:
             self._attempt.mismatch(
                 f'after the error of the step "{failed.name}", the replay is about to run the step'
                 f' "{step.name}", which the job did not do before. {_BY_THE_COPY}',
@@ -107,7 +109,7 @@ class Guard:
         later = entries[entries.index(own) + 1 :]
         next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
         if next_one is None:
-            if key is not None and not self.is_accepted(own.change):
+            if key is not None and self._entries[own]:
                 self._last_of_key[key] = step
         elif self._entries[next_one] and next_one not in self._reached:
             self._after_errors[step] = next_one

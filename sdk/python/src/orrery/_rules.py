@@ -47,6 +47,15 @@ def broken_by_submission(attempt: Attempt, step: Step | None) -> str | None:
     return None
 
 
+def broken_by_patch(attempt: Attempt, patch_id: str) -> str | None:
+    if attempt.is_strict and attempt.checkpoints.is_read:
+        return (
+            f"ctx.patched({patch_id!r}) can't tell whether the job has passed this place, because a"
+            " checkpoint may skip steps. Call it before you read the checkpoint"
+        )
+    return None
+
+
 def broken_by_saving(step: Step, what: str) -> str | None:
     if step.own_calls:
         return (

@@ -27,7 +27,7 @@ from ._guard import PATCH_MARKER, Guard
 from ._json import to_text
 from ._keys import stored_name
 from ._outbox import Verdict, after, pending_verdict
-from ._rules import broken_by_use
+from ._rules import broken_by_patch, broken_by_use
 from ._step_errors import StepErrors
 from ._step_options import RetryPolicy, UndoCall, take_options, timeout_seconds
 from ._steps import Step, Steps, current_step
@@ -102,6 +102,7 @@ class StepRuns:
             raise self._refuse(f"ctx.patched: {error}") from None
         with attempt.lock:
             if name not in self._patches:
+                attempt.enforce(broken_by_patch(attempt, patch_id), None)
                 marker = self.stored.use(name, None)
                 is_new = marker.stored is None and not self.guard.has_unreached
                 self._patches[name] = is_new or marker.stored is not None
@@ -276,6 +277,10 @@ class StepRuns:
         broken = broken_by_use(attempt, "step", name, self.stored.next_turn(name), outer)
         if outer is not None:
             attempt.enforce(broken, outer)
+            if attempt.is_strict and not attempt.has_revision_3:
+                # Without `nested`, a replay would require it before the outer step may run again.
+                attempt.postpone_until_upgrade("a strict handler's step inside another", "0.5.0")
+                attempt.abandon(outer)
         elif broken is not None:
             attempt.mismatch(broken)
             return Step(name, 0, None)  # It only waits for the attempt's end.
