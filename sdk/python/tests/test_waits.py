@@ -270,7 +270,7 @@ def test_a_fan_out_that_an_older_library_found_empty_stays_empty() -> None:
 )
 def test_what_the_second_revision_lacks_postpones_the_job(needs_more: Any) -> None:
     def run(ctx: orrery.Context, payload: None) -> None:
-        ctx.step("outer", lambda: ctx.step("inner", int), key=1)
+        ctx.step("outer", lambda: ctx.step("inner", lambda: 1, key=1), key=1)
         needs_more(ctx)
 
     job = Job(run)

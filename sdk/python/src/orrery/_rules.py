@@ -26,6 +26,11 @@ def broken_by_use(
     if kind == "step":
         remedy += ". If its function takes key or **kwargs itself, wrap that in a lambda"
     for around in () if outer is None else outer.outwards():
+        if key_of(around.name) is not None:
+            return (
+                f'{title} has no key, but the step "{around.name}" around it has one, so it could'
+                f" get the result of another item. {remedy}"
+            )
         if around.resumes:
             return (
                 f'{title} has no key, but the step "{around.name}" around it has read its cursor'
