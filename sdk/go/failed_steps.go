@@ -19,6 +19,8 @@ type course struct {
 	handlerUses int  // those on the handler's goroutine
 	hasWorked   bool // a step or a child has completed
 	failed      []*failedStep
+	// An item's error may have ended its loop, before items that came earlier in another attempt.
+	hasItemFailed bool
 }
 
 // failedStep is a step outside of others that has returned an error, and what the handler did next.
@@ -33,6 +35,7 @@ type failedStep struct {
 	hadWorked         bool   // likewise
 	reaction          string // the first step or child since
 	handlerReaction   string // the first of those on the handler's goroutine
+	hasOwnReaction    bool   // a step with the same key, or likewise without one, has completed since
 	waited            bool
 	superseded        bool  // a later use of its name has completed
 	sleeps            []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
@@ -50,6 +53,7 @@ func (c *course) noteUse(from caller) int {
 func (c *course) noteError(f *failedStep) {
 	f.uses, f.handlerUses, f.hadWorked = c.uses, c.handlerUses, c.hasWorked
 	c.failed = append(c.failed, f)
+	c.hasItemFailed = c.hasItemFailed || f.itemKey != ""
 }
 
 func (c *course) noteCompletion(step *runningStep) {
@@ -60,6 +64,7 @@ func (c *course) noteCompletion(step *runningStep) {
 	for _, f := range c.failed {
 		if step.number > f.uses { // one that was already running is no reaction
 			f.noteReaction(step.name, step.from)
+			f.hasOwnReaction = f.hasOwnReaction || step.itemKey == f.itemKey
 			f.superseded = f.superseded || step.name == f.name
 		}
 	}
@@ -216,7 +221,7 @@ type rerunDecision struct {
 //
 // Nobody sees when the handler gets the error of a step in another goroutine. So what came after one
 // that it returns is only worth a warning, but one that it doesn't return may well have been handled.
-// In a strict handler, all that came after an error counts as built on it.
+// In a strict handler, all that came after an error counts as built on it, but for other items in goroutines.
 func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunDecision) {
 	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
 	for _, f := range a.course.failed {
@@ -225,11 +230,15 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 		switch {
 		case hasEscaped && f.isCopy && isReplaying:
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
+		case a.isStrict && !hasEscaped && slices.ContainsFunc(a.running, f.isFollowedBy):
+			stays = true
 		case f.isUnanswered():
+		case a.isStrict && hasEscaped && f.isOnlyBesideOtherItems():
 		case a.isStrict && hasEscaped:
 			if d.forbidsRetry = true; f.retry == nil {
-				d.whyNoRetry = cmp.Or(d.whyNoRetry, f.builtOnMessage())
+				d.mayHaveUndone, d.whyNoRetry = true, cmp.Or(d.whyNoRetry, f.builtOnMessage())
 			}
+		case a.isStrict && f.isOnlyBesideOtherItems() && slices.ContainsFunc(escaped, f.failedTogetherWith):
 		case a.isStrict:
 			stays = true
 		case !hasEscaped && slices.ContainsFunc(escaped, f.failedTogetherWith):
@@ -251,6 +260,13 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 }
 
 func (f *failedStep) isUnanswered() bool { return f.reaction == "" && !f.waited }
+
+func (f *failedStep) isFollowedBy(step *runningStep) bool { return step.number > f.uses }
+
+// isOnlyBesideOtherItems is true for an item of an errgroup after whose error only its siblings went on.
+func (f *failedStep) isOnlyBesideOtherItems() bool {
+	return !f.from.onHandler && !f.waited && f.handlerReaction == "" && !f.hasOwnReaction
+}
 
 func (f *failedStep) mayHaveBeenCompensated() bool { return f.hadWorked && f.handlerReaction != "" }
 

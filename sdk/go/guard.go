@@ -12,6 +12,9 @@ import (
 // guardPatience is how long another goroutine, which Orrery can't see, may take to reach its next entry.
 const guardPatience = 2 * time.Second
 
+// waiting stands for a report without new waits.
+var waiting = use{kind: "waiting"}
+
 // guard follows a replay through its job's history.
 type guard struct {
 	entries []*entry
@@ -71,16 +74,17 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		switch {
 		case s.next == nil:
-			if isSameItem && work.kind == "step" && a.isReplaying() && !maySkip {
+			if isSameItem && work.kind == "step" && a.isReplaying() && !maySkip && !a.hasTried(work.name) {
 				return strayedFrom(s.failed.use, "after the error of %v, the handler now %s, which it didn't before. %s", s.failed, doing(work), remedy)
 			}
-		case s.next.isMissing() && (isSameItem || !maySkip && (s.failed.key == "" || work.key == "")):
+		case s.next.isMissing() && (isSameItem || !maySkip && s.next.blocks(work)):
 			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
 		}
 	}
 	if a.isStrict {
 		for _, e := range g.entries {
-			if e.key == "" && e.isMissing() {
+			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key)
+			if e.isMissing() && e.blocks(work) && !mayPass {
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
 					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
 			}
@@ -89,16 +93,32 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 	return nil
 }
 
+// blocks is false for the entries of other items, whose order may change.
+func (e *entry) blocks(work use) bool {
+	return e.key == "" || e.key == work.key || work.key == "" && work != waiting
+}
+
+func (a *attempt) hasTried(step string) bool {
+	for _, stored := range a.Steps {
+		if stored.Name == step {
+			return true
+		}
+	}
+	return false
+}
+
 func doing(work use) string {
+	if work == waiting {
+		return "waits"
+	}
 	if work.kind == "" {
 		return "returns"
 	}
 	return "goes on to " + work.String()
 }
 
-// obstacleToWaits says what blocks a report of waits: it begins all new ones, and one of awaited must be
-// free to end.
-func (a *attempt) obstacleToWaits(awaited []*wait) (m *mismatch) {
+// obstacleToWaits says what blocks a report of waits: it begins all new ones.
+func (a *attempt) obstacleToWaits(awaited []*wait) *mismatch {
 	if a.waits == nil {
 		return nil
 	}
@@ -109,12 +129,10 @@ func (a *attempt) obstacleToWaits(awaited []*wait) (m *mismatch) {
 			}
 		}
 	}
-	for _, w := range awaited {
-		if m = a.obstacleTo(w.use); m == nil {
-			break
-		}
+	if len(awaited) == 0 {
+		return nil
 	}
-	return m
+	return a.obstacleTo(waiting)
 }
 
 // passGuard releases a.mu until nothing blocks new work. If the replay gets no further before that, it

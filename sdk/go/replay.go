@@ -232,6 +232,9 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	if winner.backoff == nil {
 		a.course.noteWait("")
 	}
+	if winner.use.key != "" && winner.outcome.Error != nil {
+		a.course.hasItemFailed = true
+	}
 	if winner.hasChildren && winner.outcome.Error == nil {
 		a.course.hasWorked = true
 	}
