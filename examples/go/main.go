@@ -40,6 +40,7 @@ type Receipt struct {
 var (
 	chargeInvoice = orrery.JobType[Invoice, Receipt]{
 		Name:    "charge-invoice",
+		Strict:  true,
 		Queue:   "billing",
 		Timeout: 30 * time.Second,
 		Retry:   &orrery.Retry{Attempts: 5},

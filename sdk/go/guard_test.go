@@ -112,7 +112,7 @@ func TestGuardHoldsOnlyReplaysThatStray(t *testing.T) {
 		"strict return": {strict: true, steps: history("pay"), run: steps(""), want: "held step:pay"},
 		"strict wait":   {strict: true, steps: history("pay"), run: sleep, want: "held step:pay"},
 		"strict panic":  {strict: true, steps: history("pay"), run: func(context.Context) { panic("nil") }, want: "held step:pay"},
-		"strict key":    {strict: true, steps: history("pay/a"), run: steps(""), want: "completed"},
+		"strict key":    {strict: true, steps: history("pay/a"), run: steps(""), want: "held step:pay"},
 		"strict inner":  {strict: true, steps: []storedStep{{Name: "a", Turn: 1, Nested: true}}, run: steps(""), want: "completed"},
 		"to be retried": {strict: true, steps: history("pay!! ask"), run: steps("pay"), want: "pay, completed"},
 		"was retried":   {strict: true, steps: history("pay! ask pay mail"), run: steps("pay"), want: "held step:mail"},
