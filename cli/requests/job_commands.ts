@@ -2,7 +2,6 @@
  * JobCommands: what the command line can do about jobs with one request.
  * @module
  */
-import { isHeldGroup } from "../../actors/job/failure/group.ts";
 import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
 import {
   type Answer,
@@ -78,7 +77,7 @@ export const JOB_COMMANDS: Commands = {
     ],
     request: (_, values) =>
       listed(
-        isHeldGroup(values.failure ?? "") ? values : { ...values, state: "failed" },
+        values.failure?.endsWith("~held") ? values : { ...values, state: "failed" },
         failureTable,
       ),
   },

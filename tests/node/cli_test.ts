@@ -247,7 +247,10 @@ nodeSuite("the command line", {
   "shows held jobs, accepts their change and cancels them": async (context) => {
     const run = (line: string) => done(context, ...line.split(" "));
     const group = await holdJobs(context.client, ["h1", "h2", "h3"]);
-    assert.match(await run("failures --queue deploys"), /~held +3 .*\(held\) ReplayMismatchError/);
+    assert.match(
+      await run("failures --queue deploys"),
+      /~held +3 +changing\.ts:7 .*\(held\) ReplayMismatchError/,
+    );
     assert.match(await run(`failed --failure ${group}`), /^h1 +changing +held since/m);
     assert.match(await run("list --queue deploys"), /^h1 +retrying \(held\)/m);
     for (

@@ -74,11 +74,14 @@ function essenceOf(error: ErrorReport | null | undefined): unknown {
   return [error.name, error.code, text, ...new Set(codes)];
 }
 
+const FOREIGN_FRAME =
+  /node_modules|\b(?:node|ext):|\/actors\/|\/handler\/(?:attempt|replay|steps|waits)\//;
+
 /** The first `file:line` of a stack that is neither in a package nor in the runtime; null: there is none. */
 export function locationOf(error: ErrorReport | null | undefined): string | null {
   if (!error) return null;
   for (const frame of error.stack?.split("\n") ?? []) {
-    if (!/^\s+at /.test(frame) || /node_modules|\b(?:node|ext):|\/actors\//.test(frame)) continue;
+    if (!/^\s+at /.test(frame) || FOREIGN_FRAME.test(frame)) continue;
     const [, file, line] = /([^/\\\s(?#]+)(?:[?#]\S*)?:(\d+):\d+\)?$/.exec(frame.slice(-200)) ?? [];
     if (file !== undefined) return `${file}:${line}`;
   }

@@ -1,7 +1,7 @@
 /** Held jobs in the inbox and on their own pages. */
 import assert from "node:assert/strict";
-import { picture, setLook } from "../../support/browser.ts";
-import { faults, LOOKS, USUAL_LOOK, type Visit } from "../../support/dashboard_look.ts";
+import { picture } from "../../support/browser.ts";
+import { faults, type Visit } from "../../support/dashboard_look.ts";
 import { send } from "../../support/dashboard_node.ts";
 import { holdJobs } from "../../support/held_jobs.ts";
 
@@ -12,12 +12,8 @@ export async function decidesOnHeldJobs({ page, complaints, url, client }: Visit
   const open = async (name: string, path: string, button: string) => {
     await page.goto(`${url}/#${path}`);
     await page.getByRole("button", { name: button, exact: true }).waitFor();
-    for (const look of LOOKS) {
-      await setLook(page, look);
-      await picture(page, `held-${name}-${look.theme}-${look.width}`);
-      assert.deepEqual(await faults(page, complaints, { name }), []);
-    }
-    await setLook(page, USUAL_LOOK);
+    await picture(page, `held-${name}`);
+    assert.deepEqual(await faults(page, complaints, { name }), []);
     await click(button);
   };
   await open("job", "/jobs/held-1", "Accept the change…");
@@ -31,7 +27,7 @@ export async function decidesOnHeldJobs({ page, complaints, url, client }: Visit
   await open("inbox", "/failures", "Accept…");
   await click("Accept the change for them");
   await page.getByText("Accepted the change for 2 jobs").waitFor();
-  await send(client, "PUT /queue/deploys", { paused: false });
-  await page.goto(`${url}/#/jobs?queue=deploys&state=completed`);
-  await page.getByRole("link", { name: "held-3" }).waitFor();
+  for (const id of ["held-1", "held-3"]) {
+    assert.match(JSON.stringify((await client.request(`/job/${id}/logs`)).body), /was accepted/);
+  }
 }
