@@ -117,6 +117,8 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       scene.script([work("a1"), step("outer", submit, cursor(1)), work("b")]),
       strict(scene, [work("a1"), work("a1")]),
       strict(scene, [CONTEXT, work("a", "1"), CHECKPOINT, work("b")]),
+      // A checkpoint may skip the entries by which `patched` decides.
+      strict(scene, [CONTEXT, work("a", "1"), { op: "patched", name: "late" }, work("b", "1")]),
       strict(scene, [CONTEXT, work("a", "1"), sleep(1), work("b", "1")]),
       strict(scene, [CONTEXT, work("a", "1"), submit, work("b", "1")]),
     ].map(async (submitted) => {
@@ -137,6 +139,36 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     }));
   },
 
+  async "a stored step with a key is required before work with that key or with none"(
+    scene,
+    worker,
+  ) {
+    await Promise.all([work("new", "1"), work("new"), value(1)].map(async (action) => {
+      const id = await strict(scene, [before(work("old", "1")), FAIL_FIRST, action]);
+      await isHeld(scene, id, "step:old");
+      await hasSaid(worker, id, ["old1"]);
+      await accepted(scene, id);
+    }));
+  },
+
+  async "a loop after a caught error may begin with another item and another step"(scene) {
+    const [ann, bob] = [work("gift", "ann"), work("bill", "bob")];
+    const actions = [caught(step("ship", FAIL)), before(ann), FAIL_FIRST, bob, ann];
+    await scene.ends(await scene.script(actions));
+    await scene.ends(await strict(scene, actions));
+  },
+
+  async "a signal whose wait a checkpoint skips is not unread"(scene) {
+    const id = await scene.script([
+      signal("go", { key: "1", fresh: true }),
+      CHECKPOINT,
+      FAIL_FIRST,
+    ]);
+    await scene.api("POST", `/job/${id}/signal/go`, 1);
+    await scene.ends(id);
+    assert.doesNotMatch(`${await scene.log(id)}`, /unread/);
+  },
+
   async "a strict retry runs a step again whose inner step is stored"(scene, worker) {
     const id = await strict(scene, [step("outer", work("inner"), FAIL_FIRST), work("last")]);
     await scene.ends(id);
@@ -154,6 +186,24 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       sleep(1),
     ]);
     assert.deepEqual((await scene.ends(id)).result, [false, ["a"], true, ["b"], "slept"]);
+  },
+
+  async "the key of a failed step can come again after a checkpoint has skipped a wait"(scene) {
+    await scene.ends(
+      await scene.script([
+        caught({ ...step("sign", FAIL), key: "k" }),
+        sleep(1, { key: "round", fresh: true }),
+        CHECKPOINT,
+        FAIL_FIRST,
+        work("pay", "k"),
+      ]),
+    );
+  },
+
+  async "patched may directly follow a caught error"(scene) {
+    const actions = [caught(step("a", FAIL)), { op: "patched", name: "new" }, work("b"), sleep(1)];
+    const { result } = await scene.ends(await strict(scene, actions));
+    assert.deepEqual(result, ["caught", true, ["b"], "slept"]);
   },
 
   async "each step has its own cursor and idempotency key"(scene) {
