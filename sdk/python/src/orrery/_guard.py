@@ -49,7 +49,7 @@ class Work:
 
     title: str
     keys: Collection[str | None]
-    """Those of its steps or waits. `None` stands for anything without a key."""
+    """Those of its new steps or waits. `None` stands for anything without a key."""
     thrown: BaseException | None = None
 
     @staticmethod
@@ -63,23 +63,24 @@ class Guard:
     def __init__(self, attempt: Attempt, tries: Sequence[Mapping[str, Any]]) -> None:
         self._attempt = attempt
         self._tries = tries
-        self._reached: set[Entry] = set()
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
         self._last_of_key: dict[str | None, Step] = {}
         """Those of them with a key that nothing with their key followed."""
         self._deadline: float | None = None
+        self._has_item_failed = False
+        """That may have ended its loop, before items that came earlier in another attempt."""
 
     @property
     def has_unreached(self) -> bool:
-        return any(counts and one not in self._reached for one, counts in self._entries.items())
+        return bool(self._unreached)
 
     def is_accepted(self, change: str) -> bool:
         return change in self._attempt.data.get("waits", {}).get("accepted", ())
 
     def reach(self, entry: Entry) -> None:
         """The handler calls a step or wait, stored or not."""
-        self._reached.add(entry)
+        self._unreached.pop(entry, None)
         for failed, next_one in list(self._after_errors.items()):
             # The items of a loop may come in another order.
             takes_any_key = key_of(failed.name) is None and key_of(next_one.name) is not None
@@ -101,6 +102,10 @@ class Guard:
                 _entry_of(failed).change,
             )
 
+    def note_error(self, name: str) -> None:
+        """The handler gets an error, new or stored, from this step or call."""
+        self._has_item_failed |= key_of(name) is not None
+
     def note_stored_error(self, step: Step) -> None:
         """The handler gets it again, and must go on as it did before."""
         own, key, entries = _entry_of(step), key_of(step.name), list(self._entries)
@@ -111,7 +116,7 @@ class Guard:
         if next_one is None:
             if key is not None and self._entries[own]:
                 self._last_of_key[key] = step
-        elif self._entries[next_one] and next_one not in self._reached:
+        elif next_one in self._unreached:
             self._after_errors[step] = next_one
 
     def blocks(self, work: Work) -> bool:
@@ -138,23 +143,24 @@ class Guard:
         attempt = self._attempt
         if attempt.stop_report is not None or attempt.leaving is not None:
             return None
+        may_skip = attempt.checkpoints.may_skip
         for failed, entry in self._after_errors.items():
-            key = key_of(failed.name)
+            key = key_of(failed.name if may_skip else entry.name)
             if key is not None and key in work.keys:
                 return entry, failed
-            if (key is None or None in work.keys) and not attempt.checkpoints.may_skip:
+            if (key is None or None in work.keys) and not may_skip:
                 return entry, failed
-        while attempt.is_strict and self._without_keys:
-            if self._without_keys[-1] not in self._reached:
-                return self._without_keys[-1], None
-            self._without_keys.pop()
+        if attempt.is_strict:
+            follows_items = None in work.keys and not self._has_item_failed
+            for entry, key in self._unreached.items():
+                if key is None or (not may_skip and (follows_items or key in work.keys)):
+                    return entry, None
         return None
 
     @cached_property
-    def _without_keys(self) -> list[Entry]:
-        """What a strict handler must reach, the first one last."""
-        entries = reversed(self._entries.items())
-        return [one for one, counts in entries if counts and key_of(one.name) is None]
+    def _unreached(self) -> dict[Entry, str | None]:
+        """The entries that can be required and were not called yet, with their keys."""
+        return {one: key_of(one.name) for one, counts in self._entries.items() if counts}
 
     @cached_property
     def _entries(self) -> dict[Entry, bool]:

@@ -72,6 +72,8 @@ class StepErrors:
     """Not thread-safe: the session's lock guards it."""
 
     def __init__(self, is_strict: bool) -> None:
+        self.under_way: dict[Step, int] = {}
+        """The steps that have not ended, with the moments of their use."""
         self._is_strict = is_strict
         self._failures: dict[Step, _Failure] = {}
         self._clock = itertools.count()
@@ -123,6 +125,7 @@ class StepErrors:
         ruling = Ruling()
         cause = None if thrown is None else thrown.__cause__
         escaped = self._escaped(thrown)
+        followed = set(self._received_by(max(self.under_way.values(), default=-1)))
         is_direct = any(failure.is_untouched for failure in escaped)
         for failure in self._failures.values():
             step = failure.step
@@ -133,6 +136,7 @@ class StepErrors:
                 or step.retry is not None
                 or is_direct
             )
+            is_handled |= self._is_strict and failure in followed
             if step.error is not None and is_behind(step):
                 stays = True
             elif failure.is_cancellation:

@@ -71,12 +71,15 @@ class StepRuns:
         with attempt.lock:
             step = self._begin(name, take_options(function, kwargs))
             used_at = self.errors.note_use()
+            if step.outer is None:
+                self.errors.under_way[step] = used_at
         try:
             yield step
         except BaseException as error:
             with attempt.lock:
                 if isinstance(error, Exception):
                     attempt.note_delivery(step.position)
+                    self.guard.note_error(step.name)
                     if step.error is not None:
                         self.guard.note_stored_error(step)
                 self.errors.note_raised(step, error)
@@ -89,6 +92,7 @@ class StepRuns:
         finally:
             with attempt.lock:
                 self.under_way.discard(step.name)
+                self.errors.under_way.pop(step, None)
                 self._drop_backoff(step)
 
     def patched(self, patch_id: str) -> bool:

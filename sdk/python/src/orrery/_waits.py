@@ -85,6 +85,7 @@ class Waits:
         self._signals: int = stored.get("signals", 0)
         self._pending: dict[str, Wait] = {}
         self._turns: dict[tuple[str, str], int] = {}
+        self._called: set[str] = set()
         self._delivered: set[str] = set()
         self._backoffs: set[Wait] = set()
         self._failed: list[_StepReport] = []
@@ -111,7 +112,7 @@ class Waits:
 
     def work(self) -> Work:
         """A report of the waits, as the guard sees it."""
-        names = [w.identity["name"] for w in self._pending.values() if w.unsent or w.is_awaited]
+        names = [w.identity["name"] for w in self._pending.values() if w.unsent]
         return Work("wait", {key_of(name.removesuffix(BACKOFF_SUFFIX)) for name in names})
 
     def use(self, kind: str, name: str, check: Check | None) -> Wait:
@@ -119,6 +120,7 @@ class Waits:
         attempt = self._attempt
         turn = self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
         wait = self._find(kind, name, turn)
+        self._called.add(wait.id)
         if (broken := broken_by_use(attempt, kind, name, turn)) is not None:
             attempt.mismatch(broken)
         guard, entry = attempt.steps.guard, Entry(kind, name, turn)
@@ -151,6 +153,8 @@ class Waits:
         """The handler gets its outcome."""
         self._delivered.add(wait.id)
         self._attempt.note_delivery(wait.position)
+        if "error" in (wait.outcome or {}):
+            self._attempt.steps.guard.note_error(wait.identity["name"])
         if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
             self._attempt.steps.errors.note_completed_child()
 
@@ -162,6 +166,7 @@ class Waits:
             if wait_id.startswith("signal:")
             and "result" in outcome
             and wait_id not in self._delivered
+            and (wait_id in self._called or not self._attempt.checkpoints.may_skip)
         ]
 
     def prepare(self, wait: Wait, terms: dict[str, Any] | None) -> None:

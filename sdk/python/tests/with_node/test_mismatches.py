@@ -161,6 +161,27 @@ def test_a_strict_handler_keeps_an_error_that_it_built_on(rig: Rig, effects: Eff
     assert [x for x in effects if x != "outside"] == ["card", "invoice", "ship", "sorry", "ship"]
 
 
+def test_an_error_stays_while_its_fallback_runs(shared_rig: Rig, effects: Effects) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        has_begun = asyncio.Event()
+
+        async def invoice() -> None:
+            has_begun.set()
+            await asyncio.sleep(0)
+
+        try:
+            await ctx.step("card", effects.do, "card", 1)
+        except ConnectionError:
+            fallback = asyncio.create_task(ctx.step("invoice", invoice))
+            if ctx.attempt == 1:
+                await has_begun.wait()
+                raise KeyError from None
+            await fallback
+
+    result_of(shared_rig.start_strict(run, "async"))
+    assert effects == ["card"]
+
+
 def test_patched_keeps_its_answers_over_waits(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         if ctx.attempt > 1:
