@@ -5,6 +5,7 @@
 import { cp } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { run } from "../conformance/languages.ts";
+import type { Abilities } from "./draw.ts";
 import { printGo } from "./go/print.ts";
 import type { Command } from "./process.ts";
 import { functionsOf, type Program } from "./program.ts";
@@ -17,8 +18,7 @@ export interface Built {
   readonly reference: Command;
 }
 
-export interface Dialect {
-  readonly isAsync: boolean;
+export interface Dialect extends Pick<Abilities, "isAsync" | "keptTraits"> {
   print(program: Program): string;
   /** Builds in the empty `folder`, with the library of the source at `root`. */
   build(programs: readonly Program[], folder: string, root: string): Promise<Built>;
@@ -28,6 +28,7 @@ const HERE = fileURLToPath(new URL("./", import.meta.url));
 
 const typeScript: Dialect = {
   isAsync: true,
+  keptTraits: ["name", "field"],
   print: printTypeScript,
   async build(programs, folder, root) {
     await Deno.writeTextFile(
@@ -35,10 +36,14 @@ const typeScript: Dialect = {
       `import { createWorker, type HandlerContext } from "${root}sdk/typescript/worker.ts";
 import type { Key } from "${HERE}questions.ts";
 import { main } from "${HERE}typescript/main.ts";
-import { act, close, cursor, hasContinued, jobs, reasonOf, saw } from "${HERE}typescript/outside.ts";
+import {
+  act, close, cursor, Declined, factsOf, hasContinued, isBusy, jobs, joined, reasonOf, saw, shuffled, takesNewWay,
+} from "${HERE}typescript/outside.ts";
 
 ${programs.map(printTypeScript).join("\n")}
-await main({ ${namesOf(programs).join(", ")} }, createWorker);
+await main({ ${namesOf(programs).join(", ")} }, createWorker, { hasStrict: ${
+        hasStrict(programs)
+      } });
 `,
     );
     const code =
@@ -54,6 +59,7 @@ function python(isAsync: boolean): Dialect {
   const print = (program: Program) => printPython(program, { isAsync });
   return {
     isAsync,
+    keptTraits: ["name", "class", "field"],
     print,
     async build(programs, folder, root) {
       await cp(`${HERE}python`, folder, { recursive: true });
@@ -67,6 +73,7 @@ import orrery
 from outside import *
 
 IS_ASYNC = ${isAsync ? "True" : "False"}
+HAS_STRICT = ${hasStrict(programs) ? "True" : "False"}
 
 ${programs.map(print).join("\n")}`,
       );
@@ -81,6 +88,7 @@ ${programs.map(print).join("\n")}`,
 
 const go: Dialect = {
   isAsync: false,
+  keptTraits: ["name"],
   print: printGo,
   async build(programs, folder, root) {
     await cp(`${HERE}go`, folder, { recursive: true });
@@ -94,6 +102,7 @@ import ("context"; "errors"; "fmt"; "maps"; "slices"; "time"; "orrery")
 var _ = []any{errors.Is, fmt.Sprint, slices.Sorted(maps.Keys(functions)), time.Now, orrery.Sleep}
 
 func init() {
+${hasStrict(programs) ? "\tstrictJob.Strict = true" : ""}
 ${namesOf(programs).map((name) => `\tfunctions["${name}"] = ${name}`).join("\n")}
 }
 
@@ -124,4 +133,9 @@ export const DIALECTS: Readonly<Record<string, Dialect>> = {
 
 function namesOf(programs: readonly Program[]): string[] {
   return programs.flatMap(functionsOf).map(({ name }) => name);
+}
+
+/** Only then does the worker declare a strict handler, which older libraries don't know. */
+function hasStrict(programs: readonly Program[]): boolean {
+  return programs.some(({ isStrict }) => isStrict);
 }

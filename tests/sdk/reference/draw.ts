@@ -8,6 +8,7 @@ import {
   type Call,
   type Catch,
   type Fault,
+  has,
   type Loser,
   type Program,
   type Signal,
@@ -17,6 +18,7 @@ import {
   type Step,
   type Task,
   TRACED_MS_MIN,
+  type Trait,
   waitsOf,
 } from "./program.ts";
 
@@ -25,10 +27,12 @@ export interface Abilities {
   readonly isAsync: boolean;
   /** Steps have the options `retry` and `undo`, and a job can continue as new. */
   readonly hasRevision2: boolean;
+  /** What the copy of a stored error is sure to have. */
+  readonly keptTraits: readonly Trait[];
 }
 
 /** What may be drawn at a place. */
-interface Place {
+export interface Place {
   /** How deep statements may still be nested. */
   readonly depth: number;
   /** The chance that a step fails. */
@@ -52,11 +56,11 @@ export function drawProgram(seed: number, number: number, abilities: Abilities):
   return { name, body: new Drawer(new Random(seed).fork(name), abilities).program() };
 }
 
-class Drawer {
+export class Drawer {
   #names = 0;
   #sleeps = 0;
 
-  constructor(private readonly random: Random, private readonly abilities: Abilities) {}
+  constructor(protected readonly random: Random, protected readonly abilities: Abilities) {}
 
   program(): Block {
     const { random, abilities: { hasRevision2 } } = this;
@@ -68,33 +72,38 @@ class Drawer {
       maySignal: true,
       isInChild: false,
     };
-    const around = () => this.#block({ ...place, depth: 1 }, 0, 1);
-    const body = random.chance(0.85)
-      ? this.#block(place, 1, 3)
-      : [...around(), this.#resume(place), ...around()];
-    if (!hasRevision2 || random.chance(0.9)) return body;
+    const body = this.body(place);
+    // The reference runs one version of the code, but two runs could have two.
+    if (!hasRevision2 || random.chance(0.9) || has(body, "edit")) return body;
     // The first run leaves signals unread, for which it may have waited in vain, and the second takes them.
     const signals = this.#sameSignals();
-    const lost = random.chance(0.5) ? [this.#raceOf(this.#sleep(place), signals.slice(0, 1))] : [];
+    const lost = random.chance(0.5) ? [this.#raceOf(this.sleep(place), signals.slice(0, 1))] : [];
     const last = [...lost, ...this.#causing(place, signals)];
     return [{ op: "if-continued", body: signals }, ...body, { op: "continue", body: last }];
   }
 
-  #block(place: Place, least = 1, most = 2): Block {
-    return this.#several(least, most, () => this.#statements(place)).flat();
+  protected body(place: Place): Block {
+    const around = () => this.block({ ...place, depth: 1 }, 0, 1);
+    return this.random.chance(0.85)
+      ? this.block(place, 1, 3)
+      : [...around(), this.resume(place), ...around()];
   }
 
-  #statements(place: Place): Block {
-    if (!place.mayWait) return [this.#step(place)];
+  protected block(place: Place, least = 1, most = 2): Block {
+    return this.several(least, most, () => this.statements(place)).flat();
+  }
+
+  protected statements(place: Place): Block {
+    if (!place.mayWait) return [this.step(place)];
     if (place.depth === 0 || this.random.chance(0.3)) {
-      return this.#oneOf<Block>(
-        [12, () => [this.#task(place)]],
-        [1, () => [{ op: "time-out", name: this.#name("never") }]],
-        [1, () => [{ op: "due", name: this.#name("due") }]],
+      return this.oneOf<Block>(
+        [12, () => [this.task(place)]],
+        [1, () => [{ op: "time-out", name: this.name("never") }]],
+        [1, () => [{ op: "due", name: this.name("due") }]],
       );
     }
     const inner = { ...place, depth: place.depth - 1 };
-    return this.#oneOf<Block>(
+    return this.oneOf<Block>(
       [3, () => [this.#loop(inner)]],
       [2, () => [this.#each(inner)]],
       [2, () => [this.#all(inner)]],
@@ -102,37 +111,37 @@ class Drawer {
       [4, () => [this.#try(inner)]],
       [1, () => [this.#closeRace(inner)]],
       [3, () => this.#race(inner)],
-      [place.maySignal ? 1 : 0, () => this.#answered(inner, this.#sameSignals())],
+      [place.maySignal ? 1 : 0, () => this.answered(inner, this.#sameSignals())],
     );
   }
 
-  #task(place: Place, stepWeight = 5): Task {
-    return this.#oneOf<Task>(
-      [stepWeight, () => this.#step(place)],
-      [3, () => this.#sleep(place)],
-      [place.isInChild ? 0 : 2, () => this.#call(place)],
+  protected task(place: Place, stepWeight = 5): Task {
+    return this.oneOf<Task>(
+      [stepWeight, () => this.step(place)],
+      [3, () => this.sleep(place)],
+      [place.isInChild ? 0 : 2, () => this.call(place)],
     );
   }
 
   /** Where there are no async functions, a step can't be in a race. */
   #racer(place: Place): Task {
-    return this.#task(place, this.abilities.isAsync ? 3 : 0);
+    return this.task(place, this.abilities.isAsync ? 3 : 0);
   }
 
-  #step(place: Place): Step {
+  protected step(place: Place): Step {
     const { random } = this;
     return {
       op: "step",
-      name: this.#name(random.pick(VERBS)),
+      name: this.name(random.pick(VERBS)),
       isNamedByItem: random.chance(0.3),
-      ...(random.chance(place.failing) && { fault: this.#fault() }),
+      ...(random.chance(place.failing) && { fault: this.fault() }),
       ...(this.abilities.hasRevision2 && random.chance(place.failing / 2) &&
         { attempts: random.int(2, 3) }),
       hasUndo: random.chance(place.undoing),
     };
   }
 
-  #fault(): Fault {
+  protected fault(): Fault {
     const { random } = this;
     return {
       times: random.pick([1, 1, 1, 2, 3, Infinity, Infinity]),
@@ -141,21 +150,21 @@ class Drawer {
     };
   }
 
-  #sleep({ isInChild }: Place): Sleep {
+  protected sleep({ isInChild }: Place): Sleep {
     const { random } = this;
     const whole = isInChild ? 2 : TRACED_MS_MIN + ++this.#sleeps;
     return {
       op: "sleep",
-      ms: this.#oneOf([18, () => whole], [1, () => whole - 0.25], [1, () => -whole]),
-      ...(random.chance(0.3) && { name: this.#name("pause") }),
+      ms: this.oneOf([18, () => whole], [1, () => whole - 0.25], [1, () => -whole]),
+      ...(random.chance(0.3) && { name: this.name("pause") }),
     };
   }
 
-  #call(place: Place): Call {
+  protected call(place: Place): Call {
     const { random } = this;
     return {
       op: "call",
-      name: this.#name("child"),
+      name: this.name("child"),
       isNamed: random.chance(0.4),
       tags: random.chance(0.4) ? TAGS.filter(() => random.chance(0.7)) : [],
       child: this.#child(place),
@@ -165,37 +174,37 @@ class Drawer {
   #child(place: Place): Block {
     const depth = this.random.chance(0.2) ? 1 : 0;
     const inside = { ...place, depth, undoing: 0, maySignal: false, isInChild: true };
-    return [this.#step(inside), ...this.#block(inside, 0, 1)];
+    return [this.step(inside), ...this.block(inside, 0, 1)];
   }
 
   #loop(place: Place): Statement {
     const { random } = this;
     return {
       op: "loop",
-      name: this.#name("load"),
+      name: this.name("load"),
       over: random.pick(["list", "map"]),
-      items: [...new Set(this.#several(2, 3, () => random.int(1, 999)))],
-      body: this.#block(place),
+      items: [...new Set(this.several(2, 3, () => random.int(1, 999)))],
+      body: this.block(place),
     };
   }
 
   /** A round has work, a sleep or both, in any order. The checkpoint of the next round comes after the work. */
-  #resume(outer: Place): Statement {
+  protected resume(outer: Place): Statement {
     const { random } = this;
-    const [name, place] = [this.#name("round"), { ...outer, depth: 0 }];
-    const work = this.#oneOf<Block>(
-      [7, () => [this.#step(place)]],
-      [2, () => [this.#call(place)]],
+    const [name, place] = [this.name("round"), { ...outer, depth: 0 }];
+    const work = this.oneOf<Block>(
+      [7, () => [this.step(place)]],
+      [2, () => [this.call(place)]],
       [1, () => []],
     );
     const body = [...work];
     if (work.length === 0 || random.chance(0.8)) {
-      body.splice(random.int(0, body.length), 0, this.#sleep(place));
+      body.splice(random.int(0, body.length), 0, this.sleep(place));
     }
     const at = random.int(0, body.length);
     const isNext = at > body.indexOf(work[0] ?? body[0]!);
     body.splice(at, 0, { op: "checkpoint", loop: name, isNext });
-    return { op: "resume", name, rounds: random.int(1, 6), body };
+    return { op: "resume", name, rounds: random.int(1, 6), first: [], body };
   }
 
   #each(place: Place): Statement {
@@ -204,11 +213,11 @@ class Drawer {
     const plain = { ...place, undoing: 0, isInChild: true };
     return {
       op: "each",
-      name: this.#name("batch"),
+      name: this.name("batch"),
       source: random.pick(["list", "cursor"]),
       size: isLarge ? LARGE_FAN_OUT : random.pick([0, 0, 1, 2, 4]),
       concurrency: isLarge ? 100 : random.int(1, 3),
-      child: isLarge || place.isInChild ? [this.#step(plain)] : this.#child(place),
+      child: isLarge || place.isInChild ? [this.step(plain)] : this.#child(place),
     };
   }
 
@@ -218,13 +227,13 @@ class Drawer {
       ...(this.random.chance(0.5) ? { failing: 0 } : { maySignal: false }),
       mayWait: this.abilities.isAsync,
     };
-    const branches = this.#several(2, 3, () => this.#block(beside));
-    return { op: "all", name: this.#name("branch"), branches };
+    const branches = this.several(2, 3, () => this.block(beside));
+    return { op: "all", name: this.name("branch"), branches };
   }
 
   #late(place: Place): Statement {
-    const name = this.#name("late");
-    return { op: "late", name, task: this.#task(place, 8), body: this.#block(place) };
+    const name = this.name("late");
+    return { op: "late", name, task: this.task(place, 8), body: this.block(place) };
   }
 
   #try(place: Place): Statement {
@@ -232,63 +241,68 @@ class Drawer {
     const then = random.pick(["go on", "go on", "go on", "rethrow", "wrap", undefined] as const);
     const mayEscape = then !== "go on";
     const failing = mayEscape && place.failing === 0 ? 0 : 0.5;
-    const body = this.#block({ ...place, failing });
+    const body = this.block({ ...place, failing });
     const cleanup = { ...place, depth: 0, failing: 0 };
     const isRead = !statementsOf(body).some(({ op }) => op === "all");
-    const caught: Catch | undefined = then && { body: this.#block(cleanup, 0, 1), then, isRead };
+    const caught: Catch | undefined = then && { body: this.block(cleanup, 0, 1), then, isRead };
     return {
       op: "try",
       body,
       ...(caught && { caught }),
-      ...((!caught || random.chance(0.3)) && { last: this.#block(cleanup, 1, 1) }),
+      ...((!caught || random.chance(0.3)) && { last: this.block(cleanup, 1, 1) }),
     };
   }
 
   #closeRace(place: Place): Statement {
-    const racers = this.#several(2, 3, () => this.#racer({ ...place, failing: 0 }));
-    return { op: "close-race", name: this.#name("race"), racers };
+    const racers = this.several(2, 3, () => this.#racer({ ...place, failing: 0 }));
+    return { op: "close-race", name: this.name("race"), racers };
   }
 
   /** The signals that the losers have waited for are sent after the race, and later waits must get them. */
   #race(place: Place): Block {
-    const losers = this.#several(1, 2, () => this.#loser(place, 2));
-    const lost = losers.flatMap(waitsOf).filter((wait) => wait.op === "signal");
-    const signal = place.maySignal && this.random.chance(0.2) ? this.#signal() : undefined;
+    const losers = this.several(1, 2, () => this.#loser(place, 2));
+    const lost = this.givenUp(losers);
+    const signal = place.maySignal && this.random.chance(0.2) ? this.signal() : undefined;
     return [
       ...signal ? this.#causing(place, [signal]) : [],
       this.#raceOf(signal ?? this.#racer(place), losers),
-      ...lost.length > 0 ? this.#answered(place, lost) : [],
+      ...lost.length > 0 ? this.answered(place, lost) : [],
     ];
+  }
+
+  /** The waits that take no signal once their race is lost. */
+  protected givenUp(losers: readonly Loser[]): Signal[] {
+    return losers.flatMap(waitsOf).filter((wait) => wait.op === "signal");
   }
 
   #raceOf(winner: Task, losers: readonly Loser[]): Statement {
     const isWrapped = this.random.chance(0.25);
-    return { op: "race", name: this.#name("race"), winner, isWrapped, losers };
+    return { op: "race", name: this.name("race"), winner, isWrapped, losers };
   }
 
   #loser(place: Place, depth: number): Loser {
     const several = (least: number, most: number) =>
-      this.#several(least, most, () => this.#loser(place, depth - 1));
+      this.several(least, most, () => this.#loser(place, depth - 1));
     const nesting = this.abilities.isAsync && depth > 0 ? 1 : 0;
-    return this.#oneOf<Loser>(
-      [1, () => ({ op: "hour", name: this.#name("deadline") })],
-      [place.maySignal ? 3 : 0, () => this.#signal()],
+    return this.oneOf<Loser>(
+      [1, () => ({ op: "hour", name: this.name("deadline") })],
+      [place.maySignal ? 3 : 0, () => this.signal()],
       [nesting, () => ({ op: "all", of: several(2, 2) })],
       [nesting / 2, () => ({ op: "race", of: several(2, 2) })],
       [nesting, () => ({ op: "function", of: several(1, 1) })],
     );
   }
 
-  #signal(): Signal {
-    return { op: "signal", name: this.#name("answer"), hasTimeout: this.random.chance(0.3) };
+  protected signal(): Signal {
+    return { op: "signal", name: this.name("answer"), hasTimeout: this.random.chance(0.3) };
   }
 
   #sameSignals(): Signal[] {
-    const signal = this.#signal();
-    return this.#several(1, 3, () => signal);
+    const signal = this.signal();
+    return this.several(1, 3, () => signal);
   }
 
-  #answered(place: Place, signals: readonly Signal[]): Block {
+  protected answered(place: Place, signals: readonly Signal[]): Block {
     return [...this.#causing(place, signals), ...signals];
   }
 
@@ -296,20 +310,22 @@ class Drawer {
   #causing(place: Place, signals: readonly Signal[]): Block {
     const sends = { signals: signals.map(({ name }) => name), afterMs: this.random.pick([0, 40]) };
     return [
-      { op: "step", name: this.#name("ask"), isNamedByItem: false, sends },
-      ...this.#block({ ...place, depth: 0, failing: 0 }, 0, 1),
+      { op: "step", name: this.name("ask"), isNamedByItem: false, sends },
+      ...this.block({ ...place, depth: 0, failing: 0 }, 0, 1),
     ];
   }
 
-  #name(word: string): string {
+  protected name(word: string): string {
     return `${word}${++this.#names}`;
   }
 
-  #several<Item>(least: number, most: number, draw: () => Item): Item[] {
+  protected several<Item>(least: number, most: number, draw: () => Item): Item[] {
     return Array.from({ length: this.random.int(least, most) }, draw);
   }
 
-  #oneOf<Item>(...choices: readonly (readonly [weight: number, draw: () => Item])[]): Item {
+  protected oneOf<Item>(
+    ...choices: readonly (readonly [weight: number, draw: () => Item])[]
+  ): Item {
     let left = this.random.next() * choices.reduce((sum, [weight]) => sum + weight, 0);
     return choices.find(([weight]) => (left -= weight) < 0)![1]();
   }

@@ -2,14 +2,15 @@
  * Judge: compares the real run of a program with the reference's.
  *
  * Both must have the same ending, and the same actions and sleeps, in the same order wherever the program fixes one.
- * Each exception from that is a function or constant here.
+ * Each exception from that is a function or constant here. A job that is cancelled or held must have done a beginning of
+ * that. A strict program may be held only if it has a flaw, and no limit, refusal or warning excuses it.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import type { AttemptView } from "../../support/client.ts";
+import type { AttemptView, JobView } from "../../support/client.ts";
 import { laneBeside, mayKeepChildError } from "./places.ts";
 import { cleanUpOf, has, type Program, type Statement, statementsOf } from "./program.ts";
-import type { Job, Outcome } from "./real_run.ts";
+import { isMismatch, type Job, type Outcome } from "./real_run.ts";
 import {
   blamedBy,
   type Ending,
@@ -24,8 +25,8 @@ import {
 export interface Runs {
   readonly program: Program;
   readonly real: Outcome;
-  /** The attempts of the job and its children that were lost with their worker or their lease. */
-  readonly losses: readonly AttemptView[];
+  /** The job and its children. */
+  readonly family: readonly JobView[];
   readonly reference: { readonly ending: Ending; readonly events: readonly Event[] };
 }
 
@@ -77,14 +78,16 @@ export function judge(all: Runs): Verdict {
   const limit = limitOf(runs);
   if (limit !== undefined) return { differences: [], limit };
   const { program, real } = runs;
-  const error = "error" in real.ending ? real.ending.error : "";
-  const refusal = REFUSALS.find(([message, fits]) =>
-    message.test(error) && statementsOf(program.body).some((one) => fits(one, real))
-  );
+  const error = "error" in real.ending ? real.ending.error : mismatchOf(runs) ?? "";
+  const refusal = program.isStrict
+    ? undefined
+    : REFUSALS.find(([message, fits]) =>
+      message.test(error) && statementsOf(program.body).some((one) => fits(one, real))
+    );
   // A job that is refused need not get anywhere, but must have done no harm so far.
   const checks = refusal
     ? [extras, repetitions, undos, replays]
-    : [endings, retries, omissions, extras, repetitions, disorders, undos, replays];
+    : [holds, endings, retries, omissions, extras, repetitions, disorders, undos, replays, patches];
   const advice = refusal?.[0].exec(error) ?? RETRY_REFUSAL.exec(real.refusal ?? "") ??
     KEPT_CHILD.exec(real.log) ?? WARNING.exec(real.log);
   return {
@@ -93,11 +96,28 @@ export function judge(all: Runs): Verdict {
   };
 }
 
+/** The message with which the job or a child was first held, even if it went on later. */
+export function mismatchOf({ family, real: { ending } }: Runs): string | undefined {
+  if ("heldBy" in ending) return ending.heldBy;
+  return family.flatMap(({ attempts }) => attempts).find(isMismatch)?.error?.message;
+}
+
 function limitOf(runs: Runs): string | undefined {
+  if (runs.program.isStrict) return undefined;
   const loop = runs.program.body.find((one) => one.op === "resume");
   const skipped = skippedBy(runs).filter(({ place }) => loop?.body.includes(place.statement));
-  if (skipped.length === 0 || runs.losses.length === 0) return undefined;
+  if (skipped.length === 0 || lossesOf(runs).length === 0) return undefined;
   return Object.keys(LIMITS).find((name) => LIMITS[name]!(loop!));
+}
+
+function holds(runs: Runs): string[] {
+  const { program, real: { ending, ways } } = runs;
+  const message = mismatchOf(runs);
+  if (message !== undefined && program.flaw === undefined) {
+    return [`held without a flaw: ${message}`];
+  }
+  const isRolledBack = ways.some(({ isEdited }) => isEdited) && !ways.at(-1)!.isEdited;
+  return isRolledBack && "heldBy" in ending ? [`held after a rollback: ${message}`] : [];
 }
 
 function endings(runs: Runs): string[] {
@@ -106,6 +126,7 @@ function endings(runs: Runs): string[] {
   if ("value" in ending) {
     return isDeepStrictEqual(ending, reference.ending) ? [] : ["wrong result: see below"];
   }
+  if (!("error" in ending)) return [];
   const cause = causeOf(ending.error, runs);
   if (cause === undefined) return [`unexpected error: ${ending.error}`];
   if (refusal !== undefined && !RETRY_REFUSAL.test(refusal)) return [`retry refused: ${refusal}`];
@@ -124,8 +145,9 @@ function retries(runs: Runs): string[] {
   return runs.real.failures.flatMap(({ error, attempt, maxAttempts }: Job) => {
     const cause = causeOf(error!.message, runs);
     if (!cause || attempt >= maxAttempts || error!.message.includes("not retried")) return [];
-    const { statement, child } = cause.place;
-    const isFinal = child !== undefined || faultOf(cause)?.isPermanent || "attempts" in statement;
+    const { statement, child, isInRetriedStep } = cause.place;
+    const isFinal = child !== undefined || faultOf(cause)?.isPermanent || "attempts" in statement ||
+      isInRetriedStep;
     return isFinal ? [] : [`not retried: ${cause.id} failed the job in attempt ${attempt}`];
   });
 }
@@ -135,16 +157,26 @@ function omissions(runs: Runs): string[] {
 }
 
 function skippedBy(runs: Runs): Event[] {
-  const { real, losses, reference } = runs;
+  const { real } = runs;
   const found = byId(real.events);
-  return [...byId(reference.events)].flatMap(([id, wanted]) => {
+  return [...byId(dueOf(runs))].flatMap(([id, wanted]) => {
     const event = wanted[0]!;
     // The program itself skips a sleep if it is killed between its checkpoint and that sleep.
-    const excused = event.place.isAfterCheckpoint ? losses.length : 0;
+    const excused = event.place.isAfterCheckpoint ? lossesOf(runs).length : 0;
     const least = isSleep(event) ? wanted.length - excused : 1;
     const isMissing = (found.get(id)?.length ?? 0) < least;
     return isMissing && !isLeftBehind(event, runs) ? [event] : [];
   });
+}
+
+/** The events of the reference that the job must have had. If it was cut short: those before one of its actions. */
+function dueOf(runs: Runs): readonly Event[] {
+  const { real: { ending, events }, reference } = runs;
+  if (!("heldBy" in ending || "isCancelled" in ending)) return reference.events;
+  const done = byId(events.filter((one) => !isSleep(one) && !isUndo(one) && !isCleanUp(one, runs)));
+  return reference.events.filter((event, at) =>
+    reference.events.slice(at + 1).some((later) => done.has(later.id) && isOrdered(event, later))
+  );
 }
 
 function extras(runs: Runs): string[] {
@@ -201,13 +233,27 @@ function undos(runs: Runs): string[] {
   const { events, ending } = runs.real;
   const ids = byId(events);
   return events.flatMap((event, at) => {
-    const { id, hasFailed, place: { statement } } = event;
-    if (statement.op !== "step" || !statement.hasUndo || hasFailed || isUndo(event)) return [];
+    const { id, hasFailed } = event;
+    if (hasFailed || isUndo(event) || !hasUndo(event, runs)) return [];
     const isUndone = ids.get(undoOf(id))?.some((undo) => events.indexOf(undo) > at) ?? false;
-    if (!("error" in ending)) return isUndone ? [`undone without a failure: ${id}`] : [];
+    if (!("error" in ending || "isCancelled" in ending)) {
+      return isUndone ? [`undone without a failure: ${id}`] : [];
+    }
     const isOfLastRun = isOfSecondRun(event) || !events.some(isOfSecondRun);
     return isUndone || !isOfLastRun || mayBeLost(event, runs) ? [] : [`not undone: ${id}`];
   });
+}
+
+/** A call has its undo once its child has completed. */
+function hasUndo({ id, place: { statement, child } }: Event, { program, family }: Runs): boolean {
+  if (child?.op !== "call" || !child.hasUndo) return statement.op === "step" && !!statement.hasUndo;
+  return family.some(({ result }) => isDeepStrictEqual(result, [`${program.name}.${id}`]));
+}
+
+function patches({ real: { ways: [first] } }: Runs): string[] {
+  return first?.isEdited && !first.isNew
+    ? ["not patched: the old code never came to the edit"]
+    : [];
 }
 
 function replays({ real }: Runs): string[] {
@@ -215,7 +261,16 @@ function replays({ real }: Runs): string[] {
     .map(([id]) => `another winner in a replay: ${id}`);
 }
 
-function isOrdered({ place: one }: Event, { place: other }: Event): boolean {
+/** They are in a loop whose order changes, and not known to be in one round of it. */
+function areOfTwoItems(one: Event, other: Event): boolean {
+  const loop = one.place.unordered;
+  return loop !== undefined && loop === other.place.unordered &&
+    !loop.items.some((item) => one.id.includes(`/${item}`) && other.id.includes(`/${item}`));
+}
+
+function isOrdered(first: Event, second: Event): boolean {
+  if (areOfTwoItems(first, second)) return false;
+  const [one, other] = [first.place, second.place];
   const areInOneFanOut = one.child?.op === "each" && one.child === other.child;
   return !areInOneFanOut && laneBeside(one, other) === undefined;
 }
@@ -230,17 +285,24 @@ function isVoid(event: Event, { events, undone }: Outcome): boolean {
 }
 
 /** Its worker was killed, or its attempt lost its lease, before anything later was done. */
-function mayBeLost(event: Event, { real, losses }: Runs): boolean {
+function mayBeLost(event: Event, runs: Runs): boolean {
+  const { real } = runs;
   const { id, asker, atMs } = event;
   const next = real.events.slice(real.events.indexOf(event) + 1).find((one) => one.id === id);
   return asker!.wasKilled && next?.asker !== asker ||
-    losses.some((one) => Date.parse(one.startedAt) <= atMs && atMs <= Date.parse(one.finishedAt));
+    lossesOf(runs).some((one) =>
+      Date.parse(one.startedAt) <= atMs && atMs <= Date.parse(one.finishedAt)
+    );
 }
 
 /** Code beside it has failed for good, in either run: of two such errors, each run may meet another first. */
 function isLeftBehind(event: Event, { real, reference }: Runs): boolean {
   const lastTries = new Map(real.events.map((one) => [one.id, one])).values();
-  return isInterrupted(event, [...reference.events, ...lastTries]);
+  const blamed = "error" in reference.ending ? blamedBy(reference.ending.error) : undefined;
+  const ends = [blamed, "error" in real.ending ? blamedBy(real.ending.error) : undefined];
+  const events = [...reference.events, ...lastTries];
+  return isInterrupted(event, events) ||
+    events.some((one) => ends.includes(one.id) && areOfTwoItems(one, event));
 }
 
 /** Code beside it has failed, so its attempt may have ended at any point of it. */
@@ -251,8 +313,9 @@ function isInterrupted({ place }: Event, events: readonly Event[]): boolean {
 /**
  * It ran in a `catch` or `finally`, for a failure that a retry then tried again. That is what any retry of a function
  * does. But if a `catch` may have undone earlier work, or has done something in place of what failed, the job must warn.
+ * A strict handler leaves such a retry to a person.
  */
-function isCleanUp(event: Event, { real: { events, log } }: Runs): boolean {
+function isCleanUp(event: Event, { program, real: { events, log, failures } }: Runs): boolean {
   const { handles } = event.place;
   if (handles === undefined) return false;
   const at = events.indexOf(event);
@@ -260,11 +323,21 @@ function isCleanUp(event: Event, { real: { events, log } }: Runs): boolean {
     hasFailed && place.guards.includes(handles.of) && events.slice(at).some((one) => one.id === id)
   );
   if (failed === undefined) return false;
+  if (program.isStrict) {
+    const againMs = events.findLast(({ id }) => id === failed.id)!.atMs;
+    return handles.part !== "fallback" && failures.map(({ finishedAt }) => Date.parse(finishedAt!))
+      .some((atMs) => failed.atMs <= atMs + CLOCK_SLACK_MS && atMs <= againMs);
+  }
   if (handles.part === "finally" || isSleep(event) || WARNING.test(log)) return true;
   const hadWork = events.slice(0, events.indexOf(failed))
     .filter((one) => isOfSecondRun(one) === isOfSecondRun(failed))
     .some((one) => !one.hasFailed && !isSleep(one) && isOrdered(one, failed));
   return handles.part === "undoing" && !hadWork;
+}
+
+/** The attempts that were lost with their worker or their lease. */
+function lossesOf({ family }: Runs): AttemptView[] {
+  return family.flatMap(({ attempts }) => attempts).filter(({ outcome }) => outcome === "lost");
 }
 
 function causeOf(message: string, { real }: Runs): Event | undefined {

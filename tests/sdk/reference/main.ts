@@ -2,6 +2,7 @@
  * `deno task reference`: compares random workflows with the same functions run once, straight through.
  *
  *     deno task reference [--seed 1] [--programs 2000] [--language node,python,python-async,go] [--release 0.3.0]
+ *     deno task reference --strict                                   draws programs for strict handlers
  *     deno task reference --seed 7 --language go --show p12,p40      prints these programs with their traces
  *
  * Without `--show`, it prints the smallest program of each kind of difference.
@@ -23,6 +24,7 @@ function parseArguments(args: string[]) {
       programs: { type: "string", default: "2000" },
       language: { type: "string", default: Object.keys(DIALECTS).join() },
       release: { type: "string" },
+      strict: { type: "boolean" },
       show: { type: "string" },
     },
   });
@@ -34,10 +36,16 @@ function parseArguments(args: string[]) {
     if (known.includes(text)) return text;
     throw new TypeError(`--${flag} must be one of ${known.join(", ")}, but is "${text}"`);
   };
-  const { language, release, show } = values;
+  const { language, release, show, strict } = values;
+  if (strict && release !== undefined) {
+    throw new TypeError(
+      `release ${release} has no strict handlers: leave out --strict or --release`,
+    );
+  }
   return {
     seed: count("seed"),
-    programs: count("programs"),
+    programs: strict ? 0 : count("programs"),
+    strictPrograms: strict ? count("programs") : 0,
     languages: language.split(",").map((name) => oneOf("language", name, Object.keys(DIALECTS))),
     release: release === undefined ? undefined : oneOf("release", release, RELEASES) as Release,
     shown: show?.split(","),

@@ -11,6 +11,7 @@ import {
   type Statement,
   TRACED_MS_MIN,
   type Try,
+  type Unordered,
 } from "./program.ts";
 
 /** One of several parts of a statement that run at the same time. */
@@ -31,6 +32,9 @@ interface Surroundings {
   readonly child?: Statement;
   /** It follows the checkpoint that says that its round is over. */
   readonly isAfterCheckpoint?: boolean;
+  readonly unordered?: Unordered;
+  /** A step around it has the option `retry`. */
+  readonly isInRetriedStep?: boolean;
 }
 
 export interface Place extends Surroundings {
@@ -44,9 +48,8 @@ export function placesOf(program: Program): ReadonlyMap<string, Place> {
     for (const statement of block) {
       const name = nameOf(statement);
       if (name !== undefined) places.set(name, { ...around, statement });
-      if (statement.op === "checkpoint") {
-        around = { ...around, isAfterCheckpoint: statement.isNext };
-      }
+      const last = statement.op === "every" ? statement.body.at(-1)! : statement;
+      if (last.op === "checkpoint") around = { ...around, isAfterCheckpoint: last.isNext };
       for (const [part, inside] of insidesOf(statement, around)) visit(part, inside);
     }
   };
@@ -83,6 +86,10 @@ function insidesOf(of: Statement, around: Surroundings): (readonly [Block, Surro
     case "call":
     case "each":
       return [[of.child, { ...around, child: around.child?.op === "each" ? around.child : of }]];
+    case "unordered":
+      return [[of.body, { ...around, unordered: of }]];
+    case "walk":
+      return [[of.body, { ...around, isInRetriedStep: of.attempts !== undefined }]];
     case "all":
       return of.branches.map((branch, index) => lane(branch, index));
     case "late":

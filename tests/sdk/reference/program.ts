@@ -11,9 +11,22 @@ export interface Program {
   /** Of its function and its job, such as `p17`. */
   readonly name: string;
   readonly body: Block;
+  /** It runs in a strict handler, and so do its children. */
+  readonly isStrict?: boolean;
+  /** How it breaks a rule on purpose. Its job may be held. */
+  readonly flaw?: string | undefined;
 }
 
 export type Block = readonly Statement[];
+
+export interface Keyed {
+  /** Its option `key` consists of `word` and, unless it `isConstant`, the items of the loops around it. */
+  readonly key?: { readonly word: string; readonly isConstant?: boolean };
+}
+
+/** What a handler can tell errors apart by. */
+export const TRAITS = ["name", "class", "field", "nested field"] as const;
+export type Trait = typeof TRAITS[number];
 
 /** How the action of a step fails. */
 export interface Fault {
@@ -23,9 +36,11 @@ export interface Fault {
   readonly isPermanent: boolean;
   /** In a loop, it fails only for about half of the items. */
   readonly isSelective: boolean;
+  /** The error has one of three classes, two of which have the same name, and fields. */
+  readonly hasTraits?: boolean;
 }
 
-export interface Step {
+export interface Step extends Keyed {
   readonly op: "step";
   /** Unique in the program, like all names. */
   readonly name: string;
@@ -37,9 +52,17 @@ export interface Step {
   /** The attempts of its option `retry`. */
   readonly attempts?: number;
   readonly hasUndo?: boolean;
+  /** Only its action, with no step around it. A checkpoint follows at once. */
+  readonly isBare?: boolean;
+  /** The world also knows its action by the last value in `seen`, so a wrong value makes a wrong action. */
+  readonly takesLast?: boolean;
+  /** Its action makes somebody cancel the job. */
+  readonly cancelsAfterMs?: number;
+  /** Attempts that begin after its action have the edited code. */
+  readonly deploys?: boolean;
 }
 
-export interface Sleep {
+export interface Sleep extends Keyed {
   readonly op: "sleep";
   /** Absent: it has the default name, which others share. */
   readonly name?: string;
@@ -47,18 +70,20 @@ export interface Sleep {
   readonly ms: number;
 }
 
-export interface Call {
+export interface Call extends Keyed {
   readonly op: "call";
   /** Of the child's function, and of the wait if it `isNamed`. */
   readonly name: string;
   readonly isNamed: boolean;
   /** A set in the payload. */
   readonly tags: readonly string[];
+  /** Then the child has one step, whose action is undone. */
+  readonly hasUndo?: boolean;
   readonly child: Block;
 }
 
 /** Waits for a signal that an earlier step has caused. */
-export interface Signal {
+export interface Signal extends Keyed {
   readonly op: "signal";
   readonly name: string;
   /** One that never passes. */
@@ -70,30 +95,66 @@ export type Task = Step | Sleep | Call | Signal;
 
 /** What can't win a race: a sleep of an hour, or signals that are sent only afterwards. */
 export type Loser =
-  | { readonly op: "hour"; readonly name: string }
+  | Keyed & { readonly op: "hour"; readonly name: string }
   | Signal
   | { readonly op: "all" | "race" | "function"; readonly of: readonly Loser[] };
 
 export type Statement =
   | Task
   /** Waits in vain for a signal. */
-  | { readonly op: "time-out"; readonly name: string }
+  | Keyed & { readonly op: "time-out"; readonly name: string }
   /** Reads the clock in a step, and sleeps for what is left of a few ms from then. */
-  | { readonly op: "due"; readonly name: string }
+  | Keyed & { readonly op: "due"; readonly name: string }
   /** Over the result of a step: a list of `items`, or a map with these keys. */
-  | {
+  | Keyed & {
     readonly op: "loop";
     readonly name: string;
     readonly over: "list" | "map";
     readonly items: readonly number[];
     readonly body: Block;
   }
-  /** A loop that begins at the last checkpoint. What it gets is not part of the result. */
-  | { readonly op: "resume"; readonly name: string; readonly rounds: number; readonly body: Block }
-  /** Stores the number of this round of `loop`, or of the next one. */
-  | { readonly op: "checkpoint"; readonly loop: string; readonly isNext: boolean }
-  /** A fan-out, and a step that reads its outcomes. After that step, a cursor has other rows. */
+  /** A loop whose order differs between attempts. What it gets is not part of the result, as in the next two. */
+  | Unordered
+  /** Reads the checkpoint, does `first`, and then loops from that checkpoint on. */
   | {
+    readonly op: "resume";
+    readonly name: string;
+    readonly rounds: number;
+    readonly first: Block;
+    readonly body: Block;
+  }
+  /** A step with a loop inside, which begins at the step's cursor or the job's checkpoint. */
+  | Keyed & {
+    readonly op: "walk";
+    readonly name: string;
+    readonly by: "cursor" | "checkpoint";
+    readonly rounds: number;
+    readonly attempts?: number;
+    readonly body: Block;
+  }
+  /** Stores the number of this round of `loop`, or of the next one. `by`: as a cursor, or in a step of its own. */
+  | Keyed & {
+    readonly op: "checkpoint";
+    readonly loop: string;
+    readonly isNext: boolean;
+    readonly by?: "cursor" | "step";
+  }
+  /** Only in the rounds of `loop` whose number is a multiple of `every`. */
+  | { readonly op: "every"; readonly loop: string; readonly every: number; readonly body: Block }
+  /** Postpones the job when it comes here for the first time with these items. */
+  | { readonly op: "postpone"; readonly name: string }
+  /** In a `catch`: is the error a declined card? */
+  | { readonly op: "decide"; readonly by: Trait; readonly yes: Block; readonly no: Block }
+  /** The edited code has `yes` in place of `no`, or asks `patched`. A program has at most one. */
+  | {
+    readonly op: "edit";
+    readonly name: string;
+    readonly isPatched: boolean;
+    readonly yes: Block;
+    readonly no: Block;
+  }
+  /** A fan-out, and a step that reads its outcomes. After that step, a cursor has other rows. */
+  | Keyed & {
     readonly op: "each";
     readonly name: string;
     readonly source: "list" | "cursor";
@@ -120,6 +181,14 @@ export type Statement =
   | { readonly op: "if-continued"; readonly body: Block }
   | Try;
 
+export interface Unordered {
+  readonly op: "unordered";
+  readonly name: string;
+  readonly over: "set" | "map";
+  readonly items: readonly string[];
+  readonly body: Block;
+}
+
 export interface Try {
   readonly op: "try";
   readonly body: Block;
@@ -140,30 +209,46 @@ export const TRACED_MS_MIN = 10;
 /** Of each child. Its parent has one more. */
 export const CHILD_ATTEMPTS = 2;
 
-/** The statements directly inside one, those of its child included. */
-export function partsOf(statement: Statement): Block {
-  switch (statement.op) {
+/** A copy in which each block directly inside is changed, that of its child included. A task must stay a task. */
+export function withParts(one: Statement, change: (part: Block) => Block): Statement {
+  const task = (part: Task) => change([part])[0] as Task;
+  switch (one.op) {
     case "call":
     case "each":
-      return statement.child;
-    case "loop":
+      return { ...one, child: change(one.child) };
     case "resume":
-    case "continue":
-    case "if-continued":
-      return statement.body;
+      return { ...one, first: change(one.first), body: change(one.body) };
+    case "decide":
+    case "edit":
+      return { ...one, yes: change(one.yes), no: change(one.no) };
     case "all":
-      return statement.branches.flat();
+      return { ...one, branches: one.branches.map(change) };
     case "late":
-      return [statement.task, ...statement.body];
+      return { ...one, task: task(one.task), body: change(one.body) };
     case "race":
-      return [statement.winner];
+      return { ...one, winner: task(one.winner) };
     case "close-race":
-      return statement.racers;
+      return { ...one, racers: one.racers.map(task) };
     case "try":
-      return [...statement.body, ...cleanUpOf(statement)];
+      return {
+        ...one,
+        body: change(one.body),
+        ...(one.caught && { caught: { ...one.caught, body: change(one.caught.body) } }),
+        ...(one.last && { last: change(one.last) }),
+      };
     default:
-      return [];
+      return "body" in one ? { ...one, body: change(one.body) } : one;
   }
+}
+
+/** The statements directly inside one. */
+export function partsOf(statement: Statement): Block {
+  const parts: Statement[] = [];
+  withParts(statement, (part) => {
+    parts.push(...part);
+    return part;
+  });
+  return parts;
 }
 
 /** What is in its `catch` and `finally`. */
@@ -191,4 +276,8 @@ export function functionsOf({ name, body }: Program): Program[] {
 /** The waits in a loser, for the languages that can only race single waits. */
 export function waitsOf(loser: Loser): Exclude<Loser, { of: unknown }>[] {
   return "of" in loser ? loser.of.flatMap(waitsOf) : [loser];
+}
+
+export function handlerOf({ isStrict }: Program): string {
+  return isStrict ? "strict" : "run";
 }

@@ -7,7 +7,7 @@
 /** The items of the loops around a place, nested in any way. */
 export type Key = string | number | readonly Key[];
 
-/** That of the handler `run`, which calls the generated function that it names. */
+/** That of the handlers `run` and `strict`, which call the generated function that it names. */
 export interface Payload {
   readonly run: string;
   readonly at: Key;
@@ -22,6 +22,16 @@ export type Question =
   | { readonly op: "rows"; readonly place: string; readonly key: Key }
   /** This racer has won. */
   | { readonly op: "saw"; readonly place: string; readonly key: Key; readonly value: number }
+  /** The texts that were noted so far, and `edited` if this attempt has the edited code. */
+  | { readonly op: "facts"; readonly place: string }
+  | { readonly op: "note"; readonly place: string; readonly value: string }
+  /** An attempt with the old or the edited code has come to the edit, and takes the old or the new way. */
+  | {
+    readonly op: "way";
+    readonly place: string;
+    readonly isEdited: boolean;
+    readonly isNew: boolean;
+  }
   /** Undoes the action that has returned `place`. */
   | { readonly op: "undo"; readonly place: string }
   // Only the reference asks the following.
@@ -45,6 +55,8 @@ export interface Answer {
   /** The message of an error to throw. */
   readonly error?: string;
   readonly isPermanent?: boolean;
+  /** Of an error with traits. 402: a declined card; 403: another class of the same name; 503: a third class. */
+  readonly status?: number;
 }
 
 /** Of each worker. Those in Python and Go have the same. */

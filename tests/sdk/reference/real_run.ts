@@ -1,5 +1,6 @@
 /**
- * RealRun: runs one program as a job, and retries it by hand for as long as that can help.
+ * RealRun: runs one program as a job, and retries it by hand for as long as that can help. If edited code holds the
+ * job, that is rolled back.
  * @module
  */
 import type { createClient } from "../../../sdk/typescript/client.ts";
@@ -12,7 +13,7 @@ import {
 } from "../../support/client.ts";
 import { eventually, pause } from "../../support/eventually.ts";
 import { mayKeepChildError, type Place } from "./places.ts";
-import { CHILD_ATTEMPTS, type Program } from "./program.ts";
+import { CHILD_ATTEMPTS, handlerOf, type Program } from "./program.ts";
 import type { Payload } from "./questions.ts";
 import { blamedBy, type Ending, type Event, faultOf, RealWorld, type SentSignal } from "./world.ts";
 
@@ -32,12 +33,15 @@ export interface Job extends JobView {
 
 /** What became of a job that has ended, or that nothing will wake. */
 export interface Outcome {
-  readonly ending: Ending | { readonly isStuck: true };
+  readonly ending: Ending | { readonly isStuck: true } | { readonly isCancelled: true } | {
+    readonly heldBy: string;
+  };
   /** In the order of their times. */
   readonly events: readonly Event[];
   /** Those of them that were undone before a retry by hand, with their undos. */
   readonly undone: ReadonlySet<Event>;
   readonly winners: RealWorld["winners"];
+  readonly ways: RealWorld["ways"];
   /** The job each time that it had failed. */
   readonly failures: readonly Job[];
   /** Why the last retry by hand was refused. */
@@ -62,6 +66,7 @@ const NEVER_MS = 60_000;
 export class RealRun {
   readonly world: RealWorld;
   readonly #id: string;
+  readonly #program: Program;
   readonly #options: RealRunOptions;
   /** The tries after which it was retried by hand. */
   readonly #retried = new Set<Event>();
@@ -69,19 +74,23 @@ export class RealRun {
   constructor(program: Program, places: ReadonlyMap<string, Place>, options: RealRunOptions) {
     this.#options = options;
     this.#id = program.name;
-    this.world = new RealWorld(places, (signal) => this.#send(signal));
+    this.#program = program;
+    this.world = new RealWorld(places, {
+      signal: (signal) => this.#send(signal),
+      cancel: () => this.#cancel(),
+    });
   }
 
   async run(): Promise<Outcome> {
     const [{ world }, { client }] = [this, this.#options];
     const payload: Payload = { run: this.#id, at: [] };
     const retry = { attempts: CHILD_ATTEMPTS + 1, base: "2ms" };
-    await client.submit({ id: this.#id, name: "run", payload, retry });
+    await client.submit({ id: this.#id, name: handlerOf(this.#program), payload, retry });
     const failures: Job[] = [];
     let undone: Event[] = [];
     let refusal: string | undefined;
     let job: Job;
-    while ((job = await this.#settled(this.#id)).state === "failed") {
+    while ((job = await this.#settledWithRollback()).state === "failed") {
       failures.push(job);
       await this.#undosEnded();
       const undoneNow = world.undone;
@@ -91,20 +100,39 @@ export class RealRun {
       undone = undoneNow;
     }
     await world.sent;
+    if (job.state === "cancelled") await this.#undosEnded();
     for (const { kind, state, startedAt, until } of await this.#timeline()) {
       if (kind !== "sleep" || state !== "completed") continue;
       world.noteSleep(Date.parse(until!) - Date.parse(startedAt), Date.parse(until!));
     }
     const logs = await client.get<{ lines: { text: string }[] }>(`/job/${this.#id}/logs`);
-    return {
+    const outcome = {
       ending: endingOf(job),
       events: world.events.toSorted((one, other) => one.atMs - other.atMs),
       undone: new Set(undone),
       winners: world.winners,
+      ways: world.ways,
       failures,
       refusal,
       log: logs.body.lines.map(({ text }) => text).join("\n"),
     };
+    // It would be tried again and again.
+    if (isHeld(job)) await this.#cancel();
+    return outcome;
+  }
+
+  async #settledWithRollback(): Promise<Job> {
+    const job = await this.#settled(this.#id);
+    const mustRollBack = this.world.ways[0]?.isEdited === false && this.world.ways.at(-1)!.isNew;
+    if (!isHeld(job) || !mustRollBack) return job;
+    this.world.code = "rolled back";
+    await eventually(async () => {
+      if (!this.world.ways.at(-1)!.isEdited) return true;
+      const now = await this.#options.client.job(this.#id);
+      if (isHeld(now)) await this.#request(`/job/${this.#id}/retry`);
+      return FINAL_STATES.has(now.state) || undefined;
+    }, { what: `an attempt of job ${this.#id} after the rollback`, everyMs: 500 });
+    return await this.#settled(this.#id);
   }
 
   /** An action that always fails gets one retry. Another gets them as long as each tries it again. */
@@ -124,13 +152,13 @@ export class RealRun {
     // Otherwise the parent would have no use for the child: after an undo it gets a new one.
     const isAwaited = !mayKeepChildError(place) && this.world.undone.length === 0;
     if (childId !== undefined && isAwaited && this.#options.isChildFirst) {
-      await this.#post(`/job/${encodeURIComponent(childId)}/retry`);
+      await this.#request(`/job/${encodeURIComponent(childId)}/retry`);
       await this.#settled(childId);
     }
-    return await this.#post(`/job/${id}/retry`);
+    return await this.#request(`/job/${id}/retry`);
   }
 
-  /** Waits until a job has ended or is stuck. */
+  /** Waits until a job has ended, or is held or stuck. */
   async #settled(id: string): Promise<Job> {
     const over = new AbortController();
     const ended = this.#options.waiter.job(id).ended({ signal: over.signal }).catch(() => {});
@@ -142,14 +170,18 @@ export class RealRun {
         const job = await this.#options.client.job(id) as Job;
         looks = job.version === version && await this.#waitsInVain(job) ? looks + 1 : 0;
         version = job.version;
-        return FINAL_STATES.has(job.state) || looks === STUCK_LOOKS ? job : undefined;
+        return FINAL_STATES.has(job.state) || isHeld(job) || looks === STUCK_LOOKS
+          ? job
+          : undefined;
       }, { what: `the end of job ${id}` });
     } finally {
       over.abort();
     }
   }
 
-  async #waitsInVain({ state, waitingFor }: Job): Promise<boolean> {
+  async #waitsInVain(job: Job): Promise<boolean> {
+    const { state, waitingFor } = job;
+    if (isHeld(job)) return true;
     if (state !== "scheduled") return FINAL_STATES.has(state);
     for (const { kind, until, childId } of waitingFor) {
       const endsSoon = until !== null && Date.parse(until) < Date.now() + NEVER_MS;
@@ -178,11 +210,15 @@ export class RealRun {
   /** A signal that is refused is missed in the comparison. */
   async #send({ name, body }: SentSignal): Promise<void> {
     const headers = { "idempotency-key": body };
-    await this.#post(`/job/${this.#id}/signal/${name}`, { json: body, headers });
+    await this.#request(`/job/${this.#id}/signal/${name}`, { json: body, headers });
+  }
+
+  async #cancel(): Promise<void> {
+    await this.#request(`/job/${this.#id}`, { method: "DELETE" });
   }
 
   /** Resolves with the reason of a 409. */
-  async #post(path: string, options?: Parameters<Client["send"]>[1]) {
+  async #request(path: string, options?: Parameters<Client["send"]>[1]) {
     const { status, body } = await untilAvailable(() =>
       this.#options.client.send<ProblemView>(path, options)
     );
@@ -191,7 +227,18 @@ export class RealRun {
   }
 }
 
-function endingOf({ state, result, error }: Job): Outcome["ending"] {
+export function isMismatch({ error }: Pick<JobView, "error">): boolean {
+  return error?.name === "ReplayMismatchError";
+}
+
+function isHeld(job: JobView): boolean {
+  return ["scheduled", "retrying", "failed"].includes(job.state) && isMismatch(job);
+}
+
+function endingOf(job: Job): Outcome["ending"] {
+  const { state, result, error } = job;
+  if (isHeld(job)) return { heldBy: error!.message };
+  if (state === "cancelled") return { isCancelled: true };
   if (state === "completed") return { value: result };
   return state === "failed" ? { error: error!.message } : { isStuck: true };
 }

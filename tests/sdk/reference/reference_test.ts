@@ -10,13 +10,13 @@ import { examplesOf, summaryOf, textOf } from "./report.ts";
 import { runTrial } from "./trial.ts";
 
 const SEED = Number(Deno.env.get("ORRERY_SEED") ?? 1);
-const PROGRAMS = 100;
+const COUNTS = { programs: 100, strictPrograms: 30 };
 
 Deno.test("random workflows do what their code says", async (test) => {
   // The languages run side by side, because each mostly waits for the leases of killed workers.
   const trials = LANGUAGES.map(({ name }) => {
     const dialect = DIALECTS[name]!;
-    return { name, dialect, trial: runTrial({ dialect, seed: SEED, programs: PROGRAMS }) };
+    return { name, dialect, trial: runTrial({ dialect, seed: SEED, ...COUNTS }) };
   });
   await Promise.allSettled(trials.map(({ trial }) => trial));
   for (const { name, dialect, trial } of trials) {

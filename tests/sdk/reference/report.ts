@@ -3,7 +3,7 @@
  * @module
  */
 import type { Dialect } from "./dialects.ts";
-import type { Judged } from "./judge.ts";
+import { type Judged, mismatchOf } from "./judge.ts";
 import { statementsOf } from "./program.ts";
 import type { Event } from "./world.ts";
 
@@ -22,9 +22,11 @@ export function summaryOf(all: readonly Judged[]): string {
   return [
     `${all.length} programs, ${count(({ differences }) => differences.length > 0)} differ`,
     `  ${count(({ real }) => "value" in real.ending)} completed, ` +
+    `${count(({ real }) => "isCancelled" in real.ending)} were cancelled, ` +
     `${count(({ real }) => real.failures.length > 0)} were retried by hand; ` +
     `${actions.length} actions on ${workers.size} workers`,
     ...groups(({ advice }) => advice && `told: ${advice}`),
+    ...groups((one) => mismatchOf(one) && one.program.flaw && `held for ${one.program.flaw}`),
     ...groups(({ limit }) => limit && `known limit: ${limit}`),
     ...groups(kindOf),
   ].join("\n");
@@ -42,6 +44,7 @@ export function textOf(
   dialect: Dialect,
 ): string {
   const faults = statementsOf(program.body).flatMap((one) => {
+    if ("cancelsAfterMs" in one) return `${one.name} cancels the job`;
     if (one.op !== "step" || one.fault === undefined) return [];
     const { times, isPermanent } = one.fault;
     const often = times === Infinity ? "always" : `${times} ×`;
@@ -51,6 +54,7 @@ export function textOf(
   return [
     `${program.name}: ${differences.slice(0, 5).join("; ") || "no difference"}`,
     dialect.print(program),
+    `flaw:       ${program.flaw ?? ""}`,
     `faults:     ${faults.join("; ")}`,
     `reference:  ${traceOf(reference.events)}\n            ${JSON.stringify(reference.ending)}`,
     `real:       ${traceOf(real.events)}\n            ${JSON.stringify(real.ending)}`,

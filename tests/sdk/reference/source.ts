@@ -2,6 +2,7 @@
  * Source: what the printers of all languages share.
  * @module
  */
+import { type Block, handlerOf, has, type Keyed, type Program } from "./program.ts";
 
 /** Lines of code. A nested list is indented. */
 export type Lines = readonly (string | Lines)[];
@@ -10,8 +11,34 @@ export type Lines = readonly (string | Lines)[];
 export interface Scope {
   /** The name of its program. */
   readonly program: string;
+  /** That of its program and its children. */
+  readonly handler: string;
   /** The variables of the loops around it. */
   readonly items: readonly string[];
+}
+
+export function scopeOf(program: Program): Scope {
+  return { program: program.name, handler: handlerOf(program), items: [] };
+}
+
+/** Such a function first asks the world for its `facts`, so that it needs no I/O between its steps. */
+export function needsFacts(body: Block): boolean {
+  return has(body, "postpone", "edit");
+}
+
+/** The value of the option `key`, if there is one. */
+export function keyOptionOf({ key }: Keyed, { items }: Scope): string | undefined {
+  if (key === undefined) return undefined;
+  const word = `"${key.word}"`;
+  return key.isConstant || items.length === 0 ? word : `joined(${word}, ${items.join(", ")})`;
+}
+
+/** The values of options by their names. One that is undefined or false is left out. */
+export type Options = Readonly<Record<string, string | number | false | undefined>>;
+
+export function listOf(options: Options, sign: string): string {
+  return Object.entries(options).flatMap(([name, value]) => value ? `${name}${sign}${value}` : [])
+    .join(", ");
 }
 
 export function textOf(lines: Lines, indent: string, depth = 0): string {

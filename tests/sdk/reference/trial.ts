@@ -11,6 +11,7 @@ import { folderOfRelease, type Release } from "../../support/previous_release.ts
 import { Workspace } from "../../support/workspace.ts";
 import type { Built, Dialect } from "./dialects.ts";
 import { drawProgram } from "./draw.ts";
+import { drawStrictProgram } from "./draw_strict.ts";
 import { judge, type Judged, type Runs } from "./judge.ts";
 import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
@@ -22,8 +23,9 @@ import { type RealWorld, ReferenceWorld } from "./world.ts";
 export interface TrialOptions {
   readonly dialect: Dialect;
   readonly seed: number;
-  /** How many. */
+  /** How many for a handler that isn't strict, and for one that is. */
   readonly programs: number;
+  readonly strictPrograms: number;
   /** Whose node and library are tried; absent: those of this source. */
   readonly release?: Release | undefined;
 }
@@ -37,11 +39,14 @@ const KILLS_MAX = 3;
 export async function runTrial(options: TrialOptions): Promise<Judged[]> {
   const { dialect, seed, release } = options;
   const source = release && await folderOfRelease(release);
-  const abilities = { isAsync: dialect.isAsync, hasRevision2: release === undefined };
-  const programs = Array.from(
-    { length: options.programs },
-    (_, at) => drawProgram(seed, at + 1, abilities),
-  );
+  const { isAsync, keptTraits } = dialect;
+  const abilities = { isAsync, keptTraits, hasRevision2: release === undefined };
+  const drawn = (length: number, draw: typeof drawProgram) =>
+    Array.from({ length }, (_, at) => draw(seed, at + 1, abilities));
+  const programs = [
+    ...drawn(options.strictPrograms, drawStrictProgram),
+    ...drawn(options.programs, drawProgram),
+  ];
   await using workspace = await Workspace.create();
   const folder = workspace.path("programs");
   await Deno.mkdir(folder);
@@ -87,26 +92,25 @@ class Trial implements AsyncDisposable {
         return await this.#plain.get(program)?.answer(question, name, asker) ?? NO_MORE;
       }),
     );
-    const runs: Omit<Runs, "losses">[] = [];
+    const runs: Omit<Runs, "family">[] = [];
     const left = programs.entries();
     const lanes = Array.from({ length: PROGRAMS_AT_ONCE }, async () => {
       for (const [at, program] of left) runs[at] = await this.#runTwice(program);
     });
     await Promise.race([Promise.all(lanes), this.#crash.promise]);
     // The id of a child begins with its parent's.
-    const families = Map.groupBy(await this.#parts.client.list(), ({ id }) => /p\d+/.exec(id)![0]);
-    return runs.map((one) => ({
-      ...one,
-      losses: (families.get(one.program.name) ?? []).flatMap(({ attempts }) => attempts)
-        .filter(({ outcome }) => outcome === "lost"),
-    }));
+    const families = Map.groupBy(
+      await this.#parts.client.list(),
+      ({ id }) => /[ps]\d+/.exec(id)![0],
+    );
+    return runs.map((one) => ({ ...one, family: families.get(one.program.name) ?? [] }));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#processes.disposeAsync();
   }
 
-  async #runTwice(program: Program): Promise<Omit<Runs, "losses">> {
+  async #runTwice(program: Program): Promise<Omit<Runs, "family">> {
     const { client, random } = this.#parts;
     const { name } = program;
     const places = placesOf(program);

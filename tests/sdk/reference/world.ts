@@ -29,6 +29,9 @@ export interface Asker {
 
 export type Ending = { readonly value: unknown } | { readonly error: string };
 
+const STATUSES = [402, 402, 403, 503];
+const EDITED = "edited";
+
 abstract class World {
   events: Event[] = [];
 
@@ -37,7 +40,8 @@ abstract class World {
   /** Whether this try of an action fails. */
   protected abstract fails(id: string, step: Step): boolean;
 
-  protected abstract send(signals: readonly SentSignal[], afterMs: number): Promise<void>;
+  /** Does what follows from an action that has succeeded. */
+  protected abstract react(id: string, step: Step): Promise<void>;
 
   /** `name`: of the question's place. */
   async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
@@ -55,11 +59,12 @@ abstract class World {
     const step = statement.op === "step" ? statement : undefined;
     const hasFailed = step !== undefined && this.fails(id, step);
     this.events.push({ id, place, hasFailed, atMs: Date.now(), asker });
-    if (hasFailed) return { error: `${id} failed`, isPermanent: step.fault!.isPermanent };
-    if (step?.sends !== undefined) {
-      const signals = step.sends.signals.map((name, at) => ({ name, body: `${id}:${at}` }));
-      await this.send(signals, step.sends.afterMs);
+    if (hasFailed) {
+      const { isPermanent, hasTraits } = step.fault!;
+      const status = STATUSES[hashText(id) % STATUSES.length]!;
+      return { error: `${id} failed`, isPermanent, ...(hasTraits && { status }) };
     }
+    if (step !== undefined) await this.react(id, step);
     return { value: `${question.place.split(".")[0]}.${id}` };
   }
 
@@ -81,15 +86,25 @@ export interface SentSignal {
   readonly body: string;
 }
 
+/** What the world does to the job. */
+interface Requests {
+  signal(signal: SentSignal): Promise<unknown>;
+  cancel(): Promise<unknown>;
+}
+
 export class RealWorld extends World {
   /** For each close race, the winners that the replays have seen. */
   readonly winners = new Map<string, Set<number>>();
-  /** Resolves when all signals so far are acknowledged. */
+  /** Those that the attempts have taken at the edit. */
+  readonly ways: (Question & { op: "way" })[] = [];
+  code: "old" | "edited" | "rolled back" = "old";
+  readonly #notes: string[] = [];
+  /** Resolves when all requests so far are acknowledged. */
   sent: Promise<void> = Promise.resolve();
 
   constructor(
     places: ReadonlyMap<string, Place>,
-    private readonly deliver: (signal: SentSignal) => Promise<void>,
+    private readonly requests: Requests,
   ) {
     super(places);
   }
@@ -98,6 +113,13 @@ export class RealWorld extends World {
     if (question.op === "saw") {
       const id = idOf(name, question.key);
       this.winners.set(id, new Set(this.winners.get(id)).add(question.value));
+    }
+    if (question.op === "way") this.ways.push(question);
+    if (question.op === "note") this.#notes.push(question.value);
+    if (question.op === "facts") {
+      return Promise.resolve({
+        value: [...this.#notes, ...this.code === "edited" ? [EDITED] : []],
+      });
     }
     return super.answer(question, name, asker);
   }
@@ -114,10 +136,20 @@ export class RealWorld extends World {
     return this.triesOf(id).length < failuresOf(id, fault);
   }
 
-  protected async send(signals: readonly SentSignal[], afterMs: number): Promise<void> {
+  protected async react(id: string, step: Step): Promise<void> {
+    const { sends, cancelsAfterMs, deploys } = step;
+    if (deploys && this.code === "old") this.code = "edited";
+    if (cancelsAfterMs !== undefined) await this.#after(cancelsAfterMs, this.requests.cancel);
+    if (sends === undefined) return;
+    await this.#after(sends.afterMs, async () => {
+      for (const signal of signalsOf(id, step)) await this.requests.signal(signal);
+    });
+  }
+
+  async #after(afterMs: number, request: () => Promise<unknown>): Promise<void> {
     this.sent = this.sent.then(async () => {
       await pause(afterMs);
-      for (const signal of signals) await this.deliver(signal);
+      await request();
     });
     if (afterMs === 0) await this.sent;
   }
@@ -133,6 +165,8 @@ export class ReferenceWorld extends World {
   }
 
   override async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
+    // What earlier attempts have done on the other way is then a difference.
+    if (question.op === "facts") return { value: this.real.ways.at(-1)?.isNew ? [EDITED] : [] };
     if (question.op === "slept") this.noteSleep(question.value, Date.now());
     // A job's timeline has only the sleeps of its last run.
     if (question.op === "continued") this.events = this.events.filter((one) => !isSleep(one));
@@ -152,8 +186,8 @@ export class ReferenceWorld extends World {
     return this.real.triesOf(id).at(-1)?.hasFailed ?? failures === Infinity;
   }
 
-  protected send(signals: readonly SentSignal[]): Promise<void> {
-    this.#mailbox.push(...signals);
+  protected react(id: string, step: Step): Promise<void> {
+    this.#mailbox.push(...signalsOf(id, step));
     return Promise.resolve();
   }
 }
@@ -183,6 +217,10 @@ export function isSleep({ place }: Event): boolean {
 
 export function faultOf({ place: { statement } }: Event): Fault | undefined {
   return statement.op === "step" ? statement.fault : undefined;
+}
+
+function signalsOf(id: string, { sends }: Step): SentSignal[] {
+  return sends?.signals.map((name, at) => ({ name, body: `${id}:${at}` })) ?? [];
 }
 
 function failuresOf(id: string, fault: Fault | undefined): number {

@@ -28,7 +28,10 @@ type payload struct {
 // functions is filled by the generated file.
 var functions = map[string]func(ctx context.Context, at any, seen *list) error{}
 
-var job = orrery.JobType[payload, any]{Name: "run", Retry: &orrery.Retry{Attempts: 2, Base: ms(2)}}
+var runJob = orrery.JobType[payload, any]{Name: "run", Retry: &orrery.Retry{Attempts: 2, Base: ms(2)}}
+
+// strictJob is made strict by the generated file, because older libraries lack that field.
+var strictJob = orrery.JobType[payload, any]{Name: "strict", Retry: runJob.Retry}
 
 func run(ctx context.Context, p payload) (any, error) {
 	seen := list{}
@@ -40,6 +43,9 @@ func run(ctx context.Context, p payload) (any, error) {
 var undoJob = orrery.JobType[any, any]{Name: "undo"}
 
 func undo(_ context.Context, done any) (any, error) {
+	if ofChild, ok := done.([]any); ok {
+		done = ofChild[0]
+	}
 	return ask(question{"op": "undo", "place": done})
 }
 
@@ -50,6 +56,36 @@ type answer struct {
 	Value       any
 	Error       string
 	IsPermanent bool
+	Status      int
+}
+
+type BankError struct {
+	Message string
+	Status  int
+	Data    map[string]int
+}
+
+func (e BankError) Error() string { return e.Message }
+
+type Declined struct{ BankError }
+
+func (e Declined) Unwrap() error { return e.BankError }
+
+func newBankError(message string, status int) error {
+	err := BankError{message, status, map[string]int{"status": status}}
+	switch status {
+	case 402:
+		return Declined{err}
+	case 403:
+		type Declined struct{ BankError }
+		return Declined{err}
+	}
+	return err
+}
+
+func bankErrorIn(err error) (found BankError) {
+	errors.As(err, &found)
+	return found
 }
 
 var (
@@ -71,6 +107,8 @@ func ask(q question) (any, error) {
 	switch a := <-reply; {
 	case a.Error == "":
 		return a.Value, nil
+	case a.Status != 0:
+		return nil, newBankError(a.Error, a.Status)
 	case a.IsPermanent:
 		return nil, orrery.Permanent(errors.New(a.Error))
 	default:
@@ -94,6 +132,8 @@ func readAnswers() {
 type list []any
 
 func (l *list) note(values ...any) { *l = append(*l, values...) }
+
+func (l *list) last() any { return (*l)[len(*l)-1] }
 
 func (l *list) add(value any, err error) error {
 	if err == nil {
@@ -120,6 +160,48 @@ func acting(place string, key ...any) func(context.Context) (any, error) {
 	return func(context.Context) (any, error) {
 		return ask(question{"op": "act", "place": place, "key": key})
 	}
+}
+
+func doing(work func(context.Context) error) func(context.Context) (any, error) {
+	return func(ctx context.Context) (any, error) { return nil, work(ctx) }
+}
+
+func saving(checkpoint int) func(context.Context) (any, error) {
+	return doing(func(ctx context.Context) error { return orrery.Checkpoint(ctx, checkpoint) })
+}
+
+func factsOf(place string) []any {
+	value, _ := ask(question{"op": "facts", "place": place})
+	facts, _ := value.([]any)
+	return facts
+}
+
+// isBusy is true for the first attempt that asks.
+func isBusy(facts []any, place string, key ...any) bool {
+	value := joined(place, key...)
+	if slices.Contains(facts, any(value)) {
+		return false
+	}
+	ask(question{"op": "note", "place": place, "value": value})
+	return true
+}
+
+func takesNewWay(facts []any, place string, patched func() (bool, error)) (isNew bool, err error) {
+	isEdited := slices.Contains(facts, "edited")
+	if isEdited {
+		isNew, err = patched()
+	}
+	if err == nil {
+		ask(question{"op": "way", "place": place, "isEdited": isEdited, "isNew": isNew})
+	}
+	return isNew, err
+}
+
+func joined(text string, parts ...any) string {
+	for _, part := range parts {
+		text += fmt.Sprint("/", part)
+	}
+	return text
 }
 
 func hasContinued(at any) bool { return strings.Contains(fmt.Sprint(at), "next") }

@@ -12,17 +12,50 @@ import {
   type Statement,
   type Step,
   type Task,
+  type Trait,
   type Try,
   waitsOf,
 } from "../program.ts";
-import { inLoop, keyOf, type Lines, placeOf, quoted, type Scope, textOf } from "../source.ts";
+import {
+  inLoop,
+  keyOf,
+  keyOptionOf,
+  type Lines,
+  listOf,
+  needsFacts,
+  type Options,
+  placeOf,
+  quoted,
+  type Scope,
+  scopeOf,
+  textOf,
+} from "../source.ts";
 
+const UNDO = "undoJob.Undo(nil)";
 const RETURN_ERROR: Lines = [["return err"], "}"];
 
+/** Sets `first`. */
+const READ = {
+  checkpoint: assigned("first, _", "orrery.LastCheckpoint[int](ctx)"),
+  cursor: [
+    ...assigned("step", "orrery.CurrentStep(ctx)"),
+    "var first int",
+    ...checked("step.Cursor(&first)"),
+  ],
+};
+
+const IS_DECLINED: Readonly<Record<Trait, string>> = {
+  name: 'orrery.ErrorName(failure) == "Declined"',
+  class: "errors.As(failure, &Declined{})",
+  field: "bankErrorIn(failure).Status == 402",
+  "nested field": 'bankErrorIn(failure).Data["status"] == 402',
+};
+
 export function printGo(program: Program): string {
-  const scope = { program: program.name, items: [] };
+  const scope = scopeOf(program);
   const lines = functionsOf(program).flatMap(({ name, body }) => [
     `func ${name}(ctx context.Context, at any, seen *list) error {`,
+    needsFacts(body) ? [`facts := factsOf("${name}")`] : [],
     functionBody(body, scope),
     "}",
   ]);
@@ -50,6 +83,7 @@ function assigned(name: string, call: string): Lines {
 }
 
 function statement(one: Statement, scope: Scope): Lines {
+  const Key = "key" in one && keyOptionOf(one, scope);
   switch (one.op) {
     case "step":
       return kept(step(one, scope));
@@ -59,13 +93,17 @@ function statement(one: Statement, scope: Scope): Lines {
     case "signal":
       return kept(wait(one, scope));
     case "time-out": {
-      const call = `orrery.WaitFor[any](ctx, "${one.name}", &orrery.WaitOptions{Timeout: ms(3)})`;
+      const rest = options("WaitOptions", { Timeout: "ms(3)", Key });
+      const call = `orrery.WaitFor[any](ctx, "${one.name}", ${rest})`;
       return [`if _, err := ${call}; !errors.Is(err, orrery.ErrSignalTimeout) {`, ...RETURN_ERROR];
     }
     case "due":
       return [
-        ...assigned(one.name, `orrery.Step(ctx, "${one.name}", giving(time.Now().Add(ms(5))))`),
-        ...checked(`orrery.Sleep(ctx, "sleep", time.Until(${one.name}))`),
+        ...assigned(
+          one.name,
+          stepCall(`"${one.name}", giving(time.Now().Add(ms(5)))`, { Key }, "time.Time"),
+        ),
+        ...checked(sleepCall({ Name: '"sleep"', For: `time.Until(${one.name})`, Key })),
       ];
     case "loop": {
       const { name } = one;
@@ -74,35 +112,57 @@ function statement(one: Statement, scope: Scope): Lines {
         `slices.Sorted(maps.Keys(${name}))`,
       ];
       return [
-        ...assigned(name, `orrery.Step(ctx, "${name}", giving(${value}))`),
+        ...assigned(name, stepCall(`"${name}", giving(${value})`, { Key }, value.split("{")[0])),
         `for _, ${name}Item := range ${items} {`,
         [`seen.note(${name}Item)`, ...block(one.body, inLoop(scope, `${name}Item`))],
         "}",
       ];
     }
-    case "resume": {
-      const { name, rounds, body } = one;
-      const works = body.some(({ op }) => op === "step" || op === "call");
+    case "unordered":
+      return [`for ${one.name} := range setOf(${quoted(one.items)}) {`, round(one, scope), "}"];
+    case "resume":
+      return [...READ.checkpoint, ...block(one.first, scope), ...rounds(one, scope)];
+    case "walk":
       return [
-        ...assigned("first, _", "orrery.LastCheckpoint[int](ctx)"),
-        `for ${name} := first; ${name} < ${rounds}; ${name}++ {`,
-        [...works ? ["seen := &list{}"] : [], ...block(body, inLoop(scope, name))],
+        `${one.name} := func(ctx context.Context) error {`,
+        [...READ[one.by], ...rounds(one, scope), "return nil"],
+        "}",
+        ...kept(stepCall(`"${one.name}", doing(${one.name})`, { Retry: retry(one.attempts), Key })),
+      ];
+    case "checkpoint": {
+      const value = `${one.loop}${one.isNext ? "+1" : ""}`;
+      if (one.by === "step") return kept(stepCall(`"save", saving(${value})`, { Key }));
+      return checked(one.by ? `step.SaveCursor(${value})` : `orrery.Checkpoint(ctx, ${value})`);
+    }
+    case "every":
+      return [`if ${one.loop}%${one.every} == 0 {`, block(one.body, scope), "}"];
+    case "postpone":
+      return [
+        `if isBusy(facts, ${placeOf(one.name, scope)}) {`,
+        checked("orrery.Postpone(time.Second)"),
         "}",
       ];
+    case "decide":
+      return either(IS_DECLINED[one.by], one, scope);
+    case "edit": {
+      const answer = one.isPatched ? `orrery.Patched(ctx, "${one.name}")` : "true, nil";
+      const patched = `func() (bool, error) { return ${answer} }`;
+      return [
+        ...assigned(one.name, `takesNewWay(facts, "${scope.program}", ${patched})`),
+        ...either(one.name, one, scope),
+      ];
     }
-    case "checkpoint":
-      return checked(`orrery.Checkpoint(ctx, ${one.loop}${one.isNext ? "+1" : ""})`);
     case "each": {
       const { name, size, concurrency } = one;
       const [child, place] = [`"${scope.program}_${name}"`, placeOf(name, scope)];
       const items = one.source === "list"
         ? `orrery.Items(jobs(${child}, ${size}, ${keyOf(scope)}))`
         : `cursor(${child}, ${place})`;
-      const options = `&orrery.CallEachOptions{Concurrency: ${concurrency}}`;
+      const rest = options("CallEachOptions", { Concurrency: concurrency, Key });
       return [
-        ...assigned(name, `job.CallEach(ctx, ${items}, ${options})`),
+        ...assigned(name, `${scope.handler}Job.CallEach(ctx, ${items}, ${rest})`),
         `seen.note(${name}.Total, ${name}.Failed)`,
-        ...kept(`orrery.Step(ctx, "${name}", closing(${name}, ${place}))`),
+        ...kept(stepCall(`"${name}", closing(${name}, ${place})`, { Key })),
       ];
     }
     case "all":
@@ -123,7 +183,10 @@ function statement(one: Statement, scope: Scope): Lines {
     case "race": {
       const losers = one.losers.flatMap(waitsOf).map((loser) =>
         loser.op === "hour"
-          ? `orrery.StartSleep(ctx, "${loser.name}", time.Hour)`
+          ? sleepCall(
+            { Name: `"${loser.name}"`, For: "time.Hour", Key: keyOptionOf(loser, scope) },
+            "Start",
+          )
           : started(loser, scope)
       );
       return [
@@ -153,6 +216,19 @@ function statement(one: Statement, scope: Scope): Lines {
   }
 }
 
+function rounds(loop: Statement & { op: "resume" | "walk" }, scope: Scope): Lines {
+  const { name } = loop;
+  return [`for ${name} := first; ${name} < ${loop.rounds}; ${name}++ {`, round(loop, scope), "}"];
+}
+
+function round({ name, body }: { name: string; body: Block }, scope: Scope): Lines {
+  return ["seen := &list{}", `seen.note(${name})`, ...block(body, inLoop(scope, name))];
+}
+
+function either(test: string, { yes, no }: { yes: Block; no: Block }, scope: Scope): Lines {
+  return [`if ${test} {`, block(yes, scope), "} else {", block(no, scope), "}"];
+}
+
 /** `catch` is a test of the body's error, and `finally` a deferred function. */
 function attempt({ body, caught, last }: Try, scope: Scope): Lines {
   const endings = {
@@ -176,37 +252,65 @@ function attempt({ body, caught, last }: Try, scope: Scope): Lines {
   ];
 }
 
-function step({ name, isNamedByItem, attempts, hasUndo }: Step, scope: Scope): string {
+function step(one: Step, scope: Scope): string {
+  const { name, isNamedByItem, attempts, hasUndo } = one;
   const { items } = scope;
   const title = isNamedByItem && items.length > 0
     ? `fmt.Sprintf("${name}${" %d".repeat(items.length)}", ${items.join(", ")})`
     : `"${name}"`;
-  const action = `acting(${placeOf(name, scope)})`;
-  const options = [
-    ...attempts ? [`Retry: &orrery.Retry{Attempts: ${attempts}, Base: ms(2)}`] : [],
-    ...hasUndo ? ["Undo: undoJob.Undo(nil)"] : [],
-  ].join(", ");
-  return options === ""
-    ? `orrery.Step(ctx, ${title}, ${action})`
-    : `orrery.StepWith(ctx, ${title}, ${action}, &orrery.StepOptions[any]{${options}})`;
+  const action = `acting(${placeOf(name, scope)}${one.takesLast ? ", seen.last()" : ""})`;
+  if (one.isBare) return `${action}(ctx)`;
+  return stepCall(`${title}, ${action}`, {
+    Retry: retry(attempts),
+    Undo: hasUndo && UNDO,
+    Key: keyOptionOf(one, scope),
+  });
+}
+
+/** `result`: its type. */
+function stepCall(nameAndWork: string, fields: Options, result = "any"): string {
+  const rest = options(`StepOptions[${result}]`, fields);
+  return rest === "nil"
+    ? `orrery.Step(ctx, ${nameAndWork})`
+    : `orrery.StepWith(ctx, ${nameAndWork}, ${rest})`;
+}
+
+function sleepCall(fields: Options, start = ""): string {
+  return fields.Key
+    ? `orrery.${start}SleepWith(ctx, orrery.SleepOptions{${listOf(fields, ": ")}})`
+    : `orrery.${start}Sleep(ctx, ${fields.Name}, ${fields.For})`;
+}
+
+function options(type: string, fields: Options): string {
+  const list = listOf(fields, ": ");
+  return list === "" ? "nil" : `&orrery.${type}{${list}}`;
+}
+
+function retry(attempts: number | undefined): Options[string] {
+  return attempts && `&orrery.Retry{Attempts: ${attempts}, Base: ms(2)}`;
 }
 
 /** `start`: the prefix of the functions that return a future. */
 function wait(one: Sleep | Call | Signal, scope: Scope, start = ""): string {
+  const Key = keyOptionOf(one, scope);
   switch (one.op) {
     case "sleep":
-      return `orrery.${start}Sleep(ctx, "${one.name ?? "sleep"}", ms(${one.ms}))`;
+      return sleepCall({ Name: `"${one.name ?? "sleep"}"`, For: `ms(${one.ms})`, Key }, start);
     case "signal": {
-      const options = one.hasTimeout ? "&orrery.WaitOptions{Timeout: time.Hour}" : "nil";
-      return `orrery.${start}WaitFor[any](ctx, "${one.name}", ${options})`;
+      const rest = options("WaitOptions", { Timeout: one.hasTimeout && "time.Hour", Key });
+      return `orrery.${start}WaitFor[any](ctx, "${one.name}", ${rest})`;
     }
     case "call": {
       const tags = one.tags.length > 0 ? `, Tags: setOf(${quoted(one.tags)})` : "";
       const payload = `payload{Run: "${scope.program}_${one.name}", At: []any{${
         keyOf(scope)
       }}${tags}}`;
-      const options = one.isNamed ? `&orrery.CallOptions{Name: "${one.name}"}` : "nil";
-      return `job.${start}Call(ctx, ${payload}, ${options})`;
+      const rest = options("CallOptions", {
+        Name: one.isNamed && `"${one.name}"`,
+        Undo: one.hasUndo && UNDO,
+        Key,
+      });
+      return `${scope.handler}Job.${start}Call(ctx, ${payload}, ${rest})`;
     }
   }
 }

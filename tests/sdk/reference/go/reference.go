@@ -6,12 +6,13 @@ import "orrery"
 
 func main() {
 	go readAnswers()
-	job.Handle(run)
+	runJob.Handle(run)
+	strictJob.Handle(run)
 	for {
 		next, _ := ask(question{"op": "next"})
 		go func() {
 			program := next.(string)
-			value, err := job.Call(orrery.Plain(program, ask), payload{Run: program, At: list{}}, nil)
+			value, err := runJob.Call(orrery.Plain(program, ask), payload{Run: program, At: list{}}, nil)
 			if err != nil {
 				ask(question{"op": "end", "place": program, "error": reasonOf(err)})
 			} else {

@@ -23,13 +23,16 @@ async def async_run(ctx: Any, payload: Any) -> Any:
     return await run(ctx, payload)
 
 
-def undo(ctx: Any, done: str) -> None:
-    ask("undo", place=done).result()
+def undo(ctx: Any, done: Any) -> None:
+    ask("undo", place=done[0] if isinstance(done, list) else done).result()
 
 
 def work() -> None:
-    declare = orrery.handler("run", retry={"attempts": 2, "base": "2ms"})
-    handlers = [declare(async_run if programs.IS_ASYNC else run), orrery.handler(undo)]
+    function = async_run if programs.IS_ASYNC else run
+    retry: Any = {"attempts": 2, "base": "2ms"}
+    handlers = [orrery.handler("run", retry=retry)(function), orrery.handler(undo)]
+    if programs.HAS_STRICT:
+        handlers.append(orrery.handler("strict", retry=retry, strict=True)(function))
     orrery.Worker(handlers, concurrency=50, lease="3s").run()
 
 

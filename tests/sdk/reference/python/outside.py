@@ -4,6 +4,7 @@ import asyncio
 import itertools
 import json
 import os
+import random
 import sys
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
@@ -17,6 +18,25 @@ POOL = ThreadPoolExecutor(200)
 
 _ids = itertools.count()
 _open: dict[int, Future[Any]] = {}
+
+
+class BankError(Exception):
+    def __init__(self, message: str, status: int) -> None:
+        super().__init__(message)
+        self.status = status
+        self.response = {"data": {"status": status}}
+
+
+class Declined(BankError):
+    pass
+
+
+class OtherBank:
+    class Declined(BankError):
+        pass
+
+
+_CLASSES = {402: Declined, 403: OtherBank.Declined, 503: BankError}
 
 
 def ask(op: str, **question: object) -> Future[Any]:
@@ -35,6 +55,8 @@ def _read_answers() -> None:
         future = _open.pop(answer["id"])
         if "error" not in answer:
             future.set_result(answer.get("value"))
+        elif status := answer.get("status"):
+            future.set_exception(_CLASSES[status](answer["error"], status))
         elif answer["isPermanent"]:
             future.set_exception(orrery.JobError(answer["error"], retryable=False))
         else:
@@ -56,6 +78,29 @@ def act(place: str, *key: object) -> Any:
 
 async def async_act(place: str, *key: object) -> Any:
     return await asyncio.wrap_future(ask("act", place=place, key=key))
+
+
+def is_busy(facts: list[str], place: str, *key: object) -> bool:
+    """True for the first attempt that asks."""
+    if (value := joined(place, *key)) in facts:
+        return False
+    ask("note", place=place, value=value)
+    return True
+
+
+def takes_new_way(facts: list[str], place: str, patched: Callable[[], bool] = lambda: True) -> bool:
+    is_edited = "edited" in facts
+    is_new = is_edited and patched()
+    ask("way", place=place, isEdited=is_edited, isNew=is_new)
+    return is_new
+
+
+def joined(*parts: object) -> str:
+    return "/".join(map(str, parts))
+
+
+def shuffled(*items: str) -> list[str]:
+    return random.sample(items, len(items))
 
 
 def has_continued(at: object) -> bool:

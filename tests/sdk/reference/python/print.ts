@@ -5,18 +5,40 @@
 import {
   type Block,
   functionsOf,
+  type Keyed,
   type Loser,
   type Program,
   type Statement,
   type Step,
   type Task,
+  type Trait,
   waitsOf,
 } from "../program.ts";
-import { inLoop, keyOf, type Lines, placeOf, quoted, type Scope, textOf } from "../source.ts";
+import {
+  inLoop,
+  keyOf,
+  keyOptionOf,
+  type Lines,
+  listOf,
+  needsFacts,
+  type Options,
+  placeOf,
+  quoted,
+  type Scope,
+  scopeOf,
+  textOf,
+} from "../source.ts";
+
+const IS_DECLINED: Readonly<Record<Trait, string>> = {
+  name: 'type(error).__name__ == "Declined"',
+  class: "isinstance(error, Declined)",
+  field: "error.status == 402",
+  "nested field": 'error.response["data"]["status"] == 402',
+};
 
 export function printPython(program: Program, { isAsync }: { readonly isAsync: boolean }): string {
   const printer = new Printer(isAsync);
-  const scope = { program: program.name, items: [] };
+  const scope = scopeOf(program);
   const lines = functionsOf(program).flatMap(({ name, body }) =>
     printer.function(`${name}(ctx, at)`, body, scope)
   );
@@ -27,6 +49,8 @@ class Printer {
   readonly #await: string;
   /** The beginning of the names of the functions in outside.py that must be awaited. */
   readonly #async: string;
+  /** The list that takes results. A block has no variables of its own, so it can't always be `seen`. */
+  #list = "seen";
 
   constructor(private readonly isAsync: boolean) {
     this.#await = isAsync ? "await " : "";
@@ -36,31 +60,41 @@ class Printer {
   function(head: string, body: Block, scope: Scope): Lines {
     return [
       `${this.isAsync ? "async " : ""}def ${head}:`,
-      ["seen = []", ...this.#block(body, scope), "return seen"],
+      needsFacts(body) ? [`facts = ask("facts", place="${scope.program}").result()`] : [],
+      [...this.#into("seen", body, scope), "return seen"],
     ];
   }
 
-  #block(statements: Block, scope: Scope, list = "seen"): Lines {
-    return statements.flatMap((one) => this.#statement(one, scope, list));
+  #into(list: string, body: Block, scope: Scope): Lines {
+    const outer = this.#list;
+    this.#list = list;
+    const lines = [`${list} = []`, ...this.#block(body, scope)];
+    this.#list = outer;
+    return lines;
   }
 
-  #statement(one: Statement, scope: Scope, list: string): Lines {
+  #block(statements: Block, scope: Scope): Lines {
+    return statements.flatMap((one) => this.#statement(one, scope));
+  }
+
+  #statement(one: Statement, scope: Scope): Lines {
     const wait = this.#await;
-    const keep = (value: string) => `${list}.append(${value})`;
+    const keep = (value: string) => `${this.#list}.append(${value})`;
+    const key = "key" in one ? options(one, scope) : "";
     switch (one.op) {
       case "sleep":
         return [`${wait}${this.#task(one, scope)}`];
       case "time-out":
         return [
           "try:",
-          [keep(`${wait}ctx.wait_for("${one.name}", timeout=ms(3))`)],
+          [keep(`${wait}ctx.wait_for("${one.name}", timeout=ms(3)${key})`)],
           "except orrery.SignalTimeoutError:",
           [keep("None")],
         ];
       case "due":
         return [
-          `${one.name} = ${wait}ctx.step("${one.name}", lambda: time.time() + 0.005)`,
-          `${wait}ctx.sleep(timedelta(seconds=${one.name} - time.time()))`,
+          `${one.name} = ${wait}ctx.step("${one.name}", lambda: time.time() + 0.005${key})`,
+          `${wait}ctx.sleep(timedelta(seconds=${one.name} - time.time())${key})`,
         ];
       case "loop": {
         const item = `${one.name}_item`;
@@ -68,17 +102,50 @@ class Printer {
           ? `[${one.items.join(", ")}]`
           : `{${one.items.map((key) => `${key}: 1`).join(", ")}}`;
         return [
-          `for ${item} in ${wait}ctx.step("${one.name}", lambda: ${items}):`,
+          `for ${item} in ${wait}ctx.step("${one.name}", lambda: ${items}${key}):`,
           this.#block(one.body, inLoop(scope, item)),
         ];
       }
+      case "unordered": {
+        // The order of a set changes only with the process.
+        const items = quoted(one.items);
+        return this.#rounds(
+          one,
+          one.over === "set" ? `{${items}}` : `dict.fromkeys(shuffled(${items}))`,
+          scope,
+        );
+      }
       case "resume":
         return [
-          `for ${one.name} in range(ctx.last_checkpoint or 0, ${one.rounds}):`,
-          ["unused = []", ...this.#block(one.body, inLoop(scope, one.name), "unused")],
+          "first = ctx.last_checkpoint",
+          ...this.#block(one.first, scope),
+          ...this.#rounds(one, `range(first or 0, ${one.rounds})`, scope),
         ];
-      case "checkpoint":
-        return [`${wait}ctx.checkpoint(${one.loop}${one.isNext ? " + 1" : ""})`];
+      case "walk": {
+        const first = one.by === "cursor" ? "ctx.current_step().cursor" : "ctx.last_checkpoint";
+        const rest = options(one, scope, { retry: retry(one.attempts) });
+        return [
+          `${this.isAsync ? "async " : ""}def do_${one.name}():`,
+          this.#rounds(one, `range(${first} or 0, ${one.rounds})`, scope),
+          `${wait}ctx.step("${one.name}", do_${one.name}${rest})`,
+        ];
+      }
+      case "checkpoint": {
+        const save = one.by === "cursor" ? "ctx.current_step().save_cursor" : "ctx.checkpoint";
+        const value = `${one.loop}${one.isNext ? " + 1" : ""}`;
+        if (one.by !== "step") return [`${wait}${save}(${value})`];
+        return [`${wait}ctx.step("save", ${save}, ${value}${key})`];
+      }
+      case "every":
+        return [`if ${one.loop} % ${one.every} == 0:`, this.#block(one.body, scope)];
+      case "postpone":
+        return [`if is_busy(facts, ${placeOf(one.name, scope)}):`, ['ctx.postpone("1s")']];
+      case "decide":
+        return this.#either(IS_DECLINED[one.by], one, scope);
+      case "edit": {
+        const patched = one.isPatched ? `, lambda: ctx.patched("${one.name}")` : "";
+        return this.#either(`takes_new_way(facts, "${scope.program}"${patched})`, one, scope);
+      }
       case "each": {
         const { name, size, concurrency } = one;
         const [child, place] = [`"${scope.program}_${name}"`, placeOf(name, scope)];
@@ -86,9 +153,9 @@ class Printer {
           ? `jobs(${child}, ${size}, ${keyOf(scope)})`
           : `${this.#async}cursor(${child}, ${place})`;
         return [
-          `${name} = ${wait}ctx.call_each("run", ${items}, concurrency=${concurrency})`,
+          `${name} = ${wait}ctx.call_each("${scope.handler}", ${items}, concurrency=${concurrency}${key})`,
           keep(`[${name}.total, ${name}.failed]`),
-          keep(`${wait}ctx.step("${name}", ${this.#async}close, ${name}, ${place})`),
+          keep(`${wait}ctx.step("${name}", ${this.#async}close, ${name}, ${place}${key})`),
         ];
       }
       case "all": {
@@ -158,31 +225,44 @@ class Printer {
     }
   }
 
+  #rounds({ name, body }: { name: string; body: Block }, items: string, scope: Scope): Lines {
+    return [`for ${name} in ${items}:`, this.#into("got", body, inLoop(scope, name))];
+  }
+
+  #either(test: string, { yes, no }: { yes: Block; no: Block }, scope: Scope): Lines {
+    const way = (body: Block) => body.length > 0 ? this.#block(body, scope) : ["pass"];
+    return [`if ${test}:`, way(yes), "else:", way(no)];
+  }
+
   /** `start`: the prefix of the methods that don't block. */
   #task(one: Task, scope: Scope, start = ""): string {
+    const rest = (others: Options) => options(one, scope, others);
     switch (one.op) {
       case "step":
+        if (one.isBare) return `${this.#async}act(${placeOf(one.name, scope)})`;
         return `ctx.step(${this.#step(one, scope)})`;
       case "sleep":
-        return `ctx.${start}sleep(ms(${one.ms})${one.name ? `, name="${one.name}"` : ""})`;
+        return `ctx.${start}sleep(ms(${one.ms})${rest({ name: one.name && `"${one.name}"` })})`;
       case "signal":
-        return `ctx.${start}wait_for("${one.name}"${one.hasTimeout ? ', timeout="1h"' : ""})`;
+        return `ctx.${start}wait_for("${one.name}"${rest({ timeout: one.hasTimeout && '"1h"' })})`;
       case "call": {
         const tags = one.tags.length > 0 ? `, "tags": {${quoted(one.tags)}}` : "";
         const payload = `{"run": "${scope.program}_${one.name}", "at": [${keyOf(scope)}]${tags}}`;
-        return `ctx.${start}call("run", ${payload}${one.isNamed ? `, name="${one.name}"` : ""})`;
+        const others = { name: one.isNamed && `"${one.name}"`, undo: one.hasUndo && '"undo"' };
+        return `ctx.${start}call("${scope.handler}", ${payload}${rest(others)})`;
       }
     }
   }
 
   /** The arguments of `ctx.step`. */
-  #step({ name, isNamedByItem, attempts, hasUndo }: Step, scope: Scope): string {
+  #step(one: Step, scope: Scope): string {
+    const { name, isNamedByItem, attempts, hasUndo } = one;
     const title = isNamedByItem && scope.items.length > 0
       ? `f"${name} ${scope.items.map((item) => `{${item}}`).join(" ")}"`
       : `"${name}"`;
-    const retry = attempts ? `, retry={"attempts": ${attempts}, "base": "2ms"}` : "";
-    const undo = hasUndo ? ', undo="undo"' : "";
-    return `${title}, ${this.#async}act, ${placeOf(name, scope)}${retry}${undo}`;
+    const last = one.takesLast ? `, ${this.#list}[-1]` : "";
+    const rest = options(one, scope, { retry: retry(attempts), undo: hasUndo && '"undo"' });
+    return `${title}, ${this.#async}act, ${placeOf(name, scope)}${last}${rest}`;
   }
 
   #started(one: Task, scope: Scope): string {
@@ -197,11 +277,23 @@ class Printer {
 
   #loser(one: Loser, scope: Scope): string {
     const start = this.isAsync ? "" : "start_";
-    if (one.op === "hour") return `ctx.${start}sleep("1h", name="${one.name}")`;
+    if (one.op === "hour") {
+      return `ctx.${start}sleep("1h", name="${one.name}"${options(one, scope)})`;
+    }
     if (one.op === "signal") return this.#task(one, scope, start);
     const combine = { all: "asyncio.gather", race: "race", function: "through" }[one.op];
     return `${combine}(${one.of.map((part) => this.#loser(part, scope)).join(", ")})`;
   }
+}
+
+/** The keyword arguments of a step or wait, after a comma. */
+function options(one: Keyed, scope: Scope, others: Options = {}): string {
+  const list = listOf({ ...others, key: keyOptionOf(one, scope) }, "=");
+  return list && `, ${list}`;
+}
+
+function retry(attempts: number | undefined): Options[string] {
+  return attempts && `{"attempts": ${attempts}, "base": "2ms"}`;
 }
 
 function listed(values: readonly string[]): Lines {

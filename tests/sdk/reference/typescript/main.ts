@@ -13,18 +13,24 @@ type Functions = Readonly<Record<string, (ctx: unknown, at: Key) => Promise<unkn
 type Run = (ctx: unknown, payload: Payload) => Promise<unknown>;
 
 /** `create` is that of the tree under test. */
-export async function main(functions: Functions, create: typeof createWorker): Promise<void> {
+export async function main(
+  functions: Functions,
+  create: typeof createWorker,
+  { hasStrict }: { readonly hasStrict: boolean },
+): Promise<void> {
   const run: Run = (ctx, { run, at, tags = [] }) => functions[run]!(ctx, [at, tags.toSorted()]);
   const url = process.env.ORRERY_URL;
   if (url === undefined) return await runPlainly(run);
+  const retry = { attempts: CHILD_ATTEMPTS, base: "2ms" };
   const worker = create({
     url,
     concurrency: CONCURRENCY,
     lease: LEASE_MS,
-    handlers: [{ name: "run", retry: { attempts: CHILD_ATTEMPTS, base: "2ms" }, run }, {
-      name: "undo",
-      run: (_: unknown, done: string) => undo(done),
-    }],
+    handlers: [
+      { name: "run", retry, run },
+      ...hasStrict ? [{ name: "strict", retry, run, strict: true }] : [],
+      { name: "undo", run: (_: unknown, done: unknown) => undo(done) },
+    ],
   });
   process.once("SIGTERM", () => worker.stop().then(() => process.exit()));
   await worker.start();

@@ -6,6 +6,27 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import type { Answer, Key, Payload, Question } from "../questions.ts";
 
+class BankError extends Error {
+  readonly response: unknown;
+
+  constructor(message: string, readonly status: number) {
+    super(message);
+    this.response = { data: { status } };
+  }
+}
+
+export class Declined extends BankError {
+  override readonly name = "Declined";
+}
+
+const CLASSES: Readonly<Record<number, typeof BankError>> = {
+  402: Declined,
+  403: class Declined extends BankError {
+    override readonly name = "Declined";
+  },
+  503: BankError,
+};
+
 const open = new Map<number, (answer: Answer) => void>();
 let asked = 0;
 
@@ -18,11 +39,12 @@ createInterface({ input: process.stdin })
   .on("close", () => process.exit());
 
 export async function ask(question: Question): Promise<unknown> {
-  const { value, error, isPermanent } = await new Promise<Answer>((resolve) => {
+  const { value, error, isPermanent, status } = await new Promise<Answer>((resolve) => {
     open.set(++asked, resolve);
     process.stdout.write(`${JSON.stringify({ id: asked, ...question })}\n`);
   });
   if (error === undefined) return value;
+  if (status !== undefined) throw new CLASSES[status]!(error, status);
   throw Object.assign(new Error(error), isPermanent && { retryable: false });
 }
 
@@ -30,8 +52,40 @@ export function act(place: string, ...key: Key[]): Promise<unknown> {
   return ask({ op: "act", place, key });
 }
 
-export function undo(place: string): Promise<unknown> {
-  return ask({ op: "undo", place });
+/** `done`: the result of a step, or of a child with one step. */
+export function undo(done: unknown): Promise<unknown> {
+  return ask({ op: "undo", place: Array.isArray(done) ? done[0] : done });
+}
+
+export function factsOf(place: string): Promise<unknown> {
+  return ask({ op: "facts", place });
+}
+
+/** True for the first attempt that asks. */
+export function isBusy(facts: readonly string[], place: string, ...key: Key[]): boolean {
+  const value = joined(place, ...key);
+  if (facts.includes(value)) return false;
+  ask({ op: "note", place, value });
+  return true;
+}
+
+export function takesNewWay(
+  facts: readonly string[],
+  place: string,
+  patched = () => true,
+): boolean {
+  const isEdited = facts.includes("edited");
+  const isNew = isEdited && patched();
+  ask({ op: "way", place, isEdited, isNew });
+  return isNew;
+}
+
+export function joined(...parts: Key[]): string {
+  return parts.join("/");
+}
+
+export function shuffled<Item>(...items: Item[]): Item[] {
+  return [...items].flatMap(() => items.splice(Math.random() * items.length, 1));
 }
 
 export function hasContinued(at: Key): boolean {

@@ -16,14 +16,14 @@ class Continued {
 
 export class PlainContext {
   readonly lastCheckpoint = null;
-  /** The results of the steps with an undo. */
-  readonly #undoable: string[] = [];
+  /** The results of the steps and calls with an undo. */
+  readonly #undoable: unknown[] = [];
 
   constructor(private readonly program: string, private readonly run: Run) {}
 
   async step(_name: string, work: () => unknown, options?: { undo?: string }): Promise<unknown> {
     const result = asJson(await work());
-    if (options?.undo !== undefined) this.#undoable.push(result as string);
+    if (options?.undo !== undefined) this.#undoable.push(result);
     return result;
   }
 
@@ -32,6 +32,16 @@ export class PlainContext {
   }
 
   async checkpoint(): Promise<void> {}
+
+  currentStep() {
+    return { cursor: null, saveCursor: async () => {} };
+  }
+
+  postpone(): void {}
+
+  patched(): boolean {
+    return true;
+  }
 
   async sleep(ms: Duration): Promise<void> {
     await passing(ms);
@@ -44,13 +54,13 @@ export class PlainContext {
   }
 
   /** Runs a job to its end. */
-  async call(handler: string, payload: Payload): Promise<unknown> {
+  async call(handler: string, payload: Payload, options?: { undo?: string }): Promise<unknown> {
     const ctx = new PlainContext(this.program, this.run);
     const result = await this.run(ctx, asJson(payload) as Payload).catch(async (error) => {
       for (const done of ctx.#undoable.toReversed()) await undo(done);
       throw error;
     });
-    if (!(result instanceof Continued)) return asJson(result);
+    if (!(result instanceof Continued)) return await this.step(handler, () => result, options);
     await ask({ op: "continued", place: this.program });
     return await this.call(handler, result.payload);
   }

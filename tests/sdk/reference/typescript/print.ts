@@ -5,18 +5,41 @@
 import {
   type Block,
   functionsOf,
+  type Keyed,
   type Loser,
   type Program,
   type Statement,
   type Step,
   type Task,
+  type Trait,
 } from "../program.ts";
-import { inLoop, keyOf, type Lines, placeOf, quoted, type Scope, textOf } from "../source.ts";
+import {
+  inLoop,
+  keyOf,
+  keyOptionOf,
+  type Lines,
+  listOf,
+  needsFacts,
+  type Options,
+  placeOf,
+  quoted,
+  type Scope,
+  scopeOf,
+  textOf,
+} from "../source.ts";
+
+const IS_DECLINED: Readonly<Record<Trait, string>> = {
+  name: 'error.name === "Declined"',
+  class: "error instanceof Declined",
+  field: "error.status === 402",
+  "nested field": "error.response?.data?.status === 402",
+};
 
 export function printTypeScript(program: Program): string {
-  const scope = { program: program.name, items: [] };
+  const scope = scopeOf(program);
   const lines = functionsOf(program).flatMap(({ name, body }) => [
     `export async function ${name}(ctx: HandlerContext, at: Key) {`,
+    needsFacts(body) ? [`const facts = await factsOf("${name}");`] : [],
     functionBody(body, scope),
     "}",
   ]);
@@ -36,15 +59,18 @@ function statement(one: Statement, scope: Scope): Lines {
     case "sleep":
       return [`await ${task(one, scope)};`];
     case "time-out":
-      return [`seen.push(await ctx.waitFor("${one.name}", { timeout: 3 }));`];
+      return [`seen.push(await ctx.waitFor("${one.name}"${options(one, scope, { timeout: 3 })}));`];
     case "due":
       return [
-        `const ${one.name} = await ctx.step("${one.name}", () => Date.now() + 5);`,
-        `await ctx.sleep(${one.name} - Date.now());`,
+        `const ${one.name} = await ctx.step("${one.name}", () => Date.now() + 5${
+          options(one, scope)
+        });`,
+        `await ctx.sleep(${one.name} - Date.now()${options(one, scope)});`,
       ];
     case "loop": {
       const item = `${one.name}Item`;
-      const loaded = (value: string) => `await ctx.step("${one.name}", () => ${value})`;
+      const loaded = (value: string) =>
+        `await ctx.step("${one.name}", () => ${value}${options(one, scope)})`;
       const items = one.over === "list"
         ? loaded(`[${one.items.join(", ")}]`)
         : `Object.keys(${
@@ -52,26 +78,54 @@ function statement(one: Statement, scope: Scope): Lines {
         })`;
       return [`for (const ${item} of ${items}) {`, block(one.body, inLoop(scope, item)), "}"];
     }
-    case "resume": {
-      const { name, rounds, body } = one;
-      return [
-        `for (let ${name} = Number(ctx.lastCheckpoint ?? 0); ${name} < ${rounds}; ${name}++) {`,
-        ["const seen: unknown[] = [];", ...block(body, inLoop(scope, name))],
-        "}",
-      ];
+    case "unordered": {
+      const items = `shuffled(${quoted(one.items)})`;
+      const all = one.over === "set"
+        ? `new Set(${items})`
+        : `new Map(${items}.map((key) => [key, 1])).keys()`;
+      return [`for (const ${one.name} of ${all}) {`, round(one, scope), "}"];
     }
-    case "checkpoint":
-      return [`await ctx.checkpoint(${one.loop}${one.isNext ? " + 1" : ""});`];
+    case "resume":
+      return [
+        "const first = ctx.lastCheckpoint;",
+        ...block(one.first, scope),
+        ...rounds(one, "first", scope),
+      ];
+    case "walk":
+      return [
+        `await ctx.step("${one.name}", async () => {`,
+        rounds(one, one.by === "cursor" ? "ctx.currentStep().cursor" : "ctx.lastCheckpoint", scope),
+        `}${options(one, scope, { retry: retry(one.attempts) })});`,
+      ];
+    case "checkpoint": {
+      const method = one.by === "cursor" ? "currentStep().saveCursor" : "checkpoint";
+      const save = `ctx.${method}(${one.loop}${one.isNext ? " + 1" : ""})`;
+      if (one.by !== "step") return [`await ${save};`];
+      return [`await ctx.step("save", () => ${save}${options(one, scope)});`];
+    }
+    case "every":
+      return [`if (${one.loop} % ${one.every} === 0) {`, block(one.body, scope), "}"];
+    case "postpone":
+      return [`if (isBusy(facts, ${placeOf(one.name, scope)})) ctx.postpone("1s");`];
+    case "decide":
+      return either(IS_DECLINED[one.by], one, scope);
+    case "edit": {
+      const patched = one.isPatched ? `, () => ctx.patched("${one.name}")` : "";
+      return either(`takesNewWay(facts, "${scope.program}"${patched})`, one, scope);
+    }
     case "each": {
       const { name, size, concurrency } = one;
       const child = `"${scope.program}_${name}"`;
       const items = one.source === "list"
         ? `jobs(${child}, ${size}, ${keyOf(scope)})`
         : `cursor(${child}, ${placeOf(name, scope)})`;
+      const [rest, key] = [options(one, scope, { concurrency }), options(one, scope)];
       return [
-        `const ${name} = await ctx.callEach("run", ${items}, { concurrency: ${concurrency} });`,
+        `const ${name} = await ctx.callEach("${scope.handler}", ${items}${rest});`,
         `seen.push(${name}.total, ${name}.failed);`,
-        `seen.push(await ctx.step("${name}", () => close(${name}, ${placeOf(name, scope)})));`,
+        `seen.push(await ctx.step("${name}", () => close(${name}, ${
+          placeOf(name, scope)
+        })${key}));`,
       ];
     }
     case "all":
@@ -133,36 +187,62 @@ function statement(one: Statement, scope: Scope): Lines {
   }
 }
 
+function rounds(loop: Statement & { op: "resume" | "walk" }, first: string, scope: Scope): Lines {
+  const { name } = loop;
+  const head = `for (let ${name} = ${first} ?? 0; ${name} < ${loop.rounds}; ${name}++) {`;
+  return [head, round(loop, scope), "}"];
+}
+
+function round({ name, body }: { name: string; body: Block }, scope: Scope): Lines {
+  return ["const seen: unknown[] = [];", ...block(body, inLoop(scope, name))];
+}
+
+function either(test: string, { yes, no }: { yes: Block; no: Block }, scope: Scope): Lines {
+  return [`if (${test}) {`, block(yes, scope), "} else {", block(no, scope), "}"];
+}
+
+/** The last argument of a step or wait, with its comma. */
+function options(one: Keyed, scope: Scope, others: Options = {}): string {
+  const list = listOf({ ...others, key: keyOptionOf(one, scope) }, ": ");
+  return list && `, { ${list} }`;
+}
+
+function retry(attempts: number | undefined): Options[string] {
+  return attempts && `{ attempts: ${attempts}, base: "2ms" }`;
+}
+
 function task(one: Task, scope: Scope): string {
   switch (one.op) {
     case "step":
       return step(one, scope);
     case "sleep":
-      return `ctx.sleep(${one.ms}${one.name ? `, { name: "${one.name}" }` : ""})`;
+      return `ctx.sleep(${one.ms}${options(one, scope, { name: one.name && `"${one.name}"` })})`;
     case "signal":
-      return `ctx.waitFor("${one.name}"${one.hasTimeout ? ', { timeout: "1h" }' : ""})`;
+      return `ctx.waitFor("${one.name}"${
+        options(one, scope, { timeout: one.hasTimeout && '"1h"' })
+      })`;
     case "call": {
       const tags = one.tags.length > 0 ? `, tags: new Set([${quoted(one.tags)}])` : "";
       const payload = `{ run: "${scope.program}_${one.name}", at: [${keyOf(scope)}]${tags} }`;
-      return `ctx.call("run", ${payload}${one.isNamed ? `, { name: "${one.name}" }` : ""})`;
+      const others = { name: one.isNamed && `"${one.name}"`, undo: one.hasUndo && '"undo"' };
+      return `ctx.call("${scope.handler}", ${payload}${options(one, scope, others)})`;
     }
   }
 }
 
-function step({ name, isNamedByItem, attempts, hasUndo }: Step, scope: Scope): string {
+function step(one: Step, scope: Scope): string {
+  const { name, isNamedByItem, attempts, hasUndo } = one;
+  const action = `act(${placeOf(name, scope)}${one.takesLast ? ", seen.at(-1)" : ""})`;
+  if (one.isBare) return action;
   const title = isNamedByItem && scope.items.length > 0
     ? `\`${name} ${scope.items.map((item) => `\${${item}}`).join(" ")}\``
     : `"${name}"`;
-  const options = [
-    ...attempts ? [`retry: { attempts: ${attempts}, base: "2ms" }`] : [],
-    ...hasUndo ? ['undo: "undo"'] : [],
-  ];
-  const rest = options.length > 0 ? `, { ${options.join(", ")} }` : "";
-  return `ctx.step(${title}, () => act(${placeOf(name, scope)})${rest})`;
+  const rest = options(one, scope, { retry: retry(attempts), undo: hasUndo && '"undo"' });
+  return `ctx.step(${title}, () => ${action}${rest})`;
 }
 
 function loser(one: Loser, scope: Scope): string {
-  if (one.op === "hour") return `ctx.sleep("1h", { name: "${one.name}" })`;
+  if (one.op === "hour") return `ctx.sleep("1h"${options(one, scope, { name: `"${one.name}"` })})`;
   if (one.op === "signal") return task(one, scope);
   const parts = one.of.map((part) => loser(part, scope)).join(", ");
   return one.op === "function" ? wrapped(parts) : `Promise.${one.op}([${parts}])`;

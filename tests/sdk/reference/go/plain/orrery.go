@@ -20,15 +20,31 @@ type (
 		Attempts int
 		Base     time.Duration
 	}
-	WaitOptions     struct{ Timeout time.Duration }
-	CallOptions     struct{ Name string }
-	CallEachOptions struct{ Concurrency int }
-	ChildError      struct{ Message string }
+	WaitOptions struct {
+		Timeout time.Duration
+		Key     any
+	}
+	SleepOptions struct {
+		Name string
+		For  time.Duration
+		Key  any
+	}
+	CallOptions struct {
+		Name      string
+		Key, Undo any
+	}
+	CallEachOptions struct {
+		Concurrency int
+		Key         any
+	}
+	ChildError struct{ Message string }
 )
 
 func (e *ChildError) Error() string { return e.Message }
 
 func Permanent(err error) error { return err }
+
+func ErrorName(err error) string { return reflect.TypeOf(err).Name() }
 
 type world struct {
 	program  string
@@ -36,10 +52,16 @@ type world struct {
 	undoable *undoable
 }
 
-// undoable has the results of a job's steps that have an undo.
+// undoable has the results of a job's steps and calls that have an undo.
 type undoable struct {
 	sync.Mutex
 	results []any
+}
+
+func (u *undoable) add(result any) {
+	u.Lock()
+	defer u.Unlock()
+	u.results = append(u.results, result)
 }
 
 type worldKey struct{}
@@ -58,14 +80,13 @@ type Undo[T any] struct{}
 type StepOptions[T any] struct {
 	Retry *Retry
 	Undo  *Undo[T]
+	Key   any
 }
 
 func StepWith[T any](ctx context.Context, name string, run func(context.Context) (T, error), options *StepOptions[T]) (T, error) {
 	result, err := Step(ctx, name, run)
-	if u := ctx.Value(worldKey{}).(world).undoable; err == nil && options.Undo != nil {
-		u.Lock()
-		defer u.Unlock()
-		u.results = append(u.results, result)
+	if err == nil && options.Undo != nil {
+		ctx.Value(worldKey{}).(world).undoable.add(result)
 	}
 	return result, err
 }
@@ -79,6 +100,24 @@ func ContinueAsNew(payload any) error { return continued{payload} }
 func Checkpoint(context.Context, any) error { return nil }
 
 func LastCheckpoint[T any](context.Context) (value T, ok bool, err error) { return }
+
+func Postpone(time.Duration) error { return nil }
+
+func Patched(context.Context, string) (bool, error) { return true, nil }
+
+type StepHandle struct{}
+
+func CurrentStep(context.Context) (StepHandle, error) { return StepHandle{}, nil }
+
+func (StepHandle) Cursor(any) error { return nil }
+
+func (StepHandle) SaveCursor(any) error { return nil }
+
+func SleepWith(ctx context.Context, o SleepOptions) error { return Sleep(ctx, o.Name, o.For) }
+
+func StartSleepWith(ctx context.Context, o SleepOptions) *Future[struct{}] {
+	return StartSleep(ctx, o.Name, o.For)
+}
 
 func Sleep(ctx context.Context, _ string, d time.Duration) error {
 	time.Sleep(d)
@@ -103,7 +142,7 @@ func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOption
 		if body != nil {
 			return body.(T), err
 		}
-		if options == nil {
+		if options == nil || options.Timeout == 0 {
 			select {}
 		}
 		time.Sleep(options.Timeout)
@@ -112,8 +151,9 @@ func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOption
 }
 
 type JobType[P, R any] struct {
-	Name  string
-	Retry *Retry
+	Name   string
+	Retry  *Retry
+	Strict bool
 }
 
 var handlers = map[string]any{}
@@ -123,12 +163,15 @@ func (t JobType[P, R]) Handle(run func(context.Context, P) (R, error)) { handler
 func (t JobType[P, R]) Undo(any) *Undo[P] { return &Undo[P]{} }
 
 // Call runs a job to its end.
-func (t JobType[P, R]) Call(ctx context.Context, payload P, _ *CallOptions) (R, error) {
+func (t JobType[P, R]) Call(ctx context.Context, payload P, options *CallOptions) (R, error) {
 	w := ctx.Value(worldKey{}).(world)
 	ctx = Plain(w.program, w.ask)
 	payload, _ = asJSON(payload, nil)
 	result, err := asJSON(handlers[t.Name].(func(context.Context, P) (R, error))(ctx, payload))
 	if err == nil {
+		if options != nil && options.Undo != nil {
+			w.undoable.add(any(result).([]any)[0])
+		}
 		return result, nil
 	}
 	if next, ok := err.(continued); ok {

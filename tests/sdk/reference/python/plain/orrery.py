@@ -57,14 +57,24 @@ class _Base:
     run: Callable[[Any, Any], Any]
     ask: Callable[..., futures.Future[Any]]
     last_checkpoint = None
+    cursor = None
     _undoable: list[object] = field(default_factory=list)
 
     def continue_as_new(self, payload: object) -> object:
         return _Continued(payload)
 
+    def current_step(self) -> object:
+        return self
+
+    def postpone(self, when: Duration) -> None:
+        pass
+
+    def patched(self, name: str) -> bool:
+        return True
+
     def _result_of(self, value: object, options: dict[str, object]) -> Any:
         if "undo" in options:
-            self._undoable.append(value)
+            self._undoable.append(value[0] if isinstance(value, list) else value)
         return _as_json(value)
 
     def _undo(self) -> None:
@@ -86,14 +96,16 @@ class Context(_Base):
     def checkpoint(self, value: object) -> None:
         pass
 
-    def sleep(self, when: timedelta, name: str = "") -> None:
+    save_cursor = checkpoint
+
+    def sleep(self, when: timedelta, **options: Any) -> None:
         time.sleep(max(0, when.total_seconds()))
         self._slept(when).result()
 
-    def wait_for(self, signal: str, timeout: Duration = "for ever") -> Any:
+    def wait_for(self, signal: str, timeout: Duration = "for ever", key: str = "") -> Any:
         return self.start_wait_for(signal, timeout).result()
 
-    def call(self, handler: str, payload: object, name: str = "") -> Any:
+    def call(self, handler: str, payload: object, **options: Any) -> Any:
         ctx = Context(self.program, self.run, self.ask)
         try:
             result = self.run(ctx, _as_json(payload))
@@ -101,11 +113,11 @@ class Context(_Base):
             ctx._undo()
             raise
         if not isinstance(result, _Continued):
-            return _as_json(result)
+            return self._result_of(result, options)
         self.ask("continued", place=self.program)
         return self.call(handler, result.payload)
 
-    def call_each(self, handler: str, items: Iterable[object], concurrency: int) -> FanOut:
+    def call_each(self, handler: str, items: Iterable[object], **options: Any) -> FanOut:
         batch = FanOut()
         for item in items:
             try:
@@ -114,10 +126,12 @@ class Context(_Base):
                 batch.append(Child("failed"))
         return batch
 
-    def start_sleep(self, when: Duration, name: str = "") -> futures.Future[Any]:
+    def start_sleep(self, when: Duration, **options: Any) -> futures.Future[Any]:
         return futures.Future() if isinstance(when, str) else _THREADS.submit(self.sleep, when)
 
-    def start_wait_for(self, signal: str, timeout: Duration = "for ever") -> futures.Future[Any]:
+    def start_wait_for(
+        self, signal: str, timeout: Duration = "for ever", key: str = ""
+    ) -> futures.Future[Any]:
         future: futures.Future[Any] = futures.Future()
         if (body := self._take(signal).result()) is not None:
             future.set_result(body)
@@ -125,8 +139,8 @@ class Context(_Base):
             future.set_exception(SignalTimeoutError())
         return future
 
-    def start_call(self, handler: str, payload: object, name: str = "") -> futures.Future[Any]:
-        return _THREADS.submit(self.call, handler, payload)
+    def start_call(self, handler: str, payload: object, **options: Any) -> futures.Future[Any]:
+        return _THREADS.submit(self.call, handler, payload, **options)
 
     def first(self, *pending: futures.Future[Any]) -> futures.Future[Any]:
         return futures.wait(pending, return_when=futures.FIRST_COMPLETED).done.pop()
@@ -140,21 +154,23 @@ class AsyncContext(_Base):
     async def checkpoint(self, value: object) -> None:
         pass
 
-    async def sleep(self, when: Duration, name: str = "") -> None:
+    save_cursor = checkpoint
+
+    async def sleep(self, when: Duration, **options: Any) -> None:
         if isinstance(when, str):
             await asyncio.Future()
         else:
             await asyncio.sleep(when.total_seconds())
             await asyncio.wrap_future(self._slept(when))
 
-    async def wait_for(self, signal: str, timeout: Duration = "for ever") -> Any:
+    async def wait_for(self, signal: str, timeout: Duration = "for ever", key: str = "") -> Any:
         if (body := await asyncio.wrap_future(self._take(signal))) is not None:
             return body
         if isinstance(timeout, str):
             await asyncio.Future()
         raise SignalTimeoutError
 
-    async def call(self, handler: str, payload: object, name: str = "") -> Any:
+    async def call(self, handler: str, payload: object, **options: Any) -> Any:
         ctx = AsyncContext(self.program, self.run, self.ask)
         try:
             result = await self.run(ctx, _as_json(payload))
@@ -162,12 +178,12 @@ class AsyncContext(_Base):
             ctx._undo()
             raise
         if not isinstance(result, _Continued):
-            return _as_json(result)
+            return self._result_of(result, options)
         self.ask("continued", place=self.program)
         return await self.call(handler, result.payload)
 
     async def call_each(
-        self, handler: str, items: Iterable[object] | AsyncIterable[object], concurrency: int
+        self, handler: str, items: Iterable[object] | AsyncIterable[object], **options: Any
     ) -> FanOut:
         batch = FanOut()
         for item in [one async for one in items] if isinstance(items, AsyncIterable) else items:
