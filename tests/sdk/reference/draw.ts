@@ -77,7 +77,7 @@ export class Drawer {
     if (!hasRevision2 || random.chance(0.9) || has(body, "edit")) return body;
     // The first run leaves signals unread, for which it may have waited in vain, and the second takes them.
     const signals = this.#sameSignals();
-    const lost = random.chance(0.5) ? [this.#raceOf(this.sleep(place), signals.slice(0, 1))] : [];
+    const lost = random.chance(0.5) ? [this.raceOf(this.sleep(place), signals.slice(0, 1))] : [];
     const last = [...lost, ...this.#causing(place, signals)];
     return [{ op: "if-continued", body: signals }, ...body, { op: "continue", body: last }];
   }
@@ -265,7 +265,7 @@ export class Drawer {
     const signal = place.maySignal && this.random.chance(0.2) ? this.signal() : undefined;
     return [
       ...signal ? this.#causing(place, [signal]) : [],
-      this.#raceOf(signal ?? this.#racer(place), losers),
+      this.raceOf(signal ?? this.#racer(place), losers),
       ...lost.length > 0 ? this.answered(place, lost) : [],
     ];
   }
@@ -275,7 +275,7 @@ export class Drawer {
     return losers.flatMap(waitsOf).filter((wait) => wait.op === "signal");
   }
 
-  #raceOf(winner: Task, losers: readonly Loser[]): Statement {
+  protected raceOf(winner: Task, losers: readonly Loser[]): Statement {
     const isWrapped = this.random.chance(0.25);
     return { op: "race", name: this.name("race"), winner, isWrapped, losers };
   }

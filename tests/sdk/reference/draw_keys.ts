@@ -50,7 +50,8 @@ export class KeyDrawer {
       return random.chance(this.#spareChance) ? { key: { word } } : {};
     }
     if (!this.mayErr || this.flaw !== undefined || random.chance(0.6)) return { key: { word } };
-    const isConstant = random.chance(0.3);
+    // Elsewhere an attempt may use such a key only once, and nothing shows that it means other work.
+    const isConstant = need === "repeated steps" && random.chance(0.3);
     this.flaw = isConstant ? "one key for all rounds" : "a missing key";
     return isConstant ? { key: { word, isConstant } } : {};
   }

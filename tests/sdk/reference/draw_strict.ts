@@ -9,11 +9,13 @@ import { KeyDrawer } from "./draw_keys.ts";
 import {
   type Block,
   type Call,
+  has,
   type Loser,
   type Program,
   type Signal,
   type Statement,
   type Step,
+  type Task,
   TRAITS,
 } from "./program.ts";
 
@@ -63,6 +65,9 @@ class StrictDrawer extends Drawer {
       const deployAt = insert(this.#deploy(place));
       const at = random.int(0, parts.length);
       const isPatched = at > deployAt ? random.chance(0.7) : !this.#errs("an edit without patched");
+      if (isPatched && has(parts.slice(0, at).flat(), "resume")) {
+        this.flaw ??= "patched after a checkpoint";
+      }
       parts.splice(at, 0, [this.#edit(place, isPatched)]);
     }
     return parts.flat();
@@ -85,6 +90,12 @@ class StrictDrawer extends Drawer {
   /** A wait that isn't given directly to the race goes on, and would take its signal. */
   protected override givenUp(losers: readonly Loser[]): Signal[] {
     return losers.filter((loser) => loser.op === "signal");
+  }
+
+  /** A wait loses only to a winner that is given directly, too. */
+  protected override raceOf(winner: Task, losers: readonly Loser[]): Statement {
+    if (this.givenUp(losers).length === 0) return super.raceOf(winner, losers);
+    return { op: "race", name: this.name("race"), winner, isWrapped: false, losers };
   }
 
   #errs(flaw: string): boolean {

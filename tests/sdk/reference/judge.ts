@@ -74,7 +74,7 @@ const CLOCK_SLACK_MS = 2;
 
 export function judge(all: Runs): Verdict {
   const events = all.real.events.filter((event) => !isVoid(event, all.real));
-  const runs = { ...all, real: { ...all.real, events } };
+  const runs = { ...all, real: { ...all.real, events }, reference: referenceOf(all) };
   const limit = limitOf(runs);
   if (limit !== undefined) return { differences: [], limit };
   const { program, real } = runs;
@@ -96,10 +96,21 @@ export function judge(all: Runs): Verdict {
   };
 }
 
-/** The message with which the job or a child was first held, even if it went on later. */
-export function mismatchOf({ family, real: { ending } }: Runs): string | undefined {
+/** The message with which the job or a child was held, even if it went on later. */
+export function mismatchOf({ family, real: { ending, rolledBackFor } }: Runs): string | undefined {
   if ("heldBy" in ending) return ending.heldBy;
-  return family.flatMap(({ attempts }) => attempts).find(isMismatch)?.error?.message;
+  return rolledBackFor ??
+    family.flatMap(({ attempts }) => attempts).find(isMismatch)?.error?.message;
+}
+
+/** Only the sleeps of a last run are known, and a job that was cut short may have had fewer runs. */
+function referenceOf({ program, real, reference }: Runs): Runs["reference"] {
+  if (!isCutShort(real) || !has(program.body, "continue")) return reference;
+  return { ...reference, events: reference.events.filter((one) => !isSleep(one)) };
+}
+
+function isCutShort({ ending }: Outcome): boolean {
+  return "heldBy" in ending || "isCancelled" in ending;
 }
 
 function limitOf(runs: Runs): string | undefined {
@@ -111,12 +122,12 @@ function limitOf(runs: Runs): string | undefined {
 }
 
 function holds(runs: Runs): string[] {
-  const { program, real: { ending, ways } } = runs;
+  const { program, real: { ending, rolledBackFor } } = runs;
   const message = mismatchOf(runs);
   if (message !== undefined && program.flaw === undefined) {
     return [`held without a flaw: ${message}`];
   }
-  const isRolledBack = ways.some(({ isEdited }) => isEdited) && !ways.at(-1)!.isEdited;
+  const isRolledBack = rolledBackFor !== undefined;
   return isRolledBack && "heldBy" in ending ? [`held after a rollback: ${message}`] : [];
 }
 
@@ -171,8 +182,8 @@ function skippedBy(runs: Runs): Event[] {
 
 /** The events of the reference that the job must have had. If it was cut short: those before one of its actions. */
 function dueOf(runs: Runs): readonly Event[] {
-  const { real: { ending, events }, reference } = runs;
-  if (!("heldBy" in ending || "isCancelled" in ending)) return reference.events;
+  const { real: { events }, reference } = runs;
+  if (!isCutShort(runs.real)) return reference.events;
   const done = byId(events.filter((one) => !isSleep(one) && !isUndo(one) && !isCleanUp(one, runs)));
   return reference.events.filter((event, at) =>
     reference.events.slice(at + 1).some((later) => done.has(later.id) && isOrdered(event, later))

@@ -44,6 +44,8 @@ export interface Outcome {
   readonly ways: RealWorld["ways"];
   /** The job each time that it had failed. */
   readonly failures: readonly Job[];
+  /** The error with which it was held until a rollback. */
+  readonly rolledBackFor: string | undefined;
   /** Why the last retry by hand was refused. */
   readonly refusal: string | undefined;
   readonly log: string;
@@ -70,6 +72,7 @@ export class RealRun {
   readonly #options: RealRunOptions;
   /** The tries after which it was retried by hand. */
   readonly #retried = new Set<Event>();
+  #rolledBackFor: string | undefined;
 
   constructor(program: Program, places: ReadonlyMap<string, Place>, options: RealRunOptions) {
     this.#options = options;
@@ -113,6 +116,7 @@ export class RealRun {
       winners: world.winners,
       ways: world.ways,
       failures,
+      rolledBackFor: this.#rolledBackFor,
       refusal,
       log: logs.body.lines.map(({ text }) => text).join("\n"),
     };
@@ -126,6 +130,7 @@ export class RealRun {
     const mustRollBack = this.world.ways[0]?.isEdited === false && this.world.ways.at(-1)!.isNew;
     if (!isHeld(job) || !mustRollBack) return job;
     this.world.code = "rolled back";
+    this.#rolledBackFor = job.error!.message;
     await eventually(async () => {
       if (!this.world.ways.at(-1)!.isEdited) return true;
       const now = await this.#options.client.job(this.#id);
