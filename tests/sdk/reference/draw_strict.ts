@@ -17,6 +17,7 @@ import {
   type Step,
   type Task,
   TRAITS,
+  withParts,
 } from "./program.ts";
 
 const PEOPLE = ["ann", "bob", "cyd", "dee"];
@@ -70,7 +71,9 @@ class StrictDrawer extends Drawer {
       }
       parts.splice(at, 0, [this.#edit(place, isPatched)]);
     }
-    return parts.flat();
+    const body = parts.flat();
+    // A job that still awaits a wait is suspended in the middle of work outside of steps.
+    return has(body, "race", "all", "late") ? inSteps(body) : body;
   }
 
   protected override statements(place: Place): Block {
@@ -245,4 +248,11 @@ class StrictDrawer extends Drawer {
   #taker(place: Place): Step {
     return { ...this.#plain(place), takesLast: true };
   }
+}
+
+function inSteps(block: Block): Block {
+  return block.map((one) => {
+    if (one.op === "step") return { ...one, isBare: false };
+    return one.op === "walk" ? one : withParts(one, inSteps);
+  });
 }

@@ -64,7 +64,7 @@ const LIMITS: Readonly<Record<string, (loop: Statement & { op: "resume" }) => bo
     body.every((one) => one.op === "checkpoint" || one.op === "step" && !one.isNamedByItem),
 };
 /** The answer to a retry by hand that would pass over work which came after an undone step. */
-const RETRY_REFUSAL = /a retry would build on an undone step/;
+const RETRY_REFUSAL = /a retry would build on an undone step|may belong to a step that was undone/;
 /** What the job's log says if a retry by hand leaves a child failed. */
 const KEPT_CHILD = /is not retried, because the handler has dealt with its error/;
 /** What the job's log says if a retry goes on after code that has handled the error. */
@@ -261,8 +261,8 @@ function hasUndo({ id, place: { statement, child } }: Event, { program, family }
   return family.some(({ result }) => isDeepStrictEqual(result, [`${program.name}.${id}`]));
 }
 
-function patches({ real: { ways: [first] } }: Runs): string[] {
-  return first?.isEdited && !first.isNew
+function patches({ real: { ways: [first], ending } }: Runs): string[] {
+  return first?.isEdited && !first.isNew && !("heldBy" in ending)
     ? ["not patched: the old code never came to the edit"]
     : [];
 }

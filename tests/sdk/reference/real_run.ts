@@ -237,7 +237,7 @@ export function isMismatch({ error }: Pick<JobView, "error">): boolean {
 }
 
 function isHeld(job: JobView): boolean {
-  return ["scheduled", "retrying", "failed"].includes(job.state) && isMismatch(job);
+  return job.state === "retrying" && isMismatch(job);
 }
 
 function endingOf(job: Job): Outcome["ending"] {
