@@ -105,7 +105,7 @@ export function mismatchOf({ family, real: { ending, rolledBackFor } }: Runs): s
 
 /** Only the sleeps of a last run are known, and a job that was cut short may have had fewer runs. */
 function referenceOf({ program, real, reference }: Runs): Runs["reference"] {
-  if (!isCutShort(real) || !has(program.body, "continue")) return reference;
+  if (!isCutShort(real) || real.hasContinued || !has(program.body, "continue")) return reference;
   return { ...reference, events: reference.events.filter((one) => !isSleep(one)) };
 }
 
@@ -250,7 +250,7 @@ function undos(runs: Runs): string[] {
     if (!("error" in ending || "isCancelled" in ending)) {
       return isUndone ? [`undone without a failure: ${id}`] : [];
     }
-    const isOfLastRun = isOfSecondRun(event) || !events.some(isOfSecondRun);
+    const isOfLastRun = isOfSecondRun(event) || !runs.real.hasContinued;
     return isUndone || !isOfLastRun || mayBeLost(event, runs) ? [] : [`not undone: ${id}`];
   });
 }

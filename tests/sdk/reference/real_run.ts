@@ -13,7 +13,7 @@ import {
 } from "../../support/client.ts";
 import { eventually, pause } from "../../support/eventually.ts";
 import { mayKeepChildError, type Place } from "./places.ts";
-import { CHILD_ATTEMPTS, handlerOf, type Program } from "./program.ts";
+import { CHILD_ATTEMPTS, handlerOf, type Program, statementsOf } from "./program.ts";
 import type { Payload } from "./questions.ts";
 import { blamedBy, type Ending, type Event, faultOf, RealWorld, type SentSignal } from "./world.ts";
 
@@ -29,6 +29,7 @@ interface WaitView {
 export interface Job extends JobView {
   readonly error: (JobView["error"] & { readonly details?: { readonly childId?: string } }) | null;
   readonly waitingFor: readonly WaitView[];
+  readonly run?: number;
 }
 
 /** What became of a job that has ended, or that nothing will wake. */
@@ -48,6 +49,7 @@ export interface Outcome {
   readonly rolledBackFor: string | undefined;
   /** Why the last retry by hand was refused. */
   readonly refusal: string | undefined;
+  readonly hasContinued: boolean;
   readonly log: string;
 }
 
@@ -118,6 +120,7 @@ export class RealRun {
       failures,
       rolledBackFor: this.#rolledBackFor,
       refusal,
+      hasContinued: job.run === 2,
       log: logs.body.lines.map(({ text }) => text).join("\n"),
     };
     // It would be tried again and again.
@@ -200,9 +203,23 @@ export class RealRun {
 
   async #undosEnded(): Promise<void> {
     await eventually(async () => {
-      const undos = (await this.#timeline()).filter(({ kind }) => kind === "undo");
+      const entries = await this.#timeline();
+      for (const entry of entries) if (await this.#mayGetUndo(entry)) return undefined;
+      const undos = entries.filter(({ kind }) => kind === "undo");
       return undos.every(({ state }) => FINAL_STATES.has(state!)) || undefined;
     }, { what: `the undos of job ${this.#id}`, everyMs: 250 });
+  }
+
+  /** A child may complete after its parent has ended. */
+  async #mayGetUndo({ kind, state, childId }: WaitView): Promise<boolean> {
+    const hasUndos = statementsOf(this.#program.body).some((one) =>
+      one.op === "call" && one.hasUndo
+    );
+    if (!hasUndos || kind !== "call" || state === "completed" || childId === null) return false;
+    const { status, body } = await this.#options.client.get<Job>(
+      `/job/${encodeURIComponent(childId)}`,
+    );
+    return status === 200 && body.state !== "failed" && body.state !== "cancelled";
   }
 
   async #timeline(): Promise<readonly WaitView[]> {
