@@ -3,14 +3,21 @@
  * @module
  */
 import type { Random } from "../../../sim/world/random.ts";
-import { type Block, type Keyed, type Loser, type Statement, withParts } from "./program.ts";
+import {
+  type Block,
+  type Flaw,
+  type Keyed,
+  type Loser,
+  type Statement,
+  withParts,
+} from "./program.ts";
 
 /** Which uses need a key at a place. */
 type Need = "none" | "repeated steps" | "all";
 
 export class KeyDrawer {
   /** The mistake that it has made. */
-  flaw: string | undefined;
+  flaw: Flaw | undefined;
   readonly #spareChance: number;
   #words = 0;
 
@@ -31,7 +38,11 @@ export class KeyDrawer {
     if ("child" in keyed) {
       return { ...keyed, child: new KeyDrawer(this.random, false).block(keyed.child) };
     }
+    const flawBefore = this.flaw;
     const whole = withParts(keyed, (part) => this.block(part, needInside(one, need)));
+    if (one.op === "unordered" && this.flaw !== flawBefore) {
+      this.flaw = "a missing key in a loop whose order changes";
+    }
     if (whole.op !== "race") return whole;
     return { ...whole, losers: whole.losers.map((loser) => this.#loser(loser, need)) };
   }

@@ -6,9 +6,11 @@
 import { Random } from "../../../sim/world/random.ts";
 import { type Abilities, Drawer, type Place } from "./draw.ts";
 import { KeyDrawer } from "./draw_keys.ts";
+import { mayGoUnnoticed } from "./flaws.ts";
 import {
   type Block,
   type Call,
+  type Flaw,
   has,
   type Loser,
   type Program,
@@ -22,10 +24,22 @@ import {
 
 const PEOPLE = ["ann", "bob", "cyd", "dee"];
 
+interface StrictOptions extends Abilities {
+  /** Also draws the flaws that may go unnoticed. */
+  readonly hasUnnoticeable: boolean;
+}
+
 /** The same seed and number always give the same program. */
-export function drawStrictProgram(seed: number, number: number, abilities: Abilities): Program {
+export function drawStrictProgram(seed: number, number: number, options: StrictOptions): Program {
   const name = `s${number}`;
   const random = new Random(seed).fork(name);
+  while (true) {
+    const program = drawNext(name, random, options);
+    if (options.hasUnnoticeable || !mayGoUnnoticed(program)) return program;
+  }
+}
+
+function drawNext(name: string, random: Random, abilities: Abilities): Program {
   const mayErr = random.chance(0.35);
   const drawer = new StrictDrawer(random, abilities, mayErr);
   const drawn = drawer.program();
@@ -36,7 +50,7 @@ export function drawStrictProgram(seed: number, number: number, abilities: Abili
 
 class StrictDrawer extends Drawer {
   /** The mistake that it has made. */
-  flaw: string | undefined;
+  flaw: Flaw | undefined;
 
   constructor(random: Random, abilities: Abilities, private readonly mayErr: boolean) {
     super(random, abilities);
@@ -101,7 +115,7 @@ class StrictDrawer extends Drawer {
     return { op: "race", name: this.name("race"), winner, isWrapped: false, losers };
   }
 
-  #errs(flaw: string): boolean {
+  #errs(flaw: Flaw): boolean {
     if (!this.mayErr || this.flaw !== undefined) return false;
     this.flaw = flaw;
     return true;

@@ -261,10 +261,11 @@ function hasUndo({ id, place: { statement, child } }: Event, { program, family }
   return family.some(({ result }) => isDeepStrictEqual(result, [`${program.name}.${id}`]));
 }
 
-function patches({ real: { ways: [first], ending } }: Runs): string[] {
-  return first?.isEdited && !first.isNew && !("heldBy" in ending)
-    ? ["not patched: the old code never came to the edit"]
-    : [];
+/** The answer of `patched` doesn't count if that call has held the job. */
+function patches({ real }: Runs): string[] {
+  const [first] = real.ways;
+  const isWrong = first?.isEdited && !first.isNew && !isCutShort(real);
+  return isWrong ? ["not patched: the old code never came to the edit"] : [];
 }
 
 function replays({ real }: Runs): string[] {

@@ -3,6 +3,7 @@
  *
  *     deno task reference [--seed 1] [--programs 2000] [--language node,python,python-async,go] [--release 0.3.0]
  *     deno task reference --strict                                   draws programs for strict handlers
+ *     deno task reference --strict --unnoticeable                    also with mistakes that may go unnoticed
  *     deno task reference --seed 7 --language go --show p12,p40      prints these programs with their traces
  *
  * Without `--show`, it prints the smallest program of each kind of difference.
@@ -25,6 +26,7 @@ function parseArguments(args: string[]) {
       language: { type: "string", default: Object.keys(DIALECTS).join() },
       release: { type: "string" },
       strict: { type: "boolean" },
+      unnoticeable: { type: "boolean" },
       show: { type: "string" },
     },
   });
@@ -36,7 +38,8 @@ function parseArguments(args: string[]) {
     if (known.includes(text)) return text;
     throw new TypeError(`--${flag} must be one of ${known.join(", ")}, but is "${text}"`);
   };
-  const { language, release, show, strict } = values;
+  const { language, release, show, strict, unnoticeable } = values;
+  if (unnoticeable && !strict) throw new TypeError("--unnoticeable needs --strict");
   if (strict && release !== undefined) {
     throw new TypeError(
       `release ${release} has no strict handlers: leave out --strict or --release`,
@@ -46,6 +49,7 @@ function parseArguments(args: string[]) {
     seed: count("seed"),
     programs: strict ? 0 : count("programs"),
     strictPrograms: strict ? count("programs") : 0,
+    hasUnnoticeable: unnoticeable,
     languages: language.split(",").map((name) => oneOf("language", name, Object.keys(DIALECTS))),
     release: release === undefined ? undefined : oneOf("release", release, RELEASES) as Release,
     shown: show?.split(","),

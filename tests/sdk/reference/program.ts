@@ -14,8 +14,16 @@ export interface Program {
   /** It runs in a strict handler, and so do its children. */
   readonly isStrict?: boolean;
   /** How it breaks a rule on purpose. Its job may be held. */
-  readonly flaw?: string | undefined;
+  readonly flaw?: Flaw | undefined;
 }
+
+export type Flaw =
+  | "a missing key"
+  | "a missing key in a loop whose order changes"
+  | "one key for all rounds"
+  | "an edit without patched"
+  | "patched after a checkpoint"
+  | `a decision by an error's ${Trait}`;
 
 export type Block = readonly Statement[];
 

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Dialect } from "./dialects.ts";
+import { mayGoUnnoticed } from "./flaws.ts";
 import { type Judged, mismatchOf } from "./judge.ts";
 import { statementsOf } from "./program.ts";
 import type { Event } from "./world.ts";
@@ -73,7 +74,8 @@ function traceOf(events: readonly Event[]): string {
   return texts.join(", ") + (events.length > EVENTS_SHOWN ? ", …" : "");
 }
 
-function kindOf({ differences: [first] }: Judged): string | undefined {
+function kindOf({ differences: [first], program }: Judged): string | undefined {
+  if (first !== undefined && mayGoUnnoticed(program)) return `unnoticed: ${program.flaw}`;
   return first?.split(":")[0];
 }
 

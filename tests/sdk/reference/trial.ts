@@ -26,6 +26,8 @@ export interface TrialOptions {
   /** How many for a handler that isn't strict, and for one that is. */
   readonly programs: number;
   readonly strictPrograms: number;
+  /** Strict programs also have flaws that may go unnoticed. Some of them will differ. */
+  readonly hasUnnoticeable?: boolean | undefined;
   /** Whose node and library are tried; absent: those of this source. */
   readonly release?: Release | undefined;
 }
@@ -37,12 +39,12 @@ const ACTIONS_PER_WORKER = 150;
 const KILLS_MAX = 3;
 
 export async function runTrial(options: TrialOptions): Promise<Judged[]> {
-  const { dialect, seed, release } = options;
+  const { dialect, seed, release, hasUnnoticeable = false } = options;
   const source = release && await folderOfRelease(release);
   const { isAsync, keptTraits } = dialect;
   const abilities = { isAsync, keptTraits, hasRevision2: release === undefined };
-  const drawn = (length: number, draw: typeof drawProgram) =>
-    Array.from({ length }, (_, at) => draw(seed, at + 1, abilities));
+  const drawn = (length: number, draw: typeof drawStrictProgram) =>
+    Array.from({ length }, (_, at) => draw(seed, at + 1, { ...abilities, hasUnnoticeable }));
   const programs = [
     ...drawn(options.strictPrograms, drawStrictProgram),
     ...drawn(options.programs, drawProgram),
