@@ -215,7 +215,7 @@ export class RealRun {
     const hasUndos = statementsOf(this.#program.body).some((one) =>
       one.op === "call" && one.hasUndo
     );
-    if (!hasUndos || kind !== "call" || state === "completed" || childId === null) return false;
+    if (!hasUndos || kind !== "call" || state !== "abandoned" || childId === null) return false;
     const { status, body } = await this.#options.client.get<Job>(
       `/job/${encodeURIComponent(childId)}`,
     );
