@@ -61,7 +61,11 @@ async function isHeld(scene: Scene, id: string, change?: string): Promise<void> 
 }
 
 async function accepted(scene: Scene, id: string): Promise<Job> {
-  await scene.api("POST", `/job/${id}/retry`, { acceptChange: true });
+  // That is refused while the job's next try runs.
+  const accept = () =>
+    scene.api("POST", `/job/${id}/retry`, { acceptChange: true })
+      .catch((error) => /: 409 /.test(error.message) ? false : Promise.reject(error));
+  await until(accept, () => "the change to be accepted");
   return await scene.ends(id);
 }
 
