@@ -201,8 +201,10 @@ export class Steps {
 
   /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
   judge(thrown: unknown): Verdict | undefined {
+    // Keys may come in another order.
     const isEarly = (name: string) =>
-      this.timeline.isReplaying || this.#ledger.usesOf(name).hasUnusedResults;
+      keyOf(name) === undefined &&
+      (this.timeline.isReplaying || this.#ledger.usesOf(name).hasUnusedResults);
     const verdict = this.#errors?.judge(thrown, isEarly);
     if (verdict === undefined || verdict.rerun.length === 0) return verdict;
     if (!this.#parts.host.hasRevision) return { rerun: [], mayRetry: false, note: undefined };

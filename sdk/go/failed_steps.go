@@ -228,7 +228,7 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 		hasEscaped, stays := slices.Contains(escaped, f), false
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
 		switch {
-		case hasEscaped && f.isCopy && isReplaying:
+		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
 		case a.isStrict && !hasEscaped && slices.ContainsFunc(a.running, f.isFollowedBy):
 			stays = true

@@ -190,3 +190,19 @@ Deno.test("a step whose fallback is running when another branch fails is not run
   await job.result();
   assert.deepEqual(done, ["book failed", "print failed", "print"]);
 });
+
+Deno.test("a retry runs an item again whose error is thrown on before another item's wait", async () => {
+  const { effect } = effects();
+  const orders = [["bob"], ["ann"]];
+  const { job } = await start({
+    main: async (ctx) => {
+      for (const key of orders.shift() ?? ["bob", "ann"]) {
+        await ctx.step("ship", effect(key, Number(key === "bob")), { key })
+          .finally(() => ctx.sleep("1m", { key }));
+      }
+    },
+  }, STRICT);
+  await assert.rejects(job.result(), /bob is down/);
+  await job.retry();
+  await job.result();
+});

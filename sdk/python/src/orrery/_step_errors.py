@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._failure import grouped_errors
+from ._keys import key_of
 from ._steps import Step
 
 
@@ -137,7 +138,9 @@ class StepErrors:
                 or is_direct
             )
             is_handled |= self._is_strict and failure in followed
-            if step.error is not None and is_behind(step):
+            # Keys may come in another order.
+            may_be_early = failure in escaped and key_of(step.name) is not None
+            if step.error is not None and is_behind(step) and not may_be_early:
                 stays = True
             elif failure.is_cancellation:
                 # A replay never ends it, and the error that had it cancelled may not come again.

@@ -52,7 +52,8 @@ def _is_argument(function: Callable[..., Any], key: str, value: object) -> bool:
         parameters = signature_of(function).parameters
     except (TypeError, ValueError):
         return not _looks_like_option(key, value)
-    if (named := parameters.get(key)) is not None and named.kind is not named.POSITIONAL_ONLY:
+    named = parameters.get(key)
+    if named is not None and named.kind in (named.POSITIONAL_OR_KEYWORD, named.KEYWORD_ONLY):
         return True
     takes_any = any(one.kind is one.VAR_KEYWORD for one in parameters.values())
     return takes_any and not _looks_like_option(key, value)
