@@ -44,7 +44,7 @@ export type Work = Pick<Use, "kind" | "name"> | { readonly kind: "waiting" } | {
 /** A stored error that the handler has got again. */
 interface Fork {
   readonly failed: Entry;
-  readonly next: Entry | undefined;
+  readonly next: Entry;
 }
 
 export class ReplayGuard {
@@ -84,7 +84,7 @@ export class ReplayGuard {
     }
     // A loop that followed an error may begin with another item now.
     this.#forks = this.#forks.filter(({ failed, next }) =>
-      failed.key !== undefined || changeOf(next!) !== changeOf(use)
+      failed.key !== undefined || changeOf(next) !== changeOf(use)
     );
     return use.turn > 1 ? repeatedKey(use) : undefined;
   }
@@ -102,7 +102,7 @@ export class ReplayGuard {
     const next = this.#entries.find((entry) =>
       entry.position > position && (key === undefined || entry.key === key)
     );
-    if ((key ?? next) !== undefined) this.#forks.push({ failed, next });
+    if (next !== undefined) this.#forks.push({ failed, next });
   }
 
   /** Undefined: `work` may begin now. Otherwise it waits for the promise, which never settles if the job is held. */
@@ -136,21 +136,15 @@ export class ReplayGuard {
   }
 
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
-    const { isStrict, isReplaying } = this.#parts.timeline;
+    const { isStrict } = this.#parts.timeline;
     const key = "name" in work ? keyOf(work.name) : undefined;
-    this.#forks = this.#forks.filter(({ failed, next }) =>
-      next === undefined ? isReplaying && !this.hasResumed && !failed.isOptional : this.#lacks(next)
-    );
+    this.#forks = this.#forks.filter(({ next }) => this.#lacks(next));
     const blocks = ({ key: own }: Entry) =>
       own === undefined || own === key ||
       key === undefined && work.kind !== "waiting";
-    const fork = this.#forks.find(({ failed, next }) => {
-      const isSameItem = key !== undefined && key === failed.key;
-      if (next === undefined) {
-        return isSameItem && work.kind === "step" && !this.#wasTried(work.name);
-      }
-      return this.hasResumed ? isSameItem : blocks(next);
-    });
+    const fork = this.#forks.find(({ failed, next }) =>
+      this.hasResumed ? key !== undefined && key === failed.key : blocks(next)
+    );
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
     if (!isStrict) return undefined;
     this.#required = (this.#required ?? this.#entries)
@@ -159,10 +153,6 @@ export class ReplayGuard {
       this.#hasItemFailed ? (one.key ?? key) === key : blocks(one)
     );
     return entry && unreached(entry);
-  }
-
-  #wasTried(step: string): boolean {
-    return this.#parts.tries.some(({ name }) => name === step);
   }
 
   #lacks(entry: Entry): boolean {

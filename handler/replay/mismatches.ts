@@ -45,15 +45,14 @@ export function unreached(stored: Use): ReplayMismatchError {
   );
 }
 
-/** `next` followed the error of the step `failed`; undefined: nothing with its key did. */
-export function otherWay(failed: Use, next: Use | undefined): ReplayMismatchError {
-  const way = next === undefined ? "did no more with that key" : `went on to ${titleOf(next)}`;
+/** `next` followed the error of the step `failed`. */
+export function otherWay(failed: Use, next: Use): ReplayMismatchError {
   return new ReplayMismatchError(
-    `${MISFIT} after the error of ${titleOf(failed)}, the handler ${way}, but now it takes ` +
-      "another way. A replay throws a copy of the error: let catch decide by its name, code or " +
+    `${MISFIT} after the error of ${titleOf(failed)}, the handler went on to ${titleOf(next)}, ` +
+      "but now it takes another way. A replay throws a copy of the error: let catch decide by its name, code or " +
       "other plain fields. In a loop whose items change, use keys. If the code has changed, " +
       "roll it back, or accept the change",
-    next ?? failed,
+    next,
   );
 }
 

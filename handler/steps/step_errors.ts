@@ -106,8 +106,12 @@ export class StepErrors {
     const strayed = escaped.find(({ step }) => step.stored === "replayed" && isEarly(step.use[0]));
     if (strayed !== undefined) return { rerun: [], mayRetry: false, note: strayedNote(strayed) };
     const isAnotherSteps = !escaped.every(isBuiltOn);
+    // What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
+    const keepsStored = !escaped.some(({ step }) => step.stored === "replayed");
+    const isFollowed = ({ step, running }: Tracked) =>
+      running > 0 || keepsStored && step.stored === "replayed";
     const rerun = this.#tracked.filter((one) =>
-      hasEscaped(one) || !isBuiltOn(one) && !(this.isStrict && one.running > 0) ||
+      hasEscaped(one) || !isBuiltOn(one) && !(this.isStrict && isFollowed(one)) ||
       !(this.isStrict || one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);

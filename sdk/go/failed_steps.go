@@ -224,13 +224,15 @@ type rerunDecision struct {
 // In a strict handler, all that came after an error counts as built on it, but for other items in goroutines.
 func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunDecision) {
 	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
+	// What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
+	keepsStored := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.isCopy })
 	for _, f := range a.course.failed {
 		hasEscaped, stays := slices.Contains(escaped, f), false
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
 		switch {
 		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
-		case a.isStrict && !hasEscaped && slices.ContainsFunc(a.running, f.isFollowedBy):
+		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || slices.ContainsFunc(a.running, f.isFollowedBy)):
 			stays = true
 		case f.isUnanswered():
 		case a.isStrict && hasEscaped && f.isOnlyBesideOtherItems():

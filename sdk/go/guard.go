@@ -25,7 +25,7 @@ type guard struct {
 // sequel is what followed a stored error that the handler has got again.
 type sequel struct {
 	failed *entry
-	next   *entry // nil: nothing with the failed step's key
+	next   *entry
 }
 
 // openGuard reads the history when it is first needed.
@@ -45,7 +45,7 @@ func (g *guard) noteUse(u use) {
 	}
 	// A loop with keys may begin with another item this time.
 	g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool {
-		return s.next != nil && (s.next.isReached || s.failed.key == "" && s.next.key != "" && s.next.change() == u.change())
+		return s.next.isReached || s.failed.key == "" && s.next.key != "" && s.next.change() == u.change()
 	})
 }
 
@@ -57,8 +57,6 @@ func (g *guard) noteStoredError(u use) {
 	later := g.entries[slices.Index(g.entries, failed)+1:]
 	if i := slices.IndexFunc(later, func(e *entry) bool { return failed.key == "" || e.key == failed.key }); i >= 0 {
 		g.sequels = append(g.sequels, sequel{failed, later[i]})
-	} else if failed.key != "" && !failed.isOptional {
-		g.sequels = append(g.sequels, sequel{failed: failed})
 	}
 }
 
@@ -72,12 +70,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 	g, maySkip := a.openGuard(), a.hasReadCheckpoint && orNull(a.firstCheckpoint) != "null"
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
-		switch {
-		case s.next == nil:
-			if isSameItem && work.kind == "step" && a.isReplaying() && !maySkip && !a.hasTried(work.name) {
-				return strayedFrom(s.failed.use, "after the error of %v, the handler now %s, which it didn't before. %s", s.failed, doing(work), remedy)
-			}
-		case s.next.isMissing() && (isSameItem || !maySkip && s.next.blocks(work)):
+		if s.next.isMissing() && (isSameItem || !maySkip && s.next.blocks(work)) {
 			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
 		}
 	}
@@ -96,15 +89,6 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 // blocks is false for the entries of other items, whose order may change.
 func (e *entry) blocks(work use) bool {
 	return e.key == "" || e.key == work.key || work.key == "" && work != waiting
-}
-
-func (a *attempt) hasTried(step string) bool {
-	for _, stored := range a.Steps {
-		if stored.Name == step {
-			return true
-		}
-	}
-	return false
 }
 
 func doing(work use) string {

@@ -168,6 +168,18 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     );
   },
 
+  async "a stored error stays when an item fails before the one that followed it"(scene, worker) {
+    const id = await strict(scene, [
+      caught(step("book", say("book"), FAIL_FIRST)),
+      before(work("ask", "ann")),
+      FAIL_FIRST,
+      { ...step("ask", after(FAIL)), key: "bob" },
+      work("ask", "ann"),
+    ]);
+    await scene.ends(id);
+    await hasSaid(worker, id, ["book", "askann"]);
+  },
+
   async "a loop after a caught error may begin with another item and another step"(scene) {
     const [ann, bob] = [work("gift", "ann"), work("bill", "bob")];
     const actions = [caught(step("ship", FAIL)), before(ann), FAIL_FIRST, bob, ann];

@@ -65,8 +65,6 @@ class Guard:
         self._tries = tries
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
-        self._last_of_key: dict[str | None, Step] = {}
-        """Those of them with a key that nothing with their key followed."""
         self._deadline: float | None = None
         self._has_item_failed = False
         """That may have ended its loop, before items that came earlier in another attempt."""
@@ -92,15 +90,6 @@ class Guard:
 
     def reach_step(self, step: Step) -> None:
         self.reach(_entry_of(step))
-        failed = self._last_of_key.get(key_of(step.name))
-        if failed is None or step.line is not None or step.outer is not None:
-            return
-        if self._attempt.is_replaying and not self._attempt.checkpoints.may_skip:
-            self._attempt.mismatch(
-                f'after the error of the step "{failed.name}", the replay is about to run the step'
-                f' "{step.name}", which the job did not do before. {_BY_THE_COPY}',
-                _entry_of(failed).change,
-            )
 
     def note_error(self, name: str) -> None:
         """The handler gets an error, new or stored, from this step or call."""
@@ -113,10 +102,7 @@ class Guard:
             return
         later = entries[entries.index(own) + 1 :]
         next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
-        if next_one is None:
-            if key is not None and self._entries[own]:
-                self._last_of_key[key] = step
-        elif next_one in self._unreached:
+        if next_one is not None and next_one in self._unreached:
             self._after_errors[step] = next_one
 
     def blocks(self, work: Work) -> bool:

@@ -127,6 +127,9 @@ class StepErrors:
         cause = None if thrown is None else thrown.__cause__
         escaped = self._escaped(thrown)
         followed = set(self._received_by(max(self.under_way.values(), default=-1)))
+        if all(failure.step.error is None for failure in escaped):
+            # What built on a stored error may come later, or be skipped by a checkpoint.
+            followed |= {one for one in self._failures.values() if one.step.error is not None}
         is_direct = any(failure.is_untouched for failure in escaped)
         for failure in self._failures.values():
             step = failure.step
