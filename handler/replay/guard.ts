@@ -99,9 +99,9 @@ export class ReplayGuard {
     const failed = this.#entries.find((entry) => entry.position === position);
     if (failed === undefined) return;
     const { key } = failed;
-    const next = this.#entries.find((entry) =>
-      entry.position > position && (key === undefined || entry.key === key)
-    );
+    const later = this.#entries.filter((entry) => entry.position > position);
+    const next = later.find((entry) => key === undefined || entry.key === key) ??
+      later.find((entry) => entry.key === undefined);
     if (next !== undefined) this.#forks.push({ failed, next });
   }
 
@@ -143,7 +143,9 @@ export class ReplayGuard {
       own === undefined || own === key ||
       key === undefined && work.kind !== "waiting";
     const fork = this.#forks.find(({ failed, next }) =>
-      this.hasResumed ? key !== undefined && key === failed.key : blocks(next)
+      this.hasResumed || failed.key !== undefined && next.key === undefined
+        ? key !== undefined && key === failed.key
+        : blocks(next)
     );
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
     if (!isStrict) return undefined;

@@ -55,7 +55,11 @@ func (g *guard) noteStoredError(u use) {
 		return
 	}
 	later := g.entries[slices.Index(g.entries, failed)+1:]
-	if i := slices.IndexFunc(later, func(e *entry) bool { return failed.key == "" || e.key == failed.key }); i >= 0 {
+	i := slices.IndexFunc(later, func(e *entry) bool { return failed.key == "" || e.key == failed.key })
+	if i < 0 {
+		i = slices.IndexFunc(later, func(e *entry) bool { return e.key == "" })
+	}
+	if i >= 0 {
 		g.sequels = append(g.sequels, sequel{failed, later[i]})
 	}
 }
@@ -70,7 +74,8 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 	g, maySkip := a.openGuard(), a.hasReadCheckpoint && orNull(a.firstCheckpoint) != "null"
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
-		if s.next.isMissing() && (isSameItem || !maySkip && s.next.blocks(work)) {
+		isOnlyForItem := maySkip || s.failed.key != "" && s.next.key == ""
+		if s.next.isMissing() && (isSameItem || !isOnlyForItem && s.next.blocks(work)) {
 			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
 		}
 	}

@@ -20,7 +20,7 @@ Deno.test("a catch that decides by what a copy lacks runs only one branch", asyn
             const name = error.data?.code === 51 ? first : second;
             return name && ctx.step(name, effect(name), options);
           });
-          await ctx.sleep("1m", options);
+          await ctx.sleep("1m");
         },
       }, { patienceMs: 10 });
       await assert.rejects(job.result(), /ReplayMismatchError.* after the error of the step "pay/);

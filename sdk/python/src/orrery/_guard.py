@@ -102,6 +102,7 @@ class Guard:
             return
         later = entries[entries.index(own) + 1 :]
         next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
+        next_one = next_one or next((one for one in later if key_of(one.name) is None), None)
         if next_one is not None and next_one in self._unreached:
             self._after_errors[step] = next_one
 
@@ -131,10 +132,12 @@ class Guard:
             return None
         may_skip = attempt.checkpoints.may_skip
         for failed, entry in self._after_errors.items():
-            key = key_of(failed.name if may_skip else entry.name)
+            is_last_of_item = key_of(failed.name) is not None and key_of(entry.name) is None
+            is_only_for_item = may_skip or is_last_of_item
+            key = key_of(failed.name if is_only_for_item else entry.name)
             if key is not None and key in work.keys:
                 return entry, failed
-            if (key is None or None in work.keys) and not may_skip:
+            if (key is None or None in work.keys) and not is_only_for_item:
                 return entry, failed
         if attempt.is_strict:
             follows_items = None in work.keys and not self._has_item_failed

@@ -45,7 +45,7 @@ def test_a_stored_error_keeps_the_status_of_its_response(rig: Rig) -> None:
 
 @pytest.mark.parametrize(
     ("key", "asks", "change"),
-    [(None, True, "step:ask"), (7, True, "step:ask"), (7, False, "step:pay")],
+    [(None, True, "step:ask"), (7, True, "step:ask"), (7, False, "call:echo")],
 )
 def test_another_way_after_an_error_must_be_accepted(
     rig: Rig, effects: Effects, key: int | None, asks: bool, change: str
