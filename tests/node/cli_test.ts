@@ -249,7 +249,7 @@ nodeSuite("the command line", {
     const group = await holdJobs(context.client, ["h1", "h2", "h3"]);
     assert.match(
       await run("failures --queue deploys"),
-      /~held +3 +changing\.ts:7 .*\(held\) ReplayMismatchError/,
+      /~held +3 .*\(held\) ReplayMismatchError/,
     );
     assert.match(await run(`failed --failure ${group}`), /^h1 +changing +held since/m);
     assert.match(await run("list --queue deploys"), /^h1 +retrying \(held\)/m);

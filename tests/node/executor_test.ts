@@ -315,7 +315,7 @@ Deno.test("the example handlers work as documented", async () => {
     assert.deepEqual(problems, []);
     assert.deepEqual(value(await run("hello", { to: "you" })), { greeting: "Hello, you!" });
     const invoice = value(await run("send-invoice", { customer: "c", cents: 5 }));
-    assert.match(invoice.charge, /^charge-c-5-job-/);
+    assert.match(invoice.charge, /^charge-c-5-[0-9a-f]{32}$/);
     assert.deepEqual(steps.map(({ name }) => name), ["charge", "mail"]);
     const refused = await run("send-invoice", { customer: "c", cents: -5 });
     assert.equal(refused.kind === "error" && refused.retryable, false);

@@ -54,6 +54,7 @@ Deno.test("failureOf() gives a valid id for any text, whatever id comes before i
 
 Deno.test("locationOf() names the handler's line, not a package's", () => {
   const stack = "Error: at a.ts:1:1\n    at q (file:///app/node_modules/pg/a.js:9:1)\n" +
+    "    at use (file:///orrery/handler/waits/waits.ts:140:12)\n" +
     "    at x (node:net:4:2)\n    at async run (file:///app/handlers/bill.ts?v=3:12:7)";
   assert.equal(locationOf({ name: "Error", message: "", stack }), "bill.ts:12");
   assert.equal(locationOf({ name: "TimeoutError", message: "" }), null);
