@@ -21,6 +21,8 @@ import { findPages } from "./find_driver.ts";
 const READ_MS = 200;
 /** A change is sent again to a node that has not answered after this long, ms. */
 const ANSWER_MS = 1_000;
+/** A failed read is repeated after this long, ms: a node that was frozen or cut off has also missed messages. */
+const RETRY_MS = 500;
 
 /** A kind of setting. Settings travel between nodes, so they are JSON. */
 export interface SettingKind<Setting> {
@@ -180,14 +182,14 @@ export class SettingsCache<Setting> {
     const { clock, nodes } = this.#node;
     const everyMs = this.kind.rereadMs[nodes.isAlone ? "alone" : "cluster"];
     if (everyMs === undefined) return;
-    const again = () =>
-      clock.after(everyMs, async () => {
+    const again = (afterMs: number) =>
+      clock.after(afterMs, async () => {
         // The session reports an unreachable store.
-        await this.load(source).catch(() => {});
+        const nextMs = await this.load(source).then(() => everyMs, () => RETRY_MS);
         this.hooks.reread?.();
-        again();
+        again(nextMs);
       });
-    again();
+    again(everyMs);
   }
 
   async #snapshotsIn(source: SettingsSource): Promise<[Snapshot, isReadable: boolean][]> {
