@@ -96,7 +96,7 @@ export class WaitFunctions {
     return this.#use("ctx.call", () => {
       const { name: own, key, detached = false, undo: undoing, ...job } = optionsOf(options);
       const name = childNameOf({ own, key }, handler);
-      const isNamed = (own ?? key) !== undefined;
+      const isNamed = own !== undefined || key !== undefined;
       if (typeof detached !== "boolean") throw new TypeError("detached must be true or false");
       const lost = lostIfRepeated(this.#waits.hasBegun("call", name));
       const request = requestOf(handler, job, lost);

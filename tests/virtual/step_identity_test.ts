@@ -232,3 +232,9 @@ Deno.test("a retry runs the child again that has failed the job, also after call
   await job.result();
   assert.deepEqual(done, ["ann failed", "bob", "ann"]);
 });
+
+Deno.test("the payload of a call whose name is null isn't compared", async () => {
+  let runs = 0;
+  const { job } = await start({ main: (ctx) => ctx.call("echo", ++runs, { name: null as never }) });
+  assert.equal(await job.result(), 1);
+});
