@@ -144,7 +144,7 @@ export class Course implements StepHost {
           sink.checkpoint(text, this.hasRevision ? final : undefined)
         ),
       restart: (stored) => void this.#halt(this.#postponement(0), stored),
-      refuse: (error) => this.hold(error),
+      refuse: this.hold,
     });
   }
 

@@ -1,10 +1,15 @@
 /**
  * Entries: the stored steps and waits that unchanged code comes to again, in their order.
  *
- * Whatever followed a try that a retry runs again is left out, because the handler may take another way this time.
+ * Whatever followed a try that a retry runs again is optional, because the handler may take another way this time.
  * @module
  */
-import { isPatch, type StoredWaits, type WaitKind } from "../../actors/job/attempt/waits.ts";
+import {
+  isPatch,
+  type StoredWaits,
+  waitId,
+  type WaitKind,
+} from "../../actors/job/attempt/waits.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { StoredTry } from "../steps/ledger.ts";
 import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
@@ -28,10 +33,6 @@ export interface Entry extends Use {
 /** What the name of a step's backoff ends with. */
 export const BACKOFF = " (retry)";
 
-export function idOf({ kind, turn, name }: Use): string {
-  return `${kind}:${turn}:${name}`;
-}
-
 /** How a change of this step or wait is named when an operator accepts it. */
 export function changeOf({ kind, name }: Pick<Use, "kind" | "name">): string {
   return `${kind}:${withoutKey(name)}`;
@@ -41,11 +42,11 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
   const { ended = [], open = [], accepted = [] } = waits ?? {};
   const inner = new Set(
     tries.flatMap(({ step }) =>
-      step.inner.map(([name, turn]) => idOf({ kind: "step", name, turn }))
+      step.inner.map(([name, turn]) => waitId({ kind: "step", name, turn }))
     ),
   );
   const lines = [
-    ...tries.map(({ name, turn, step }) => ({ ...step, id: idOf({ kind: "step", name, turn }) })),
+    ...tries.map(({ name, turn, step }) => ({ ...step, id: waitId({ kind: "step", name, turn }) })),
     ...ended.map(({ id, position }) => ({ id, position, again: id === "" })),
   ].sort((one, other) => one.position - other.position);
   const lastAt = new Map(lines.map(({ id, position }) => [id, position]));

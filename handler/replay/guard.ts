@@ -7,12 +7,12 @@
  * Invariant: executor.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
  * @module
  */
-import type { StoredWaits } from "../../actors/job/attempt/waits.ts";
+import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import { Promise } from "../attempt/primordials.ts";
 import type { StoredTry } from "../steps/ledger.ts";
 import type { Timeline } from "../waits/timeline.ts";
 import { never } from "../waits/watched.ts";
-import { changeOf, entriesOf, type Entry, idOf, type Use } from "./entries.ts";
+import { changeOf, entriesOf, type Entry, type Use } from "./entries.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
   keyAfterCheckpoint,
@@ -76,7 +76,7 @@ export class ReplayGuard {
 
   /** The handler calls a step or wait. Returns the rule that this breaks, if any. */
   reach(use: Use, { isInStep = false } = {}): ReplayMismatchError | undefined {
-    this.#reached.add(idOf(use));
+    this.#reached.add(waitId(use));
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
       const isRepeated = this.#parts.timeline.isStrict && use.kind === "step" && use.turn > 1;

@@ -18,7 +18,7 @@ type JobType[P, R any] struct {
 	Schedule *Schedule     // created when a worker with this handler starts
 
 	// Strict holds the job wherever a replay would have to guess: a step's name is used once or has a Key,
-	// and a replay must reach all stored steps and waits without keys before it does new work.
+	// and a replay must reach its stored steps and waits before it does new work.
 	Strict bool
 	// NotStrict exempts the handler from [WorkerOptions].Strict.
 	NotStrict bool

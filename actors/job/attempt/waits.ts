@@ -58,7 +58,10 @@ export interface WaitKey {
   readonly turn: number;
 }
 
-export function waitId({ kind, turn, name }: WaitKey): string {
+/** A replay names its steps in the same way. */
+export function waitId(
+  { kind, turn, name }: Omit<WaitKey, "kind"> & { readonly kind: WaitKind | "step" },
+): string {
   return `${kind}:${turn}:${name}`;
 }
 
