@@ -25,7 +25,7 @@ import { JOURNAL_LINES_MAX, STORE_RETRY_MAX_MS, STORE_RETRY_MIN_MS } from "../ru
 import type { JournalLine } from "../runtime/store/port.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import type { WaitAnswer, WaitRequest } from "../actors/job/attempt/waits.ts";
-import type { AttemptKey, AttemptOutcome } from "../actors/job/attempt/attempt.ts";
+import type { AttemptKey, AttemptOutcome, CheckpointMarks } from "../actors/job/attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../actors/job/messages.ts";
 import { LOG_STREAM } from "../actors/job/state.ts";
 import type { FanOutQuotas } from "../actors/job/quota/quota_counter.ts";
@@ -90,7 +90,7 @@ export class AttemptWriter {
   #storing: Promise<boolean> | null = null;
   #waitRequests: WaitRequests | undefined;
   /** The latest checkpoint: one that is repeated must not overwrite a later one. */
-  #checkpoint = "null";
+  #checkpoint: { readonly value: string } & CheckpointMarks = { value: "null" };
   /** Log lines that are not stored yet, oldest first. */
   #backlog: Batch[] = [];
   /** `gathering`: until the end of this turn. `waiting`: the last write of log lines failed. */
@@ -208,17 +208,11 @@ export class AttemptWriter {
   }
 
   /** Resolves when this checkpoint, or a later one, is durable (dispatch.AW1). */
-  async checkpoint(value: string, final?: true): Promise<void> {
-    this.#checkpoint = value;
+  async checkpoint(value: string, marks?: CheckpointMarks): Promise<void> {
+    this.#checkpoint = { value, ...marks };
     const { token } = this.key;
     await this.#persist(async () =>
-      await this.#send({
-        kind: "checkpoint",
-        token,
-        value: this.#checkpoint,
-        ...(final && { final }),
-      }) ===
-        "current"
+      await this.#send({ kind: "checkpoint", token, ...this.#checkpoint }) === "current"
     );
   }
 

@@ -39,6 +39,7 @@ import type {
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
+  CheckpointMarks,
   KeptStep,
 } from "../actors/job/attempt/attempt.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
@@ -233,8 +234,8 @@ export class Attempts implements AttemptReports {
     return { refusal: { message, retryable: true } };
   }
 
-  async checkpoint(key: AttemptKey, value: string, final?: true): Promise<void> {
-    await this.#openWriter(key).checkpoint(value, final);
+  async checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void> {
+    await this.#openWriter(key).checkpoint(value, marks);
   }
 
   ended(key: AttemptKey, reported: AttemptOutcome): void {

@@ -199,6 +199,7 @@ export class InlineRunner {
       steps,
       waits: attempt.order.waits,
       checkpointFinal: attempt.order.checkpointFinal,
+      checkpointNote: attempt.order.checkpointNote,
       revision: attempt.order.revision,
       parents,
       idempotencyKey: idempotencyKeyOf(attempt.order),

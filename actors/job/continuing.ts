@@ -40,6 +40,7 @@ export function nextRun(
     error: null,
     progress: null,
     checkpoint: "null",
+    checkpointNote: undefined,
     waits: {
       ...NO_WAITS,
       mailbox: mailboxWith(waits, unread, nowMs), // (job.J24)

@@ -400,7 +400,10 @@ function postponed(
   askedMs: number,
   { error: why, rerun }: End<"interrupted">,
 ): JobStep {
-  const runAtMs = resumesAtMs(askedMs, ending.nowMs);
+  const { job, nowMs } = ending;
+  // It starts over from an earlier checkpoint. That happens only once, so it needs no pause.
+  const isGoingBack = job.waits?.checkpointFinal && job.checkpointNote !== undefined;
+  const runAtMs = isGoingBack ? Math.max(askedMs, nowMs) : resumesAtMs(askedMs, nowMs);
   const error = why.code === AWAITS_UPGRADE ? why : postponedReport(runAtMs);
   const past = recorded(ending, "interrupted", error);
   return transitionTo(ending.job, {
@@ -408,6 +411,7 @@ function postponed(
     ...past,
     ...laneAfter(ending),
     ...withRerun(ending, rerun),
+    ...(isGoingBack && { checkpointNote: undefined }),
     state: "scheduled",
     runAtMs,
   }, ending);

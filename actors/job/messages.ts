@@ -123,7 +123,8 @@ type JobOrder =
     readonly kind: "checkpoint";
     readonly token: string;
     readonly value: string;
-    readonly final?: true;
+    readonly final?: true | undefined;
+    readonly note?: string | undefined;
   }
   /** A new owner found it running, or an instance has ended: its attempt is lost if it ran there. */
   | {

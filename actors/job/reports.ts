@@ -48,11 +48,16 @@ export function checkpoint(
     return refused(job, `a checkpoint has at most ${CHECKPOINT_CHARS_MAX} characters`);
   }
   const { waits = NO_WAITS } = job;
-  if (waits.checkpointFinal || report.value === job.checkpoint && !report.final) {
+  const { value, note, final } = report;
+  const hasSameNote = note === job.checkpointNote;
+  if (waits.checkpointFinal || value === job.checkpoint && hasSameNote && !final) {
     return unchanged(job);
   }
-  const final = report.final && { waits: { ...waits, checkpointFinal: report.final } };
-  const step = transitionTo(job, { checkpoint: report.value, ...final }, { nowMs: context.nowMs });
+  // The old note stays until the attempt has ended: see `isGoingBack`.
+  const marks = final
+    ? { waits: { ...waits, checkpointFinal: final } }
+    : !hasSameNote && { checkpointNote: note };
+  const step = transitionTo(job, { checkpoint: value, ...marks }, { nowMs: context.nowMs });
   if (!final) return step;
   const texts = [`${new Date(context.nowMs).toISOString()} ${FINAL_CHECKPOINT}`];
   return { ...step, carries: { lines: { stream: LOG_STREAM, texts } } };

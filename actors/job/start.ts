@@ -141,6 +141,7 @@ export function orderOf(
   if (beginByMs !== undefined) order.beginByMs = beginByMs;
   if (spec.parents !== undefined) order.parents = spec.parents;
   if (job.run !== undefined) order.run = job.run;
+  if (job.checkpointNote !== undefined) order.checkpointNote = job.checkpointNote;
   if (waits === undefined) return order;
   order.waitSummary = summaryOf(waits);
   if (waits.checkpointFinal) order.checkpointFinal = true;

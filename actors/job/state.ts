@@ -81,6 +81,8 @@ export interface JobState {
   readonly progress: number | null;
   /** JSON text; `null` when there is none. */
   readonly checkpoint: string;
+  /** What the library of its handler has stored with that. */
+  readonly checkpointNote?: string | undefined;
   /** JSON text; `null` when there is none. */
   readonly result: string;
   readonly error: ErrorReport | null;

@@ -19,7 +19,7 @@ export interface AttemptHooks {
   /** The id of the job that a call submits, as the `number`th outside of steps. Throws a `SubmissionRefused`. */
   check(
     order: AttemptOrder,
-    call: { call: JobRequestCall; number: number; key: WorkerKey },
+    call: { call: JobRequestCall; key: WorkerKey },
   ): string;
   /** The request with the children that it asks for, or its refusal. */
   checkWaits(order: AttemptOrder, request: WaitRequest, key: WorkerKey): WaitRequest | WaitAnswer;

@@ -240,7 +240,8 @@ export class Lease implements Execution {
         return answer(OK);
       case "checkpoint": {
         if (this.#isNew(report)) this.#writes?.delete("checkpoint");
-        const write = () => reports.checkpoint(attempt, report.value, report.final);
+        const { value, final, note } = report;
+        const write = () => reports.checkpoint(attempt, value, { final, note });
         return void this.#write("checkpoint", write).then(answer);
       }
       case "step": {
@@ -322,6 +323,7 @@ export class Lease implements Execution {
       timeoutMs: this.#timeoutMs,
       checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
       checkpointFinal: order.checkpointFinal,
+      checkpointNote: order.checkpointNote,
       revision: order.revision,
       parents: order.parents,
       run: order.run,

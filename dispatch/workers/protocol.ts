@@ -7,7 +7,12 @@ import { covers } from "../../actors/queue/namespaces.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import type { WaitAnswer, WaitRequest, WaitSummary } from "../../actors/job/attempt/waits.ts";
-import type { AttemptKey, AttemptOutcome, KeptStep } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptKey,
+  AttemptOutcome,
+  CheckpointMarks,
+  KeptStep,
+} from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
 import { QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 
@@ -56,6 +61,7 @@ export interface HandedAttempt {
   readonly timeoutMs: number | undefined;
   readonly checkpoint: string | undefined;
   readonly checkpointFinal: true | undefined;
+  readonly checkpointNote: string | undefined;
   readonly revision: number | undefined;
   readonly parents: string | undefined;
   readonly run: number | undefined;
@@ -73,11 +79,10 @@ export type Report =
   & (
     | { readonly kind: "progress"; readonly percent: number }
     | { readonly kind: "log"; readonly lines: readonly string[] }
-    | { readonly kind: "checkpoint"; readonly value: string; readonly final?: true | undefined }
+    | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks
     | { readonly kind: "step"; readonly step: KeptStep }
     | { readonly kind: "wait"; readonly request: WaitRequest }
-    /** `number`: of the call among those outside of steps. */
-    | { readonly kind: "submit"; readonly call: JobRequestCall; readonly number: number }
+    | { readonly kind: "submit"; readonly call: JobRequestCall }
     | {
       readonly kind: "end";
       readonly outcome: AttemptOutcome;

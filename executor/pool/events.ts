@@ -117,6 +117,7 @@ export function wireOrderOf(
     fence: order.fence,
     checkpoint: order.checkpoint,
     checkpointFinal: order.checkpointFinal,
+    checkpointNote: order.checkpointNote,
     revision: order.revision,
     steps: [...order.steps],
     waits: order.waits,

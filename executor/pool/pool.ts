@@ -198,10 +198,13 @@ export class Pool {
           },
         );
       case "checkpoint":
-        return this.#answer(reports.checkpoint(key, report.value, report.final), {
-          ticket,
-          request: report.request,
-        });
+        return this.#answer(
+          reports.checkpoint(key, report.value, { final: report.final, note: report.note }),
+          {
+            ticket,
+            request: report.request,
+          },
+        );
       case "wait":
         return this.#answer(reports.wait(key, report.asked), { ticket, request: report.request });
       case "submit":

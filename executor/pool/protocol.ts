@@ -38,6 +38,7 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
+  CHECKPOINT_NOTE_CHARS_MAX,
   type KeptStep,
   RESULT_CHARS_MAX,
   type StepEffects,
@@ -64,6 +65,7 @@ export interface WireOrder {
   readonly fence: number;
   readonly checkpoint: string;
   readonly checkpointFinal?: AttemptOrder["checkpointFinal"];
+  readonly checkpointNote?: AttemptOrder["checkpointNote"];
   readonly revision?: AttemptOrder["revision"];
   readonly steps: readonly KeptStep[];
   readonly waits?: StoredWaits | undefined;
@@ -200,7 +202,8 @@ export type AttemptReport =
     readonly kind: "checkpoint";
     readonly request: number;
     readonly value: string;
-    readonly final?: true;
+    readonly final?: true | undefined;
+    readonly note?: string | undefined;
   }
   | { readonly kind: "wait"; readonly request: number; readonly asked: WaitRequest }
   | { readonly kind: "submit"; readonly request: number; readonly call: SubmitCall };
@@ -264,7 +267,8 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
         (value.effects === undefined || isStepEffects(value.effects));
     case "checkpoint":
       return Number.isInteger(value.request) && isText(value.value, CHECKPOINT_CHARS_MAX) &&
-        isFlag(value.final);
+        isFlag(value.final) &&
+        (value.note === undefined || isText(value.note, CHECKPOINT_NOTE_CHARS_MAX));
     case "wait":
       return Number.isInteger(value.request) && isWaitRequest(value.asked);
     case "submit":
@@ -279,6 +283,7 @@ function isSubmitCall(value: unknown): value is SubmitCall {
   if (value.kind === "unfit") return isText(value.problem, TEXT_CHARS_MAX);
   return value.kind === "submit" && isText(value.request, SUBMIT_REQUEST_CHARS_MAX) &&
     isText(value.payload, PAYLOAD_BYTES_MAX) &&
+    (value.number === undefined || isCount(value.number)) &&
     (value.step === undefined || isStepUse(value.step, 3));
 }
 

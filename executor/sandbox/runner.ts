@@ -233,14 +233,9 @@ export class Runner {
             ...(turn !== undefined && { turn }),
             ...(effects !== undefined && { effects }),
           }),
-        checkpoint: (value, final) => {
+        checkpoint: (value, marks) => {
           const request = ++attempt.requests;
-          return this.#keep(attempt, {
-            kind: "checkpoint",
-            request,
-            value,
-            ...(final && { final }),
-          });
+          return this.#keep(attempt, { kind: "checkpoint", request, value, ...marks });
         },
         submit: async (call) => {
           const request = ++attempt.requests;

@@ -171,7 +171,8 @@ export class Submissions {
       );
     }
     if (call.step === undefined) attempt.calls++;
-    const submission = this.read(call, { ...attempt, submitter, count: attempt.calls, unmetered });
+    const count = call.number ?? attempt.calls;
+    const submission = this.read(call, { ...attempt, submitter, count, unmetered });
     const { permissions } = attempt;
     const why = permissions && whyMayNotSubmit(submission.job, permissions, this.publisherOf); // (executor.SU5)
     if (why !== null) throw new SubmissionRefused(`name: ${why}`);

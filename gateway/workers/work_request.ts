@@ -14,6 +14,7 @@ import {
 import {
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
+  CHECKPOINT_NOTE_CHARS_MAX,
   LOG_LINE_CHARS_MAX,
   RESULT_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
@@ -149,9 +150,13 @@ type Call = z.output<typeof callSchema>;
 
 /** The ids of jobs depend on these numbers, so they must be those that `submit` reports had. */
 function isNumberedInOrder(calls: readonly Call[]): boolean {
-  return calls.filter(({ step }) => step === undefined).every(({ number }, at) =>
-    number === at + 1
-  );
+  const kept = new Set(calls.flatMap(({ number, restored }) => restored && number || []));
+  let next = 0;
+  return calls.every(({ number }) => {
+    if (number === undefined || kept.has(number)) return true;
+    do next++; while (kept.has(next));
+    return number === next;
+  });
 }
 
 const waitKey = { name: z.string().min(1).max(REPORTED_NAME_CHARS_MAX), turn: counter(1) };
@@ -232,14 +237,13 @@ const reportSchema = z.discriminatedUnion(
     report("checkpoint", {
       value: jsonText(CHECKPOINT_CHARS_MAX),
       final: z.literal(true).optional(),
+      note: jsonText(CHECKPOINT_NOTE_CHARS_MAX).optional(),
     }),
     report("step", {
       name: stepName,
       turn: counter(1),
       result,
-      submitted: z.array(
-        callSchema.refine(({ step }) => step !== undefined, "must have the field step"),
-      ).optional(),
+      submitted: z.array(callSchema).optional(),
       inner: z.array(z.tuple([stepName, counter(1)])).optional(),
       nested: z.boolean().optional(),
       position: counter(0).optional(),
@@ -486,7 +490,7 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
       return { kind: "end", token, outcome: suspension({ known, begin, awaited, revision }) };
     }
     case "submit":
-      return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
+      return { kind: "submit", token, call: callOf(report.call) };
     case "completed": {
       const outcome = { kind: "ok", result: inOneLine(report.result ?? "null") } as const;
       return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
@@ -506,8 +510,15 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
   }
 }
 
-function callOf({ request, payload, step, restored }: Call): JobRequestCall {
-  return { kind: "submit", request, payload, ...(step && { step }), ...(restored && { restored }) };
+function callOf({ request, payload, step, number, restored }: Call): JobRequestCall {
+  return {
+    kind: "submit",
+    request,
+    payload,
+    ...(step && { step }),
+    ...(number && { number }),
+    ...(restored && { restored }),
+  };
 }
 
 type Unsuccessful = Extract<

@@ -19,6 +19,7 @@ const stepSchema = z.object({
     request: jsonText,
     payload: jsonText,
     step: z.array(z.union([z.string(), z.int()])).optional(),
+    number: z.int().optional(),
     restored: z.literal(true),
   })).optional(),
   inner: z.array(z.array(z.union([z.string(), z.int()]))).optional(),
@@ -48,6 +49,7 @@ export const workAnswerSchema = z.object({
     timeoutMs: z.int().optional(),
     checkpoint: jsonText.optional(),
     checkpointFinal: z.literal(true).optional(),
+    checkpointNote: jsonText.optional(),
     revision: z.int().optional(),
     steps: z.array(stepSchema).optional(),
     waits: z.object({
@@ -97,7 +99,13 @@ export function attemptView(attempt: WorkAnswer["attempts"][number]) {
 
 function stepView([name, result, turn = 1, effects]: KeptStep) {
   const submitted = effects?.submitted
-    .map(({ request, payload, step }) => ({ request, payload, step, restored: true as const }));
+    .map(({ request, payload, step, number }) => ({
+      request,
+      payload,
+      step,
+      number,
+      restored: true as const,
+    }));
   const { inner, nested, try: tries, error, retryable, backoffMs, again } = effects ?? {};
   const failure = { error, retryable, backoffMs, again };
   return { name, turn, result, submitted, inner, nested, try: tries, ...failure };

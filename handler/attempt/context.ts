@@ -33,7 +33,7 @@ function signal(this: PlainContext): AbortSignal {
 }
 
 function lastCheckpoint(this: PlainContext): unknown {
-  return this[COURSE].readCheckpoint();
+  return this[COURSE].checkpoints.read();
 }
 
 /** The `ctx` of one attempt. */
@@ -78,7 +78,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         digits: bigint === true,
         lost: lostIfRepeated(course.isRepeated),
       });
-      await course.writeCheckpoint(text);
+      await course.checkpoints.write(text);
     },
     progress(percent: unknown) {
       const known = percentOf(percent);

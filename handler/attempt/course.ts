@@ -6,6 +6,7 @@
  * Not here: the functions of `ctx` (context.ts).
  * @module
  */
+import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import { LATEST_REVISION, PATCH, type WaitRequest } from "../../actors/job/attempt/waits.ts";
@@ -21,14 +22,13 @@ import {
   type ReplayMismatchError,
   skippedSubmission,
 } from "../replay/mismatches.ts";
-import { Checkpoints } from "../steps/checkpoints.ts";
+import { type CheckpointHost, Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
 import type { StepScope } from "../steps/scope.ts";
 import { type Backoff, type StepHost, Steps } from "../steps/steps.ts";
-import { wrapCombinators } from "../waits/combinators.ts";
+import { wrapCombinators } from "../guesses/combinators.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
 import { endWatching, never } from "../waits/watched.ts";
-import { parseOwnJson } from "./bigint_json.ts";
 import { cut, reportOf } from "./error_report.ts";
 import { failureOf } from "./failure.ts";
 import { encodeJson } from "./json.ts";
@@ -54,7 +54,7 @@ class ContinueRefusedError extends Error {
 type Encode = (lost: (line: string) => void) => string;
 type Failure = AttemptOutcome & { readonly kind: "error" };
 
-export class Course implements StepHost {
+export class Course implements StepHost, CheckpointHost {
   readonly steps: Steps;
   readonly hasRevision: boolean;
   readonly hasLatestRevision: boolean;
@@ -100,11 +100,16 @@ export class Course implements StepHost {
       submit: sink.submit,
       waits: facts.waits,
     });
+    this.steps.restoreSubmissions();
   }
 
   /** What the handler reported before it was suspended is not reported again. */
   get isRepeated(): boolean {
     return this.steps.timeline.isReplaying && !this.isInStep;
+  }
+
+  get isHeld(): boolean {
+    return this.#isHeld;
   }
 
   /** `ctx.continueAsNew` was called. */
@@ -124,6 +129,12 @@ export class Course implements StepHost {
     if (!this.isRepeated) this.#write(...parts);
   };
 
+  readonly warn = (text: string): void => {
+    if (this.#warned?.has(text) || this.steps.timeline.isOver) return;
+    (this.#warned ??= new Set()).add(text);
+    this.#write(REPLAY_WARNING + text);
+  };
+
   /** Logs once for each `path` that `value` is taken as ms, if it is so small that seconds may be meant. */
   warnOfUnit(path: string, value: unknown): void {
     const [warning] = unitWarnings(path, value, TIMEOUT_UNIT);
@@ -134,30 +145,19 @@ export class Course implements StepHost {
 
   get checkpoints(): Checkpoints {
     const { sink, bigint } = this.#parts;
-    return this.#checkpoints ??= new Checkpoints({
-      start: this.#facts.checkpoint,
-      isFinal: this.#facts.checkpointFinal === true,
-      isStrict: this.steps.timeline.isStrict,
-      parse: (text) => parseOwnJson(text, bigint),
-      store: (text, final) =>
-        this.steps.timeline.request(() =>
-          sink.checkpoint(text, this.hasRevision ? final : undefined)
-        ),
-      restart: (stored) => void this.#halt(this.#postponement(0), stored),
-      refuse: this.hold,
-    });
+    return this.#checkpoints ??= new Checkpoints(this.#facts, { host: this, sink, bigint });
   }
 
   get guard(): ReplayGuard {
-    const { steps: { tries, timeline }, after, hold } = this;
+    const { steps: { tries, timeline }, after, hold, warn } = this;
     const { waits } = this.#facts;
     const { signal } = this.#parts;
-    return this.#guard ??= new ReplayGuard({ tries, waits, timeline, signal, after, hold });
+    return this.#guard ??= new ReplayGuard({ tries, waits, timeline, signal, after, hold, warn });
   }
 
   get waits(): WaitFunctions {
     const { sink, signal, bigint } = this.#parts;
-    const { steps, hasRevision, checkpoints, guard, hold, after, log } = this;
+    const { steps, hasRevision, checkpoints, guard, hold, after, log, warn } = this;
     return this.#waits ??= new WaitFunctions(this.#facts.waits, {
       timeline: steps.timeline,
       steps,
@@ -169,6 +169,7 @@ export class Course implements StepHost {
       signal,
       bigint,
       log,
+      warn,
       warnOfUnit: (path, value) => this.warnOfUnit(path, value),
       after,
       ask: sink.wait,
@@ -193,25 +194,6 @@ export class Course implements StepHost {
     if (this.mayUse(`${message}. Holding the job`)) void this.#halt({ ...failure, error });
     this.#isHeld = true;
   };
-
-  /** `ctx.lastCheckpoint`. */
-  readCheckpoint(): unknown {
-    const { guard, steps: { scope, timeline } } = this;
-    guard.hasResumed = this.#facts.checkpoint !== "null";
-    if (scope === undefined) guard.needsKeys = timeline.isStrict;
-    else scope.resumes ||= timeline.isStrict;
-    return this.checkpoints.read();
-  }
-
-  /** `ctx.checkpoint`. */
-  writeCheckpoint(text: string): Promise<void> {
-    const { scope, timeline } = this.steps;
-    if (timeline.isStrict && scope?.submitted.length) this.hold(skippedSubmission("checkpoint"));
-    if (scope?.failure !== undefined) return Promise.reject(scope.failure);
-    // The handler may have caught the error of the step that it would pass.
-    if (this.#isHeld && scope === undefined) return never();
-    return this.checkpoints.write(text, this);
-  }
 
   /** `ctx.submit`. */
   submit(call: SubmitCall): Promise<string> {
@@ -252,11 +234,12 @@ export class Course implements StepHost {
     const isStored = steps.tries.some(({ name }) => name === marker);
     const isPatched = isStored || !this.guard.isBehind;
     patches.set(marker, isPatched);
-    if (isPatched && !isStored) steps.mark(marker);
+    if (isPatched && !isStored && !steps.timeline.isClosed) void steps.mark(marker);
     return isPatched;
   }
 
   stepCompleted(scope: StepScope): Promise<unknown> | undefined {
+    if (scope.submitted.length > 0) this.checkpoints.submissions.stored(scope.submitted);
     return this.#currentSteps?.completed(scope);
   }
 
@@ -288,6 +271,14 @@ export class Course implements StepHost {
     void this.#halt(feature === undefined ? this.#postponement(0) : this.#untilUpgrade(feature));
   }
 
+  restartAfter(stored: Promise<void>): void {
+    void this.#halt(this.#postponement(0), stored);
+  }
+
+  refuse(error: Error): void {
+    void this.#halt(failureOf(error));
+  }
+
   /** `ctx.continueAsNew`. */
   continueAsNew(payload: unknown): unknown {
     try {
@@ -310,6 +301,7 @@ export class Course implements StepHost {
       this.steps.timeline.isClosed = true;
       return undoable.then(() => this.returned(value, encode));
     }
+    this.#guard?.warnOfUnreached({ isComplete: !this.isEnding() });
     return this.#waits?.finish().then(() => this.#success(value, encode)) ??
       this.#success(value, encode);
   }
@@ -320,6 +312,7 @@ export class Course implements StepHost {
     const fits = this.#guardEnd({ kind: "end", cause: error });
     if (fits !== undefined) await fits;
     steps.timeline.isClosed = true;
+    if (!this.signal.aborted) this.#guard?.warnOfUnreached({ isComplete: false });
     const outcome = this.#judged(error, failure);
     await steps.settled("undoable"); // (executor.CO1)
     return outcome;

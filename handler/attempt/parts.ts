@@ -2,7 +2,11 @@
  * What the `ctx` of an attempt is made of.
  * @module
  */
-import type { AttemptOutcome, KeptStep } from "../../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOutcome,
+  CheckpointMarks,
+  KeptStep,
+} from "../../actors/job/attempt/attempt.ts";
 import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { BigIntChoice } from "./bigint_json.ts";
@@ -22,6 +26,7 @@ export interface AttemptFacts {
   /** JSON text. */
   readonly checkpoint: string;
   readonly checkpointFinal?: true | undefined;
+  readonly checkpointNote?: string | undefined;
   /** Of the worker protocol; absent: the first. */
   readonly revision?: number | undefined;
   readonly steps: Iterable<KeptStep>;
@@ -37,7 +42,7 @@ export interface ReportSink {
   progress(percent: number): void;
   log(line: string): void;
   step(...step: KeptStep): Promise<void>;
-  checkpoint(value: string, final?: true): Promise<void>;
+  checkpoint(value: string, marks?: CheckpointMarks): Promise<void>;
   /** Resolves with the id of the future job. */
   submit(call: SubmitCall): Promise<string>;
   /** The attempt ends with `outcome`, however its code ends. */

@@ -5,7 +5,7 @@
  * @module
  */
 import {
-  isPatch,
+  isMarker,
   type StoredWaits,
   waitId,
   type WaitKind,
@@ -28,6 +28,8 @@ export interface Entry extends Use {
   readonly position: number;
   /** A replay may pass it over. */
   readonly isOptional: boolean;
+  /** It is a step that has completed. */
+  readonly isDone: boolean;
 }
 
 /** What the name of a step's backoff ends with. */
@@ -63,7 +65,9 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
     } else if (!("nested" in line) && !inner.has(id)) {
       const use = useOf(id);
       const isOptional = position <= optionalUpTo || accepted.includes(changeOf(use));
-      if (!isOurs(use)) entries.push({ ...use, id, key: keyOf(use.name), position, isOptional });
+      const isDone = use.kind === "step" && !("error" in line);
+      if (isOurs(use)) continue;
+      entries.push({ ...use, id, key: keyOf(use.name), position, isOptional, isDone });
     }
   }
   return entries;
@@ -76,5 +80,5 @@ function useOf(id: string): Use {
 
 function isOurs({ kind, name }: Use): boolean {
   return kind === "sleep" && name.endsWith(BACKOFF) ||
-    kind === "step" && isPatch(name);
+    kind === "step" && isMarker(name);
 }

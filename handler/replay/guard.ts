@@ -9,6 +9,7 @@
  */
 import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import { Promise } from "../attempt/primordials.ts";
+import { neverReached, notInHistory, type Warn } from "../guesses/warnings.ts";
 import type { StoredTry } from "../steps/ledger.ts";
 import type { Timeline } from "../waits/timeline.ts";
 import { never } from "../waits/watched.ts";
@@ -33,6 +34,7 @@ export interface GuardParts {
   readonly signal: () => AbortSignal;
   readonly after: (ms: number, run: () => void) => unknown;
   readonly hold: (error: ReplayMismatchError) => void;
+  readonly warn: Warn;
 }
 
 /** A new step or wait, waiting for stored waits, or the handler's end with what it has thrown. */
@@ -55,9 +57,12 @@ export class ReplayGuard {
   readonly #parts: GuardParts;
   readonly #reached = new Set<string>();
   #all: readonly Entry[] | undefined;
+  #stored: ReadonlySet<string> | undefined;
   #required: Entry[] | undefined;
   #forks: Fork[] = [];
   #hasEnded = false;
+  #hasNewWork = false;
+  #hasWarnedOfNewUse = false;
   /** An item's error may have ended its loop, before items that came earlier in another attempt. */
   #hasItemFailed = false;
 
@@ -79,6 +84,7 @@ export class ReplayGuard {
     this.#reached.add(waitId(use));
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
+      if (!isInStep) this.#warnIfNew(use);
       const isRepeated = this.#parts.timeline.isStrict && use.kind === "step" && use.turn > 1;
       return isRepeated ? repeatedName(use) : undefined;
     }
@@ -108,7 +114,36 @@ export class ReplayGuard {
   /** Undefined: `work` may begin now. Otherwise it waits for the promise, which never settles if the job is held. */
   before(work: Work): Promise<void> | undefined {
     if (work.kind === "end") this.#hasEnded = true;
+    else this.#hasNewWork = true;
     return this.#mismatchOf(work) && this.#afterReplay(work); // (executor.RG1)
+  }
+
+  /** The attempt ends. Warns of the first entry that a handler which isn't strict has passed over. */
+  warnOfUnreached({ isComplete }: { readonly isComplete: boolean }): void {
+    const { timeline, warn } = this.#parts;
+    if (timeline.isStrict || !isComplete && !this.#hasNewWork) return;
+    // Until the job's end, an item with a key may still come, and so may what followed an error.
+    const passed = this.#entries.find((entry) =>
+      !this.#reached.has(entry.id) && !this.isAccepted(entry) &&
+      (entry.key === undefined || isComplete && !this.hasResumed) &&
+      (!entry.isOptional || isComplete && entry.isDone)
+    );
+    if (passed !== undefined) warn(neverReached(passed, this));
+  }
+
+  /** Before the place where the job was suspended, unchanged code uses nothing new. */
+  #warnIfNew(use: Use): void {
+    const { timeline, tries, waits, warn } = this.#parts;
+    if (timeline.isStrict || !timeline.isReplaying || this.hasResumed) return;
+    // Older versions stored no fan-out without items.
+    if (this.#hasWarnedOfNewUse || use.kind === "each" && waits?.emptyBelow !== undefined) return;
+    this.#stored ??= new Set([
+      ...tries.map((one) => waitId({ ...one, kind: "step" })),
+      ...this.#entries.map(({ id }) => id),
+    ]);
+    if (this.#stored.has(waitId(use)) || !this.isBehind) return;
+    this.#hasWarnedOfNewUse = true;
+    warn(notInHistory(use));
   }
 
   get #entries(): readonly Entry[] {

@@ -22,7 +22,7 @@ const MISFIT = "the replay doesn't fit this job's history:";
 const USE_KEY = "give it the option `key`, such as its item's id";
 const KINDS = { step: "step", sleep: "sleep", signal: "signal", call: "call", each: "fan-out" };
 
-function titleOf({ kind, name }: Pick<Use, "kind" | "name">): string {
+export function titleOf({ kind, name }: Pick<Use, "kind" | "name">): string {
   return `the ${KINDS[kind]} ${JSON.stringify(name)}`;
 }
 
@@ -73,6 +73,16 @@ export function keyAfterCheckpoint(use: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${titleOf(use)} comes after the handler has read its checkpoint (as { ...ctx } does too), ` +
       `so a replay may take it for one that it has skipped: ${USE_KEY}`,
+  );
+}
+
+export function unseenRace(use: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${
+      titleOf(use)
+    } was left with a promise library such as Bluebird, whose races can't be seen, ` +
+      "so a waitFor that has lost takes the next signal: use the native Promise.race, or the " +
+      "`timeout` of waitFor",
   );
 }
 

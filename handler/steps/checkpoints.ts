@@ -1,143 +1,170 @@
 /**
- * Checkpoints: `ctx.checkpoint` and `ctx.lastCheckpoint`, beside steps and waits.
+ * Checkpoints: `ctx.checkpoint` and `ctx.lastCheckpoint`, beside steps, waits and submitted jobs.
  *
- * Intuition: a handler that resumes at a checkpoint skips code. If that code has used a name which comes again, the
- * next use gets the result of a skipped one. So when a handler that reads its checkpoint turns out to be such a one, the
- * job goes back to the checkpoint before those uses, and keeps it for good. Later attempts then replay the checkpoints in
- * order, like the steps. Work outside of steps is not repeated as long as the last checkpoint is safe to resume at.
- * None of this applies to strict handlers, or to steps and waits with a key.
- *
- * Invariant: executor.CP1. No use of a step or wait goes on before the checkpoint that it makes final is stored.
+ * Invariant: executor.CP1. No step or wait goes on before what it adds to the checkpoint's note is stored.
+ * Not here: what a checkpoint has skipped in a handler that isn't strict (guesses/).
  * @module
  */
-import { Map } from "../attempt/primordials.ts";
+import type { CheckpointMarks } from "../../actors/job/attempt/attempt.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
-import { ReplayMismatchError } from "../replay/mismatches.ts";
+import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
+import type { AttemptFacts, ReportSink } from "../attempt/parts.ts";
+import { JSON } from "../attempt/primordials.ts";
+import {
+  CheckpointLoops,
+  type Finding,
+  type LoopNote,
+  type Visit,
+} from "../guesses/checkpoint_loops.ts";
+import { KeptSubmissions } from "../guesses/kept_submissions.ts";
+import { checkpointGivenUp } from "../guesses/warnings.ts";
+import { skippedSubmission } from "../replay/mismatches.ts";
+import { WaitRefusedError } from "../waits/errors.ts";
+import { never } from "../waits/watched.ts";
+import type { StepHost, Steps } from "./steps.ts";
 
-/** A step outside of others, or a wait, that is about to run or to get its stored result. */
-export interface Use {
-  readonly kind: string;
-  readonly name: string;
-  readonly isStored: boolean;
-}
-
-/** Where the handler writes a checkpoint. */
-interface Place {
-  /** An earlier attempt has made this call. */
+/** What checkpoints need of the rest of their attempt. */
+export interface CheckpointHost
+  extends Pick<StepHost, "guard" | "hold" | "warn" | "hasRevision" | "hasLatestRevision"> {
+  readonly steps: Steps;
+  readonly isHeld: boolean;
+  /** An earlier attempt has run the code that is running. */
   readonly isRepeated: boolean;
-  /** Then it is the progress of that step, which no wait before it holds back. */
-  readonly isInStep: boolean;
+  /** Ends the attempt when `stored` has resolved, and runs the job again. */
+  restartAfter(stored: Promise<void>): void;
+  /** Ends the attempt with this error. */
+  refuse(error: Error): void;
 }
 
 export interface CheckpointParts {
-  /** JSON text. */
-  readonly start: string;
-  readonly isFinal: boolean;
-  readonly isStrict: boolean;
-  readonly parse: (text: string) => unknown;
-  readonly store: (text: string, final?: true) => Promise<void>;
-  /** Ends the attempt when `stored` has resolved, and runs the job again. */
-  readonly restart: (stored: Promise<void>) => void;
-  /** Holds the job. */
-  readonly refuse: (error: ReplayMismatchError) => void;
+  readonly host: CheckpointHost;
+  readonly sink: Pick<ReportSink, "checkpoint">;
+  readonly bigint: BigIntChoice;
 }
 
-/** The uses since the handler first read its checkpoint. */
-interface Trail {
-  /** The checkpoint at the first one. */
-  base: string | undefined;
-  /** By kind and name: how often the checkpoint had changed at the first use. */
-  readonly changesAt: Map<string, number>;
-  changes: number;
-  /** Work is any use but a sleep. */
-  hasWork: boolean;
-  hadWorkAtChange: boolean;
-  hasWaitSinceChange: boolean;
-  /** The checkpoint follows a wait, so it isn't stored: that wait may be part of the loop. */
-  isHeldBack: boolean;
-  hasStoredWork: boolean;
+interface Note extends LoopNote {
+  /** See {@link KeptSubmissions.batches}. */
+  readonly submitted?: readonly number[];
 }
 
 export class Checkpoints {
   readonly #parts: CheckpointParts;
+  /** The checkpoint with which the attempt began, and the one that the handler reads now; JSON text. */
+  readonly #start: string;
   #text: string;
+  /** The latest one that the handler has written, which may not be stored yet. */
+  #written: string;
   #parsed: { readonly value: unknown } | undefined;
+  readonly #note: Note | undefined;
+  /** The job keeps its stored checkpoint for good. */
   #isFinal: boolean;
-  #trail: Trail | undefined;
+  #loops: CheckpointLoops | undefined;
+  #submissions: KeptSubmissions | undefined;
   /** The checkpoint was taken for a repetition, and not stored. */
   #isUnstored = false;
+  #hasWarned = false;
 
-  constructor(parts: CheckpointParts) {
+  constructor(facts: AttemptFacts, parts: CheckpointParts) {
+    const { checkpoint, checkpointNote, checkpointFinal = false } = facts;
     this.#parts = parts;
-    this.#text = parts.start;
-    this.#isFinal = parts.isFinal;
+    this.#start = this.#text = this.#written = checkpoint;
+    this.#isFinal = checkpointFinal;
+    this.#note = checkpointNote && !checkpointFinal ? JSON.parse(checkpointNote) : undefined;
+  }
+
+  get submissions(): KeptSubmissions {
+    const { steps, warn } = this.#parts.host;
+    const isNoted = this.#note !== undefined || this.#start === "null";
+    return this.#submissions ??= new KeptSubmissions({
+      tries: steps.tries,
+      batches: isNoted ? this.#note?.submitted ?? [] : undefined,
+      store: (name, calls) => steps.mark(name, calls),
+      warn,
+    });
   }
 
   read(): unknown {
-    this.#trail ??= this.#parts.isStrict ? undefined : {
-      base: undefined,
-      changesAt: new Map(),
-      changes: 0,
-      hasWork: false,
-      hadWorkAtChange: false,
-      hasWaitSinceChange: false,
-      isHeldBack: false,
-      hasStoredWork: false,
-    };
-    return (this.#parsed ??= { value: this.#parts.parse(this.#text) }).value;
+    const { host: { guard, warn, steps: { scope, timeline } }, bigint } = this.#parts;
+    const start = this.#start;
+    guard.hasResumed = start !== "null";
+    if (!timeline.isStrict) {
+      this.#loops ??= new CheckpointLoops({ start, note: this.#note ?? {}, timeline, warn });
+      this.submissions.maySkip = true;
+    } else if (scope === undefined) guard.needsKeys = true;
+    else scope.resumes = true;
+    return (this.#parsed ??= { value: parseOwnJson(this.#text, bigint) }).value;
   }
 
-  async write(text: string, { isRepeated, isInStep }: Place): Promise<void> {
-    const trail = this.#trail;
-    if (trail !== undefined && text !== this.#text) {
-      trail.changes++;
-      trail.hadWorkAtChange = trail.hasWork;
-      trail.isHeldBack = trail.hasWaitSinceChange && !isInStep;
-      trail.hasWaitSinceChange = false;
-    }
-    const mayStore = !this.#isFinal && !trail?.isHeldBack;
-    this.#isUnstored = mayStore && isRepeated && !this.#parts.isStrict;
-    if (mayStore && !this.#isUnstored) await this.#parts.store(text);
+  async write(text: string): Promise<void> {
+    const { host } = this.#parts;
+    const { scope, timeline: { isStrict }, settledLength: position } = host.steps;
+    const isInStep = scope !== undefined;
+    if (isStrict && scope?.submitted.length) host.hold(skippedSubmission("checkpoint"));
+    if (scope?.failure !== undefined) throw scope.failure;
+    // The handler may have caught the error of the step that it would pass.
+    if (host.isHeld && !isInStep) return await never();
+    const finding = !this.#isFinal && text !== this.#written &&
+      this.#loops?.changed({ isInStep, position });
+    if (finding) return this.#act(finding), await never();
+    this.#written = text;
+    // An older node has no place for the note, without which the next attempt would skip that wait.
+    const mayStore = !this.#isFinal && (host.hasLatestRevision || !this.#loops?.note.besideWait);
+    this.#isUnstored = mayStore && host.isRepeated && !isStrict;
+    if (mayStore && !this.#isUnstored) await this.#storeWithSubmissions(text);
     this.#text = text;
     this.#parsed = undefined;
   }
 
   /** If there is a promise, the use goes on only after it (executor.CP1). The attempt may be closed by then. */
-  before({ kind, name, isStored }: Use): Promise<void> | undefined {
-    const trail = this.#trail;
-    if (trail === undefined || this.#isFinal) return undefined;
-    const { start, store, refuse } = this.#parts;
-    if (keyOf(name) !== undefined) {
-      if (isStored || !this.#isUnstored) return undefined;
+  before(use: Visit): Promise<void> | undefined {
+    if (this.#loops === undefined) return undefined;
+    const isStored = use.position !== undefined;
+    if (keyOf(use.name) !== undefined) {
+      if (isStored || !this.#isUnstored || this.#isFinal) return undefined;
       this.#isUnstored = false;
-      return this.#text === start ? undefined : store(this.#text);
+      return this.#written === this.#start ? undefined : this.#storeWithSubmissions(this.#written);
     }
-    const key = `${kind}:${name}`;
-    const firstAt = trail.changesAt.get(key) ?? trail.changes;
-    trail.changesAt.set(key, firstAt);
-    trail.base ??= this.#text;
-    trail.hasStoredWork ||= isStored && kind !== "sleep";
-    trail.hasWork ||= kind !== "sleep";
-    trail.hasWaitSinceChange ||= kind !== "step";
-    const isInLoop = firstAt < trail.changes && (trail.hasWork || trail.isHeldBack);
-    // Only a second round would show whether the steps of the first come again.
-    const waitsInLoop = kind !== "step" && start === "null" && trail.changes === 1 &&
-      trail.hadWorkAtChange;
-    const isPastItsHistory = kind !== "step" && isStored && start !== "null" &&
-      this.#text !== start;
-    if (!isInLoop && !waitsInLoop && !isPastItsHistory) return undefined;
-    if (!trail.hasWork) return void refuse(new ReplayMismatchError(SKIPPED_SLEEP));
-    return this.#replayInOrder(trail, isPastItsHistory);
+    if (this.#isFinal) return void (isStored && this.#warn(use));
+    const finding = this.#loops.visited(use, this.#written);
+    return finding && this.#act(finding);
   }
 
-  #replayInOrder(trail: Trail, isPastItsHistory: boolean): Promise<void> | undefined {
-    const { start, store, restart } = this.#parts;
+  #act({ action, use }: Finding): Promise<void> | undefined {
+    const { host } = this.#parts;
+    if (action === "refuse") return void host.refuse(new WaitRefusedError(SKIPPED_SLEEP));
+    if (action === "note" && host.hasLatestRevision) {
+      return this.#isUnstored && host.isRepeated ? undefined : this.#store(this.#written);
+    }
     this.#isFinal = true;
-    const mayHaveSkipped = isPastItsHistory || start !== "null" && trail.hasStoredWork;
-    if (!mayHaveSkipped) return store(trail.base!, true);
-    restart(store("null", true));
+    this.#warn(use);
+    if (action === "note") return this.#store(this.#loops!.note.base!);
+    host.restartAfter(this.#store(this.#note?.base ?? "null"));
+  }
+
+  #warn(use: Finding["use"]): void {
+    if (!this.#hasWarned) this.#parts.host.warn(checkpointGivenUp(use));
+    this.#hasWarned = true;
+  }
+
+  #storeWithSubmissions(text: string): Promise<void> {
+    const storing = this.#parts.host.hasLatestRevision ? this.#submissions?.store() : undefined;
+    return storing?.then(() => this.#isFinal ? undefined : this.#store(text)) ?? this.#store(text);
+  }
+
+  #store(text: string): Promise<void> {
+    const { host, sink } = this.#parts;
+    return host.steps.timeline.request(() => sink.checkpoint(text, this.#marks()));
+  }
+
+  #marks(): CheckpointMarks | undefined {
+    const { hasRevision, hasLatestRevision } = this.#parts.host;
+    if (this.#isFinal) return hasRevision ? { final: true } : undefined;
+    if (this.#loops === undefined || !hasLatestRevision) return undefined;
+    const { batches } = this.submissions;
+    const note: Note = { ...this.#loops.note, ...(batches.length > 0 && { submitted: batches }) };
+    return { note: JSON.stringify(note) };
   }
 }
 
 const SKIPPED_SLEEP = "a checkpoint has skipped a sleep that the replay needs: in a handler that " +
-  "waits, do the work of each round in a step";
+  "waits, do the work of each round in a step, or give the sleep a `key`";

@@ -1,8 +1,8 @@
 /**
  * Error copies: stores a step's error so that a replay's `catch` block takes the same way with its copy.
  *
- * The copy has the error's plain fields, and the names of its classes. A replay may run in a process in which no code
- * has thrown such an error, so the class itself is known only when `instanceof` asks for it.
+ * The copy has the error's plain fields, and the names of its classes. Of its other fields it has only the names,
+ * so that reading one can be warned of.
  * @module
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
@@ -11,15 +11,26 @@ import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
 import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
 import { PLUMBING } from "../attempt/plain_value.ts";
 import { Error, Object } from "../attempt/primordials.ts";
+import { takeClassesByName } from "../guesses/classes_by_name.ts";
+import { classByName, fieldNotStored, type Warn } from "../guesses/warnings.ts";
 import { errorOf } from "../waits/errors.ts";
 
 const TEXT_CHARS_MAX = 200;
 const CLASSES_MAX = 10;
 const NOT_COPIED = ["name", "message", "stack", "code", "retryable"];
 
-const isInstance = Function.prototype[Symbol.hasInstance];
-/** The copies that take any class of the right name. */
-const adaptable = new WeakSet<object>();
+/** A field whose name is safe to store, and fits into a list with spaces. */
+const FIELD_NAME = /^[A-Za-z]\w{0,39}$/;
+/** What the responses of HTTP clients have besides their status. */
+const RESPONSE_FIELDS = ["data", "body", "statusCode", "headers", "ok", "url"];
+
+export interface CopyOptions {
+  readonly step: string;
+  readonly retryable: boolean;
+  /** Then `instanceof` isn't changed. */
+  readonly isStrict: boolean;
+  readonly warn: Warn;
+}
 
 export function storedReportOf(thrown: unknown): ErrorReport {
   const report = reportOf(thrown);
@@ -35,20 +46,33 @@ export function storedReportOf(thrown: unknown): ErrorReport {
     ...report.details,
     ...redact(Object.fromEntries(fields)),
   };
-  const details = Object.entries(all).slice(0, DETAILS_MAX);
+  const omitted = Object.keys(thrown).filter((name) =>
+    FIELD_NAME.test(name) && read(thrown, name) != null && !NOT_COPIED.includes(name) &&
+    name !== "response" && !(name in all || name in report)
+  ).join(" ").slice(0, TEXT_CHARS_MAX);
+  const details = Object.entries({ ...all, ...(omitted && { omittedFields: omitted }) }).slice(
+    0,
+    DETAILS_MAX,
+  );
   if (details.length === 0) return report;
   return { ...report, details: Object.fromEntries(details) as NonNullable<ErrorReport["details"]> };
 }
 
-/** For a strict handler, `instanceof` isn't changed. */
 export function copyOf(
   report: ErrorReport,
-  { retryable, isStrict }: { retryable: boolean; isStrict: boolean },
+  { step, retryable, isStrict, warn }: CopyOptions,
 ): Error {
-  const { classes, hasResponse, ...details } = report.details ?? {};
+  const { classes, hasResponse, omittedFields, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
   const { status, statusText } = details;
-  if (hasResponse) Object.assign(copy, { response: { status, statusText } });
+  if (typeof omittedFields === "string") {
+    watch(copy, omittedFields.split(" "), (field) => warn(fieldNotStored(step, field)));
+  }
+  if (hasResponse) {
+    const response = { status, statusText };
+    watch(response, RESPONSE_FIELDS, (field) => warn(fieldNotStored(step, `response.${field}`)));
+    Object.assign(copy, { response });
+  }
   // Unlike the classes of other errors, this one doesn't inherit `instanceof` from `Error`.
   if (classes === "DOMException") {
     Object.setPrototypeOf(
@@ -57,20 +81,21 @@ export function copyOf(
     );
   } else if (typeof classes === "string") {
     classesByCopy.set(copy, classes.split(" "));
-    if (isStrict) return copy;
-    adaptable.add(copy);
-    Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true });
+    if (!isStrict) takeClassesByName(copy, (name) => warn(classByName(step, name)));
   }
   return copy;
 }
 
-/** Classes of errors inherit this. A copy becomes an instance of the closest of its classes that has asked. */
-function hasInstance(this: { name: string; prototype: object }, value: unknown): boolean {
-  if (isInstance.call(this, value)) return true;
-  if (!adaptable.has(value as object)) return false;
-  if (!classesByCopy.get(value as object)?.includes(this.name)) return false;
-  Reflect.setPrototypeOf(value as object, this.prototype);
-  return true;
+/** The fields stay undefined and hidden, but `onRead` is told of each read. */
+function watch(object: object, fields: readonly string[], onRead: (field: string) => void): void {
+  for (const field of fields.filter((one) => !(one in object))) {
+    Object.defineProperty(object, field, {
+      configurable: true,
+      get: () => void onRead(field),
+      set: (value) =>
+        Object.defineProperty(object, field, { value, writable: true, enumerable: true }),
+    });
+  }
 }
 
 function isPlain(value: unknown): boolean {

@@ -7,7 +7,7 @@
  * name again, for the same work or for the next, the results can't be assigned.
  * @module
  */
-import type { StepTry, StoredWaits } from "../../actors/job/attempt/waits.ts";
+import { isMarker, type StepTry, type StoredWaits } from "../../actors/job/attempt/waits.ts";
 import type { KeptStep, StepEffects } from "../../actors/job/attempt/attempt.ts";
 import { Map } from "../attempt/primordials.ts";
 
@@ -95,7 +95,8 @@ export class Ledger {
     const final = tries.filter(({ name, turn, step }) =>
       this.usesOf(name).kept.get(turn) === step && isOver(step)
     );
-    for (const { step: { submitted, inner } } of final) {
+    for (const { name, step: { submitted, inner } } of final) {
+      if (isMarker(name)) continue;
       this.submitted.push(...submitted);
       for (const [name, turn] of inner) {
         this.usesOf(name).skipped.set(turn, true);

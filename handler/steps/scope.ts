@@ -24,6 +24,12 @@ interface Place {
   readonly tries: number;
 }
 
+/** A call of `ctx.submit`, and the node's answer. */
+export interface SentCall {
+  readonly call: SubmitCall;
+  readonly accepted: Promise<string>;
+}
+
 interface Timeout {
   readonly ms: number;
   readonly after: (ms: number, run: () => void) => () => void;
@@ -43,7 +49,7 @@ export class StepScope {
   resumes = false;
   /** Its own calls of `ctx.submit` so far. */
   calls = 0;
-  readonly submitted: { readonly call: SubmitCall; readonly accepted: Promise<string> }[] = [];
+  readonly submitted: SentCall[] = [];
   readonly inner: [name: string, turn: number][] = [];
   readonly #owner: object;
   #failure: Error | undefined;

@@ -12,6 +12,7 @@ import { type StepTry, waitId, type WaitKey } from "../../actors/job/attempt/wai
 import type { Rerun } from "../../actors/job/attempt/attempt.ts";
 import { read } from "../attempt/error_report.ts";
 import { JSON } from "../attempt/primordials.ts";
+import { retryAfterReaction, type Warn } from "../guesses/warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
 
 /** A step outside of others that has thrown in this attempt. */
@@ -57,7 +58,7 @@ export class StepErrors {
   readonly #tracked: Tracked[] = [];
   #hasWork = false;
 
-  constructor(private readonly isStrict: boolean) {}
+  constructor(private readonly isStrict: boolean, private readonly warn: Warn) {}
 
   /** Tells whether `thrown` is, or comes from, the last error of a step with retries of its own. */
   isSpent(thrown: unknown): boolean {
@@ -116,13 +117,15 @@ export class StepErrors {
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
     const unsafe = this.isStrict ? rerun.find(isBuiltOn) : risky.find(({ hasWaited }) => hasWaited);
+    const [guess] = risky;
+    if (guess && !unsafe) this.warn(retryAfterReaction(guess.step.use[0], guess.reaction!));
     return {
       rerun: [
         ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
         ...new Set(rerun.flatMap(({ sleeps }) => sleeps)),
       ],
       mayRetry: unsafe === undefined && !escaped.some(({ step }) => step.isSpent),
-      note: unsafe ? unsafeNote(unsafe) : risky[0] && riskyNote(risky[0]),
+      note: unsafe && unsafeNote(unsafe),
     };
   }
 
@@ -141,13 +144,6 @@ function errorsIn(thrown: unknown): ReadonlySet<unknown> {
     errors.add(read(error, "cause") ?? thrown);
   }
   return errors;
-}
-
-function riskyNote(one: Tracked): string {
-  const [step, reaction] = namesOf(one);
-  return `the step ${step} failed, and the handler then ran ${reaction}. A retry runs ${step} again, ` +
-    `but not the steps before it. If ${reaction} undoes one of them, that gives a wrong result: use ` +
-    "the step options undo and retry instead";
 }
 
 function unsafeNote(one: Tracked): string {

@@ -40,15 +40,17 @@ import {
   repeatedName,
   type ReplayMismatchError,
 } from "../replay/mismatches.ts";
-import { outsideOfStretch, stretchOf } from "../waits/combinators.ts";
+import { outsideOfStretch, stretchOf } from "../guesses/combinators.ts";
+import type { Visit } from "../guesses/checkpoint_loops.ts";
+import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
+import { resultOfLaterUse, type Warn } from "../guesses/warnings.ts";
 import { Timeline } from "../waits/timeline.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
-import type { Checkpoints } from "./checkpoints.ts";
 import { copyOf, storedReportOf } from "./error_copies.ts";
 import { isOver, Ledger, type StepUses, type StoredStep, type StoredTry } from "./ledger.ts";
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import { RunningSteps } from "./running.ts";
-import { StepScope } from "./scope.ts";
+import { type SentCall, StepScope } from "./scope.ts";
 import { StepErrors, type ThrownStep, type Verdict } from "./step_errors.ts";
 
 /** Longest name of a step. */
@@ -68,7 +70,11 @@ export interface Backoff {
 
 /** What steps need of the rest of their attempt. */
 export interface StepHost {
-  readonly checkpoints: Pick<Checkpoints, "before">;
+  readonly checkpoints: {
+    readonly submissions: KeptSubmissions;
+    before(use: Visit): Promise<void> | undefined;
+  };
+  readonly warn: Warn;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
   readonly hasLatestRevision: boolean;
@@ -134,8 +140,9 @@ export class Steps {
   /** Steps outside of others that have thrown, and are not stored. */
   #unstored: { scope: StepScope; thrown: ThrownStep; position: number }[] | undefined;
   #running: RunningSteps | undefined;
+  /** Counts the calls of `ctx.submit` outside of steps. */
+  #calls = 0;
 
-  /** Submits again what the stored steps `kept` have submitted. */
   constructor(kept: Iterable<KeptStep>, parts: StepParts) {
     const { ended = [], resumeAt } = parts.waits ?? {};
     this.#parts = parts;
@@ -145,9 +152,15 @@ export class Steps {
       isStrict: parts.strict === true,
       nextTurn: parts.nextTurn,
     });
-    // A refusal fails the attempt at the node (executor.SU2).
-    for (const call of this.#ledger.submitted) {
-      parts.submit({ ...call, restored: true }).catch(() => {});
+  }
+
+  /** Submits again what earlier attempts have submitted and stored. */
+  restoreSubmissions(): void {
+    if (this.tries.length === 0) return;
+    const { submit, host } = this.#parts;
+    for (const call of [...host.checkpoints.submissions.calls, ...this.#ledger.submitted]) {
+      // A refusal fails the attempt at the node (executor.SU2).
+      submit({ ...call, restored: true }).catch(() => {});
     }
   }
 
@@ -165,8 +178,14 @@ export class Steps {
     return this.#ledger.tries;
   }
 
+  /** The length of the history. Undefined: a step that has begun has no position yet. */
+  get settledLength(): number | undefined {
+    const { working, length } = this.timeline;
+    return working > 0 ? undefined : length + (this.#unstored?.length ?? 0);
+  }
+
   get errors(): StepErrors {
-    return this.#errors ??= new StepErrors(this.timeline.isStrict);
+    return this.#errors ??= new StepErrors(this.timeline.isStrict, this.#parts.host.warn);
   }
 
   get hasErrorsToStore(): boolean {
@@ -217,21 +236,32 @@ export class Steps {
   /** Sends a call of `ctx.submit` to the node, and notes it for the step in which it is made. */
   submit(asked: SubmitCall): Promise<string> {
     const { scope } = this;
-    if (scope === undefined) return this.#parts.submit(asked);
-    if (scope.failure !== undefined) return Promise.reject(scope.failure);
-    const step = [scope.name, scope.turn, ++scope.calls] as const;
-    const call = asked.kind === "submit" ? { ...asked, step } : asked;
-    const accepted = this.#parts.submit(call);
-    scope.submitted.push({ call, accepted });
-    return accepted;
+    if (scope?.failure !== undefined) return Promise.reject(scope.failure);
+    const { submit, host: { checkpoints: { submissions } } } = this.#parts;
+    const repeated = asked.kind === "submit" ? submissions.repeatedBy(asked) : undefined;
+    if (repeated !== undefined) return submit(repeated);
+    const call = asked.kind === "unfit"
+      ? asked
+      : submissions.numbered(() =>
+        scope === undefined
+          ? { ...asked, number: ++this.#calls }
+          : { ...asked, step: [scope.name, scope.turn, ++scope.calls] }
+      );
+    const sent = { call, accepted: submit(call) };
+    scope?.submitted.push(sent);
+    submissions.sent(sent);
+    return sent.accepted;
   }
 
-  /** Stores the step `name` with the result true, before any later one. */
-  mark(name: string): void {
-    if (this.timeline.isClosed || this.timeline.isHalted) return;
+  /** Stores the step `name` with the result true, before any later one. If that fails, so does the attempt. */
+  mark(name: string, submitted: readonly SentCall[] = []): Promise<void> {
+    if (this.timeline.isHalted) return never();
     this.#assertRoom();
     const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries: 1 });
-    this.#store(scope, "true", { stored() {} }).catch(this.#parts.fail);
+    scope.submitted.push(...submitted);
+    const stored = this.#store(scope, "true", { stored() {} });
+    stored.catch(this.#parts.fail);
+    return stored;
   }
 
   /** `ctx.step`: the result of the next use of `name` (executor.C1). */
@@ -316,12 +346,12 @@ export class Steps {
       }
       const kept = this.#keptOf(uses, turn);
       const isStored = kept !== undefined && isOver(kept);
-      if (outer === undefined) {
-        ended = this.errors.stepBegins(name);
-        const stored = this.#parts.host.checkpoints.before({ kind: "step", name, isStored });
-        if (stored !== undefined) await stored;
-        if (this.timeline.isClosed) return await never();
-      }
+      const isInStep = outer !== undefined;
+      if (!isInStep) ended = this.errors.stepBegins(name);
+      const position = kept && (isStored ? kept.position : Infinity);
+      const noted = this.#parts.host.checkpoints.before({ ...use, position, isInStep });
+      if (noted !== undefined) await noted;
+      if (!isInStep && this.timeline.isClosed) return await never();
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
       ended?.("completed");
       return parseOwnJson(text, this.#parts.bigint);
@@ -336,7 +366,10 @@ export class Steps {
 
   #keptOf(uses: StepUses, turn: number): StoredStep | undefined {
     const kept = uses.keptOf(turn);
-    if (kept !== "ambiguous") return kept;
+    if (kept !== "ambiguous") {
+      if (kept !== uses.kept.get(turn)) this.#parts.host.warn(resultOfLaterUse(uses.name));
+      return kept;
+    }
     const why =
       `the step ${JSON.stringify(uses.name)} failed in an earlier attempt that then reused the ` +
       `name, so its saved results are ambiguous: ${USE_KEYS}`;
@@ -351,8 +384,12 @@ export class Steps {
   ): Promise<string> {
     await this.timeline.turnOf(kept.position);
     if (kept.error === undefined) return kept.result;
-    const { isStrict } = this.timeline;
-    const error = copyOf(kept.error, { retryable: kept.retryable === true, isStrict });
+    const error = copyOf(kept.error, {
+      step: uses.name,
+      retryable: kept.retryable === true,
+      isStrict: this.timeline.isStrict,
+      warn: this.#parts.host.warn,
+    });
     this.#parts.host.guard.thrownAgain(kept.position);
     const use = [uses.name, turn, kept.tries] as const;
     this.errors.add({ use, error, listeners, stored: "replayed", isSpent: retry !== undefined });

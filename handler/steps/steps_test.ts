@@ -21,6 +21,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
       checkpoints: { before: () => undefined },
       guard: { reach() {}, thrown() {}, before() {} },
       stepCompleted() {},
+      warn() {},
       hasRevision: false,
     } as unknown as StepHost,
     log: (...parts) => logged.push(parts.join(" ")),

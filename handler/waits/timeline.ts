@@ -12,7 +12,7 @@
  */
 import { setImmediate as nodeSetImmediate } from "node:timers";
 import { Promise } from "../attempt/primordials.ts";
-import type { TakenSignals } from "./taken_signals.ts";
+import type { TakenSignals } from "../guesses/taken_signals.ts";
 import { type Listeners, never, type Watcher } from "./watched.ts";
 
 /** Tests of handlers may replace the timers later. */
@@ -169,8 +169,8 @@ export class Timeline implements Watcher {
     this.schedule();
   }
 
-  unheard(loser: Listeners): void {
-    this.signals?.unheard(loser);
+  unheard(loser: Listeners, value: unknown): void {
+    if (!this.isStrict) this.signals?.unheard(loser, value);
   }
 
   /** Looks again in the next turn of the event loop. */

@@ -31,11 +31,13 @@ import { failureOf } from "../attempt/failure.ts";
 import { Map, Promise } from "../attempt/primordials.ts";
 import { BACKOFF } from "../replay/entries.ts";
 import type { ReplayGuard, Work } from "../replay/guard.ts";
-import { otherTerms, type ReplayMismatchError } from "../replay/mismatches.ts";
+import type { Visit } from "../guesses/checkpoint_loops.ts";
+import type { Warn } from "../guesses/warnings.ts";
+import { otherTerms, type ReplayMismatchError, unseenRace } from "../replay/mismatches.ts";
 import type { Checkpoints } from "../steps/checkpoints.ts";
 import type { Backoff, Steps } from "../steps/steps.ts";
-import { stretchOf } from "./combinators.ts";
-import { type SignalWait, TakenSignals } from "./taken_signals.ts";
+import { stretchOf } from "../guesses/combinators.ts";
+import { type SignalWait, TakenSignals } from "../guesses/taken_signals.ts";
 import type { Timeline } from "./timeline.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
@@ -45,6 +47,7 @@ export interface WaitParts {
   readonly guard: ReplayGuard;
   /** Ends the attempt, so that its job is held. */
   readonly hold: (error: ReplayMismatchError) => void;
+  readonly warn: Warn;
   readonly checkpoints: Pick<Checkpoints, "before">;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
@@ -122,7 +125,7 @@ export class Waits {
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
-    const { timeline, guard, hold } = this.#parts;
+    const { timeline, guard, hold, warn } = this.#parts;
     if (timeline.isHalted || timeline.isClosed) return never();
     const { kind, name, check, backoff } = call;
     const key = backoff === undefined
@@ -131,11 +134,13 @@ export class Waits {
     const id = waitId(key);
     const stored = this.#ended.get(id);
     const isNew = stored === undefined && !this.#open.has(id);
-    if (backoff === undefined) this.#announce(key, { isStored: !isNew });
-    if (timeline.isClosed) return never();
     const storedCheck = stored === undefined ? this.#open.get(id) : stored.check;
     const fits = isNew || storedCheck === check || guard.isAccepted(key) ||
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
+    const position = isNew ? undefined : stored?.position ?? Infinity;
+    if (backoff === undefined) this.#announce({ ...key, position, hasOtherTerms: !fits });
+    if (kind === "signal") this.#lookForUnseenRace(key, check!);
+    if (timeline.isClosed) return never();
     if (!fits) { // (executor.WT1)
       hold(otherTerms(key));
       return never();
@@ -143,7 +148,7 @@ export class Waits {
     const listeners = backoff?.listeners ?? new Listeners(timeline);
     const stretch = stretchOf(timeline);
     const signalWait = kind === "signal"
-      ? (timeline.signals ??= new TakenSignals()).begin({ signal: check!, listeners, stretch })
+      ? (timeline.signals ??= new TakenSignals(warn)).begin({ signal: check!, listeners, stretch })
       : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
@@ -182,13 +187,21 @@ export class Waits {
   }
 
   /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
-  #announce(key: WaitKey, { isStored }: { readonly isStored: boolean }): void {
+  #announce(key: WaitKey & Visit): void {
     const { timeline, steps, checkpoints, guard, hold, fail } = this.#parts;
     const broken = guard.reach(key);
     if (broken !== undefined) return hold(broken);
     timeline.signals?.used();
     steps.errors.waitBegins(key);
-    checkpoints.before({ ...key, isStored })?.catch((error) => fail(failureOf(error)));
+    checkpoints.before(key)?.catch((error) => fail(failureOf(error)));
+  }
+
+  #lookForUnseenRace(key: WaitKey, signal: string): void {
+    const { timeline, hold, warn } = this.#parts;
+    if (!timeline.signals?.mayHaveLostUnseen(signal)) return;
+    const mismatch = unseenRace({ ...key, name: signal });
+    if (timeline.isStrict) hold(mismatch);
+    else warn(mismatch.message);
   }
 
   #deliver(
@@ -301,6 +314,7 @@ export class Waits {
       report.awaited.some((id) => id.startsWith("signal:"));
     const hasEmptyFanOut = unsent.some((wait) => wait.kind === "each" && wait.total === 0);
     if (isIdle && report.begin.length === unsent.length && !mayHaveSignal && !hasEmptyFanOut) {
+      this.#parts.guard.warnOfUnreached({ isComplete: false });
       return this.#end(suspension(report));
     }
     if (isIdle || unsent.length > 0 || this.#mayAsk && report.awaited.length > 0) {

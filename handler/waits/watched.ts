@@ -5,7 +5,7 @@
  * same resolving functions to all of its promises, so once one of them has called such a function, the others know
  * that theirs is spent. The same holds for `Promise.any`, and for the rejection of `Promise.all`.
  *
- * Not here: how the other promises of a race come to be watched (combinators.ts).
+ * Not here: how the other promises of a race come to be watched (guesses/combinators.ts).
  * @module
  */
 import { Object, Promise } from "../attempt/primordials.ts";
@@ -24,7 +24,7 @@ export interface Watcher {
   /** One of its promises has a new listener. */
   listened(listeners: Listeners): void;
   /** One that has lost its race has settled, and nobody got its value. */
-  unheard(listeners: Listeners): void;
+  unheard(listeners: Listeners, value: unknown): void;
 }
 
 /** One call of `Promise.all`, `race` or the like. */
@@ -58,6 +58,8 @@ export class Listeners {
   isInStep = false;
   /** The promise is the application's, and may live much longer than the attempt. */
   isForeign = false;
+  /** A library such as Bluebird settles a promise of its own with it, and doesn't tell whether that loses a race. */
+  isInLibrary = false;
   readonly races: { ok: object; fail: object; within: Combination | undefined }[] = [];
   readonly derived: Listeners[] = [];
 
@@ -133,6 +135,7 @@ export class Watched<Value> extends Promise<Value> {
     if (listeners.watcher?.isOver) return ownThen(this, ok, fail);
     listeners.add();
     if (!isResolving(ok) || !isResolving(fail)) {
+      listeners.isInLibrary ||= ok?.name === "resolve" && fail?.name === "reject";
       const derived = new Listeners(listeners.watcher);
       listeners.derived.push(derived);
       return following(ownThen(this, ok, fail), derived);
@@ -141,9 +144,9 @@ export class Watched<Value> extends Promise<Value> {
     if (listeners.awaits > 0) listeners.awaits--;
     const within = combining;
     listeners.races.push({ ok, fail, within });
-    const settled = (by: object) => {
+    const settled = (by: object, value: unknown) => {
       if (!listeners.isSettled && listeners.interest === "lost") {
-        listeners.watcher?.unheard(listeners);
+        listeners.watcher?.unheard(listeners, value);
       } else if (!listeners.isSettled && listeners.isForeign) release(this);
       listeners.isSettled = true;
       if (within?.missing) within.missing--;
@@ -151,8 +154,8 @@ export class Watched<Value> extends Promise<Value> {
     };
     return ownThen(
       this,
-      (value) => (settled(ok), ok(value)),
-      (error) => (settled(fail), fail(error)),
+      (value) => (settled(ok, value), ok(value)),
+      (error) => (settled(fail, error), fail(error)),
     );
   }
 }

@@ -89,6 +89,7 @@ export interface AttemptOrder {
   readonly checkpoint: string;
   /** The job keeps that checkpoint for good: its attempts replay the later ones. */
   readonly checkpointFinal?: true | undefined;
+  readonly checkpointNote?: string | undefined;
   /** From the dispatcher: all nodes know this revision of the worker protocol. Absent: only the first. */
   readonly revision?: number | undefined;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
@@ -199,8 +200,8 @@ export interface AttemptReports {
   log(key: AttemptKey, lines: readonly string[]): void;
   /** A step was completed. */
   step(key: AttemptKey, ...step: KeptStep): Promise<void>;
-  /** Stores `value` (JSON text) for later attempts; `final`: and no other one after it. */
-  checkpoint(key: AttemptKey, value: string, final?: true): Promise<void>;
+  /** Stores `value` (JSON text) for later attempts. */
+  checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void>;
   /** Answers a request about the attempt's waits; rejects when the attempt is over. */
   wait(key: AttemptKey, request: WaitRequest): Promise<WaitAnswer>;
   /** The attempt ended (executor.E1). */
@@ -217,6 +218,16 @@ export interface StartingJob extends SandboxNeed {
 
 /** Longest result or step result, characters of JSON text. */
 export const RESULT_CHARS_MAX = 256 * 1024;
+/** What is stored with a checkpoint. */
+export interface CheckpointMarks {
+  /** No other one is stored after it. */
+  readonly final?: true | undefined;
+  /** The library's own JSON text, which later attempts get with this checkpoint. */
+  readonly note?: string | undefined;
+}
+
+/** Longest note of a checkpoint, which may quote another checkpoint. */
+export const CHECKPOINT_NOTE_CHARS_MAX = 160 * 1024;
 /** Longest checkpoint, characters of JSON text. */
 export const CHECKPOINT_CHARS_MAX = 64 * 1024;
 /** Longest log line; the rest is cut. */

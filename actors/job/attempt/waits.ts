@@ -43,9 +43,12 @@ export const SIGNAL_NAME_RULE =
 
 /** The name of the steps in which `ctx.patched` stores its answers, each with its id as the key. */
 export const PATCH = "patched";
+/** The name of those that store the jobs which were submitted before a checkpoint, each with a number as the key. */
+export const SUBMITTED = "submitted before checkpoint";
 
-export function isPatch(step: string): boolean {
-  return step.startsWith(`${PATCH} [key `);
+/** Tells whether a library has stored this step for itself. It stands for no work. */
+export function isMarker(step: string): boolean {
+  return step.startsWith(`${PATCH} [key `) || step.startsWith(`${SUBMITTED} [key `);
 }
 
 export const WAIT_KINDS = ["sleep", "signal", "call", "each"] as const;

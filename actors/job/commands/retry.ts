@@ -68,6 +68,7 @@ function freshRun({ startedAtMs, run = 1, submitted, waits }: JobState): JobPatc
   return {
     result: "null",
     checkpoint: "null",
+    checkpointNote: undefined,
     breached: [],
     ...(submitted !== undefined && { submitted: [] }),
     // A run that never began left nothing.

@@ -48,7 +48,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
  * Annotations: e details of the error · a those of each attempt's · j ticket of the latest jobs that it has created
- * with ordered keys · l level of suspicion · t its trial · i who changed it · d who cancelled it. The last two
+ * with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed it · d who cancelled it. The last two
  * are also read as fields.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
@@ -84,6 +84,7 @@ export function encodeHead(job: JobState): string {
     e: encodeDetails(job.error),
     a: details.some(Boolean) ? details : undefined,
     j: job.lastJoin,
+    k: job.checkpointNote,
     l: job.suspicion?.level,
     t: job.suspicion?.trialMs,
     i: job.changedBy,
@@ -105,6 +106,7 @@ export function decodeHead(
   const turn = fields.text("o", null);
   const run = fields.number("g", null);
   const lastJoin = annotations.text("j", null);
+  const checkpointNote = annotations.text("k", null);
   const level = annotations.number("l", null);
   const changedBy = annotations.text("i", fields.text("i", null));
   const cancelledBy = annotations.text("d", fields.text("d", null));
@@ -138,6 +140,7 @@ export function decodeHead(
   if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
   if (fields.raw("y") !== undefined) job.waits = readWaits(fields.raw("y"));
   if (lastJoin !== null) job.lastJoin = lastJoin;
+  if (checkpointNote !== null) job.checkpointNote = checkpointNote;
   if (level !== null) job.suspicion = { level, trialMs: annotations.number("t", 0) };
   if (changedBy !== null) job.changedBy = changedBy;
   if (cancelledBy !== null) job.cancelledBy = cancelledBy;

@@ -13,7 +13,9 @@ export interface JobRequestCall {
   readonly payload: string;
   /** The step that made the call, and the call's number within it; absent: it was made outside of steps. */
   readonly step?: readonly [name: string, turn: number, call: number];
-  /** An earlier attempt made the call, in a step that it completed. */
+  /** The number of a call outside of steps, from 1. */
+  readonly number?: number;
+  /** An earlier attempt made the call, and stored it. */
   readonly restored?: true;
 }
 

@@ -171,6 +171,7 @@ export function afterUndo(waits: JobWaits | undefined, nowMs: number): JobPatch 
   ];
   return {
     checkpoint: "null",
+    checkpointNote: undefined,
     waits: {
       ...waits,
       open: waits.open.filter(({ child }) => child === undefined),

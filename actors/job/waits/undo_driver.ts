@@ -8,7 +8,7 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { itemId } from "../submitting/child_ids.ts";
 import type { Submission } from "../submitting/submission.ts";
-import { isPatch, type StepTry, waitId } from "../attempt/waits.ts";
+import { isMarker, type StepTry, waitId } from "../attempt/waits.ts";
 import {
   decodeLine,
   type HistoryLine,
@@ -155,7 +155,7 @@ function undoneHistoryOf(
       continue;
     }
     const [name, , turn = 1, effects] = line.step;
-    if (last.get(useOf(name, turn)) !== line.step || isPatch(name)) continue;
+    if (last.get(useOf(name, turn)) !== line.step || isMarker(name)) continue;
     const isUndone = undone.has(useOf(name, turn));
     isAfter ||= isUndone;
     if (!isAfter) continue;

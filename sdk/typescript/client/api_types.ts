@@ -3851,6 +3851,8 @@ export interface components {
                 readonly checkpoint?: string;
                 /** @constant */
                 readonly checkpointFinal?: true;
+                /** @description JSON text. */
+                readonly checkpointNote?: string;
                 readonly revision?: number;
                 readonly steps?: readonly {
                     readonly name: string;
@@ -3863,6 +3865,7 @@ export interface components {
                         /** @description JSON text. */
                         readonly payload: string;
                         readonly step?: readonly (string | number)[];
+                        readonly number?: number;
                         /** @constant */
                         readonly restored: true;
                     }[];
@@ -4008,6 +4011,7 @@ export interface components {
             readonly value: string;
             /** @constant */
             readonly final?: true;
+            readonly note?: string;
         } | {
             readonly token: string;
             /** @constant */

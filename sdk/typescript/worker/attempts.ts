@@ -54,8 +54,6 @@ interface HeldAttempt extends Sender {
 interface Submissions {
   readonly calls: Call[];
   readonly verdicts: Promise<unknown>[];
-  /** Calls outside of steps. */
-  numbered: number;
   refusal: SubmissionRefused | undefined;
 }
 
@@ -78,8 +76,8 @@ export class Attempts {
       progress: ({ token }, percent) => this.#progress(token, percent),
       log: ({ token }, lines) => this.#log(token, lines),
       step: ({ token }, ...step) => this.#storeStep(token, stepOf(step)),
-      checkpoint: ({ token }, value, final) =>
-        this.#store(token, { kind: "checkpoint", value, final }),
+      checkpoint: ({ token }, value, marks) =>
+        this.#store(token, { kind: "checkpoint", value, ...marks }),
       submit: ({ token }, call) => this.#submit(token, call),
       wait: ({ token }, request) => this.#wait(token, request),
       ended: ({ token }, outcome) => this.#ended(token, outcome),
@@ -168,6 +166,7 @@ export class Attempts {
   #log(token: string, lines: readonly string[]): void {
     const attempt = this.#held.get(token);
     if (attempt === undefined) return;
+    this.#parts.events.logged(attempt.call.attempt, lines);
     for (let at = 0; at < lines.length; at += LOG_LINES_MAX) {
       this.#send(attempt, { kind: "log", lines: lines.slice(at, at + LOG_LINES_MAX) });
     }
@@ -197,7 +196,6 @@ export class Attempts {
     const submissions = attempt.submissions ??= {
       calls: [],
       verdicts: [],
-      numbered: 0,
       refusal: undefined,
     };
     const refuse = (message: string, retryable?: boolean) => {
@@ -207,13 +205,9 @@ export class Attempts {
     };
     if (asked.kind === "unfit") return refuse(asked.problem);
     const call = callOf(asked);
-    if (call.restored) {
-      submissions.calls.push(call);
-      return Promise.resolve(""); // An earlier attempt got its id.
-    }
-    const numbered = call.step === undefined ? { ...call, number: ++submissions.numbered } : call;
-    submissions.calls.push(numbered);
-    const id = this.#ask(token, { kind: "submit", call: numbered })
+    submissions.calls.push(call);
+    if (call.restored) return Promise.resolve(""); // An earlier attempt got its id.
+    const id = this.#ask(token, { kind: "submit", call })
       .then(({ id, message = OVER, retryable }) => id ?? refuse(message, retryable));
     submissions.verdicts.push(id);
     return id;
@@ -309,6 +303,7 @@ function orderOf(attempt: Attempt): AttemptOrder {
     fence,
     checkpoint: attempt.checkpoint ?? "null",
     checkpointFinal: attempt.checkpointFinal,
+    checkpointNote: attempt.checkpointNote,
     revision: attempt.revision,
     idempotencyKey: attempt.idempotencyKey,
     steps: attempt.steps?.map(keptStepOf) ?? [],

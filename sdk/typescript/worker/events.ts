@@ -7,7 +7,11 @@
  * that are known to be stored. No listener's error reaches the worker.
  * @module
  */
-import { type ErrorReport, REPLAY_MISMATCH } from "../../../actors/job/attempt/error.ts";
+import {
+  type ErrorReport,
+  REPLAY_MISMATCH,
+  REPLAY_WARNING,
+} from "../../../actors/job/attempt/error.ts";
 import { noteThrown } from "../../../handler/attempt/context.ts";
 import { errorOf, read, reportOf, stackText } from "../../../handler/attempt/error_report.ts";
 import { CLOCK } from "./clock.ts";
@@ -20,11 +24,16 @@ import type { Settings } from "./settings.ts";
 type Name = keyof WorkerEvents;
 type Listener = (event: never) => unknown;
 
+/** Steps that are named after their items make ever new texts. */
+const WARNINGS_PER_HANDLER_MAX = 20;
+
 export class Events {
   readonly #settings: Settings;
   readonly #listeners: Record<Name, readonly Listener[]> = { completed: [], retry: [], failed: [] };
   /** Listeners, and the middleware of ended attempts, that have not finished. */
   readonly #running = new Set<Promise<unknown>>();
+  /** By handler: the replay warnings that were logged. */
+  readonly #warnings = new Map<string, Set<string>>();
   #hasFailures = false;
 
   constructor(settings: Settings) {
@@ -70,6 +79,16 @@ export class Events {
     if (error === undefined || backoffMs === undefined) return;
     const what = `the step ${JSON.stringify(name)} failed in try ${tries}, and will be retried`;
     this.#settings.log("warn", `${jobOf(attempt)}: ${what}\n${stackText(errorOf(error))}`);
+  }
+
+  /** The attempt has added these lines to its job's log. Logs each replay warning of a handler once. */
+  logged(attempt: Attempt, lines: readonly string[]): void {
+    for (const line of lines.filter((one) => one.startsWith(REPLAY_WARNING))) {
+      const known = this.#warnings.get(attempt.name) ?? new Set();
+      if (known.has(line) || known.size >= WARNINGS_PER_HANDLER_MAX) continue;
+      this.#warnings.set(attempt.name, known.add(line));
+      this.#settings.log("warn", `${jobOf(attempt)}: ${line}`);
+    }
   }
 
   /** Logs the error of `work`, which is called `what`; `finish` waits for it. */

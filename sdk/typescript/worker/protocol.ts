@@ -10,7 +10,12 @@ import type {
   WaitRequest,
 } from "../../../actors/job/attempt/waits.ts";
 import type { HandlerRetry } from "../../../handler/define.ts";
-import type { Rerun, StepEffects, TakenSignal } from "../../../actors/job/attempt/attempt.ts";
+import type {
+  CheckpointMarks,
+  Rerun,
+  StepEffects,
+  TakenSignal,
+} from "../../../actors/job/attempt/attempt.ts";
 
 /** Tokens in one heartbeat. */
 export const HELD_MAX = 10_000;
@@ -58,6 +63,7 @@ export interface Attempt {
   readonly timeoutMs?: number;
   readonly checkpoint?: string;
   readonly checkpointFinal?: true;
+  readonly checkpointNote?: string;
   readonly revision?: number;
   readonly steps?: readonly Step[];
   readonly waits?: StoredWaits;
@@ -99,7 +105,7 @@ export type Report =
   | WaitRequest
   | { readonly kind: "progress"; readonly percent: number }
   | { readonly kind: "log"; readonly lines: readonly string[] }
-  | { readonly kind: "checkpoint"; readonly value: string; readonly final?: true | undefined }
+  | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks
   | { readonly kind: "step" } & Step
   | { readonly kind: "submit"; readonly call: Call };
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { wrapCombinators } from "./combinators.ts";
-import { never, Watched } from "./watched.ts";
+import { never, Watched } from "../waits/watched.ts";
 
 /** Like Bluebird and zone.js, it listens with functions of its own. */
 const library = {

@@ -8,7 +8,7 @@
  * @module
  */
 import { Object, Promise } from "../attempt/primordials.ts";
-import { adopt, combine, type Listeners, listenersOf, type Watcher } from "./watched.ts";
+import { adopt, combine, type Listeners, listenersOf, type Watcher } from "../waits/watched.ts";
 
 /** What a handler runs without a pause, from a step or wait on. */
 export interface Stretch {

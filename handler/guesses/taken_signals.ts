@@ -3,12 +3,14 @@
  *
  * A `waitFor` inside an `async` function stays awaited when that function loses a race, so it takes the next signal. That
  * shows when the signal is delivered: the handler begins nothing, and only the loser comes closer to its end. Such a
- * signal is spare, and the next `waitFor` of its name gets it. Every replay finds the same, so nothing is stored.
+ * signal is spare, and the next `waitFor` of its name gets it, unless the loser ends without a value: then it was there for
+ * what it does with the signal. Every replay finds the same, so nothing is stored.
  * @module
  */
 import type { TakenSignal } from "../../actors/job/attempt/attempt.ts";
 import type { Stretch } from "./combinators.ts";
-import type { Listeners } from "./watched.ts";
+import { signalOfLoser, type Warn } from "./warnings.ts";
+import type { Listeners } from "../waits/watched.ts";
 
 /** One `waitFor`. */
 export interface SignalWait {
@@ -21,6 +23,10 @@ export interface SignalWait {
   unheardAt?: number | null;
   /** The promises that have lost a race, and that its signal went to. */
   losers: readonly Listeners[];
+  /** One of them has ended without a value. */
+  isUsed?: boolean;
+  /** The handler has gone on while a library was waiting for it. */
+  isLeftInLibrary?: boolean;
   /** Another wait has its signal now. */
   isPassedOn?: true;
 }
@@ -29,6 +35,8 @@ export class TakenSignals {
   readonly #waits: SignalWait[] = [];
   /** The wait whose signal the handler is reacting to. */
   #delivered: SignalWait | undefined;
+
+  constructor(private readonly warn: Warn) {}
 
   begin(wait: Pick<SignalWait, "signal" | "listeners" | "stretch">): SignalWait {
     const begun = { ...wait, losers: [] };
@@ -43,12 +51,18 @@ export class TakenSignals {
   }
 
   /** A promise that has lost a race has settled. */
-  unheard(loser: Listeners): void {
-    if (this.#delivered !== undefined) this.#delivered.losers = loser.losers;
+  unheard(loser: Listeners, value: unknown): void {
+    const wait = this.#delivered;
+    if (wait === undefined) return;
+    wait.losers = loser.losers;
+    wait.isUsed ||= value === undefined;
   }
 
   /** The handler begins a step or wait, or ends. */
   used(): void {
+    for (const wait of this.#waits) {
+      wait.isLeftInLibrary ||= wait.listeners.isInLibrary && wait.unheardAt === undefined;
+    }
     if (this.#delivered !== undefined) this.#delivered.losers = [];
     this.#delivered = undefined;
   }
@@ -62,21 +76,32 @@ export class TakenSignals {
     wait.losers = wait.stretch.racers.filter((one) => !one.isSettled && one.interest === "lost");
   }
 
+  /** Tells whether a wait for this signal may have lost the race of a library. */
+  mayHaveLostUnseen(signal: string): boolean {
+    return this.#waits.some((wait) =>
+      wait.signal === signal && wait.isLeftInLibrary && wait.listeners.awaits === 0
+    );
+  }
+
   /** The oldest spare signal of this name, which is then no longer spare. */
   takeSpare(signal: string): SignalWait["taken"] {
-    const [wait] = inOrder(this.#waits.filter((one) => one.signal === signal && isSpare(one)));
+    const lost = inOrder(this.#waits.filter((one) => one.signal === signal && isWithLoser(one)));
+    const wait = lost.find(({ isUsed }) => !isUsed);
+    if (lost.length > 0) this.warn(signalOfLoser(signal, { isPassedOn: wait !== undefined }));
     if (wait !== undefined) wait.isPassedOn = true;
     return wait?.taken;
   }
 
   /** Oldest first. */
   unread(): TakenSignal[] {
-    return inOrder(this.#waits.filter((wait) => isSpare(wait) || isUnheard(wait)))
+    return inOrder(
+      this.#waits.filter((wait) => isWithLoser(wait) && !wait.isUsed || isUnheard(wait)),
+    )
       .map(({ signal, taken }) => ({ name: signal, body: taken!.body }));
   }
 }
 
-function isSpare({ taken, losers, isPassedOn }: SignalWait): boolean {
+function isWithLoser({ taken, losers, isPassedOn }: SignalWait): boolean {
   return taken !== undefined && !isPassedOn && losers.length > 0 &&
     losers.every(({ interest }) => interest === "lost");
 }
