@@ -16,7 +16,7 @@ export interface AttemptHooks {
   began(order: AttemptOrder): AttemptOrder;
   /** Wraps the receiver of reports. */
   reports(reports: AttemptReports): AttemptReports;
-  /** The id of the job that a call submits, as the `number`th outside of steps. Throws a `SubmissionRefused`. */
+  /** The id of the job that a call submits. Throws a `SubmissionRefused`. */
   check(
     order: AttemptOrder,
     call: { call: JobRequestCall; key: WorkerKey },

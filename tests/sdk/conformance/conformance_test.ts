@@ -5,6 +5,7 @@ import { ROOT } from "../../support/node_process.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
 import { EXCHANGE_CASES, workerWithTwoAddresses } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
+import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
@@ -44,7 +45,8 @@ async function checkLanguage(
   {
     await using scene = newScene();
     const worker = await scene.worker({ url: (await scene.balancer()).url });
-    for (const cases of [HANDLER_CASES, WAIT_CASES, REPLAY_CASES]) {
+    // A worker logs only the first warnings of a handler.
+    for (const cases of [GUESS_CASES, HANDLER_CASES, WAIT_CASES, REPLAY_CASES]) {
       await Promise.all(
         Object.entries(cases).map(([title, run]) => check(title, () => run(scene, worker))),
       );

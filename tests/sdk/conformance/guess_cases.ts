@@ -1,0 +1,74 @@
+/**
+ * Cases for handlers that aren't strict: checkpoints beside steps and submitted jobs, and the warnings of replays.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { type Program, until } from "./program.ts";
+import { type Action, CHECKPOINT, CONTEXT, FAIL_FIRST, say, type Scene, step } from "./scene.ts";
+import { sleep } from "./wait_cases.ts";
+
+/** A checkpoint skips it. */
+const fresh = (action: Action): Action => ({ ...action, fresh: true });
+
+async function warningsOf(scene: Scene, id: string): Promise<string> {
+  await scene.ends(id);
+  return (await scene.log(id)).filter((line) => line.startsWith("ReplayWarning: ")).join("\n");
+}
+
+async function saidUpTo(worker: Program, id: string, last: string): Promise<string[]> {
+  await worker.says(id, last);
+  return worker.said(id).map(({ text }) => text);
+}
+
+export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Promise<void>> = {
+  async "work that a checkpoint marks as done is done once, next to a wait too"(scene, worker) {
+    const charge = [fresh(say("charge")), fresh(CHECKPOINT)];
+    await Promise.all(
+      [[...charge, sleep(1)], [sleep(1), ...charge, FAIL_FIRST]].map(async (rest) => {
+        const id = await scene.script([CONTEXT, step("load"), ...rest, say("end")]);
+        assert.match(await warningsOf(scene, id), /"load" got a result that was stored before/);
+        assert.deepEqual(await saidUpTo(worker, id, "end"), ["charge", "end"]);
+      }),
+    );
+  },
+
+  async "a loop with one name goes back to its start, and says so"(scene, worker) {
+    const first = [fresh(step("send", say("ann"))), fresh(CHECKPOINT)];
+    const id = await scene.script([CONTEXT, ...first, step("send", FAIL_FIRST, say("bob"))]);
+    assert.match(await warningsOf(scene, id), /"send" seems to be in a loop/);
+    assert.deepEqual(await saidUpTo(worker, id, "bob"), ["ann", "bob"]);
+  },
+
+  async "steps and waits after the last checkpoint get no warning"(scene) {
+    const id = await scene.script([CONTEXT, fresh(CHECKPOINT), step("a"), step("a"), sleep(1)]);
+    assert.equal(await warningsOf(scene, id), "");
+  },
+
+  async "a step that is never reached is named in each job's log, and once in the worker's"(
+    scene,
+    worker,
+  ) {
+    for (const name of ["removed", "removed", "also removed"]) {
+      const id = await scene.script([{ ...step(name), attempt: 1 }, FAIL_FIRST]);
+      assert.match(await warningsOf(scene, id), /removed" is stored, but the replay never came/);
+    }
+    await until(() => worker.errors.includes("also removed"), () => worker.errors);
+    assert.equal(worker.errors.match(/ReplayWarning: the step \\?"removed/g)?.length, 1);
+  },
+
+  async "jobs that were submitted before a checkpoint are created once"(scene) {
+    const submit = (payload: string) => ({ op: "submit", name: scene.name("echo"), payload });
+    const actions = [
+      submit("again"),
+      fresh(submit("skipped")),
+      CHECKPOINT,
+      FAIL_FIRST,
+      submit("new"),
+    ];
+    await Promise.all([actions, [step("walk", ...actions)]].map(async (part) => {
+      const { submitted } = await scene.ends(await scene.script([CONTEXT, ...part, sleep(1)]));
+      const results = await Promise.all(submitted.map(async (id) => (await scene.ends(id)).result));
+      assert.deepEqual(results.sort(), ["again", "new", "skipped"]);
+    }));
+  },
+};
