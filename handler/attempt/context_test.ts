@@ -96,6 +96,7 @@ Deno.test("a handler that takes BigInts gets long whole numbers back unchanged",
   const id = 1970670598291982290n;
   const facts = {
     checkpoint: `{"id":${id}}`,
+    checkpointNote: '{"position":0}',
     steps: [["old", `[${id},7]`]] as const,
     parents: `{"a":{"state":"completed","result":${id}}}`,
   };

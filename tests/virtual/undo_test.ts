@@ -389,3 +389,19 @@ Deno.test("a call's undo is refused with a detached child, or with a payload", a
     await assert.rejects(job.result(), /WaitRefusedError.*undo/);
   }
 });
+
+Deno.test("a retry after an undo runs the child that failed the job, though another item came between", async () => {
+  const { done, effect } = effects();
+  const { job, node } = await start({
+    main: async (ctx) => {
+      for (const key of done.length === 0 ? ["bob", "ann"] : ["ann", "bob"]) {
+        await ctx.call("ship", key, { key, undo: "noop", retry: { attempts: 1 } });
+      }
+    },
+    ship: (_ctx, key: string) => effect(key, Number(key === "bob"))(),
+  }, { strict: true });
+  await node.pass("1m");
+  await job.retry();
+  await job.result();
+  assert.deepEqual(done, ["bob failed", "ann", "ann", "bob"]);
+});

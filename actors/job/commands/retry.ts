@@ -54,7 +54,7 @@ export function retry(job: JobState, context: ReducerContext, wish: RetryWish = 
     finishedAtMs: null,
     error: null,
     progress: null,
-    ...(fromStart ? freshRun(job) : afterUndo(job.waits, nowMs)),
+    ...(fromStart ? freshRun(job) : afterUndo(job, nowMs)),
   }, { nowMs });
   const isOther = payload !== job.spec.payload || parents !== undefined ||
     spec.expiry !== job.spec.expiry;
@@ -64,11 +64,11 @@ export function retry(job: JobState, context: ReducerContext, wish: RetryWish = 
 }
 
 /** The state of a new run from scratch. */
-function freshRun({ startedAtMs, run = 1, submitted, waits }: JobState): JobPatch {
+function freshRun({ startedAtMs, run = 1, submitted, waits, checkpointNote }: JobState): JobPatch {
   return {
     result: "null",
     checkpoint: "null",
-    checkpointNote: undefined,
+    ...(checkpointNote !== undefined && { checkpointNote: undefined }),
     breached: [],
     ...(submitted !== undefined && { submitted: [] }),
     // A run that never began left nothing.

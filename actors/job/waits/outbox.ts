@@ -10,15 +10,15 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
-import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import type { ErrorReport } from "../attempt/error.ts";
+import { childIdIn, withFailedCalls } from "./failed_calls.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
-import { type ChildEnd, isUndoing, type JobWaits, type OpenWait } from "./state.ts";
+import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
 
 /** The `cancelledBy` of such a child. */
 export const BY_PARENT = "(parent job)";
@@ -87,31 +87,6 @@ export function withChildNews(
   const changed = waits === undefined ? step : { ...step, state: { ...job, waits } };
   if (news === undefined) return changed;
   return withInserts(changed, [draftOfChildNews({ from: id, nowMs, version }, news)]);
-}
-
-/** Opens the failed calls again if one of them has failed the job. Their first outcomes stay, so they count once more. */
-function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
-  const { open, keyedFailedCalls: keyed = [] } = waits;
-  const isCause = ({ child }: OpenWait) => child === childIdIn(error);
-  const list = (["failedCalls", "earlierFailedCalls"] as const)
-    .find((name) => waits[name]?.some(isCause));
-  const failedCalls = list === undefined ? keyed.filter(isCause) : waits[list]!;
-  if (failedCalls.length === 0) return waits;
-  const begun = waits.begun + failedCalls.length;
-  if (begun > JOURNAL_LINES_MAX) return waits;
-  const left = keyed.filter(({ child }) => !failedCalls.some((one) => one.child === child));
-  return {
-    ...waits,
-    open: [...open, ...failedCalls],
-    begun,
-    keyedFailedCalls: left.length === 0 ? undefined : left,
-    ...(list && { [list]: undefined }),
-  };
-}
-
-/** The child whose error this is, or has caused it. */
-function childIdIn(error: ErrorReport | null | undefined): string | number | boolean | undefined {
-  return error ? error.details?.childId ?? childIdIn(error.cause) : undefined;
 }
 
 /** The retry `step`, with a line in the log if the job `before` has failed by a child that stays failed. */

@@ -19,6 +19,7 @@ import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { undoId } from "../submitting/child_ids.ts";
 import { specOfSubmission } from "../submitting/submission_drafts.ts";
 import { type StepTry, waitId } from "../attempt/waits.ts";
+import { callsToReplace } from "./failed_calls.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
@@ -156,12 +157,13 @@ function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
 }
 
 /** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3). */
-export function afterUndo(waits: JobWaits | undefined, nowMs: number): JobPatch {
+export function afterUndo({ waits, error }: JobState, nowMs: number): JobPatch {
   if (waits?.undos === undefined) {
     if (!waits?.open.some(({ cancelled }) => cancelled)) return {};
     return { waits: { ...waits, open: waits.open.map(({ cancelled: _, ...wait }) => wait) } };
   }
-  const { undos, undone, rerun = [], dropped = [], failedCalls = [], undoRounds = 0 } = waits;
+  const { undos, undone, rerun = [], dropped = [], undoRounds = 0 } = waits;
+  const failedCalls = callsToReplace(waits, error);
   const steps = [
     ...rerun,
     ...undone?.steps ?? [],

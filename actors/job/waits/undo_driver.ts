@@ -9,6 +9,7 @@ import { ifReadable } from "../../../runtime/unreadable.ts";
 import { itemId } from "../submitting/child_ids.ts";
 import type { Submission } from "../submitting/submission.ts";
 import { isMarker, type StepTry, waitId } from "../attempt/waits.ts";
+import { callsToReplace } from "./failed_calls.ts";
 import {
   decodeLine,
   type HistoryLine,
@@ -44,7 +45,7 @@ export async function readUndo(
   if (child === undefined) return undefined;
   const history = waits === undefined || waits.undone
     ? undefined
-    : await readUndone(system, { id, run, waits });
+    : await readUndone(system, { id, job, waits });
   return { kind: "undo-next", run, line: undo.line, child, history };
 }
 
@@ -68,15 +69,15 @@ async function readJob(
 /** A retry replaces the children that have not completed, so what these have done and not undone counts too. */
 async function readUndone(
   system: Journals,
-  { id, run, waits }: { id: ActorId; run: number | undefined; waits: JobWaits },
+  { id, job, waits }: { id: ActorId; job: JobState; waits: JobWaits },
 ): Promise<UndoneHistory> {
-  const lines = await readLines(system, id, run);
+  const lines = await readLines(system, id, job.run);
   const history = undoneHistoryOf(lines, waits.undos ?? []);
   if (history.kept !== undefined) return history;
   const failed = lines.flatMap((line) =>
     "wait" in line && line.wait.error && history.waits.includes(waitId(line.wait)) ? line.wait : []
   );
-  for (const wait of [...waits.open, ...waits.failedCalls ?? [], ...failed]) {
+  for (const wait of [...waits.open, ...callsToReplace(waits, job.error), ...failed]) {
     const { child, name } = wait;
     const items = "fanOut" in wait ? wait.fanOut?.active : undefined;
     for (

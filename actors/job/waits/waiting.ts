@@ -15,7 +15,7 @@ import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemsStream } from "../submitting/child_ids.ts";
 import { type NewWait, NO_ITEMS, waitId, type WaitKey, type WaitReport } from "../attempt/waits.ts";
-import { keyOf } from "../attempt/keys.ts";
+import { afterNewWaits } from "./failed_calls.ts";
 import type { Rerun } from "../attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
@@ -183,15 +183,7 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
     const dropped = change.waits.dropped?.filter((id) =>
       !added.some((wait) => waitId(wait) === id)
     );
-    const { failedCalls: earlier = change.waits.earlierFailedCalls } = change.waits;
-    const earlierFailedCalls = added.some(({ child }) => child) ? undefined : earlier;
-    change.set({
-      begun: begun + added.length,
-      failedCalls: undefined,
-      earlierFailedCalls,
-      keyedFailedCalls: withOtherKeys(change.waits, added),
-      dropped,
-    });
+    change.set({ begun: begun + added.length, dropped, ...afterNewWaits(change.waits, added) });
   }
   change.settle(true);
   for (const wait of change.waits.open) {
@@ -200,18 +192,6 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
     }
   }
   return true;
-}
-
-function withOtherKeys(
-  { failedCalls = [], keyedFailedCalls = [] }: JobWaits,
-  added: readonly OpenWait[],
-): OpenWait[] | undefined {
-  const keys = added.filter(({ child }) => child).map(({ name }) => keyOf(name));
-  const kept = [...keyedFailedCalls, ...failedCalls].filter(({ name }) => {
-    const own = keyOf(name);
-    return own !== undefined && keys.every((key) => key !== undefined && key !== own);
-  });
-  return kept.length === 0 ? undefined : kept;
 }
 
 function newWaitsOf({ waits = NO_WAITS }: JobState, { begin }: WaitReport): readonly NewWait[] {

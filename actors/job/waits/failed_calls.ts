@@ -1,0 +1,65 @@
+/**
+ * Failed calls: which of its failed children a job's retry runs again, because the handler has not dealt with their errors.
+ * @module
+ */
+import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
+import type { ErrorReport } from "../attempt/error.ts";
+import { keyOf } from "../attempt/keys.ts";
+import type { JobWaits, OpenWait } from "./state.ts";
+
+/** The job has gone on to the waits `added`. */
+export function afterNewWaits(waits: JobWaits, added: readonly OpenWait[]): Partial<JobWaits> {
+  const { failedCalls: earlier = waits.earlierFailedCalls } = waits;
+  return {
+    failedCalls: undefined,
+    earlierFailedCalls: added.some(({ child }) => child) ? undefined : earlier,
+    keyedFailedCalls: withOtherKeys(waits, added),
+  };
+}
+
+/** Those that get new children in a retry after an undo, wherever they are in the history. */
+export function callsToReplace(
+  { failedCalls = [], keyedFailedCalls = [] }: JobWaits,
+  error: ErrorReport | null,
+): OpenWait[] {
+  return [...failedCalls, ...keyedFailedCalls.filter(({ child }) => child === childIdIn(error))];
+}
+
+/** Opens the failed calls again if one of them has failed the job. Their first outcomes stay, so they count once more. */
+export function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
+  const { open, keyedFailedCalls: keyed = [] } = waits;
+  const isCause = ({ child }: OpenWait) => child === childIdIn(error);
+  const list = (["failedCalls", "earlierFailedCalls"] as const)
+    .find((name) => waits[name]?.some(isCause));
+  const failedCalls = list === undefined ? keyed.filter(isCause) : waits[list]!;
+  if (failedCalls.length === 0) return waits;
+  const begun = waits.begun + failedCalls.length;
+  if (begun > JOURNAL_LINES_MAX) return waits;
+  const left = keyed.filter(({ child }) => !failedCalls.some((one) => one.child === child));
+  return {
+    ...waits,
+    open: [...open, ...failedCalls],
+    begun,
+    keyedFailedCalls: left.length === 0 ? undefined : left,
+    ...(list && { [list]: undefined }),
+  };
+}
+
+/** The child whose error this is, or has caused it. */
+export function childIdIn(
+  error: ErrorReport | null | undefined,
+): string | number | boolean | undefined {
+  return error ? error.details?.childId ?? childIdIn(error.cause) : undefined;
+}
+
+function withOtherKeys(
+  { failedCalls = [], keyedFailedCalls = [] }: JobWaits,
+  added: readonly OpenWait[],
+): OpenWait[] | undefined {
+  const keys = added.filter(({ child }) => child).map(({ name }) => keyOf(name));
+  const kept = [...keyedFailedCalls, ...failedCalls].filter(({ name }) => {
+    const own = keyOf(name);
+    return own !== undefined && keys.every((key) => key !== undefined && key !== own);
+  });
+  return kept.length === 0 ? undefined : kept;
+}
