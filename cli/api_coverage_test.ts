@@ -31,7 +31,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["GET /", "GET /dashboard/settings", "GET /docs", "GET /openapi.json", "GET /jobs before"],
     ...["GET /sign-in", "GET /sign-in/callback", "POST /sign-out"],
   ],
-  "for workers": ["POST /work"],
+  "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": ["POST /jobs/batch", "POST /jobs/wait"],
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],
   "another way to do what a command does": [

@@ -43,6 +43,7 @@ import type { ScheduleService } from "../services/schedules/service.ts";
 import type { JobDefaults } from "./jobs/job_request.ts";
 import { SubmissionParser } from "./jobs/submit/submission_parser.ts";
 import { webhookRoutes } from "./webhooks/webhook_routes.ts";
+import { replayRoutes } from "./workers/replay_routes.ts";
 import { workerRoutes } from "./workers/worker_routes.ts";
 import { batchRoute } from "./jobs/submit/submit_batch.ts";
 import { bulkRoute } from "./jobs/submit/submit_many.ts";
@@ -80,6 +81,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...fileRoutes(clock),
     ...operationRoutes(services.node),
     ...workerRoutes({ workers: services.workers, clock, lifecycle: parts.lifecycle }),
+    ...replayRoutes(services.replays),
     connectionsRoute(services),
     backupRoute(services.node),
     unreadableRoute(services.records),

@@ -13,6 +13,7 @@ import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { createRecordService } from "../services/records/record_service.ts";
+import { ReplayService } from "../services/replays/replay_service.ts";
 import { withGatedMethods, withVersionGate } from "../services/versions/gated_services.ts";
 import { IdRuns } from "../runtime/store/id_runs.ts";
 import { storeKindOf } from "../runtime/store/kinds.ts";
@@ -66,6 +67,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       versions: options.versions,
       isMissing,
     }),
+    replays: new ReplayService(system, options.submissions.check),
     schedules: options.declarations.schedules(createScheduleService({
       system,
       clock,

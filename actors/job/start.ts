@@ -111,7 +111,7 @@ const NO_STEPS: AttemptOrder["steps"] = [];
 /** The executor's order for this attempt; the dispatcher fills in its steps and its revision. */
 export function orderOf(
   job: JobState,
-  running: RunningAttempt,
+  running: Pick<RunningAttempt, "number" | "token">,
   { id, fence, beginByMs }: {
     readonly id: ActorId;
     readonly fence: number;
@@ -159,7 +159,7 @@ function roundOf({ run = 1, waits }: JobState): string {
 }
 
 /** Another run of the job gets other submission ids; another attempt of the same run gets the same. */
-function submitterOf(job: JobState): SubmissionScope {
+export function submitterOf(job: JobState): SubmissionScope {
   const { queue, namespaces, limits } = job.spec;
   const scope: Mutable<SubmissionScope> = { series: `${job.createdAtMs}.${job.run ?? 1}`, queue };
   if (job.waits?.undoRounds) scope.childSeries = `${job.createdAtMs}.${roundOf(job)}`;

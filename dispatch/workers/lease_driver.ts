@@ -26,10 +26,8 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   type AttemptReports,
-  idempotencyKeyOf,
 } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
-import { maxAttemptsOf } from "../../actors/job/retry_policy.ts";
 import type { AssignedWorker } from "../../actors/job/state.ts";
 import type { AttemptHooks } from "./attempt_hooks.ts";
 import { GRACE_MS, heartbeatMsOf } from "./limits.ts";
@@ -37,6 +35,7 @@ import type { Neighbours } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
   type HandedAttempt,
+  handedAttemptOf,
   handlerOf,
   type Report,
   type Verdict,
@@ -308,30 +307,8 @@ export class Lease implements Execution {
   }
 
   #handedAttempt({ hasSteps }: { hasSteps: boolean }): HandedAttempt {
-    const { order } = this;
-    return {
-      token: this.token,
-      jobId: order.key.jobId,
-      name: order.name,
-      queue: this.terms.queue,
-      payload: order.payload,
-      attempt: order.key.attempt,
-      maxAttempts: maxAttemptsOf(order, this.#handler?.retry),
-      idempotencyKey: idempotencyKeyOf(order),
-      fence: order.fence,
-      scheduledForMs: order.scheduledForMs,
-      timeoutMs: this.#timeoutMs,
-      checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
-      checkpointFinal: order.checkpointFinal,
-      checkpointNote: order.checkpointNote,
-      revision: order.revision,
-      parents: order.parents,
-      run: order.run,
-      traceparent: order.trace?.parent,
-      hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
-      historyChars: order.historyChars || undefined,
-      waitSummary: order.waitSummary,
-    };
+    const { order, token, terms: { queue } } = this;
+    return handedAttemptOf(order, { token, queue, handler: this.#handler, hasSteps });
   }
 
   /** Tells whether the report is later than all of its kind so far, and notes it (worker.L4). */

@@ -7,11 +7,14 @@ import { covers } from "../../actors/queue/namespaces.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import type { WaitAnswer, WaitRequest, WaitSummary } from "../../actors/job/attempt/waits.ts";
-import type {
-  AttemptKey,
-  AttemptOutcome,
-  CheckpointMarks,
-  KeptStep,
+import { maxAttemptsOf } from "../../actors/job/retry_policy.ts";
+import {
+  type AttemptKey,
+  type AttemptOrder,
+  type AttemptOutcome,
+  type CheckpointMarks,
+  idempotencyKeyOf,
+  type KeptStep,
 } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
 import { QUEUE_DEFAULT } from "../../actors/job/spec.ts";
@@ -71,6 +74,37 @@ export interface HandedAttempt {
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
   readonly historyChars?: number | undefined;
   readonly waitSummary: WaitSummary | undefined;
+}
+
+export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, hasSteps }: {
+  readonly token: string;
+  readonly queue: string;
+  readonly handler?: WorkerHandler | undefined;
+  readonly hasSteps?: boolean;
+}): HandedAttempt {
+  return {
+    token,
+    jobId: order.key.jobId,
+    name: order.name,
+    queue,
+    payload: order.payload,
+    attempt: order.key.attempt,
+    maxAttempts: maxAttemptsOf(order, handler?.retry),
+    idempotencyKey: idempotencyKeyOf(order),
+    fence: order.fence,
+    scheduledForMs: order.scheduledForMs,
+    timeoutMs: order.timeoutMs ?? handler?.timeoutMs,
+    checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
+    checkpointFinal: order.checkpointFinal,
+    checkpointNote: order.checkpointNote,
+    revision: order.revision,
+    parents: order.parents,
+    run: order.run,
+    traceparent: order.trace?.parent,
+    hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
+    historyChars: order.historyChars || undefined,
+    waitSummary: order.waitSummary,
+  };
 }
 
 /** What a worker reports about an attempt. */
