@@ -143,7 +143,7 @@ class AsyncContext(BaseContext):
                         raise
                 if step.stored is not None or steps.must_leave(step):
                     await timeline.turn_of(step)
-                    return step.value()
+                    return step.value(self._attempt.warn)
                 try:
                     one_try = self._try(step, lambda: function(*args, **kwargs))
                     await (one_try if step.undo is None else self._outlast_stop(one_try))
@@ -155,7 +155,7 @@ class AsyncContext(BaseContext):
                     raise
                 else:
                     await timeline.turn_of_new(step)
-                    return step.value()
+                    return step.value(self._attempt.warn)
 
     def current_step(self) -> AsyncCurrentStep:
         """Inside a step's function: the step's idempotency key and cursor."""
@@ -165,6 +165,8 @@ class AsyncContext(BaseContext):
         """Stores a value, which later attempts find in `last_checkpoint`."""
         if (verdict := self._attempt.checkpoints.write(value)) is not None:
             await self._wait(verdict)
+        elif self._attempt.must_halt:
+            await self._timeline.halt()
 
     @overload
     async def submit(

@@ -27,6 +27,7 @@ from ._errors import (
 )
 from ._failure import failure_report, timeout_error
 from ._guard import Work
+from ._guesses.warnings import REPLAY_WARNING
 from ._json import to_text
 from ._middleware import NO_HOOKS, Hooks
 from ._options import payload_for
@@ -128,6 +129,7 @@ class Attempt:
         """The job continues as new with it."""
         self._calls: list[dict[str, Any]] = []
         self._calls_outside_steps = 0
+        self._warnings: set[str] = set()
         self._call_verdicts: list[Future[Verdict]] = []
         self._refusal: Exception | None = None
         """It fails the attempt even if the handler catches it."""
@@ -165,6 +167,11 @@ class Attempt:
     def is_over(self) -> bool:
         """Nothing awaits a step that another thread still runs."""
         return self.has_failed or self._ended
+
+    @property
+    def must_halt(self) -> bool:
+        """True outside of steps while the attempt is leaving: only running steps go on."""
+        return self.leaving is not None and current_step.get() is None
 
     @property
     def goes_on_later(self) -> bool:
@@ -219,6 +226,7 @@ class Attempt:
                 self._refuse_to_continue("the handler then returned a result: return only the call")
             elif not self.is_revised:
                 self.postpone_until_upgrade("ctx.continue_as_new", "0.4.0")
+        self.warn_of_unreached(is_complete=True)
         if self._waits is None:
             return self._end_after_calls(report)
         with self.lock:
@@ -234,6 +242,7 @@ class Attempt:
         report = failure_report(error, self.is_revised, listed)
         with self.lock:
             self.has_failed = True
+            self.warn_of_unreached(is_complete=False)
             if self.stop_report is None and self.leaving is None:
                 self.error = error
                 self._judge(error, report)
@@ -254,6 +263,7 @@ class Attempt:
     def postpone(self, due: dict[str, int]) -> None:
         with self.lock:
             report = {"kind": "postponed", **due}
+            self.warn_of_unreached(is_complete=False)
             if self.stop_report is None and self.leaving is None:
                 self._judge(None, report)
             self.stop(report)
@@ -398,6 +408,20 @@ class Attempt:
             if not self._ended:
                 self._session.report(Report(self.token, {"kind": "log", "lines": [line]}))
 
+    def warn(self, text: str) -> None:
+        """Says in the job's log, once, that a result rests on a guess."""
+        with self.lock:
+            if text not in self._warnings:
+                self._warnings.add(text)
+                self.explain(REPLAY_WARNING + text)
+
+    def warn_of_unreached(self, is_complete: bool) -> None:
+        """The handler ends the attempt. A strict one would have been held."""
+        if not self.is_strict and ("steps" in self.data or "waits" in self.data):
+            with self.lock:
+                if not (self.stop_report or self.leaving or self.refusal()):
+                    self.steps.guard.warn_of_unreached(is_complete)
+
     def ask(self, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a report for the handler. Pass its verdict to `check`."""
         with self.lock:
@@ -434,13 +458,12 @@ class Attempt:
         step = current_step.get()
         with self.lock:
             self.enforce(broken_by_submission(self, step), step)
-            if step is None:
-                self._calls_outside_steps += 1
-                call["number"] = self._calls_outside_steps
-            else:
-                step.own_calls += 1
-                call["step"] = [step.name, step.turn, step.own_calls]
+            kept = self.checkpoints.submissions
+            repeated = kept.repeated_by(call)
+            call = repeated or call | self._next_place(step)
             verdict = self.ask({"kind": "submit", "call": call})
+            if repeated is None:
+                kept.note_sent(call, verdict)
             self._calls.append(call)
             self._call_verdicts.append(verdict)
             if step is not None:
@@ -451,6 +474,7 @@ class Attempt:
     def take_back(self, calls: list[dict[str, Any]]) -> None:
         """Drops the submissions of a step's try that another one follows."""
         self._calls = [call for call in self._calls if call not in calls]
+        self.checkpoints.submissions.forget(calls)
 
     def refusal(self) -> Exception | None:
         """The error with which the attempt is bound to fail, as far as that is known."""
@@ -466,6 +490,18 @@ class Attempt:
 
     def refuse_wait(self, message: str, retryable: bool = False) -> Exception:
         return self.refuse(WaitRefusedError(message, retryable=retryable))
+
+    def _next_place(self, step: Step | None) -> dict[str, Any]:
+        """What tells a call of `ctx.submit` from the others, and gives its job an id."""
+        place: dict[str, Any] = {}
+        while not place or self.checkpoints.submissions.has_place(place):
+            if step is None:
+                self._calls_outside_steps += 1
+                place = {"number": self._calls_outside_steps}
+            else:
+                step.own_calls += 1
+                place = {"step": [step.name, step.turn, step.own_calls]}
+        return place
 
     def _refuse_call(self, verdict: Verdict) -> None:
         retryable = verdict.get("retryable") is True
@@ -493,7 +529,8 @@ class Attempt:
         if report["kind"] == "failed" or self.stop_report or self.leaving:
             return report
         if self._calls or "steps" in self.data:
-            report["submitted"] = self.steps.stored.submitted + self._calls
+            restored = self.checkpoints.submissions.calls + self.steps.stored.submitted
+            report["submitted"] = restored + self._calls
         if "waits" in self.data or self._waits is not None:
             unread = self.waits.unread_signals()
             if unread and report["kind"] == "continued":

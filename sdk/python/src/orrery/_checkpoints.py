@@ -1,21 +1,22 @@
-"""An attempt's checkpoints, and what keeps them from disturbing its steps and waits.
+"""An attempt's checkpoints, beside its steps, waits and submitted jobs.
 
-A handler that resumes from a checkpoint skips uses of names, so their turns no longer fit what is
-stored. Where that could happen, the job goes back to an earlier checkpoint and keeps it for good:
-later attempts replay from there. The rules are in docs/worker-protocol.md.
-
-That is a guess. None is made about uses with keys, or in strict handlers.
+No step runs and no wait is reported before what it adds to the checkpoint's note is stored. What a
+checkpoint has skipped in a handler that isn't strict is for `_guesses` to say.
 """
 
 from __future__ import annotations
 
 import json
 from concurrent.futures import Future
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from ._failure import failure_report
+from ._guesses.checkpoint_loops import CheckpointLoops, Finding, Visit
+from ._guesses.kept_submissions import KeptSubmissions
+from ._guesses.warnings import checkpoint_given_up
 from ._json import to_text
 from ._keys import key_of
-from ._outbox import Verdict
+from ._outbox import Verdict, if_accepted
 from ._rules import broken_by_saving
 from ._steps import current_step
 
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 
 _SKIPPED_SLEEP = (
     "a checkpoint has skipped a sleep that the replay needs: in a handler that waits, do the work"
-    " of each round in a step, or give the sleep a key"
+    " of each round in a step, or give the sleep a `key`"
 )
 
 
@@ -32,24 +33,24 @@ class Checkpoints:
     """Its methods may be called from any thread."""
 
     def __init__(self, attempt: Attempt) -> None:
+        data = attempt.data
         self._attempt = attempt
-        self._start: str = attempt.data.get("checkpoint", "null")
-        self._in_force: str = self._start
-        self._is_final: bool = attempt.data.get("checkpointFinal", False)
+        self._start: str = data.get("checkpoint", "null")
+        self._in_force = self._start
+        self._is_final: bool = data.get("checkpointFinal", False)
+        """The job keeps its stored checkpoint for good."""
+        has_note = "checkpointNote" in data and not self._is_final
+        self._note: dict[str, Any] = json.loads(data["checkpointNote"]) if has_note else {}
+        batches = self._note.get("submitted", ()) if has_note or self._start == "null" else None
+        self.submissions = KeptSubmissions(data.get("steps", ()), batches, attempt.warn)
         self.is_read = False
         """In a strict handler, only reading it outside of steps counts."""
-        self._is_replayed = False
-        """The one in force wasn't reported, because the handler was replaying."""
-        # The rest is about the steps and waits since the handler first read the checkpoint.
-        self._base: str | None = None
-        """The checkpoint that was in force at the first of them."""
-        self._has_worked = self._was_served = False
-        self._before_change: set[tuple[str, str]] = set()
-        self._since_change: set[tuple[str, str]] = set()
-        self._changes = 0
-        self._had_worked_at_change = False
-        self._is_held_back = False
-        """The checkpoint follows a wait, which may be part of the loop. So it isn't stored."""
+        self._loops: CheckpointLoops | None = None
+        self._is_unstored = False
+        """The one in force was taken for a repetition, and not reported."""
+        self._has_warned = False
+        self._last_batch: list[Future[Verdict]] = []
+        """The verdict of the latest step with submissions, behind which checkpoints are sent."""
 
     @property
     def may_skip(self) -> bool:
@@ -57,83 +58,101 @@ class Checkpoints:
         return self.is_read and self._start != "null"
 
     def read(self) -> str:
-        if self._attempt.is_strict and (step := current_step.get()) is not None:
-            step.resumes = True
-        else:
-            self.is_read = True
-        return self._in_force
+        attempt = self._attempt
+        with attempt.lock:
+            if attempt.is_strict and (step := current_step.get()) is not None:
+                step.resumes = True
+            else:
+                self.is_read = True
+            if not attempt.is_strict and self._loops is None:
+                self._loops = CheckpointLoops(attempt, self._note, self.may_skip)
+                self.submissions.may_skip = True
+            return self._in_force
 
     def write(self, value: object) -> Future[Verdict] | None:
         """Returns the verdict of its report, if it is to be stored."""
         attempt, text = self._attempt, to_text(value, "the checkpoint")
         with attempt.lock:
-            step, before = current_step.get(), self._in_force
-            is_like_cursor = attempt.is_strict and step is not None
-            if step is not None and is_like_cursor:
-                attempt.enforce(broken_by_saving(step, "a checkpoint"), step)
-            self._in_force = text
-            if self._is_final or (attempt.leaving is not None and not is_like_cursor):
+            attempt.raise_if_suspended()
+            step, loops = current_step.get(), None if self._is_final else self._loops
+            if step is not None:
+                broken = broken_by_saving(step, "a checkpoint") if attempt.is_strict else None
+                attempt.enforce(broken, step)
+            if attempt.must_halt:
                 return None
-            if not attempt.is_strict:
-                if self.is_read and _differ(text, before):
-                    self._note_change()
-                self._is_replayed = attempt.is_repeating and not self._is_held_back
-                if self._is_replayed or self._is_held_back:
-                    return None
-            return attempt.ask({"kind": "checkpoint", "value": text})
+            is_change = loops is not None and _differ(text, self._in_force)
+            if loops and is_change and (finding := loops.changed(is_in_step=step is not None)):
+                self._act(finding)
+                return None
+            self._in_force = text
+            # An older node has no place for the note, without which a replay would skip that wait.
+            lacks_note = loops is not None and loops.is_beside_wait and not attempt.has_revision_3
+            may_store = not (self._is_final or lacks_note)
+            self._is_unstored = may_store and attempt.is_repeating and not attempt.is_strict
+            return self._store_with_submissions() if may_store and not self._is_unstored else None
 
-    def note_use(self, kind: str, name: str, is_stored: bool) -> None:
-        """A step or wait outside of steps is about to run or to be served. Hold the lock."""
-        attempt = self._attempt
-        if self._is_final or attempt.is_strict or attempt.leaving is not None:
+    def note_use(self, use: Visit) -> None:
+        """This may make the attempt leave. Hold the lock."""
+        if self._loops is None or self._attempt.must_halt:
             return
-        if key_of(name) is None:
-            if self.is_read:
-                self._guess(kind, name, is_stored)
-        elif self._is_replayed and not is_stored:
-            self._is_replayed = False
-            attempt.waits.require(attempt.send({"kind": "checkpoint", "value": self._in_force}))
+        has_moved = _differ(self._in_force, self._start)
+        if key_of(use.name) is not None:
+            if use.position is None and self._is_unstored and not self._is_final:
+                self._is_unstored = False
+                if has_moved:
+                    self._attempt.waits.require(self._store_with_submissions())
+        elif self._is_final:
+            if use.position is not None:
+                self._warn(use)
+        elif finding := self._loops.visited(use, self._in_force, has_moved):
+            self._act(finding)
 
-    def _note_change(self) -> None:
-        used, self._since_change = self._since_change, set()
-        self._before_change |= used
-        self._changes += 1
-        self._had_worked_at_change = self._has_worked
-        follows_wait = any(kind != "step" for kind, _ in used)
-        self._is_held_back = follows_wait and current_step.get() is None
-
-    def _guess(self, kind: str, name: str, is_stored: bool) -> None:
-        self._base = self._base or self._in_force
-        self._has_worked |= kind != "sleep"
-        self._was_served |= is_stored and kind != "sleep"
-        self._since_change.add((kind, name))
-        has_resumed = self._start != "null"
-        is_stored_wait = is_stored and kind != "step"
-        is_misplaced = is_stored_wait and has_resumed and _differ(self._in_force, self._start)
-        is_repeated = (kind, name) in self._before_change
-        is_in_loop = is_repeated and (self._has_worked or self._is_held_back)
-        # Only a second round would show whether the steps of the first come again.
-        is_first_round = not has_resumed and self._changes == 1
-        waits_in_loop = kind != "step" and is_first_round and self._had_worked_at_change
-        if not (is_misplaced or is_in_loop or waits_in_loop):
-            return
-        if self._has_worked:
-            self._replay_in_order(is_misplaced)
-        else:
-            self._attempt.mismatch(_SKIPPED_SLEEP)
-
-    def _replay_in_order(self, is_misplaced: bool) -> None:
-        if is_misplaced or (self._start != "null" and self._was_served):
-            self._keep_for_good("null")
-            self._attempt.restart()
-        else:
-            self._keep_for_good(self._base or "null")
-
-    def _keep_for_good(self, text: str) -> None:
+    def _act(self, finding: Finding) -> None:
         attempt = self._attempt
+        assert self._loops is not None
+        if finding.action == "refuse":
+            attempt.error = attempt.refuse_wait(_SKIPPED_SLEEP)
+            attempt.leave(failure_report(attempt.error))
+        elif finding.action == "go back":
+            self._keep_for_good(self._note.get("base", "null"), finding.use)
+            attempt.restart()
+        elif not attempt.has_revision_3:
+            self._keep_for_good(self._loops.note["base"], finding.use)
+        elif not (self._is_unstored and attempt.is_repeating):
+            send = self._store_with_submissions if self._is_unstored else self._store
+            self._is_unstored = False
+            attempt.waits.require(send())
+
+    def _keep_for_good(self, text: str, use: Visit) -> None:
         self._is_final = True
-        final = {"final": True} if attempt.is_revised else {}
-        attempt.waits.require(attempt.send({"kind": "checkpoint", "value": text, **final}))
+        self._warn(use)
+        final = {"final": True} if self._attempt.is_revised else {}
+        self._attempt.waits.require(self._send({"value": text, **final}))
+
+    def _warn(self, use: Visit) -> None:
+        if not self._has_warned:
+            self._has_warned = True
+            self._attempt.warn(checkpoint_given_up(use.kind, use.name))
+
+    def _store_with_submissions(self) -> Future[Verdict]:
+        if self._attempt.has_revision_3 and (batch := self.submissions.next_batch()):
+            waits, before = self._attempt.waits, self._last_batch + batch.verdicts
+            stored = if_accepted(before, lambda: waits.store_step(batch, batch.report("true")))
+            self._last_batch = [stored]
+            waits.require(stored)
+        return self._store()
+
+    def _store(self) -> Future[Verdict]:
+        fields = {"value": self._in_force}
+        if self._loops is not None and self._attempt.has_revision_3:
+            batches = self.submissions.batches
+            note = self._loops.note | ({"submitted": batches} if batches else {})
+            fields["note"] = to_text(note, "the checkpoint's note")
+        return self._send(fields)
+
+    def _send(self, fields: dict[str, Any]) -> Future[Verdict]:
+        report = {"kind": "checkpoint", **fields}
+        return if_accepted(self._last_batch, lambda: self._attempt.send(report))
 
 
 def _differ(one: str, other: str) -> bool:

@@ -121,7 +121,7 @@ class BaseContext:
     @property
     def suspended(self) -> bool:
         """True in `finally` and `with` blocks that are left only because the job has to wait."""
-        return self._attempt.is_suspended
+        return self._attempt.is_suspended or self._attempt.must_halt
 
     def raise_if_stopped(self) -> None:
         """Raises `Stopped` if `stopped` is true. Call it in long loops."""

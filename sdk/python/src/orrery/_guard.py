@@ -13,14 +13,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ._keys import BACKOFF_SUFFIX, change_of, key_of, title_of
+from ._guesses.warnings import never_reached, not_in_history
+from ._keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
 from ._steps import Step
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
 
-PATCH_MARKER = "patched"
-"""The name of the steps that `ctx.patched` stores."""
 PATIENCE_SECONDS = 2.0
 """For branches whose progress can't be seen: other threads, and I/O outside of steps."""
 
@@ -63,6 +62,10 @@ class Guard:
     def __init__(self, attempt: Attempt, tries: Sequence[Mapping[str, Any]]) -> None:
         self._attempt = attempt
         self._tries = tries
+        self.has_new_work = False
+        """The attempt has run a step or has waited."""
+        self._reached: set[Entry] = set()
+        self._has_warned_of_new_use = False
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
         self._deadline: float | None = None
@@ -76,12 +79,17 @@ class Guard:
     def is_accepted(self, change: str) -> bool:
         return change in self._attempt.data.get("waits", {}).get("accepted", ())
 
-    def reach(self, entry: Entry) -> None:
+    def reach(self, entry: Entry, may_be_new: bool = True) -> None:
         """The handler calls a step or wait, stored or not."""
         self._unreached.pop(entry, None)
+        self._reached.add(entry)
+        if may_be_new and entry not in self._entries and key_of(entry.name) is None:
+            self._warn_if_early(entry)
         for failed, next_one in list(self._after_errors.items()):
             # The items of a loop may come in another order.
-            takes_any_key = key_of(failed.name) is None and key_of(next_one.name) is not None
+            takes_any_key = key_of(failed.name) is None and all(
+                key_of(one.name) for one in (next_one, entry)
+            )
             if next_one == entry or (takes_any_key and next_one.change == entry.change):
                 del self._after_errors[failed]
         if self._deadline is not None:
@@ -89,7 +97,7 @@ class Guard:
             self._attempt.waits.on_change()
 
     def reach_step(self, step: Step) -> None:
-        self.reach(_entry_of(step))
+        self.reach(_entry_of(step), may_be_new=step.outer is None and step.line is None)
 
     def note_error(self, name: str) -> None:
         """The handler gets an error, new or stored, from this step or call."""
@@ -124,6 +132,31 @@ class Guard:
         entry, failed = blocker
         attempt.mismatch(_unreached(work, entry, failed), entry.change, work.thrown)
         return 0
+
+    def warn_of_unreached(self, is_complete: bool) -> None:
+        """The attempt ends. Warns of the first entry that the handler has passed over."""
+        if not (is_complete or self.has_new_work):
+            return
+        has_resumed = self._attempt.checkpoints.may_skip
+        done = {("step", one["name"], one["turn"]) for one in self._tries if "error" not in one}
+        for entry, is_required in self._entries.items():
+            if entry in self._reached or self.is_accepted(entry.change):
+                continue
+            # Until the job's end, an item with a key may still come, or what followed an error.
+            is_due = key_of(entry.name) is None or (is_complete and not has_resumed)
+            if is_due and (is_required or (is_complete and entry in done)):
+                return self._attempt.warn(never_reached(entry.kind, entry.name, has_resumed))
+
+    def _warn_if_early(self, new: Entry) -> None:
+        """Before the place where the job was suspended, unchanged code uses nothing new."""
+        attempt = self._attempt
+        if attempt.is_strict or not attempt.is_replaying or attempt.checkpoints.may_skip:
+            return
+        # Older versions stored no fan-out without items.
+        may_be_empty = new.kind == "each" and "emptyBelow" in attempt.data["waits"]
+        if self.has_unreached and not (self._has_warned_of_new_use or may_be_empty):
+            self._has_warned_of_new_use = True
+            attempt.warn(not_in_history(new.kind, new.name))
 
     def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
         """An unreached entry, and the step whose error requires it."""
@@ -174,7 +207,7 @@ def _positions(tries: Sequence[Mapping[str, Any]], waits: Mapping[str, Any]) -> 
         Entry("step", line["name"], line["turn"]): line["position"]
         for line in tries
         if not line.get("nested") and (line["name"], line["turn"]) not in inner
-        if not line["name"].startswith(f"{PATCH_MARKER} [key ")
+        if not is_marker(line["name"])
     }
     for wait in (*waits.get("ended", ()), *waits.get("open", ())):
         if wait["id"]:

@@ -12,6 +12,10 @@ Key: TypeAlias = str | int | UUID
 NAME_MAX = 200
 BACKOFF_SUFFIX = " (retry)"
 """After a step's name, it names the sleep between two tries."""
+PATCH_MARKER = "patched"
+"""The name of the steps that `ctx.patched` stores."""
+SUBMITTED_MARKER = "submitted before checkpoint"
+"""The name of those that store the calls of `ctx.submit` before a checkpoint."""
 _WITH_KEY = re.compile(r"(.*?) \[key (.*)\]", re.DOTALL)
 
 
@@ -33,9 +37,18 @@ def key_of(stored: str) -> str | None:
     return match[2] if (match := _WITH_KEY.fullmatch(stored)) else None
 
 
+def without_key(stored: str) -> str:
+    return match[1] if (match := _WITH_KEY.fullmatch(stored)) else stored
+
+
+def is_marker(step: str) -> bool:
+    """Whether the library has stored this step for itself. It stands for no work."""
+    return step.startswith((f"{PATCH_MARKER} [key ", f"{SUBMITTED_MARKER} [key "))
+
+
 def change_of(kind: str, stored: str) -> str:
     """What an operator accepts, for all uses of a name and whatever their keys."""
-    return f"{kind}:{match[1] if (match := _WITH_KEY.fullmatch(stored)) else stored}"
+    return f"{kind}:{without_key(stored)}"
 
 
 def title_of(kind: str, stored: str) -> str:

@@ -62,7 +62,7 @@ def broken_by_patch(attempt: Attempt, patch_id: str) -> str | None:
 
 
 def broken_by_saving(step: Step, what: str) -> str | None:
-    if step.own_calls:
+    if step.calls:
         return (
             f'the step "{step.name}" saves {what} after ctx.submit, so a retry would drop that job.'
             " Submit it in an inner step with a key"

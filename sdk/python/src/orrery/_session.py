@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from ._attempt import SHUTDOWN_GRACE_SECONDS_MAX, Attempt
 from ._errors import JobError, RefusedError, UnreachableError
 from ._failure import failure_report
+from ._guesses.warnings import WorkerWarnings
 from ._handler import Handler
 from ._heartbeat import Heartbeat
 from ._link import Endpoint, Link
@@ -61,6 +62,7 @@ class Session:
         self._lease_seconds: float = worker["leaseMs"] / 1000
         self._link = Link(endpoint, worker)
         self._outbox = Outbox()
+        self._replay_warnings = WorkerWarnings()
         self._held: dict[str, Attempt] = {}
         """The attempts whose leases are renewed: until their ends have a verdict."""
         self._running: dict[str, Attempt] = {}
@@ -145,6 +147,8 @@ class Session:
 
     def report(self, report: Report) -> None:
         if report.token in self._held:
+            if lines := report.fields.get("lines"):
+                self._replay_warnings.note_lines(self._held[report.token].data, lines)
             self._outbox.add(report)
             self._can_report.notify()
         elif report.verdict is not None:

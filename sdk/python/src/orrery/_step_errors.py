@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._failure import grouped_errors
+from ._guesses.warnings import retry_after_reaction
 from ._keys import key_of
 from ._steps import Step
 
@@ -60,13 +61,12 @@ class Ruling:
     rerun: list[Step] = field(default_factory=list)
     sleeps: set[str] = field(default_factory=set)
     is_retryable: bool = True
-    is_explained_in_log: bool = False
-    """The job would be retried, but for what `message` says."""
-    message: str | None = None
+    objection: str | None = None
+    """The job would be retried, but for this."""
+    warning: str | None = None
 
-    def forbid_retry(self, message: str) -> None:
-        if not self.is_explained_in_log:
-            self.is_retryable, self.is_explained_in_log, self.message = False, True, message
+    def forbid_retry(self, objection: str) -> None:
+        self.is_retryable, self.objection = False, self.objection or objection
 
 
 class StepErrors:
@@ -158,7 +158,7 @@ class StepErrors:
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
             has_failed = not failure.is_cancellation or failure.error is cause
             if failure.reaction and failure.had_work and has_failed and not stays:
-                ruling.message = ruling.message or _may_be_undone(failure)
+                ruling.warning = ruling.warning or retry_after_reaction(step.name, failure.reaction)
         return ruling
 
     def _escaped(self, thrown: BaseException | None) -> list[_Failure]:
@@ -191,15 +191,6 @@ def _ids_in(thrown: BaseException | None) -> set[int]:
             ids.add(id(error))
             errors += [error.__cause__, *grouped_errors(error)]
     return ids
-
-
-def _may_be_undone(failure: _Failure) -> str:
-    name, reaction = failure.step.name, failure.reaction
-    return (
-        f'the step "{name}" failed, and the handler then ran "{reaction}". A retry runs "{name}"'
-        f' again, but not the steps before it. If "{reaction}" undoes one of them, that gives a'
-        " wrong result: use the step options undo and retry instead"
-    )
 
 
 def _not_retried(failure: _Failure) -> str:

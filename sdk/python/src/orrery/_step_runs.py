@@ -22,10 +22,13 @@ from ._errors import (
     Stopped,
     UnsendableError,
 )
-from ._failure import failure_report, is_cancellation, step_error_report
-from ._guard import PATCH_MARKER, Guard
+from ._failure import failure_report
+from ._guard import Guard
+from ._guesses.checkpoint_loops import Visit
+from ._guesses.error_copies import is_cancellation, step_error_report
+from ._guesses.warnings import result_of_later_use
 from ._json import to_text
-from ._keys import stored_name
+from ._keys import PATCH_MARKER, stored_name
 from ._outbox import Verdict, after, pending_verdict
 from ._rules import broken_by_patch, broken_by_use
 from ._step_errors import StepErrors
@@ -146,6 +149,7 @@ class StepRuns:
             self._drop_backoff(step)
             self._has_run_again |= bool(step.line and step.line.get("again"))
             step.has_ended_try = False
+            self.guard.has_new_work = True
             waits.working += 1
             if step.outer is None:
                 self.unfinished[step] = pending_verdict()
@@ -220,6 +224,8 @@ class StepRuns:
         def end(verdict: Verdict) -> None:
             if verdict["verdict"] == "ok" and step.cursor != "null":
                 self._attempt.send(step.cursor_report("null"))
+            if verdict["verdict"] == "ok":
+                self._attempt.checkpoints.submissions.forget(step.calls)
             stored.set_result(verdict)
             self._end_work(step)
 
@@ -256,11 +262,13 @@ class StepRuns:
         self.rerun += [step.stored_try for step in ruling.rerun if step not in unstored]
         self.rerun += sorted(ruling.sleeps)[: _RERUN_MAX - len(self.rerun)]
         self._waits.store_failures()
-        if ruling.message is not None:
-            attempt.explain(ruling.message)
+        if ruling.objection is not None:
+            attempt.explain(ruling.objection)
+        elif ruling.warning is not None:
+            attempt.warn(ruling.warning)
         if not ruling.is_retryable and report.get("retryable") is not False:
             report["retryable"] = False
-            if ruling.is_explained_in_log:
+            if ruling.objection is not None:
                 report["error"]["message"] += " (not retried: see the job's log)"
 
     def _begin(self, name: str, options: dict[str, Any]) -> Step:
@@ -297,8 +305,10 @@ class StepRuns:
         step.cursor = self._cursors.get((name, step.turn), "null")
         self.guard.reach_step(step)
         self.under_way.add(name)
-        if outer is None:
-            attempt.checkpoints.note_use("step", name, step.stored is not None)
+        if step.line is not None and step.line["turn"] != step.turn:
+            attempt.warn(result_of_later_use(name))
+        position = math.inf if step.line is not None and step.stored is None else step.position
+        attempt.checkpoints.note_use(Visit("step", name, position, is_in_step=outer is not None))
         if step.stored is None and options and not attempt.is_revised:
             attempt.postpone_until_upgrade(
                 f'the option {min(options)} of the step "{name}"', "0.4.0"

@@ -13,7 +13,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from ._errors import StepRefusedError
-from ._failure import copy_of_step_error
+from ._guesses.error_copies import copy_of_step_error
+from ._guesses.warnings import Warn
+from ._keys import is_marker
 from ._outbox import Verdict
 from ._values.parsing import parse
 
@@ -102,9 +104,9 @@ class Step:
         lists: dict[str, list[Any]] = {"submitted": self.calls, "inner": self.inner}
         return fields | {name: list(items) for name, items in lists.items() if items}
 
-    def value(self) -> Any:
+    def value(self, warn: Warn) -> Any:
         if self.error is not None:
-            raise copy_of_step_error(self.error, self.is_retryable)
+            raise copy_of_step_error(self.error, self.name, self.is_retryable, warn)
         return parse(self.stored or "null")
 
 
@@ -133,7 +135,8 @@ class Steps:
     @property
     def submitted(self) -> list[dict[str, Any]]:
         """The calls of the stored steps that don't run again."""
-        return [call for line in self._ended for call in line.get("submitted", ())]
+        lines = (line for line in self._ended if not is_marker(line["name"]))
+        return [call for line in lines for call in line.get("submitted", ())]
 
     @property
     def again(self) -> list[tuple[str, int, int]]:

@@ -138,14 +138,14 @@ class Context(BaseContext):
                 if steps.must_leave(step):
                     self._block([])
                 if step.stored is not None:
-                    return step.value()
+                    return step.value(self._attempt.warn)
                 try:
                     self._try(step, lambda: function(*args, **kwargs))
                 except BaseException as error:
                     if not steps.outlasts_error(step, error):
                         raise
                 else:
-                    return step.value()
+                    return step.value(self._attempt.warn)
 
     def current_step(self) -> CurrentStep:
         """Inside a step's function: the step's idempotency key and cursor."""
@@ -155,6 +155,8 @@ class Context(BaseContext):
         """Stores a value, which later attempts find in `last_checkpoint`."""
         if (verdict := self._attempt.checkpoints.write(value)) is not None:
             self._wait(verdict)
+        elif self._attempt.must_halt and threading.get_ident() == self._thread:
+            self._block([])
 
     @overload
     def submit(

@@ -58,6 +58,10 @@ class Timeline:
         if not is_alone and not self._closed:
             await self.turn_of(step)
 
+    async def halt(self) -> None:
+        """Never returns: the task is cancelled when the attempt has left."""
+        await self.turn_of(Step("", 0, None))
+
     @contextlib.contextmanager
     def request(self) -> Iterator[None]:
         """Encloses a request to the node. The job isn't suspended meanwhile."""

@@ -5,6 +5,7 @@ The rules are in docs/worker-protocol.md. Nothing here blocks, so both kinds of 
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
@@ -14,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from ._checks import Check, chars
 from ._failure import failure_report
 from ._guard import Entry, Work
+from ._guesses.checkpoint_loops import Visit
 from ._keys import BACKOFF_SUFFIX, key_of, title_of
 from ._outbox import Verdict, pending_verdict
 from ._rules import broken_by_use
@@ -110,6 +112,11 @@ class Waits:
     def is_waiting_in_place(self) -> bool:
         return any(wait.is_in_place and wait.outcome is None for wait in self._backoffs)
 
+    @property
+    def settled_length(self) -> int | None:
+        """The length of the history, unless a step that has begun has no position yet."""
+        return None if self.working else self.length + len(self._failed) + len(self._held_steps)
+
     def work(self) -> Work:
         """A report of the waits, as the guard sees it."""
         names = [w.identity["name"] for w in self._pending.values() if w.unsent]
@@ -126,14 +133,15 @@ class Waits:
         guard, entry = attempt.steps.guard, Entry(kind, name, turn)
         guard.reach(entry)
         attempt.steps.errors.note_wait(kind, name, wait.id)
-        attempt.checkpoints.note_use(kind, name, not wait.is_new)
-        stored = wait.outcome or self._open.get(wait.id)
+        stored, fits = wait.outcome or self._open.get(wait.id), True
         if check is not None and stored is None:
             wait.identity["check"] = check.for_new_wait()
         elif check is not None and stored is not None:
             fits = guard.is_accepted(entry.change) or check.accepts(stored.get("check"))
-            if not fits:
-                attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
+        position = None if stored is None else stored.get("position", math.inf)
+        attempt.checkpoints.note_use(Visit(kind, name, position, has_other_terms=not fits))
+        if not fits:
+            attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
         return wait
 
     def begin_backoff(self, step_name: str, turn: int, delay_ms: int) -> Wait:
@@ -209,7 +217,7 @@ class Waits:
 
         def settle(_: object) -> None:
             self._unsettled.remove(settled)
-            if (verdict := sent.result())["verdict"] == "refused":
+            if (verdict := sent.result())["verdict"] == "refused" and not self._attempt.refusal():
                 self._attempt.refuse_wait(verdict["message"])
             settled.set_result(verdict)
             if self.in_use:
@@ -242,6 +250,7 @@ class Waits:
             if is_blocked or not attempt.handler.is_async:
                 self.ask_at = time.monotonic() + attempt.steps.guard.insist(work)
             return
+        attempt.steps.guard.has_new_work = True
         is_idle = is_idle and not self.is_waiting_in_place
         unsent = [wait for wait in self._pending.values() if wait.unsent]
         if self._failed and (is_idle or unsent):
@@ -262,6 +271,7 @@ class Waits:
             and any(wait_id.startswith("signal:") for wait_id in awaited)
         )
         if is_idle and len(begin) == len(unsent) and not may_have_signal:
+            attempt.warn_of_unreached(is_complete=False)
             attempt.suspend({"kind": "waiting", **report})
         elif is_idle or unsent or (awaited and time.monotonic() >= self.ask_at):
             self._reporting = True

@@ -134,10 +134,8 @@ class TestNodeRig(Rig):
 
     def __init__(self) -> None:
         super().__init__()
-        self._node = TestNode(
-            handlers=self.handlers, middleware=[self.events], raise_failures=False
-        )
-        self.client = self._node.client
+        self.node = TestNode(handlers=self.handlers, middleware=[self.events], raise_failures=False)
+        self.client = self.node.client
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -145,7 +143,7 @@ class TestNodeRig(Rig):
 
         def tick() -> None:
             while not stop.wait(0.001):
-                self._node.advance("1ms")
+                self.node.advance("1ms")
 
         with ThreadPoolExecutor() as threads:
             ticking = threads.submit(tick)

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, failure_of, log_of, mismatch_of, result_of, until_waiting
+from rig import Effects, Rig, failure_of, log_of, result_of, until_waiting
 
 import orrery
 
@@ -60,13 +60,13 @@ def test_a_loop_that_resumed_at_the_wrong_turn_begins_again(rig: Rig, effects: E
     assert effects == [0, 1, 2]
 
 
-def test_a_checkpoint_that_skips_a_sleep_without_steps_is_a_mismatch(rig: Rig) -> None:
+def test_a_checkpoint_that_skips_a_sleep_without_steps_is_refused(rig: Rig) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         for at in range(ctx.last_checkpoint or 0, 3):
             await ctx.checkpoint(at + 1)
             await ctx.sleep("1ms")
 
-    assert "do the work of each round in a step" in mismatch_of(rig.start(run))[1]
+    assert "do the work of each round in a step" in failure_of(rig.start(run))[1]
 
 
 def test_an_empty_fan_out_stays_empty(rig: Rig, effects: Effects) -> None:

@@ -131,11 +131,10 @@ class Host:
                 job.progress = report["percent"]
             case "log":
                 job.log += report["lines"]
+                self._jobs.replay_warnings.note_lines(self.attempt.data, report["lines"])
             case "checkpoint":
                 _check_size(report["value"], "a checkpoint", _CHECKPOINT_CHARS_MAX)
-                history.checkpoint["checkpoint"] = report["value"]
-                if report.get("final"):
-                    history.checkpoint["checkpointFinal"] = True
+                history.store_checkpoint(report)
             case "step":
                 _check_size(report["result"], "the result of a step", PAYLOAD_CHARS_MAX)
                 if history.size >= _HISTORY_MAX:
@@ -236,7 +235,8 @@ class Host:
             job.history.seen, job.error, job.is_suspended = end["known"], None, True
             jobs.wake(job)
         elif kind == "postponed":
-            job.schedule(max(now_ms + 1_000, end.get("untilMs", now_ms + end.get("delayMs", 0))))
+            earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000
+            job.schedule(max(earliest_ms, end.get("untilMs", now_ms + end.get("delayMs", 0))))
         else:
             job.schedule(now_ms)
 
@@ -252,20 +252,25 @@ class Host:
 
     def _create_submitted(self, calls: list[dict[str, Any]]) -> None:
         job = self.job
-        read = [self._read_call(call) for call in calls]
-        if len({job_id for job_id, _ in read}) < len(read):
-            raise Refusal(
-                422, "two submitted jobs have the same id or key", name="SubmissionRefused"
-            )
+        read: dict[str, tuple[dict[str, Any], str]] = {}
+        new: set[str] = set()
+        for call in calls:
+            job_id, request = self._read_call(call)
+            if job_id in new:
+                why = "two submitted jobs have the same id or key"
+                raise Refusal(422, why, name="SubmissionRefused")
+            if not call.get("restored"):
+                new.add(job_id)
+            read.setdefault(job_id, (request, call["payload"]))
         if len(read) > _SUBMITTED_MAX:
             why = f"an attempt can submit {_SUBMITTED_MAX} jobs: for more, use ctx.call_each"
             raise Refusal(422, why, name="SubmissionRefused")
-        for call, (job_id, request) in zip(calls, read, strict=True):
+        for job_id, (request, payload) in read.items():
             try:
-                submit(self._jobs, request, call["payload"], None, job, job_id)
+                submit(self._jobs, request, payload, None, job, job_id)
             except Refusal as refusal:
                 job.log.append(f"the job {job_id} was not created: {refusal}")
-        job.submitted = [job_id for job_id, _ in read]
+        job.submitted = list(read)
 
 
 def _check_child(terms: Mapping[str, Any]) -> None:

@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from .._guesses.warnings import WorkerWarnings
 from .._handler import Handler
 from .._job import JobState
 from ._agenda import Agenda
@@ -29,6 +30,7 @@ class Jobs:
         self.agenda = Agenda(real_ms() if now_ms is None else now_ms)
         self.handlers: dict[str, Handler[Any, Any]] = {}
         self.prepare: Callable[[Handler[Any, Any]], None] = lambda _: None
+        self.replay_warnings = WorkerWarnings()
         self.by_id: dict[str, StoredJob] = {}
         self.by_key: dict[tuple[str, str], StoredJob] = {}
         self.unfinished: dict[StoredJob, None] = {}
