@@ -14,6 +14,11 @@ import type { JobDefinition } from "./handler/define.ts";
 import type { Middleware } from "./handler/middleware.ts";
 import { checkedMiddleware } from "./handler/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
+import { replayInline } from "./sdk/typescript/trial/inline.ts";
+import type { ReplayOptions, ReplayReport } from "./sdk/typescript/trial/report.ts";
+import { TrialSource } from "./sdk/typescript/trial/source.ts";
+import { Trial } from "./sdk/typescript/trial/trial.ts";
+import type { RequesterOptions } from "./sdk/typescript/client/requester.ts";
 import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
@@ -49,6 +54,8 @@ export interface TestNode<Handlers extends object> {
    * done.
    */
   pass(time: string | number | Date): Promise<void>;
+  /** Tries other versions of its handlers on its waiting jobs, as `worker.replay()` does. */
+  replay(handlers: readonly JobDefinition<never>[], options?: ReplayOptions): Promise<ReplayReport>;
   /** Runs the `onStop` of its handler files, and rejects if one fails. Without such hooks it is not needed. */
   stop(): Promise<void>;
 }
@@ -79,12 +86,17 @@ export function createTestNode<
   const middleware = checkedMiddleware(options.middleware, "createTestNode");
   const world = makeWorld({ handlers: files.definitions, middleware, strict, config, startMs });
   const time = new TimeKeeper(world, { patienceMs });
+  const connection: RequesterOptions = {
+    url: "http://localhost",
+    fetch: (input, init) => files.afterStart(() => time.fetch(new Request(input, init))),
+    wait: (ms) => files.afterStart(() => time.pause(Math.ceil(ms))),
+  };
   return {
-    client: createClient<Handlers>({
-      url: "http://localhost",
-      fetch: (input, init) => files.afterStart(() => time.fetch(new Request(input, init))),
-      wait: (ms) => files.afterStart(() => time.pause(Math.ceil(ms))),
-    }),
+    client: createClient<Handlers>(connection),
+    async replay(definitions, options = {}) {
+      const trial = new Trial(new TrialSource([connection]), options);
+      return await replayInline(trial, { definitions, middleware, strict });
+    },
     get now() {
       return new Date(time.nowMs);
     },

@@ -32,13 +32,14 @@ function findDeno() {
   }
 }
 
-/** Verbs that start a node or use its store, with its programs; every other one is the command line's. */
+/** Verbs that start a node or use its store or sandboxes, with its programs; every other one is the command line's. */
 const NODES = {
   node: "main.js",
   dev: "node/dev/main.js",
   doctor: "node/doctor/main.js",
   "copy-store": "node/copy/main.js",
   "prepare-store": "node/prepare_store.js",
+  replay: "node/replay/main.js",
 };
 
 function argumentsOf(words) {

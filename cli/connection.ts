@@ -21,7 +21,7 @@ export const URL_DEFAULT = "http://127.0.0.1:8080";
  * The address of a node as people give it: with its path, where a proxy serves it below one; without `http://` too; or
  * as a browser shows the dashboard or the pages of the API. Throws when it is none.
  */
-function nodeUrl(given: string): string {
+export function nodeUrl(given: string): string {
   const url = /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? given : `http://${given}`;
   const parsed = URL.parse(url);
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
@@ -75,8 +75,9 @@ export function connect(asking: GlobalArguments, world: World): Client<AnyHandle
   });
 }
 
-function keyOf(
-  { credentials }: GlobalArguments,
+/** Throws when a key is named that is none. */
+export function keyOf(
+  { credentials }: Pick<GlobalArguments, "credentials">,
   { env, readText }: Pick<World, "env" | "readText">,
 ): string | undefined {
   const [ORRERY_KEY, ORRERY_KEY_FILE] = [env("ORRERY_KEY"), env("ORRERY_KEY_FILE")];

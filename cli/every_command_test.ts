@@ -60,6 +60,7 @@ const ELSEWHERE = [
   "doctor",
   "copy-store",
   "prepare-store",
+  "replay",
   "restore",
   "vacuum",
 ];

@@ -81,7 +81,10 @@ class NodeExecutor implements Executor {
   ) {
     this.#options = options;
     this.#submissions = new Submissions(env.readSubmission, (name) => this.#replaceable(name));
-    const heard = this.#submissions.wrap(this.#withRules(reports));
+    const heard = {
+      ...this.#submissions.wrap(this.#withRules(reports)),
+      ...(env.submit && { submit: env.submit }),
+    };
     this.#reports = heard;
     this.#env = env;
     this.#programHandlers = options.own ?? new Map();

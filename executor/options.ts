@@ -9,7 +9,7 @@ import type { CodeSpans } from "../handler/attempt/spans.ts";
 import type { HandlerPermissions, HandlerRetry } from "../handler/define.ts";
 import type { NamedSecret } from "../runtime/secrets/source.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
-import type { InlineRun } from "../handler/inline_runner.ts";
+import type { InlineRun, ReportsWithSubmit } from "../handler/inline_runner.ts";
 import type { AttemptOrder } from "../actors/job/attempt/attempt.ts";
 
 /** A built-in handler that gives way to a handler file with the same name. */
@@ -74,6 +74,8 @@ export interface ExecutorEnv {
   readonly spans?: CodeSpans | undefined;
   /** Parses submissions of handlers; absent: they can submit nothing. */
   readonly readSubmission?: ReadSubmission | undefined;
+  /** Answers `ctx.submit` instead, and no job is submitted. For a trial replay. */
+  readonly submit?: ReportsWithSubmit["submit"];
   /** Absent: declared schedules are not checked. */
   readonly checkSchedule?: CheckSchedule | undefined;
 }

@@ -42,8 +42,8 @@ const SWAGGER_FILES = [
 ];
 /** Tests, and modules that only tests use. */
 const FOR_TESTS = /_test\.ts$|\/testing\/|\/contract\.ts$/;
-/** The worker is shipped as one bundle, which holds the code of its heartbeat thread. */
-const BUNDLED = /^sdk\/typescript\/worker[./]/;
+/** The worker is shipped as one bundle, which holds the code of its heartbeat thread. Trial replays share two files. */
+const BUNDLED = /^sdk\/typescript\/worker[./](?!(clock|order)\.ts)/;
 
 function* filesIn(folder: string): Generator<string> {
   for (const { name, isDirectory } of Deno.readDirSync(folder)) {

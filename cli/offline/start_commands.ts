@@ -1,5 +1,5 @@
 /**
- * StartCommands: `node`, `dev`, `doctor` and those for stores, as far as the command line knows them: by name.
+ * StartCommands: `node`, `dev`, `doctor`, `replay` and those for stores, as far as the command line knows them: by name.
  *
  * The program `orrery` starts nodes itself, with all that they may do (bin/orrery.cjs). Only where there is the command line
  * alone, in a checkout or as a binary, does anybody come here.
@@ -43,4 +43,5 @@ export const START_COMMANDS = {
     "[FLAG…]",
     "prepare-store",
   ),
+  replay: start("try new handlers on the waiting jobs, before a deploy", "[DIR] [FLAG…]", "replay"),
 } as const;

@@ -16,6 +16,7 @@ import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
 import { ReplayGuard, type Work } from "../replay/guard.ts";
+import { TrialGuard, unsafeCheckpoint } from "../replay/trial_guard.ts";
 import { withKey } from "../../actors/job/attempt/keys.ts";
 import {
   patchAfterCheckpoint,
@@ -78,6 +79,7 @@ export class Course implements StepHost, CheckpointHost {
 
   constructor(facts: AttemptFacts, parts: ContextParts) {
     const { sink, signal, spans, bigint, strict, nextTurn } = parts;
+    if (facts.waits?.isTrial && !strict && facts.checkpoint !== "null") throw unsafeCheckpoint();
     if (!strict) wrapCombinators();
     this.#facts = facts;
     this.#parts = parts;
@@ -149,10 +151,12 @@ export class Course implements StepHost, CheckpointHost {
   }
 
   get guard(): ReplayGuard {
+    if (this.#guard !== undefined) return this.#guard;
     const { steps: { tries, timeline }, after, hold, warn } = this;
     const { waits } = this.#facts;
-    const { signal } = this.#parts;
-    return this.#guard ??= new ReplayGuard({ tries, waits, timeline, signal, after, hold, warn });
+    const { signal, sink } = this.#parts;
+    const parts = { tries, waits, timeline, signal, after, hold, warn };
+    return this.#guard = waits?.isTrial ? new TrialGuard(parts, sink.end) : new ReplayGuard(parts);
   }
 
   get waits(): WaitFunctions {

@@ -118,6 +118,12 @@ export class ReplayGuard {
     return this.#mismatchOf(work) && this.#afterReplay(work); // (executor.RG1)
   }
 
+  /** The handler can only wait for these ids. False: the guard ends the attempt, or lets it look again. */
+  maySuspend(_awaited: readonly string[]): boolean {
+    this.warnOfUnreached({ isComplete: false });
+    return true;
+  }
+
   /** The attempt ends. Warns of the first entry that a handler which isn't strict has passed over. */
   warnOfUnreached({ isComplete }: { readonly isComplete: boolean }): void {
     const { timeline, warn } = this.#parts;
@@ -183,12 +189,16 @@ export class ReplayGuard {
         : blocks(next)
     );
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
-    if (!isStrict) return undefined;
+    if (!isStrict && !this.#parts.waits?.isTrial) return undefined;
     this.#required = (this.#required ?? this.#entries)
       .filter((entry) => this.#lacks(entry) && !(this.hasResumed && entry.key !== undefined));
-    const entry = this.#required.find((one) =>
-      this.#hasItemFailed ? (one.key ?? key) === key : blocks(one)
-    );
+    // On trial: a loop that isn't strict may have entries without keys between its items.
+    const isOtherItem = !isStrict && key !== undefined && "name" in work &&
+      this.#entries.some((one) => one.key !== undefined && changeOf(one) === changeOf(work));
+    const entry = this.#required.find((one) => {
+      if (isOtherItem) return one.key === key;
+      return this.#hasItemFailed ? (one.key ?? key) === key : blocks(one);
+    });
     return entry && unreached(entry);
   }
 

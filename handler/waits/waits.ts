@@ -314,8 +314,8 @@ export class Waits {
       report.awaited.some((id) => id.startsWith("signal:"));
     const hasEmptyFanOut = unsent.some((wait) => wait.kind === "each" && wait.total === 0);
     if (isIdle && report.begin.length === unsent.length && !mayHaveSignal && !hasEmptyFanOut) {
-      this.#parts.guard.warnOfUnreached({ isComplete: false });
-      return this.#end(suspension(report));
+      if (this.#parts.guard.maySuspend(report.awaited)) this.#end(suspension(report));
+      return;
     }
     if (isIdle || unsent.length > 0 || this.#mayAsk && report.awaited.length > 0) {
       this.#exclusively(() => this.#report(report));

@@ -10,11 +10,13 @@
  */
 import { Events } from "./worker/events.ts";
 import type { Worker, WorkerOptions } from "./worker/options.ts";
+import { replay } from "./worker/replay.ts";
 import { Session } from "./worker/session.ts";
 import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
 
 export * from "../../mod.ts";
 export type { Middleware } from "../../handler/middleware.ts";
+export type { ReplayOptions, ReplayReport } from "./trial/report.ts";
 export type {
   StopOptions,
   Worker,
@@ -38,6 +40,7 @@ export function createWorker(options: WorkerOptions): Worker {
       events.off(event, listener);
       return worker;
     },
+    replay: (options = {}) => replay(settings, options),
     start() {
       if (current !== undefined) return current.started;
       const session = new Session(settings, events);

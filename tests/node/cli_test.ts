@@ -322,7 +322,7 @@ nodeSuite("the command line", {
       /^orrery_/,
     );
     assert.match(await done(context, "completion", "bash"), /^complete -F _orrery orrery$/m);
-    for (const start of ["node", "dev", "doctor", "copy-store", "prepare-store"]) {
+    for (const start of ["node", "dev", "doctor", "copy-store", "prepare-store", "replay"]) {
       assert.match((await cli(context, start)).err, new RegExp(`npx --no-install orrery ${start}`));
     }
     // These have tests of their own.

@@ -4,6 +4,9 @@ import { defineJob } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
+import { replayInline } from "../../sdk/typescript/trial/inline.ts";
+import { TrialSource } from "../../sdk/typescript/trial/source.ts";
+import { Trial } from "../../sdk/typescript/trial/trial.ts";
 
 const ALERTS = {
   channels: { ops: { type: "webhook", urlEnv: "ORRERY_NO_HOOK" } },
@@ -38,13 +41,20 @@ async function badDeploy(count: number) {
   const url = "http://localhost";
   const send: typeof fetch = (input, init) => time.fetch(new Request(input, init));
   const client = createClient({ url, fetch: send, wait: (ms) => time.pause(Math.ceil(ms)) });
-  const jobs = async (name: string) => (await client.jobs({ name })).jobs;
-  for (let at = 0; at < count; at++) await client.submit("checkout", null);
+  const jobs = async (name: string) => (await client.jobs({ name, limit: count })).jobs;
+  await Promise.all(Array.from({ length: count }, () => client.submit("checkout", null)));
   await time.pass("1s");
   shop.version = 2;
+  const replay = () =>
+    replayInline(new Trial(new TrialSource([{ url, fetch: send }]), { timeout: "5m" }), {
+      definitions: handlers,
+      middleware: [],
+      strict: false,
+    });
+  const beforehand = await replay();
   const orders = (await jobs("order")).map(({ id }) => client.job(id));
   for (const name of ["approval", "address"]) {
-    for (const order of orders) await order.signal(name, name);
+    await Promise.all(orders.map((order) => order.signal(name, name)));
     await time.pass("1s");
   }
   const incidents = async () => {
@@ -52,7 +62,7 @@ async function badDeploy(count: number) {
     return alerts.map(({ status, count, open }: Record<string, unknown>) => [status, count, open]);
   };
   const groups = async (query = {}) => (await client.failures.list(query)).failures;
-  return { shop, time, client, orders, jobs, incidents, groups };
+  return { shop, time, client, orders, jobs, incidents, groups, beforehand, replay };
 }
 
 const RESULT = ["packed", "approval", "address"];
@@ -75,6 +85,19 @@ Deno.test("a rollback heals held orders: no refund, no second charge, one alert 
   assert.deepEqual((await jobs("checkout")).map(({ result }) => result), Array(10).fill(RESULT));
   assert.deepEqual([shop.charges, shop.refunds], [10, 0]);
   assert.deepEqual([await groups(), await incidents()], [[], [["resolved", 10, 0]]]);
+});
+
+Deno.test("a trial replay names 300 orders before a bad deploy, and none before its rollback", async () => {
+  const { shop, time, orders, jobs, groups, beforehand, replay } = await badDeploy(300);
+  const ids = (some: readonly { id: string }[]) => some.map(({ id }) => id).sort();
+  assert.deepEqual([beforehand.replayed, ids(beforehand.strayed)], [900, ids(orders)]);
+  assert.deepEqual((await groups()).map(({ held, count }) => [held, count]), [[true, 300]]);
+
+  shop.version = 1;
+  assert.deepEqual(await replay(), { replayed: 900, strayed: [], warned: [], skipped: [] });
+  await time.pass("61s");
+  assert.deepEqual((await jobs("checkout")).map(({ result }) => result), Array(300).fill(RESULT));
+  assert.deepEqual([shop.charges, shop.refunds], [300, 0]);
 });
 
 Deno.test("the inbox has held jobs beside failed ones, and their change is accepted", async () => {

@@ -84,7 +84,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: "worker library",
-    files: ["sdk/typescript/worker.ts", "sdk/typescript/worker/**"],
+    files: ["sdk/typescript/worker.ts", "sdk/typescript/worker/**", "sdk/typescript/trial/**"],
     // The packages get what it shares with the server as a bundle.
     mayImport: [
       "sdk/**",

@@ -218,6 +218,8 @@ export interface StoredWaits {
   readonly cursors?: readonly StepCursor[] | undefined;
   /** `kind:name` of the steps and waits that a replay need not fit. */
   readonly accepted?: readonly string[] | undefined;
+  /** From a library: they are only replayed on trial, so the attempt ends before any new work. */
+  readonly isTrial?: true;
   readonly signals: number;
 }
 

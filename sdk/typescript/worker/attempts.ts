@@ -15,17 +15,14 @@ import {
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
 import type { WaitAnswer, WaitRequest } from "../../../actors/job/attempt/waits.ts";
-import type {
-  AttemptOrder,
-  AttemptOutcome,
-  KeptStep,
-} from "../../../actors/job/attempt/attempt.ts";
+import type { AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";
 import { HandlerCall } from "./handler_call.ts";
+import { orderOf } from "./order.ts";
 import type { Outbox, Sender } from "./outbox.ts";
 import type { Attempt, Call, End, Report, Step, StopOrder, Verdict } from "./protocol.ts";
 import { inSentryScope } from "./sentry.ts";
@@ -288,36 +285,6 @@ export class Attempts {
 
 function sha256(text: string): string {
   return createHash("sha256").update(text).digest("hex");
-}
-
-function orderOf(attempt: Attempt): AttemptOrder {
-  const { token, jobId, name, queue, payload, fence, scheduledForMs, parents } = attempt;
-  return {
-    key: { jobId, attempt: attempt.attempt, token },
-    name,
-    payload,
-    timeoutMs: attempt.timeoutMs ?? null,
-    notBeforeMs: 0,
-    scheduledForMs,
-    maxAttempts: attempt.maxAttempts,
-    fence,
-    checkpoint: attempt.checkpoint ?? "null",
-    checkpointFinal: attempt.checkpointFinal,
-    checkpointNote: attempt.checkpointNote,
-    revision: attempt.revision,
-    idempotencyKey: attempt.idempotencyKey,
-    steps: attempt.steps?.map(keptStepOf) ?? [],
-    waits: attempt.waits,
-    exclusive: false,
-    // Also without a parent: the application may trace a job that the node doesn't.
-    trace: { parent: attempt.traceparent ?? "", queue },
-    ...(parents !== undefined && { parents }),
-  };
-}
-
-function keptStepOf({ name, result, turn, submitted = [], inner = [], ...marks }: Step): KeptStep {
-  const calls = submitted.map((call): JobRequestCall => ({ ...call, kind: "submit" }));
-  return [name, result, turn, { ...marks, submitted: calls, inner }];
 }
 
 function stepOf([name, result, turn = 1, effects]: KeptStep): Step {

@@ -4,6 +4,7 @@
  */
 import type { DurationLike, HandlerContext, JobDefinition } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
+import type { ReplayOptions, ReplayReport } from "../trial/report.ts";
 
 export interface WorkerOptions {
   /** The API's address, as in `http://127.0.0.1:8080`. Of several, a random one is used, and the next when it fails. */
@@ -84,4 +85,9 @@ export interface Worker {
    * than `timeout` are interrupted, and run again without using up an attempt.
    */
   stop(options?: StopOptions): Promise<void>;
+  /**
+   * Tries its handlers on their waiting jobs, without running a step or changing a job. Code outside of steps runs.
+   * It needs no `start()`, and a key with the scope `read`. Rejects if a request fails.
+   */
+  replay(options?: ReplayOptions): Promise<ReplayReport>;
 }

@@ -1,0 +1,73 @@
+/**
+ * TrialGuard: the guard of a trial replay, which ends the attempt where a real one would do new work.
+ *
+ * Invariant: executor.TG1. No step's function is called, no item of a fan-out is read and no wait is begun.
+ * @module
+ */
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { keyOf } from "../../actors/job/attempt/keys.ts";
+import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
+import { suspension } from "../../actors/job/attempt/suspension.ts";
+import { never } from "../waits/watched.ts";
+import { BACKOFF } from "./entries.ts";
+import { type GuardParts, ReplayGuard, type Work } from "./guard.ts";
+
+/** The `code` of an error that says why a trial can't judge its job. */
+export const TRIAL_SKIPPED = "TRIAL_SKIPPED";
+
+const FITS = suspension({ known: 0, begin: [], awaited: [] });
+/** A postponement, so that middleware sees no failure. */
+const UNDECIDED: AttemptOutcome = {
+  kind: "interrupted",
+  postponedToMs: 0,
+  error: {
+    name: POSTPONED_NAME,
+    code: TRIAL_SKIPPED,
+    message: "its keys come in another order, or have changed, so only a part of it was replayed",
+  },
+};
+
+/** Thrown instead of calling a handler that may resume at new work outside of steps. */
+export function unsafeCheckpoint(): Error {
+  const why = "it has a checkpoint and its handler isn't strict, so a replay could do new work";
+  return Object.assign(new Error(why), { code: TRIAL_SKIPPED });
+}
+
+export class TrialGuard extends ReplayGuard {
+  readonly #timeline: GuardParts["timeline"];
+  readonly #end: (outcome: AttemptOutcome) => void;
+
+  constructor(parts: GuardParts, end: (outcome: AttemptOutcome) => void) {
+    super(parts);
+    this.#timeline = parts.timeline;
+    this.#end = end;
+  }
+
+  override before(work: Work): Promise<void> | undefined {
+    const fits = super.before(work);
+    return "name" in work ? this.#stopAfter(fits) : fits;
+  }
+
+  /** Checks what a real attempt would when these waits have ended. Only a waiting item excuses other items. */
+  override maySuspend(awaited: readonly string[]): boolean {
+    const keyed = awaited.map((id) => id.endsWith(BACKOFF) ? id.slice(0, -BACKOFF.length) : id)
+      .filter((id) => keyOf(id) !== undefined);
+    const names = keyed.length > 0 ? keyed : [""];
+    if (names.every((name) => super.before({ kind: "sleep", name }) === undefined)) this.#stop();
+    return false;
+  }
+
+  async #stopAfter(fits: Promise<void> | undefined): Promise<void> {
+    this.#timeline.working++;
+    await fits;
+    await this.#timeline.replayed();
+    this.#stop();
+    await never(); // (executor.TG1)
+  }
+
+  #stop(): void {
+    if (this.#timeline.isClosed) return;
+    this.#timeline.isHalted = true;
+    this.#end(this.isBehind && !this.hasResumed ? UNDECIDED : FITS);
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * TrialSource: the requests of a trial replay. All of them only read.
+ * @module
+ */
+import { isTransient, RefusedError, UnreachableError } from "../client/failures.ts";
+import { type ApiRequest, Requester, type RequesterOptions } from "../client/requester.ts";
+import type { Attempt, Report, Verdict } from "../worker/protocol.ts";
+
+interface ReplayPage {
+  readonly attempts: readonly Attempt[];
+  readonly skipped: readonly { jobId: string; queue: string; reason: string }[];
+}
+
+interface JobPage {
+  readonly jobs: readonly { id: string; name: string; queue: string }[];
+}
+
+export class TrialSource {
+  #nodes: readonly Requester[];
+
+  /** When a node fails, the next one is asked. */
+  constructor(nodes: readonly RequesterOptions[]) {
+    this.#nodes = nodes.map((options) => new Requester(options));
+  }
+
+  async *replaysOf(name: string): AsyncGenerator<ReplayPage> {
+    try {
+      yield* this.#pages<ReplayPage>(`/replays?name=${encodeURIComponent(name)}`);
+    } catch (error) {
+      if (!isMissing(error)) throw error;
+      const detail =
+        "a trial replay needs a node of version 0.5.0 or later: upgrade it, or check the url";
+      throw new RefusedError({ ...error.problem, detail });
+    }
+  }
+
+  /** Those of all handlers. */
+  waitingJobs(): AsyncGenerator<JobPage> {
+    return this.#pages("/jobs?waitingFor=any&limit=200");
+  }
+
+  /** `stale`: the job no longer exists. */
+  async verdictOf(token: string, report: Report): Promise<Verdict> {
+    try {
+      const json = { token, ...report };
+      return await this.#send({ method: "POST", path: "/replays", json, repeatable: true });
+    } catch (error) {
+      if (isMissing(error)) return { verdict: "stale" };
+      throw error;
+    }
+  }
+
+  async *#pages<Page>(first: string): AsyncGenerator<Page> {
+    for (let path = first;;) {
+      const page = await this.#send<Page & { cursor: string | null }>({ path });
+      yield page;
+      if (!page.cursor) return;
+      path = `${first}&cursor=${encodeURIComponent(page.cursor)}`;
+    }
+  }
+
+  async #send<Body>(request: ApiRequest): Promise<Body> {
+    const [node, ...others] = this.#nodes;
+    try {
+      return (await node!.send<Body>(request)).body;
+    } catch (error) {
+      const isDown = error instanceof UnreachableError ||
+        error instanceof RefusedError && isTransient(error.status);
+      if (!isDown || others.length === 0) throw error;
+      this.#nodes = others;
+      return await this.#send(request);
+    }
+  }
+}
+
+function isMissing(error: unknown): error is RefusedError {
+  return error instanceof RefusedError && error.status === 404;
+}

@@ -1,0 +1,37 @@
+/**
+ * An attempt of the worker protocol as the order for a runner.
+ * @module
+ */
+import type { AttemptOrder, KeptStep } from "../../../actors/job/attempt/attempt.ts";
+import type { JobRequestCall } from "../../../actors/job/submitting/submit_call.ts";
+import type { Attempt, Step } from "./protocol.ts";
+
+export function orderOf(attempt: Attempt): AttemptOrder {
+  const { token, jobId, name, queue, payload, fence, scheduledForMs, parents } = attempt;
+  return {
+    key: { jobId, attempt: attempt.attempt, token },
+    name,
+    payload,
+    timeoutMs: attempt.timeoutMs ?? null,
+    notBeforeMs: 0,
+    scheduledForMs,
+    maxAttempts: attempt.maxAttempts,
+    fence,
+    checkpoint: attempt.checkpoint ?? "null",
+    checkpointFinal: attempt.checkpointFinal,
+    checkpointNote: attempt.checkpointNote,
+    revision: attempt.revision,
+    idempotencyKey: attempt.idempotencyKey,
+    steps: attempt.steps?.map(keptStepOf) ?? [],
+    waits: attempt.waits,
+    exclusive: false,
+    // Also without a parent: the application may trace a job that the node doesn't.
+    trace: { parent: attempt.traceparent ?? "", queue },
+    ...(parents !== undefined && { parents }),
+  };
+}
+
+function keptStepOf({ name, result, turn, submitted = [], inner = [], ...marks }: Step): KeptStep {
+  const calls = submitted.map((call): JobRequestCall => ({ ...call, kind: "submit" }));
+  return [name, result, turn, { ...marks, submitted: calls, inner }];
+}
