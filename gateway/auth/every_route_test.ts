@@ -43,6 +43,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   backfillSchedule: () => RANGE,
   createFlow: (id, queue) => ({ id, jobs: [{ job: job(queue) }] }),
   work: (id, queue) => ({ worker: { id, queues: [queue], handlers: [{ name: "mail" }] } }),
+  answerReplay: (token) => ({ token, kind: "outcomes", batch: "0", page: 0, after: 0 }),
   graphql: (id) => ({
     query: `{ job(id: "${id}") ${asked("payload")} schedule(id: "${id}") ${asked("state")}
       flow(id: "${id}") ${asked("state")} jobs { nodes ${asked("payload")} } }`,
@@ -67,7 +68,7 @@ async function operations() {
             path.replace(/\{\w+\}/, name).replace("{name}", "go")
           }`;
           const body = method === "get" ? undefined : BODIES[operationId]?.(id, queue);
-          return [line, { body }] as const;
+          return [operationId === "listReplays" ? `${line}?name=mail` : line, { body }] as const;
         };
         return { operationId, needsKey, method, named: path.includes("{"), request };
       })

@@ -1383,6 +1383,30 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/replays": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * List a handler's waiting jobs with their histories, for a trial replay
+         * @description It changes nothing. See Trial replay in docs/worker-protocol.md.
+         */
+        readonly get: operations["listReplays"];
+        readonly put?: never;
+        /**
+         * Get a submission's id or a fan-out's outcomes, for a trial replay
+         * @description It changes nothing. See Trial replay in docs/worker-protocol.md.
+         */
+        readonly post: operations["answerReplay"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/connections": {
         readonly parameters: {
             readonly query?: never;
@@ -4263,6 +4287,98 @@ export interface components {
                 readonly startedAt: string;
             }[];
         };
+        readonly ReplayPage: {
+            readonly attempts: readonly {
+                readonly token: string;
+                readonly jobId: string;
+                readonly name: string;
+                readonly queue: string;
+                /** @description JSON text. */
+                readonly payload: string;
+                readonly attempt: number;
+                readonly maxAttempts?: number;
+                readonly idempotencyKey: string;
+                readonly fence: number;
+                readonly scheduledForMs: number;
+                readonly timeoutMs?: number;
+                /** @description JSON text. */
+                readonly checkpoint?: string;
+                /** @constant */
+                readonly checkpointFinal?: true;
+                /** @description JSON text. */
+                readonly checkpointNote?: string;
+                readonly revision?: number;
+                readonly steps?: readonly {
+                    readonly name: string;
+                    readonly turn: number;
+                    /** @description JSON text. */
+                    readonly result: string;
+                    readonly submitted?: readonly {
+                        /** @description JSON text. */
+                        readonly request: string;
+                        /** @description JSON text. */
+                        readonly payload: string;
+                        readonly step?: readonly (string | number)[];
+                        readonly number?: number;
+                        /** @constant */
+                        readonly restored: true;
+                    }[];
+                    readonly inner?: readonly (readonly (string | number)[])[];
+                    /** @constant */
+                    readonly nested?: true;
+                    readonly try?: number;
+                    readonly error?: components["schemas"]["ErrorReport"];
+                    /** @constant */
+                    readonly retryable?: true;
+                    readonly backoffMs?: number;
+                    /** @constant */
+                    readonly again?: true;
+                }[];
+                readonly waits?: {
+                    readonly ended: readonly {
+                        readonly id: string;
+                        readonly check?: string;
+                        /** @description JSON text. */
+                        readonly result?: string;
+                        readonly error?: components["schemas"]["ErrorReport"];
+                        readonly position: number;
+                    }[];
+                    readonly open: readonly {
+                        readonly id: string;
+                        readonly check?: string;
+                    }[];
+                    readonly resumeAt?: number;
+                    readonly emptyBelow?: number;
+                    readonly cursors?: readonly {
+                        readonly name: string;
+                        readonly turn: number;
+                        /** @description JSON text. */
+                        readonly value: string;
+                    }[];
+                    readonly accepted?: readonly string[];
+                    readonly signals: number;
+                };
+                /** @description JSON text. */
+                readonly parents?: string;
+                readonly run?: number;
+                readonly traceparent?: string;
+            }[];
+            /** @description Unfinished jobs with a history that can't be replayed safely. */
+            readonly skipped: readonly {
+                readonly jobId: string;
+                readonly queue: string;
+                readonly reason: string;
+            }[];
+            /** @description Only null ends the list. */
+            readonly cursor: string | null;
+        };
+        readonly ReplayReport: {
+            readonly token: components["schemas"]["JobId"];
+            /** @enum {string} */
+            readonly kind: "submit" | "outcomes";
+        } & {
+            readonly [key: string]: unknown;
+        };
         readonly ConnectionList: {
             /** @description The node that answered. */
             readonly node: string;
@@ -4589,6 +4705,8 @@ export type WorkerError = components['schemas']['WorkerError'];
 export type WorkerWait = components['schemas']['WorkerWait'];
 export type WorkerList = components['schemas']['WorkerList'];
 export type Worker = components['schemas']['Worker'];
+export type ReplayPage = components['schemas']['ReplayPage'];
+export type ReplayReport = components['schemas']['ReplayReport'];
 export type ConnectionList = components['schemas']['ConnectionList'];
 export type Connection = components['schemas']['Connection'];
 export type Source = components['schemas']['Source'];
@@ -7732,6 +7850,111 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["WorkerList"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly listReplays: {
+        readonly parameters: {
+            readonly query: {
+                readonly name: string;
+                readonly cursor?: string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description A page, which may be empty */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["ReplayPage"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly answerReplay: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["ReplayReport"];
+            };
+        };
+        readonly responses: {
+            /** @description The verdict */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": {
+                        /** @enum {string} */
+                        readonly verdict: "ok" | "retry" | "stale" | "refused";
+                        readonly message?: string;
+                        readonly id?: string;
+                        readonly retryable?: boolean;
+                        /** @enum {string} */
+                        readonly state?: "scheduled" | "pending" | "running" | "retrying" | "completed" | "failed" | "cancelled";
+                        readonly error?: {
+                            readonly name: string;
+                            readonly message: string;
+                        };
+                        readonly begun?: boolean;
+                        readonly ended?: readonly {
+                            readonly id: string;
+                            readonly check?: string;
+                            /** @description JSON text. */
+                            readonly result?: string;
+                            readonly error?: components["schemas"]["ErrorReport"];
+                        }[];
+                        readonly signals?: number;
+                        readonly askInMs?: number;
+                        readonly outcomes?: readonly {
+                            readonly index: number;
+                            readonly jobId: string;
+                            /** @enum {string} */
+                            readonly state: "completed" | "failed" | "cancelled";
+                            /** @description JSON text. */
+                            readonly result?: string;
+                            readonly error?: components["schemas"]["ErrorReport"];
+                        }[];
+                    };
+                };
+            };
+            /** @description The job no longer exists */
+            readonly 404: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
