@@ -6,6 +6,7 @@ import django
 import pytest
 from asgiref.sync import async_to_sync, sync_to_async
 from django.conf import settings
+from django.core.management import CommandError, call_command
 from django.db import connection, transaction
 
 import orrery
@@ -78,3 +79,22 @@ def test_a_wait_that_would_roll_back_a_step_is_refused() -> None:
             assert node.client.submit(order, "1s").get().state == "completed"
             with pytest.raises(orrery.WaitRefusedError, match='rolls back "order"'):
                 node.client.submit(order, "1m")
+
+
+def test_the_replay_command_fails_if_a_job_would_stray(
+    orrery_node: TestNode, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def exit_code(*flags: str) -> int:
+        with pytest.raises(CommandError) as failure:
+            call_command("orrery_replay", "--strict", *flags)
+        return failure.value.returncode
+
+    @orrery.handler(read_async.name)
+    def earlier(ctx: orrery.Context, _: object) -> None:
+        ctx.wait_for("go")
+
+    call_command("orrery_replay")
+    job = orrery_node.client.submit(earlier, {"unknown": 1})
+    orrery_node.run()
+    assert (exit_code(), exit_code("--timeout=soon")) == (1, 2)
+    assert job.id in capsys.readouterr().out

@@ -43,6 +43,7 @@ from ._step_types import Json, from_json
 from ._sync_context import Context, Pending
 from ._task import AsyncTask, Submitter, Task, task
 from ._transaction import submit_in, submit_in_async
+from ._trial.report import ReplayedJob, ReplayReport
 from ._version import __version__
 from ._worker import Worker
 
@@ -82,6 +83,8 @@ __all__ = [
     "ProcessDiedError",
     "RefusedError",
     "ReplayMismatchError",
+    "ReplayReport",
+    "ReplayedJob",
     "ReportRefusedError",
     "Retry",
     "SignalTimeoutError",

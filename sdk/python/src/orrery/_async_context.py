@@ -137,7 +137,7 @@ class AsyncContext(BaseContext):
                     steps.end_backoff(step, backoff)
                 if step.stored is None and step.outer is None:
                     try:
-                        await self._pass_guard(Work.of("step", step.name))
+                        await self._begin_work(Work.of("step", step.name))
                     except asyncio.CancelledError as cancellation:
                         steps.fail(step, cancellation)
                         raise
@@ -305,7 +305,7 @@ class AsyncContext(BaseContext):
 
         async def fan_out() -> Any:
             if wait.is_new:
-                await self._pass_guard(Work.of("each", call.name))
+                await self._begin_work(Work.of("each", call.name))
             if wait.is_new and self._attempt.leaving is None:
                 with self._timeline.request(), Items(self._attempt, wait, call, job) as pages:
                     async for item in _each_of(items):
@@ -339,6 +339,12 @@ class AsyncContext(BaseContext):
                 is_blocked = self._attempt.steps.guard.blocks(work)
             if is_blocked:
                 await self._timeline.turn_of_work(work)
+
+    async def _begin_work(self, work: Work) -> None:
+        await self._pass_guard(work)
+        if self._attempt.is_trial:
+            await self._timeline.last_turn()
+        self._attempt.note_work()
 
     async def _try(self, step: Step, function: Callable[[], Any]) -> None:
         steps = self._attempt.steps

@@ -78,6 +78,8 @@ class Attempt:
         strict: bool = False,
     ) -> None:
         self.is_strict = strict if handler.strict is None else handler.strict
+        self.is_trial = "isTrial" in data
+        """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()
         self.handler = handler
         self.hooks = hooks
@@ -204,14 +206,20 @@ class Attempt:
 
     def note_end(self, thrown: Exception | None) -> Work | None:
         """The handler returns or raises. Returns that as work, if the guard must let it pass."""
-        if self._steps is None and not self.is_strict:
+        if self._steps is None and not (self.is_strict or self.is_trial):
             return None
         with self.lock:
             self.is_spent = self.steps.errors.is_spent(thrown)
             if self.refusal() is not None:
                 return None
             title = "return" if thrown is None else f"raise {type(thrown).__name__}"
-            return Work(title, {None, *self.waits.work().keys}, thrown)
+            return Work(title, {None, *self.waits.work().keys}, thrown=thrown)
+
+    def note_work(self) -> None:
+        """The guard has let a new step or a report of waits pass. A trial ends here."""
+        self.steps.guard.has_new_work = True
+        if self.is_trial:
+            self.leave({"kind": "waiting"})
 
     def returned(self, result: object) -> None:
         self.result = result
@@ -346,6 +354,20 @@ class Attempt:
                 self._stop_event.set()
             if self.on_stop is not None and (self.is_suspended or report["kind"] != "postponed"):
                 self.on_stop()
+
+    def start_timer(self, deadline: float) -> threading.Timer:
+        """Sets its deadline, for a host without a thread for timers."""
+
+        def reach() -> None:
+            with self.lock:
+                if self.deadline == deadline:
+                    self.reach_deadline()
+
+        self.deadline = deadline
+        timer = threading.Timer(deadline - time.monotonic(), reach)
+        timer.daemon = True
+        timer.start()
+        return timer
 
     def reach_deadline(self) -> None:
         self.deadline = math.inf
@@ -558,4 +580,7 @@ class Attempt:
     def _end_now(self, report: dict[str, Any]) -> None:
         with self.lock:
             if not self._ended:
-                self.end_with(self.with_rerun(self.stop_report or self.leaving or report))
+                report = self.with_rerun(self.stop_report or self.leaving or report)
+                if self.is_trial and not self.checkpoints.may_skip:
+                    report = report | {"isBehind": self.steps.guard.has_unreached}
+                self.end_with(report)

@@ -36,7 +36,7 @@ class Checkpoints:
         data = attempt.data
         self._attempt = attempt
         self._start: str = data.get("checkpoint", "null")
-        self._in_force = self._start
+        self._in_force: str = self._start
         self._is_final: bool = data.get("checkpointFinal", False)
         """The job keeps its stored checkpoint for good."""
         has_note = "checkpointNote" in data and not self._is_final

@@ -1,9 +1,12 @@
-"""The command `orrery-worker`."""
+"""The commands `orrery-worker` and `orrery-replay`."""
 
 import argparse
+import dataclasses
+import json
 import logging
 import os
 import sys
+import traceback
 from collections.abc import Sequence
 from typing import Any
 
@@ -11,6 +14,7 @@ from ._default_client import configure, configured
 from ._discovery import discover, load_middleware
 from ._errors import OrreryError
 from ._task import declared_tasks
+from ._trial.report import ReplayReport
 from ._worker import Worker
 
 _LEVELS = ("debug", "info", "warning", "error")
@@ -59,6 +63,20 @@ def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
         parser.add_argument("--" + name.replace("_", "-"), **settings)
 
 
+def add_replay_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--timeout",
+        metavar="DURATION",
+        default="10s",
+        help="a job whose replay takes longer is skipped (default: 10s)",
+    )
+    parser.add_argument("--json", action="store_true", help="lists all jobs, as JSON")
+
+
+def report_text(report: ReplayReport, as_json: bool) -> str:
+    return json.dumps(dataclasses.asdict(report)) if as_json else str(report)
+
+
 def worker_options(namespace: argparse.Namespace) -> dict[str, Any]:
     """The arguments of `Worker` that were given."""
     options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
@@ -77,6 +95,39 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         "orrery-worker", description="Runs the tasks and handlers of modules, until it is stopped."
     )
+    worker = _worker(parser, _parse(parser, arguments))
+    try:
+        worker.run()
+    except OrreryError as error:
+        print(f"orrery-worker: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+def replay_main(arguments: Sequence[str] | None = None) -> int:
+    parser = argparse.ArgumentParser(
+        "orrery-replay",
+        description="Tries the handlers of modules on their waiting jobs, without running a step."
+        " Give it the arguments of orrery-worker. The exit code is 1 if a job would stray, and 2 if"
+        " the trial couldn't be run.",
+    )
+    add_replay_arguments(parser)
+    namespace = _parse(parser, arguments)
+    try:
+        worker = _worker(parser, namespace)
+    except Exception:  # A module doesn't load.
+        traceback.print_exc()
+        return 2
+    try:
+        report = worker.replay(timeout=namespace.timeout)
+    except (OrreryError, ValueError) as error:
+        print(f"orrery-replay: {error}", file=sys.stderr)
+        return 2
+    print(report_text(report, as_json=namespace.json))
+    return 1 if report.strayed else 0
+
+
+def _parse(parser: argparse.ArgumentParser, arguments: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("modules", nargs="+", metavar="MODULE", help="such as shop.tasks")
     add_worker_arguments(parser)
     parser.add_argument(
@@ -86,7 +137,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         default="info",
         help="unless the modules set up logging (default: info)",
     )
-    namespace = parser.parse_args(arguments)
+    return parser.parse_args(arguments)
+
+
+def _worker(parser: argparse.ArgumentParser, namespace: argparse.Namespace) -> Worker:
     modules: list[str] = namespace.modules
     for module in modules:
         if "/" in module or module.endswith(".py"):
@@ -107,12 +161,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
         # Jobs that call `.delay` submit to the same node, or to the first.
         configure(_urls(namespace.url)[0], configured("key"), ca_file=namespace.ca_file)
     try:
-        worker = Worker(handlers, **worker_options(namespace))
+        return Worker(handlers, **worker_options(namespace))
     except (TypeError, ValueError) as error:
         parser.error(str(error))
-    try:
-        worker.run()
-    except OrreryError as error:
-        print(f"orrery-worker: {error}", file=sys.stderr)
-        return 1
-    return 0

@@ -20,6 +20,8 @@ Await = Callable[[Awaitable[object]], object]
 
 def has_news(attempt: Attempt, verdict: Verdict) -> bool:
     """False if `announce` would do nothing, as for most attempts."""
+    if attempt.is_trial:
+        return False
     kind = attempt.end_report["kind"]
     if kind == "completed" and attempt.hooks.on_completed:
         return True

@@ -49,11 +49,13 @@ class Work:
     title: str
     keys: Collection[str | None]
     """Those of its new steps or waits. `None` stands for anything without a key."""
+    changes: Collection[str] = ()
+    """Their kinds and names."""
     thrown: BaseException | None = None
 
     @staticmethod
     def of(kind: str, name: str) -> Work:
-        return Work(f"run {title_of(kind, name)}", [key_of(name)])
+        return Work(f"run {title_of(kind, name)}", [key_of(name)], [change_of(kind, name)])
 
 
 class Guard:
@@ -172,12 +174,20 @@ class Guard:
                 return entry, failed
             if (key is None or None in work.keys) and not is_only_for_item:
                 return entry, failed
-        if attempt.is_strict:
+        if attempt.is_strict or attempt.is_trial:
             follows_items = None in work.keys and not self._has_item_failed
             for entry, key in self._unreached.items():
+                if key is None and self._is_other_item(work):
+                    continue
                 if key is None or (not may_skip and (follows_items or key in work.keys)):
                     return entry, None
         return None
+
+    def _is_other_item(self, work: Work) -> bool:
+        """On trial, a loop that isn't strict may have entries without keys between its items."""
+        if self._attempt.is_strict or None in work.keys or not work.changes:
+            return False
+        return {one.change for one in self._entries if key_of(one.name)}.issuperset(work.changes)
 
     @cached_property
     def _unreached(self) -> dict[Entry, str | None]:

@@ -7,7 +7,7 @@ import functools
 import inspect
 import logging
 import typing
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from ._durations import Duration, milliseconds
@@ -191,3 +191,13 @@ def handler(
         queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule, strict=strict
     )
     return _Decorator(name, declared)
+
+
+def by_name(handlers: Iterable[Handler[Any, Any]]) -> dict[str, Handler[Any, Any]]:
+    named: dict[str, Handler[Any, Any]] = {}
+    for one in handlers:
+        if not isinstance(one, Handler):
+            raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.task")
+        if named.setdefault(one.name, one) is not one:
+            raise ValueError(f"two handlers are named {one.name}")
+    return named

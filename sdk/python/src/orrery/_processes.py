@@ -15,9 +15,9 @@ import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from multiprocessing.connection import Connection, wait
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
-from ._attempt import Attempt
+from ._attempt import Attempt, AttemptHost
 from ._child import Child, Message
 from ._errors import OrreryError, ProcessDiedError
 from ._failure import failure_report
@@ -27,13 +27,18 @@ from ._middleware import Hooks
 from ._outbox import Report, Verdict, pending_verdict
 from ._runners import LISTENER_SECONDS_AT_STOP, Threads
 
-if TYPE_CHECKING:
-    from ._session import Session
-
 logger = logging.getLogger("orrery")
 
 _LISTENER_SECONDS_MAX = 60
 _RESTART_SECONDS = 1
+
+
+class SlotHost(AttemptHost, Protocol):
+    """A worker's session, or a trial replay."""
+
+    strict: bool
+
+    def close_slots(self, count: int) -> None: ...
 
 
 class _Process:
@@ -87,7 +92,7 @@ class Processes:
 
     def __init__(
         self,
-        session: Session,
+        session: SlotHost,
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
         threads: Threads,

@@ -149,7 +149,6 @@ class StepRuns:
             self._drop_backoff(step)
             self._has_run_again |= bool(step.line and step.line.get("again"))
             step.has_ended_try = False
-            self.guard.has_new_work = True
             waits.working += 1
             if step.outer is None:
                 self.unfinished[step] = pending_verdict()

@@ -135,6 +135,7 @@ class Context(BaseContext):
                     steps.end_backoff(step, backoff)
                 if step.stored is None and step.outer is None:
                     self._pass_guard(Work.of("step", step.name))
+                    self._attempt.note_work()
                 if steps.must_leave(step):
                     self._block([])
                 if step.stored is not None:
@@ -383,6 +384,7 @@ class Context(BaseContext):
         )
         if pending._wait.is_new:
             self._pass_guard(Work.of("each", pending._call.name))
+            self._attempt.note_work()
             if self._attempt.leaving is not None:
                 self._block([])
             with Items(self._attempt, pending._wait, pending._call, job) as pages:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import time
 from collections.abc import Iterator
 from typing import TypeVar
@@ -57,6 +58,10 @@ class Timeline:
         is_alone = not (has_rivals or self._asked or self._rounds_left)
         if not is_alone and not self._closed:
             await self.turn_of(step)
+
+    async def last_turn(self) -> None:
+        """Returns when the other tasks have replayed as far as they can."""
+        await self.turn_of(Step("", 0, None, position=math.inf))
 
     async def halt(self) -> None:
         """Never returns: the task is cancelled when the attempt has left."""
@@ -149,7 +154,7 @@ class Timeline:
         if any(one.position is not None and one.position < ready[turn] for one in self._storing):
             return
         # Stored results wait for requests to the node, as they did the first time.
-        if not (self._requests and ready[turn] < self._stored_length):
+        if not self._requests or self._stored_length <= ready[turn] < math.inf:
             turn.set_result(None)
 
     def _advance(self) -> None:

@@ -16,7 +16,7 @@ from ._checks import Check, chars
 from ._failure import failure_report
 from ._guard import Entry, Work
 from ._guesses.checkpoint_loops import Visit
-from ._keys import BACKOFF_SUFFIX, key_of, title_of
+from ._keys import BACKOFF_SUFFIX, change_of, key_of, title_of
 from ._outbox import Verdict, pending_verdict
 from ._rules import broken_by_use
 from ._steps import Step
@@ -46,6 +46,10 @@ class Wait:
     """Only then does it take a signal or wake the job."""
     is_in_place: bool = False
     """A short backoff, for which the job isn't suspended."""
+
+    @property
+    def key(self) -> str | None:
+        return key_of(self.identity["name"].removesuffix(BACKOFF_SUFFIX))
 
     @property
     def position(self) -> float | None:
@@ -119,8 +123,11 @@ class Waits:
 
     def work(self) -> Work:
         """A report of the waits, as the guard sees it."""
-        names = [w.identity["name"] for w in self._pending.values() if w.unsent]
-        return Work("wait", {key_of(name.removesuffix(BACKOFF_SUFFIX)) for name in names})
+        new = [wait for wait in self._pending.values() if wait.unsent]
+        keys = {wait.key for wait in new}
+        if self._attempt.is_trial and not keys:  # It looks ahead to what follows these waits.
+            keys = {wait.key for wait in self._pending.values()} - {None} or {None}
+        return Work("wait", keys, [change_of(w.identity["kind"], w.identity["name"]) for w in new])
 
     def use(self, kind: str, name: str, check: Check | None) -> Wait:
         """The next use of a name. Ends the attempt if it was stored for something else."""
@@ -250,9 +257,12 @@ class Waits:
             if is_blocked or not attempt.handler.is_async:
                 self.ask_at = time.monotonic() + attempt.steps.guard.insist(work)
             return
-        attempt.steps.guard.has_new_work = True
         is_idle = is_idle and not self.is_waiting_in_place
         unsent = [wait for wait in self._pending.values() if wait.unsent]
+        if is_idle or unsent:
+            attempt.note_work()
+        if attempt.is_trial:
+            return None if attempt.leaving is None else self._leave(attempt.leaving)
         if self._failed and (is_idle or unsent):
             return self.store_failures()
         begin = _first_report_of(unsent)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import os
 import queue
@@ -10,23 +11,27 @@ import secrets
 import socket
 import ssl
 import threading
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from ._client import Client
 from ._default_client import configured
 from ._durations import Duration, milliseconds
 from ._errors import OrreryError
-from ._handler import Handler
+from ._handler import Handler, by_name
 from ._http import Transport
 from ._link import Endpoint
 from ._middleware import Hooks, Middleware
 from ._per_process import PerProcess
-from ._processes import Processes
+from ._processes import Processes, SlotHost
 from ._runners import Runners, Threads
 from ._sentry import sentry_middleware
 from ._session import HELD_MAX, Session
 from ._signals import handling_stop_signals
-from ._tls import TlsSettings, worker_tls
+from ._tls import TlsSettings, context_of, worker_tls
+from ._trial.report import ReplayReport
+from ._trial.source import Source
+from ._trial.trial import Trial
 from ._version import SDK_NAME
 
 if TYPE_CHECKING:
@@ -88,12 +93,7 @@ class Worker:
         cert_file: str | None = None,
         key_file: str | None = None,
     ) -> None:
-        self._handlers: dict[str, Handler[Any, Any]] = {}
-        for one in handlers:
-            if not isinstance(one, Handler):
-                raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.task")
-            if self._handlers.setdefault(one.name, one) is not one:
-                raise ValueError(f"two handlers are named {one.name}")
+        self._handlers = by_name(handlers)
         if not self._handlers:
             raise ValueError("a worker needs at least one handler")
         if processes is not None and concurrency is not None:
@@ -113,11 +113,13 @@ class Worker:
         lease_ms = milliseconds(lease, "lease")
         if not 1_000 <= lease_ms <= 3_600_000:
             raise ValueError(f"lease must be from 1 second to 1 hour, not {lease}")
+        self._slots = processes or concurrency or 10
+        self._queues = None if queues is None else list(queues)
         description = {
             "handlers": [_in_zone(one.declaration, timezone) for one in self._handlers.values()],
-            "queues": None if queues is None else list(queues),
+            "queues": self._queues,
             "leaseMs": lease_ms,
-            "concurrency": processes or concurrency or 10,
+            "concurrency": self._slots,
             "name": name,
             "host": socket.gethostname()[:200],
             "sdk": SDK_NAME,
@@ -157,11 +159,7 @@ class Worker:
             logger.disabled = False
 
             def start_runners(session: Session) -> Runners:
-                threads = Threads(loop)
-                if self._processes is None:
-                    return threads
-                counts = (self._processes, self._jobs_per_process)
-                return Processes(session, self._handlers, hooks, threads, *counts, self._break_down)
+                return self._runners(session, hooks, Threads(loop), self._break_down)
 
             self._breakdown = None
             self._session = Session(
@@ -198,6 +196,41 @@ class Worker:
             self._signals = None
         if self._breakdown is not None:
             raise self._breakdown
+
+    def replay(self, *, timeout: Duration = "10s") -> ReplayReport:
+        """Tries its handlers on their waiting jobs, without running a step or changing a job.
+
+        Code outside of steps runs, for up to `timeout` for each job. It needs no `start()`, and a
+        key with the scope `read`. Raises if a request fails.
+        """
+        urls, key, tls = self._endpoint
+        hooks = Hooks(self._middleware)
+        with contextlib.ExitStack() as stack:
+            nodes = [
+                stack.enter_context(Client(url, key, ssl_context=context_of(tls))) for url in urls
+            ]
+            source = Source(nodes, self._queues)
+            trial = Trial(
+                source,
+                self._handlers,
+                hooks,
+                strict=self._strict,
+                slots=self._slots,
+                timeout=timeout,
+            )
+            return trial.run(self._runners(trial, hooks, Threads(None), trial.break_down))
+
+    def _runners(
+        self,
+        host: SlotHost,
+        hooks: Hooks,
+        threads: Threads,
+        on_breakdown: Callable[[OrreryError], None],
+    ) -> Runners:
+        if self._processes is None:
+            return threads
+        counts = (self._processes, self._jobs_per_process)
+        return Processes(host, self._handlers, hooks, threads, *counts, on_breakdown)
 
     def _break_down(self, error: OrreryError) -> None:
         if self._breakdown is None:

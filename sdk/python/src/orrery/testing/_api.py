@@ -16,6 +16,7 @@ from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
 from ._jobs import Jobs
+from ._replays import replay_page, replay_verdict
 from ._requests import Refusal, check, not_modelled, parts_of, read_body
 from ._stored_job import StoredJob
 from ._submissions import submit
@@ -78,6 +79,14 @@ class Api:
             case ["GET", "jobs"] if query.keys() <= {"state", "name", "queue", "tag"}:
                 shown = [parse(job.text()) for job in jobs.by_id.values()]
                 return {"jobs": [job for job in shown if _matches(job, query)], "cursor": None}
+            case ["GET", "jobs"] if query == {"waitingFor": "any"}:
+                shown = [parse(job.text()) for job in jobs.unfinished if job.awaited]
+                return {"jobs": shown, "cursor": None}
+            case ["GET", "replays"]:
+                return replay_page(jobs, query["name"])
+            case ["POST", "replays"]:
+                report = parse(body)
+                return replay_verdict(self._find(report["token"]), report)
             case ["GET", "job", job_id]:
                 return parse(self._find(job_id).text())
             case ["GET", "job", job_id, "logs"]:

@@ -17,17 +17,16 @@ from .._keys import BACKOFF_SUFFIX
 from .._middleware import Hooks
 from .._outbox import Report, Verdict, pending_verdict
 from .._waits import PAYLOAD_CHARS_MAX
+from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._history import wait_id
-from ._jobs import Jobs, derived_id, outcome_of
-from ._requests import Refusal, check, moment_ms, retry_policy
+from ._jobs import Jobs
+from ._requests import Refusal, check, retry_policy
 from ._stored_job import StoredJob
 from ._submissions import submit
 
-_REVISION = 3
 _HISTORY_MAX = 1_000
 _SUBMITTED_MAX = 96
 _CHECKPOINT_CHARS_MAX = 65_536
-_OUTCOMES_PER_PAGE = 250
 _ASK_IN_MS = 20
 _TOO_MANY = (
     f"a job can have {_HISTORY_MAX} steps and waits at most: use ctx.call_each for many children,"
@@ -50,32 +49,14 @@ class Host:
         self._timer: threading.Timer | None = None
         self._answers = ThreadPoolExecutor(1, "orrery-testing")
 
-        rules = job.request.get("retry") or handler.declaration.get("retry", {})
-        if job.request.get("delivery") == "at-most-once":
-            rules = {"attempts": 1}
-        self._retry = retry_policy(rules)
+        self._retry = retry_policy(retry_rules(job, handler))
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
-        data = {
-            "token": f"{job.id} {job.fence}",
-            "jobId": job.id,
-            "name": job.name,
-            "queue": job.queue,
-            "payload": job.payload,
-            "attempt": job.counted + 1,
-            "maxAttempts": job.spent_before + rules.get("attempts", 3),
-            "idempotencyKey": job.id if job.run == 1 else f"{job.id}#{job.run}",
-            "fence": job.fence,
-            "scheduledForMs": job.first_due_ms,
-            "revision": _REVISION,
-            **job.history.for_attempt(),
-        }
-        if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):
-            data["timeoutMs"] = moment_ms(timeout, 0)
+        data = attempt_data(job, handler)
         self.attempt = job.attempt = Attempt(self, handler, data, hooks, strict)
         job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
         job.agenda.running.add(job)
-        if timeout:
+        if "timeoutMs" in data:
             self.set_deadline(self.attempt, time.monotonic() + data["timeoutMs"] / 1000)
 
     def report(self, report: Report) -> None:
@@ -106,18 +87,9 @@ class Host:
 
     def set_deadline(self, attempt: Attempt, deadline: float) -> None:
         """Time-outs and grace periods go by the real clock, because the handler's work does."""
-
-        def reach() -> None:
-            with self.lock:
-                if attempt.deadline == deadline:
-                    attempt.reach_deadline()
-
         if self._timer is not None:
             self._timer.cancel()
-        attempt.deadline = deadline
-        self._timer = threading.Timer(deadline - time.monotonic(), reach)
-        self._timer.daemon = True
-        self._timer.start()
+        self._timer = attempt.start_timer(deadline)
 
     def _answer(self, pending: Future[Verdict], verdict: Verdict) -> None:
         with self.lock:
@@ -148,8 +120,8 @@ class Host:
                 undo = {key: report[key] for key in ("name", "turn", "request", "payload")}
                 if undo not in history.undos:
                     history.undos.append(undo)
-            case "submit":
-                return {"id": self._read_call(report["call"])[0]}
+            case "submit" | "outcomes":
+                return answer_to(job, report)
             case "wait":
                 return self._report_waits(report)
             case "items":
@@ -157,11 +129,6 @@ class Host:
                 if report["page"] == 0:
                     history.items[key] = []
                 history.items[key] += report["payloads"]
-            case "outcomes":
-                first = report["page"] * _OUTCOMES_PER_PAGE
-                page = history.fan_outs[report["batch"]][first : first + _OUTCOMES_PER_PAGE]
-                outcomes = [outcome_of(one) | {"index": at} for at, one in enumerate(page, first)]
-                return {"outcomes": outcomes}
         return {}
 
     def _report_waits(self, report: dict[str, Any]) -> dict[str, Any]:
@@ -197,16 +164,6 @@ class Host:
             if "undo" in terms:
                 _check_child({"request": terms["undo"], "payload": "null"})
         return self._jobs.begin_waits(self.job, report)
-
-    def _read_call(self, call: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
-        """The id and the request of a job that the handler submits."""
-        request = json.loads(call["request"])
-        key = request.pop("key", None)
-        check(request, call["payload"])
-        for name in {"debounce", "throttle", "onConflict"} & {*request, *request.get("unique", ())}:
-            raise Refusal(422, "is not available in ctx.submit", name)
-        place = ["key", key] if key is not None else call.get("step", call.get("number"))
-        return request.get("id") or derived_id(self.job, "", place), request
 
     def _conclude(self, end: dict[str, Any]) -> None:
         jobs, job = self._jobs, self.job
@@ -255,7 +212,7 @@ class Host:
         read: dict[str, tuple[dict[str, Any], str]] = {}
         new: set[str] = set()
         for call in calls:
-            job_id, request = self._read_call(call)
+            job_id, request = read_call(job, call)
             if job_id in new:
                 why = "two submitted jobs have the same id or key"
                 raise Refusal(422, why, name="SubmissionRefused")

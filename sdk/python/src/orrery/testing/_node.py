@@ -11,13 +11,17 @@ from .. import _stand_in
 from .._async_client import AsyncClient
 from .._client import Client
 from .._durations import Duration, milliseconds, with_time_zone
-from .._handler import Handler
+from .._handler import Handler, by_name
 from .._middleware import Hooks, Middleware
 from .._task import Submitter
+from .._trial.report import ReplayReport
+from .._trial.source import Source
+from .._trial.trial import Trial
 from ._api import Api, ApiClient, AsyncApiClient
 from ._driver import Driver, Work, drive, drive_async
 from ._jobs import Jobs
 from ._records import Expected, Named, SubmittedJob, name_of
+from ._replays import InTestThread
 from ._stored_job import time_of
 
 if TYPE_CHECKING:
@@ -56,7 +60,8 @@ class TestNode:
     ) -> None:
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
-        self._driver = Driver(self._jobs, Hooks(middleware), eager, raise_failures, strict)
+        self._hooks, self._strict = Hooks(middleware), strict
+        self._driver = Driver(self._jobs, self._hooks, eager, raise_failures, strict)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)
         self.client: Client = ApiClient(api)
@@ -113,6 +118,14 @@ class TestNode:
     async def advance_async(self, when: Duration | datetime) -> None:
         """As `advance`, with `async def` handlers in the caller's loop."""
         await drive_async(self._advance(when))
+
+    def replay(
+        self, handlers: Iterable[Handler[Any, Any]], *, timeout: Duration = "10s"
+    ) -> ReplayReport:
+        """Tries other code on the jobs that wait, as `Worker.replay` does."""
+        source, code = Source([self.client]), by_name(handlers)
+        trial = Trial(source, code, self._hooks, strict=self._strict, slots=1, timeout=timeout)
+        return trial.run(InTestThread())
 
     def submitted(self, job: Named | None = None) -> list[SubmittedJob]:
         """All jobs, or those of one task, handler or name, oldest first and in any state."""

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from typing import Any
 
-from .._attempt import current_attempt
+from .._attempt import Attempt, current_attempt
 from .._events import announce, has_news
 from .._invoke import run_async, run_def
 from .._steps import current_step
@@ -22,6 +22,13 @@ def run(host: Host) -> None:
         return _in_new_loop(run_in_loop, host)
     with _outside_loop():
         _run_def(host)
+
+
+def run_without_events(attempt: Attempt) -> None:
+    if attempt.handler.is_async:
+        return _variables().run(_in_new_loop, run_async, attempt)
+    with _outside_loop():
+        _variables().run(run_def, attempt)
 
 
 async def run_in_loop(host: Host) -> None:

@@ -30,6 +30,12 @@ class Command(BaseCommand):
         parser.add_argument("--log-level", type=str.lower, choices=_LEVELS, default="info")
 
     def handle(self, *_: object, **flags: Any) -> None:
+        try:
+            self._worker(flags).run()
+        except OrreryError as error:
+            raise CommandError(str(error)) from error
+
+    def _worker(self, flags: dict[str, Any]) -> Worker:
         if setting("EAGER"):
             raise CommandError('ORRERY["EAGER"] is True, so no job would reach this worker.')
         handlers = with_defaults(find_handlers())
@@ -50,10 +56,7 @@ class Command(BaseCommand):
             node["url"] = options["url"][0]
         configure(**configured_arguments() | node)
         prepare_connections()
-        try:
-            worker.run()
-        except OrreryError as error:
-            raise CommandError(str(error)) from error
+        return worker
 
 
 def _options(flags: dict[str, Any]) -> dict[str, Any]:

@@ -1,0 +1,26 @@
+"""The command `manage.py orrery_replay`."""
+
+from typing import Any
+
+from django.core.management.base import CommandError, CommandParser
+
+from ...._command import add_replay_arguments, report_text
+from ...._errors import OrreryError
+from . import orrery_worker
+
+
+class Command(orrery_worker.Command):
+    help = "Tries the project's handlers on their waiting jobs, without running a step."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        super().add_arguments(parser)
+        add_replay_arguments(parser)
+
+    def handle(self, *_: object, **flags: Any) -> None:
+        try:
+            report = self._worker(flags).replay(timeout=flags["timeout"])
+        except (CommandError, OrreryError, ValueError) as error:
+            raise CommandError(str(error), returncode=2) from error
+        self.stdout.write(report_text(report, as_json=flags["json"]))
+        if report.strayed:
+            raise CommandError("This code doesn't fit the jobs above.")

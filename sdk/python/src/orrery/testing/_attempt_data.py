@@ -1,0 +1,59 @@
+"""What an attempt reads of its job. Nothing here changes a job, so trial replays share it."""
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from .._handler import Handler
+from ._jobs import derived_id, outcome_of
+from ._requests import Refusal, check, moment_ms
+from ._stored_job import StoredJob
+
+_REVISION = 3
+_OUTCOMES_PER_PAGE = 250
+
+
+def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
+    if job.request.get("delivery") == "at-most-once":
+        return {"attempts": 1}
+    return job.request.get("retry") or handler.declaration.get("retry", {})
+
+
+def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
+    data = {
+        "token": f"{job.id} {job.fence}",
+        "jobId": job.id,
+        "name": job.name,
+        "queue": job.queue,
+        "payload": job.payload,
+        "attempt": job.counted + 1,
+        "maxAttempts": job.spent_before + retry_rules(job, handler).get("attempts", 3),
+        "idempotencyKey": job.id if job.run == 1 else f"{job.id}#{job.run}",
+        "fence": job.fence,
+        "scheduledForMs": job.first_due_ms,
+        "revision": _REVISION,
+        **job.history.for_attempt(),
+    }
+    if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):
+        data["timeoutMs"] = moment_ms(timeout, 0)
+    return data
+
+
+def answer_to(job: StoredJob, report: Mapping[str, Any]) -> dict[str, Any]:
+    """The further fields of the verdict of a `submit` or `outcomes` report."""
+    if report["kind"] == "submit":
+        return {"id": read_call(job, report["call"])[0]}
+    first = report["page"] * _OUTCOMES_PER_PAGE
+    page = job.history.fan_outs[report["batch"]][first : first + _OUTCOMES_PER_PAGE]
+    return {"outcomes": [outcome_of(one) | {"index": at} for at, one in enumerate(page, first)]}
+
+
+def read_call(job: StoredJob, call: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
+    """The id and the request of a job that the handler submits."""
+    request = json.loads(call["request"])
+    key = request.pop("key", None)
+    check(request, call["payload"])
+    for name in {"debounce", "throttle", "onConflict"} & {*request, *request.get("unique", ())}:
+        raise Refusal(422, "is not available in ctx.submit", name)
+    place = ["key", key] if key is not None else call.get("step", call.get("number"))
+    return request.get("id") or derived_id(job, "", place), request
