@@ -183,7 +183,9 @@ class AsyncContext(BaseContext):
         **options: Unpack[HandlerSubmitOptions],
     ) -> str:
         """Submits a job, which is created when this one completes. Returns its id."""
-        verdict = await self._wait(self._attempt.submit(job, job_request(job, options), payload))
+        verdict = await self._wait(
+            self._attempt.calls.send(job, job_request(job, options), payload)
+        )
         return str(verdict["id"])
 
     # The waits take their turns when they are called, whichever task awaits them first.

@@ -32,10 +32,10 @@ from ._json import to_text
 from ._middleware import NO_HOOKS, Hooks
 from ._options import payload_for
 from ._outbox import Report, Verdict, after, pending_verdict
-from ._rules import broken_by_submission
 from ._sets import keep_hash_order
 from ._step_runs import StepRuns
 from ._steps import Step, current_step
+from ._submit_calls import SubmitCalls
 from ._values.parsing import parse
 from ._wait_calls import payload_text
 from ._waits import REVISION, Waits
@@ -129,10 +129,8 @@ class Attempt:
         self._steps: StepRuns | None = None
         self._next_payload: str | None = None
         """The job continues as new with it."""
-        self._calls: list[dict[str, Any]] = []
-        self._calls_outside_steps = 0
+        self._calls: SubmitCalls | None = None
         self._warnings: set[str] = set()
-        self._call_verdicts: list[Future[Verdict]] = []
         self._refusal: Exception | None = None
         """It fails the attempt even if the handler catches it."""
 
@@ -154,6 +152,17 @@ class Attempt:
         with self.lock:
             self._checkpoints = self._checkpoints or Checkpoints(self)
             return self._checkpoints
+
+    @property
+    def calls(self) -> SubmitCalls:
+        with self.lock:
+            self._calls = self._calls or SubmitCalls(self)
+            return self._calls
+
+    @property
+    def seconds_left(self) -> float:
+        """Until its timeout."""
+        return float(self.began_at + self.data.get("timeoutMs", math.inf) / 1000 - time.monotonic())
 
     @property
     def is_replaying(self) -> bool:
@@ -204,7 +213,7 @@ class Attempt:
         except ValueError as error:
             raise InvalidPayloadError(str(error), retryable=False) from None
 
-    def note_end(self, thrown: Exception | None) -> Work | None:
+    def note_end(self, thrown: BaseException | None) -> Work | None:
         """The handler returns or raises. Returns that as work, if the guard must let it pass."""
         if self._steps is None and not (self.is_strict or self.is_trial):
             return None
@@ -468,41 +477,10 @@ class Attempt:
             raise ReportRefusedError(verdict["message"])
         return verdict
 
-    def submit(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
-        try:
-            call: dict[str, Any] = {
-                "request": to_text(request, "an option"),
-                "payload": to_text(payload_for(job, payload), "the payload"),
-            }
-        except ValueError as error:
-            self._refuse_call({"message": str(error)})
-            raise
-        step = current_step.get()
-        with self.lock:
-            self.enforce(broken_by_submission(self, step), step)
-            kept = self.checkpoints.submissions
-            repeated = kept.repeated_by(call)
-            call = repeated or call | self._next_place(step)
-            verdict = self.ask({"kind": "submit", "call": call})
-            if repeated is None:
-                kept.note_sent(call, verdict)
-            self._calls.append(call)
-            self._call_verdicts.append(verdict)
-            if step is not None:
-                step.calls.append(call)
-                step.verdicts.append(verdict)
-        return verdict
-
-    def take_back(self, calls: list[dict[str, Any]]) -> None:
-        """Drops the submissions of a step's try that another one follows."""
-        self._calls = [call for call in self._calls if call not in calls]
-        self.checkpoints.submissions.forget(calls)
-
     def refusal(self) -> Exception | None:
         """The error with which the attempt is bound to fail, as far as that is known."""
-        for verdict in self._call_verdicts:
-            if verdict.done() and verdict.result()["verdict"] == "refused":
-                self._refuse_call(verdict.result())
+        if self._calls is not None:
+            self._calls.note_refusals()
         return self._refusal
 
     def refuse(self, error: Exception) -> Exception:
@@ -512,22 +490,6 @@ class Attempt:
 
     def refuse_wait(self, message: str, retryable: bool = False) -> Exception:
         return self.refuse(WaitRefusedError(message, retryable=retryable))
-
-    def _next_place(self, step: Step | None) -> dict[str, Any]:
-        """What tells a call of `ctx.submit` from the others, and gives its job an id."""
-        place: dict[str, Any] = {}
-        while not place or self.checkpoints.submissions.has_place(place):
-            if step is None:
-                self._calls_outside_steps += 1
-                place = {"number": self._calls_outside_steps}
-            else:
-                step.own_calls += 1
-                place = {"step": [step.name, step.turn, step.own_calls]}
-        return place
-
-    def _refuse_call(self, verdict: Verdict) -> None:
-        retryable = verdict.get("retryable") is True
-        self.refuse(JobError(verdict["message"], name="SubmissionRefused", retryable=retryable))
 
     def _judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
         if self.is_revised and not self._is_judged and self._steps is not None:
@@ -540,7 +502,8 @@ class Attempt:
     def _end_after_calls(self, report: dict[str, Any]) -> None:
         with self.lock:
             stores = [] if self._waits is None else self._waits.unsettled()
-            after(self._call_verdicts + stores, lambda _: self._end(self._final(report)))
+            calls = [] if self._calls is None else self._calls.verdicts
+            after(calls + stores, lambda _: self._end(self._final(report)))
 
     def _final(self, report: dict[str, Any]) -> dict[str, Any]:
         """Adds to the end of a handler that has returned, or replaces it with a refusal."""
@@ -551,8 +514,7 @@ class Attempt:
         if report["kind"] == "failed" or self.stop_report or self.leaving:
             return report
         if self._calls or "steps" in self.data:
-            restored = self.checkpoints.submissions.calls + self.steps.stored.submitted
-            report["submitted"] = restored + self._calls
+            report["submitted"] = self.calls.with_restored
         if "waits" in self.data or self._waits is not None:
             unread = self.waits.unread_signals()
             if unread and report["kind"] == "continued":

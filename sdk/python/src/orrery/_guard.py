@@ -128,7 +128,9 @@ class Guard:
             return 0
         attempt, now = self._attempt, time.monotonic()
         if not (attempt.is_strict and attempt.handler.is_async):
-            self._deadline = self._deadline or now + PATIENCE_SECONDS
+            # A timeout would use up the job's attempts, and then undo its steps.
+            seconds = min(PATIENCE_SECONDS, attempt.seconds_left / 2)
+            self._deadline = self._deadline or now + seconds
             if now < self._deadline:
                 return self._deadline - now
         entry, failed = blocker

@@ -93,7 +93,7 @@ def _call(attempt: Attempt, ctx: Context) -> object:
     attempt.atomic_blocks = AtomicBlocks()
     try:
         result = attempt.handler.run(ctx, attempt.begin())
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         ctx._pass_guard(attempt.note_end(error))
         raise
     else:
@@ -115,7 +115,7 @@ async def _call_async(attempt: Attempt, ctx: AsyncContext) -> object:
     attempt.variables = contextvars.copy_context()
     try:
         result = await attempt.handler.run(ctx, attempt.begin())
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         await ctx._pass_guard(attempt.note_end(error))
         raise
     else:

@@ -347,7 +347,7 @@ class StepRuns:
             waits.store_try(step, fields)
         else:
             waits.store_try(step, fields | {"backoffMs": delay_ms})
-            attempt.take_back(step.calls)
+            attempt.calls.take_back(step.calls)
             step.failures += 1
             step.try_number += 1
             self.stored.backoffs[step.name] += 1

@@ -174,7 +174,9 @@ class Context(BaseContext):
         **options: Unpack[HandlerSubmitOptions],
     ) -> str:
         """Submits a job, which is created when this one completes. Returns its id."""
-        return str(self._wait(self._attempt.submit(job, job_request(job, options), payload))["id"])
+        return str(
+            self._wait(self._attempt.calls.send(job, job_request(job, options), payload))["id"]
+        )
 
     def sleep(
         self, when: Duration | datetime, *, name: str = "sleep", key: Key | None = None

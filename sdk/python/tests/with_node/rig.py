@@ -94,9 +94,9 @@ class Rig:
         return self._submit(self.kind, function, payload, **options)
 
     def start_strict(
-        self, function: Callable[..., Any], kind: str | None = None
+        self, function: Callable[..., Any], kind: str | None = None, **options: Any
     ) -> orrery.JobHandle[Any]:
-        return self._submit(f"strict-{kind or self.kind}", function, None)
+        return self._submit(f"strict-{kind or self.kind}", function, None, **options)
 
     def start_async(self, function: Function) -> orrery.JobHandle[Any]:
         return self._submit("async", function, None)

@@ -125,6 +125,36 @@ def test_a_held_handler_does_not_pass_a_checkpoint(rig: Rig, effects: Effects) -
     assert effects == [True]
 
 
+def test_a_loop_skips_nothing_while_a_node_takes_no_notes(
+    rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        for at in range(ctx.last_checkpoint or 0, 3):
+            await ctx.step("send", effects.do, at)
+            await ctx.checkpoint(at + 1)
+            await ctx.sleep("1h")
+
+    monkeypatch.setattr("orrery.testing._attempt_data._REVISION", 2)
+    assert "seems to be in a loop" in warnings_of(rig.start(run))
+    assert effects == [0, 1, 2]
+
+
+@pytest.mark.parametrize("error", [ValueError, SystemExit])
+def test_a_job_is_held_rather_than_timed_out_or_failed(
+    rig: Rig, error: type[BaseException], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        if ctx.attempt == 1:
+            await ctx.step("charge", nothing)
+        ctx._attempt.began_at -= 60  # Its time is nearly up.
+        raise error
+
+    monkeypatch.setattr("orrery._guard.PATIENCE_SECONDS", 120)
+    job = rig.start_strict(run, timeout="1m")
+    job.wait()
+    assert mismatch_of(job)[0] == "step:charge"
+
+
 def edited(before: str, after: str) -> Function:
     versions = itertools.chain([before], itertools.repeat(after))
 

@@ -1,0 +1,84 @@
+"""An attempt's calls of `ctx.submit`, whose jobs are created when it completes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any
+
+from ._errors import JobError
+from ._guesses.kept_submissions import Call
+from ._json import to_text
+from ._options import payload_for
+from ._outbox import Verdict
+from ._rules import broken_by_submission
+from ._steps import Step, current_step
+
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+
+
+class SubmitCalls:
+    """The session's lock guards it. Only `send` takes that itself."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self.verdicts: list[Future[Verdict]] = []
+        self._attempt = attempt
+        self._kept = attempt.checkpoints.submissions
+        self._calls: list[Call] = []
+        self._outside_steps = 0
+
+    @property
+    def with_restored(self) -> list[Call]:
+        """Those that earlier attempts have stored, and then its own."""
+        return self._kept.calls + self._attempt.steps.stored.submitted + self._calls
+
+    def send(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
+        attempt, step = self._attempt, current_step.get()
+        try:
+            call: Call = {
+                "request": to_text(request, "an option"),
+                "payload": to_text(payload_for(job, payload), "the payload"),
+            }
+        except ValueError as error:
+            self._refuse({"message": str(error)})
+            raise
+        with attempt.lock:
+            attempt.enforce(broken_by_submission(attempt, step), step)
+            repeated = self._kept.repeated_by(call)
+            call = repeated or call | self._next_place(step)
+            verdict = attempt.ask({"kind": "submit", "call": call})
+            if repeated is None:
+                self._kept.note_sent(call, verdict)
+            self._calls.append(call)
+            self.verdicts.append(verdict)
+            if step is not None:
+                step.calls.append(call)
+                step.verdicts.append(verdict)
+        return verdict
+
+    def take_back(self, calls: list[Call]) -> None:
+        """Drops those of a step's try that another one follows."""
+        self._calls = [call for call in self._calls if call not in calls]
+        self._kept.forget(calls)
+
+    def note_refusals(self) -> None:
+        for verdict in self.verdicts:
+            if verdict.done() and verdict.result()["verdict"] == "refused":
+                self._refuse(verdict.result())
+
+    def _next_place(self, step: Step | None) -> Call:
+        """What tells a call from the others, and gives its job an id."""
+        place: Call = {}
+        while not place or self._kept.has_place(place):
+            if step is None:
+                self._outside_steps += 1
+                place = {"number": self._outside_steps}
+            else:
+                step.own_calls += 1
+                place = {"step": [step.name, step.turn, step.own_calls]}
+        return place
+
+    def _refuse(self, verdict: Verdict) -> None:
+        message, retryable = verdict["message"], verdict.get("retryable") is True
+        self._attempt.refuse(JobError(message, name="SubmissionRefused", retryable=retryable))
