@@ -18,7 +18,7 @@ export interface Built {
   readonly reference: Command;
 }
 
-export interface Dialect extends Pick<Abilities, "isAsync" | "keptTraits"> {
+export interface Dialect extends Pick<Abilities, "isAsync" | "keepsLosers" | "keptTraits"> {
   print(program: Program): string;
   /** Builds in the empty `folder`, with the library of the source at `root`. */
   build(programs: readonly Program[], folder: string, root: string): Promise<Built>;
@@ -28,6 +28,7 @@ const HERE = fileURLToPath(new URL("./", import.meta.url));
 
 const typeScript: Dialect = {
   isAsync: true,
+  keepsLosers: true,
   keptTraits: ["name", "field"],
   print: printTypeScript,
   async build(programs, folder, root) {
@@ -38,6 +39,7 @@ import type { Key } from "${HERE}questions.ts";
 import { main } from "${HERE}typescript/main.ts";
 import {
   act, close, cursor, Declined, factsOf, hasContinued, isBusy, jobs, joined, reasonOf, saw, shuffled, takesNewWay,
+  turned,
 } from "${HERE}typescript/outside.ts";
 
 ${programs.map(printTypeScript).join("\n")}
@@ -59,6 +61,7 @@ function python(isAsync: boolean): Dialect {
   const print = (program: Program) => printPython(program, { isAsync });
   return {
     isAsync,
+    keepsLosers: false,
     keptTraits: ["name", "class", "field"],
     print,
     async build(programs, folder, root) {
@@ -88,6 +91,7 @@ ${programs.map(print).join("\n")}`,
 
 const go: Dialect = {
   isAsync: false,
+  keepsLosers: false,
   keptTraits: ["name"],
   print: printGo,
   async build(programs, folder, root) {

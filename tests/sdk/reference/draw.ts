@@ -2,7 +2,7 @@
  * Draw: composes a random program.
  * @module
  */
-import { Random } from "../../../sim/world/random.ts";
+import type { Random } from "../../../sim/world/random.ts";
 import {
   type Block,
   type Call,
@@ -10,7 +10,6 @@ import {
   type Fault,
   has,
   type Loser,
-  type Program,
   type Signal,
   type Sleep,
   type Statement,
@@ -25,6 +24,8 @@ import {
 export interface Abilities {
   /** Any code can run beside any other. Otherwise steps run in threads, and only single waits race. */
   readonly isAsync: boolean;
+  /** A function that has lost a race goes on: nothing cancels it. */
+  readonly keepsLosers: boolean;
   /** Steps have the options `retry` and `undo`, and a job can continue as new. */
   readonly hasRevision2: boolean;
   /** What the copy of a stored error is sure to have. */
@@ -49,12 +50,6 @@ const VERBS = ["book", "pay", "ship", "mail", "print", "sign"];
 const TAGS = ["red", "green", "blue", "new", "sale", "gift"];
 /** More than a page of items, and of outcomes. */
 const LARGE_FAN_OUT = 260;
-
-/** The same seed and number always give the same program. */
-export function drawProgram(seed: number, number: number, abilities: Abilities): Program {
-  const name = `p${number}`;
-  return { name, body: new Drawer(new Random(seed).fork(name), abilities).program() };
-}
 
 export class Drawer {
   #names = 0;

@@ -1,8 +1,8 @@
 /**
- * Flaws: which of the mistakes in strict programs a library can't always notice.
+ * Flaws: which mistakes in programs a library can't always notice, and where it may have to guess.
  * @module
  */
-import { type Block, has, type Program, type Statement, statementsOf } from "./program.ts";
+import { type Block, has, type Program, type Statement, statementsOf, waitsOf } from "./program.ts";
 
 /** Its flaw is one of those that docs/strict.md lists as looking like correct code. */
 export function mayGoUnnoticed({ flaw, body }: Program): boolean {
@@ -18,6 +18,19 @@ export function mayGoUnnoticed({ flaw, body }: Program): boolean {
       // That holds for any decision: its worker may die before anything of its way is stored.
       return true;
   }
+}
+
+/** Without such a ground, a job must be right, and may be neither warned nor held. */
+export function hasGroundForDoubt({ isStrict, body }: Program): boolean {
+  if (isStrict) return false;
+  return has(body, "resume", "stages", "walk", "edit", "unordered", "collect") ||
+    statementsOf(body).some((one) =>
+      one.op === "try" && statementsOf(one.body).some((part) => "fault" in part) ||
+      one.op === "race" && one.losers.some((loser) =>
+          (one.isWrapped || "of" in loser) &&
+          waitsOf(loser).some(({ op }) => op === "signal")
+        )
+    );
 }
 
 function mayHideEdit(body: Block): boolean {

@@ -3,19 +3,21 @@
  *
  * Both must have the same ending, and the same actions and sleeps, in the same order wherever the program fixes one.
  * Each exception from that is a function or constant here. A job that is cancelled or held must have done a beginning of
- * that. A strict program may be held only if it has a flaw, and no limit, refusal or warning excuses it.
+ * that. verdict.ts decides what the differences mean.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
 import type { AttemptView, JobView } from "../../support/client.ts";
 import { laneBeside, mayKeepChildError } from "./places.ts";
-import { cleanUpOf, has, type Program, type Statement, statementsOf } from "./program.ts";
+import { has, type Program, statementsOf } from "./program.ts";
+import type { Payload } from "./questions.ts";
 import { isMismatch, type Job, type Outcome } from "./real_run.ts";
 import {
   blamedBy,
   type Ending,
   type Event,
   faultOf,
+  idOf,
   isOfSecondRun,
   isSleep,
   isUndo,
@@ -25,44 +27,17 @@ import {
 export interface Runs {
   readonly program: Program;
   readonly real: Outcome;
-  /** The job and its children. */
+  /** The job, its children and the jobs that it has submitted. */
   readonly family: readonly JobView[];
-  readonly reference: { readonly ending: Ending; readonly events: readonly Event[] };
+  /** The text of each `ReplayWarning` in their logs. */
+  readonly warnings: readonly string[];
+  readonly reference: {
+    readonly ending: Ending;
+    readonly events: readonly Event[];
+    readonly submitted: readonly Payload[];
+  };
 }
 
-export interface Verdict {
-  /** Each begins with its kind and a colon. */
-  readonly differences: readonly string[];
-  /** The documented limit that it has met. Nothing else of it is judged then. */
-  readonly limit?: string;
-  /** The message with which the job was rightly refused or warned. */
-  readonly advice?: string | undefined;
-}
-
-export type Judged = Runs & Verdict;
-
-/** The errors that say what to change, each with the only statements that may get it. */
-const REFUSALS: readonly (readonly [RegExp, (one: Statement, real: Outcome) => boolean])[] = [
-  [/a checkpoint has skipped a sleep/, (one) => one.op === "resume" && !has([one], "step")],
-  // An error leaves a step running, and the next round of the loop uses its name.
-  [
-    /is still running, and concurrent steps need different names/,
-    (one) => one.op === "loop" && has(one.body, "try") && has(one.body, "all", "late"),
-  ],
-  // A retry takes another way than the failed attempt, and the calls on both have no names.
-  [
-    /the replay doesn't fit this job's history/,
-    (one, { events }) =>
-      one.op === "try" && cleanUpOf(one).some((last) => last.op === "call" && !last.isNamed) &&
-      events.some(({ hasFailed, place }) => hasFailed && place.guards.includes(one)),
-  ],
-];
-/** The loops that skip something if their worker dies right after a checkpoint, as the manual says. */
-const LIMITS: Readonly<Record<string, (loop: Statement & { op: "resume" }) => boolean>> = {
-  "a loop of two rounds with one step name and no wait skips a step": ({ body, rounds }) =>
-    rounds === 2 &&
-    body.every((one) => one.op === "checkpoint" || one.op === "step" && !one.isNamedByItem),
-};
 /** The answer to a retry by hand that would pass over work which came after an undone step. */
 const RETRY_REFUSAL = /a retry would build on an undone step|may belong to a step that was undone/;
 /** What the job's log says if a retry by hand leaves a child failed. */
@@ -72,28 +47,28 @@ const WARNING = /A retry runs .* again, but not the steps before it|may have und
 /** The node's clock and this one are read at different moments. */
 const CLOCK_SLACK_MS = 2;
 
-export function judge(all: Runs): Verdict {
+/** Each begins with its kind and a colon. A job that `isRefused` need not get anywhere, but must have done no harm. */
+export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: boolean }): string[] {
   const events = all.real.events.filter((event) => !isVoid(event, all.real));
   const runs = { ...all, real: { ...all.real, events }, reference: referenceOf(all) };
-  const limit = limitOf(runs);
-  if (limit !== undefined) return { differences: [], limit };
-  const { program, real } = runs;
-  const error = "error" in real.ending ? real.ending.error : mismatchOf(runs) ?? "";
-  const refusal = program.isStrict
-    ? undefined
-    : REFUSALS.find(([message, fits]) =>
-      message.test(error) && statementsOf(program.body).some((one) => fits(one, real))
-    );
-  // A job that is refused need not get anywhere, but must have done no harm so far.
-  const checks = refusal
-    ? [extras, repetitions, undos, replays]
-    : [holds, endings, retries, omissions, extras, repetitions, disorders, undos, replays, patches];
-  const advice = refusal?.[0].exec(error) ?? RETRY_REFUSAL.exec(real.refusal ?? "") ??
-    KEPT_CHILD.exec(real.log) ?? WARNING.exec(real.log);
-  return {
-    differences: checks.flatMap((check) => check(runs)),
-    advice: advice?.[0].replaceAll(/"[^"]*"/g, '"…"'),
-  };
+  const checks = isRefused ? [extras, repetitions, undos, replays] : [
+    endings,
+    retries,
+    omissions,
+    extras,
+    repetitions,
+    submissions,
+    disorders,
+    undos,
+    replays,
+    patches,
+  ];
+  return checks.flatMap((check) => check(runs));
+}
+
+/** What the job was told about a retry. */
+export function retryAdviceOf({ refusal = "", log }: Outcome): string | undefined {
+  return (RETRY_REFUSAL.exec(refusal) ?? KEPT_CHILD.exec(log) ?? WARNING.exec(log))?.[0];
 }
 
 /** The message with which the job or a child was held, even if it went on later. */
@@ -113,26 +88,9 @@ function isCutShort({ ending }: Outcome): boolean {
   return "heldBy" in ending || "isCancelled" in ending;
 }
 
-function limitOf(runs: Runs): string | undefined {
-  if (runs.program.isStrict) return undefined;
-  const loop = runs.program.body.find((one) => one.op === "resume");
-  const skipped = skippedBy(runs).filter(({ place }) => loop?.body.includes(place.statement));
-  if (skipped.length === 0 || lossesOf(runs).length === 0) return undefined;
-  return Object.keys(LIMITS).find((name) => LIMITS[name]!(loop!));
-}
-
-function holds(runs: Runs): string[] {
-  const { program, real: { ending, rolledBackFor } } = runs;
-  const message = mismatchOf(runs);
-  if (message !== undefined && program.flaw === undefined) {
-    return [`held without a flaw: ${message}`];
-  }
-  const isRolledBack = rolledBackFor !== undefined;
-  return isRolledBack && "heldBy" in ending ? [`held after a rollback: ${message}`] : [];
-}
-
 function endings(runs: Runs): string[] {
   const { real: { ending, refusal, log }, reference } = runs;
+  if (runs.real.isEndless) return ["endless: the job postpones itself without getting further"];
   if ("isStuck" in ending) return ["stuck: the job waits for what will never come"];
   if ("value" in ending) {
     return isDeepStrictEqual(ending, reference.ending) ? [] : ["wrong result: see below"];
@@ -207,6 +165,25 @@ function repetitions(runs: Runs): string[] {
       !isSleep(one) && !one.hasFailed && !mayBeLost(one, runs) && !isInterrupted(one, events)
     )
   ).map(([id]) => `repeated action: ${id}`);
+}
+
+function submissions({ program, real, family, reference }: Runs): string[] {
+  if (!("value" in real.ending)) return [];
+  const functions = statementsOf(program.body).flatMap((one) =>
+    one.op === "submit" ? `${program.name}_${one.name}` : []
+  );
+  const idsOf = (payloads: readonly Payload[]) =>
+    payloads.filter(({ run }) => functions.includes(run)).map(({ run, at }) => idOf(run, at));
+  const [found, wanted] = [
+    idsOf(family.map(({ payload }) => payload as Payload)),
+    idsOf(reference.submitted),
+  ];
+  return [
+    ...wanted.filter((id) => !found.includes(id)).map((id) => `dropped job: ${id}`),
+    ...found.filter((id, at) => !wanted.includes(id) || found.indexOf(id) < at).map((id) =>
+      `extra job: ${id}`
+    ),
+  ];
 }
 
 function disorders(runs: Runs): string[] {
@@ -331,14 +308,18 @@ function isCleanUp(event: Event, { program, real: { events, log, failures } }: R
   const { handles } = event.place;
   if (handles === undefined) return false;
   const at = events.indexOf(event);
-  const failed = events.slice(0, at).find(({ id, hasFailed, place }) =>
+  const retried = events.slice(0, at).filter(({ id, hasFailed, place }) =>
     hasFailed && place.guards.includes(handles.of) && events.slice(at).some((one) => one.id === id)
   );
+  const [failed] = retried;
   if (failed === undefined) return false;
   if (program.isStrict) {
-    const againMs = events.findLast(({ id }) => id === failed.id)!.atMs;
-    return handles.part !== "fallback" && failures.map(({ finishedAt }) => Date.parse(finishedAt!))
-      .some((atMs) => failed.atMs <= atMs + CLOCK_SLACK_MS && atMs <= againMs);
+    // The job's failure may be due to any of them: another may have had a retry of its own.
+    return handles.part !== "fallback" && retried.some((one) => {
+      const againMs = events.findLast(({ id }) => id === one.id)!.atMs;
+      return failures.map(({ finishedAt }) => Date.parse(finishedAt!))
+        .some((atMs) => one.atMs <= atMs + CLOCK_SLACK_MS && atMs <= againMs);
+    });
   }
   if (handles.part === "finally" || isSleep(event) || WARNING.test(log)) return true;
   const hadWork = events.slice(0, events.indexOf(failed))

@@ -4,17 +4,22 @@
  *     deno task reference [--seed 1] [--programs 2000] [--language node,python,python-async,go] [--release 0.3.0]
  *     deno task reference --strict                                   draws programs for strict handlers
  *     deno task reference --strict --unnoticeable                    also with mistakes that may go unnoticed
- *     deno task reference --seed 7 --language go --show p12,p40      prints these programs with their traces
+ *     deno task reference --calm                                     kills no worker, and shuffles no loop
+ *     deno task reference --compare                                  also lists what 0.3.0 or 0.4.0 did better
+ *     deno task reference --seed 7 --language go --show p12,p40      runs only these, and prints their traces
  *
- * Without `--show`, it prints the smallest program of each kind of difference.
- * Exit code 1 when a program differs, 2 when the command line is wrong.
+ * Without `--show`, it prints the smallest program of each kind of violation.
+ * Exit code 1 for a violation or a regression, 2 when the command line is wrong.
  * @module
  */
 import { parseArgs } from "node:util";
 import { type Release, RELEASES } from "../../support/previous_release.ts";
 import { DIALECTS } from "./dialects.ts";
-import { examplesOf, summaryOf, textOf } from "./report.ts";
-import { runTrial } from "./trial.ts";
+import { hasGroundForDoubt } from "./flaws.ts";
+import type { Program } from "./program.ts";
+import { regressionsIn } from "./regressions.ts";
+import { examplesOf, summaryOf, textOf, textOfRegressions } from "./report.ts";
+import { drawPrograms, runTrial, type TrialOptions } from "./trial.ts";
 
 /** Throws a `TypeError` that names the mistake. */
 function parseArguments(args: string[]) {
@@ -27,6 +32,8 @@ function parseArguments(args: string[]) {
       release: { type: "string" },
       strict: { type: "boolean" },
       unnoticeable: { type: "boolean" },
+      calm: { type: "boolean" },
+      compare: { type: "boolean" },
       show: { type: "string" },
     },
   });
@@ -38,11 +45,24 @@ function parseArguments(args: string[]) {
     if (known.includes(text)) return text;
     throw new TypeError(`--${flag} must be one of ${known.join(", ")}, but is "${text}"`);
   };
-  const { language, release, show, strict, unnoticeable } = values;
+  const { language, release, show, strict, unnoticeable, calm, compare } = values;
   if (unnoticeable && !strict) throw new TypeError("--unnoticeable needs --strict");
   if (strict && release !== undefined) {
     throw new TypeError(
       `release ${release} has no strict handlers: leave out --strict or --release`,
+    );
+  }
+  if (compare && (strict || release !== undefined)) {
+    throw new TypeError("--compare can't be combined with --strict or --release");
+  }
+  const shown = show?.split(",");
+  const [letter, last] = [strict ? "s" : "p", count("programs")];
+  const unknown = shown?.find((name) =>
+    !new RegExp(`^${letter}[1-9]\\d*$`).test(name) || Number(name.slice(1)) > last
+  );
+  if (unknown !== undefined) {
+    throw new TypeError(
+      `--show takes names from ${letter}1 to ${letter}${last}, but has "${unknown}"`,
     );
   }
   return {
@@ -52,7 +72,9 @@ function parseArguments(args: string[]) {
     hasUnnoticeable: unnoticeable,
     languages: language.split(",").map((name) => oneOf("language", name, Object.keys(DIALECTS))),
     release: release === undefined ? undefined : oneOf("release", release, RELEASES) as Release,
-    shown: show?.split(","),
+    isCalm: calm,
+    compares: compare,
+    shown,
   };
 }
 
@@ -64,14 +86,32 @@ try {
   Deno.exit(2);
 }
 
-for (const language of asked.languages) {
-  const { seed, shown } = asked;
-  const dialect = DIALECTS[language]!;
+async function runAndReport(
+  programs: readonly Program[],
+  options: TrialOptions & { readonly language: string },
+) {
+  const { language, dialect, seed, isCalm } = options;
   const beganMs = performance.now();
-  const all = await runTrial({ ...asked, dialect });
+  const all = await runTrial(programs, options);
   const seconds = Math.round((performance.now() - beganMs) / 1_000);
-  const examples = shown ? all.filter((one) => shown.includes(one.program.name)) : examplesOf(all);
-  for (const one of examples) console.log(`${textOf(one, dialect)}\n`);
-  console.log(`${language}, seed ${seed}, ${seconds} s: ${summaryOf(all)}\n`);
-  if (all.some(({ differences }) => differences.length > 0)) Deno.exitCode = 1;
+  for (const one of asked.shown ? all : examplesOf(all)) console.log(`${textOf(one, dialect)}\n`);
+  console.log(
+    `${language}, seed ${seed}, ${isCalm ? "calm, " : ""}${seconds} s: ${summaryOf(all)}\n`,
+  );
+  if (all.some(({ violations }) => violations.length > 0)) Deno.exitCode = 1;
+  return all;
+}
+
+for (const language of asked.languages) {
+  const options = { ...asked, language, dialect: DIALECTS[language]! };
+  const programs = drawPrograms(options).filter(({ name }) => asked.shown?.includes(name) ?? true);
+  const all = await runAndReport(programs, options);
+  if (!asked.compares) continue;
+  // A program may also have been right by luck: a kill excuses a repeated action.
+  const doubtful = all.filter((one) => one.standing !== "right" || hasGroundForDoubt(one.program))
+    .map(({ program }) => program);
+  const calm = asked.isCalm ? all : await runAndReport(doubtful, { ...options, isCalm: true });
+  const regressions = await regressionsIn(calm, options);
+  console.log(`${textOfRegressions(regressions, options.dialect)}\n`);
+  if (regressions.length > 0) Deno.exitCode = 1;
 }

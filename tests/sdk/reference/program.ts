@@ -149,8 +149,24 @@ export type Statement =
   }
   /** Only in the rounds of `loop` whose number is a multiple of `every`. */
   | { readonly op: "every"; readonly loop: string; readonly every: number; readonly body: Block }
-  /** Postpones the job when it comes here for the first time with these items. */
-  | { readonly op: "postpone"; readonly name: string }
+  /** Reads the checkpoint, for the stages in `body`. */
+  | { readonly op: "stages"; readonly body: Block }
+  /** If that checkpoint is below `number`: does `body`, and stores `number`. */
+  | { readonly op: "stage"; readonly number: number; readonly body: Block }
+  /** Postpones the job when it comes here for the first time with these items, or always. */
+  | { readonly op: "postpone"; readonly name: string; readonly isAlways?: boolean }
+  /** Submits a job that does nothing. It is known by its payload. */
+  | { readonly op: "submit"; readonly name: string; readonly child: Block }
+  /**
+   * A function that adds a signal to a list loses a race, and is raced again after `body` has caused one signal.
+   * `hasValue`: the function returns something.
+   */
+  | {
+    readonly op: "collect";
+    readonly name: string;
+    readonly hasValue: boolean;
+    readonly body: Block;
+  }
   /** In a `catch`: is the error a declined card? */
   | { readonly op: "decide"; readonly by: Trait; readonly yes: Block; readonly no: Block }
   /** The edited code has `yes` in place of `no`, or asks `patched`. A program has at most one. */
@@ -192,7 +208,8 @@ export type Statement =
 export interface Unordered {
   readonly op: "unordered";
   readonly name: string;
-  readonly over: "set" | "map";
+  /** `turned`: a list that is reversed after the first attempt, which leaves nothing to chance. */
+  readonly over: "set" | "map" | "turned";
   readonly items: readonly string[];
   readonly body: Block;
 }
@@ -271,6 +288,21 @@ export function statementsOf(block: Block): Statement[] {
 
 export function has(block: Block, ...ops: readonly Statement["op"][]): boolean {
   return statementsOf(block).some(({ op }) => ops.includes(op));
+}
+
+/** It can't run on releases before 0.4.0. */
+export function needsRevision2({ body }: Program): boolean {
+  return statementsOf(body).some((one) =>
+    one.op === "continue" || "attempts" in one || one.op === "step" && one.hasUndo
+  );
+}
+
+/** A copy in which neither the order of a loop nor the moment of a cancellation depends on chance. */
+export function withoutChance(block: Block): Block {
+  return block.map((one) => {
+    if ("cancelsAfterMs" in one) return { ...one, cancelsAfterMs: 0 };
+    return withParts(one.op === "unordered" ? { ...one, over: "turned" } : one, withoutChance);
+  });
 }
 
 /** The functions that a program consists of: its own, and those of its children. */

@@ -49,6 +49,8 @@ export interface Outcome {
   readonly rolledBackFor: string | undefined;
   /** Why the last retry by hand was refused. */
   readonly refusal: string | undefined;
+  /** It is stuck because it postpones itself at the same place again and again. */
+  readonly isEndless: boolean;
   readonly hasContinued: boolean;
   readonly log: string;
 }
@@ -97,6 +99,7 @@ export class RealRun {
     let job: Job;
     while ((job = await this.#settledWithRollback()).state === "failed") {
       failures.push(job);
+      world.postponements.clear();
       await this.#undosEnded();
       const undoneNow = world.undone;
       // A step that runs again may win a race that it has lost, or lose one.
@@ -110,7 +113,6 @@ export class RealRun {
       if (kind !== "sleep" || state !== "completed") continue;
       world.noteSleep(Date.parse(until!) - Date.parse(startedAt), Date.parse(until!));
     }
-    const logs = await client.get<{ lines: { text: string }[] }>(`/job/${this.#id}/logs`);
     const outcome = {
       ending: endingOf(job),
       events: world.events.toSorted((one, other) => one.atMs - other.atMs),
@@ -121,10 +123,11 @@ export class RealRun {
       rolledBackFor: this.#rolledBackFor,
       refusal,
       hasContinued: job.run === 2,
-      log: logs.body.lines.map(({ text }) => text).join("\n"),
+      isEndless: world.isEndless,
+      log: (await logOf(client, this.#id)).join("\n"),
     };
     // It would be tried again and again.
-    if (isHeld(job)) await this.#cancel();
+    if (isHeld(job) || world.isEndless) await this.#cancel();
     return outcome;
   }
 
@@ -178,9 +181,8 @@ export class RealRun {
         const job = await this.#options.client.job(id) as Job;
         looks = job.version === version && await this.#waitsInVain(job) ? looks + 1 : 0;
         version = job.version;
-        return FINAL_STATES.has(job.state) || isHeld(job) || looks === STUCK_LOOKS
-          ? job
-          : undefined;
+        const isStuck = looks === STUCK_LOOKS || this.world.isEndless;
+        return FINAL_STATES.has(job.state) || isHeld(job) || isStuck ? job : undefined;
       }, { what: `the end of job ${id}` });
     } finally {
       over.abort();
@@ -247,6 +249,13 @@ export class RealRun {
     if (status === 409) return body.detail;
     if (status >= 300) throw new Error(`${path}: ${JSON.stringify(body)}`);
   }
+}
+
+export async function logOf(client: Client, id: string): Promise<string[]> {
+  const { body } = await client.get<{ lines: { text: string }[] }>(
+    `/job/${encodeURIComponent(id)}/logs`,
+  );
+  return body.lines.map(({ text }) => text);
 }
 
 export function isMismatch({ error }: Pick<JobView, "error">): boolean {

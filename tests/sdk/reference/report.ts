@@ -4,44 +4,67 @@
  */
 import type { Dialect } from "./dialects.ts";
 import { mayGoUnnoticed } from "./flaws.ts";
-import { type Judged, mismatchOf } from "./judge.ts";
-import { statementsOf } from "./program.ts";
+import { mismatchOf } from "./judge.ts";
+import { has, statementsOf } from "./program.ts";
+import type { Regression } from "./regressions.ts";
+import type { Judged } from "./verdict.ts";
 import type { Event } from "./world.ts";
 
 const EVENTS_SHOWN = 40;
+const SHAPES = ["resume", "stages", "walk", "unordered", "collect", "decide", "edit"] as const;
 
-/** How the jobs ended, the advice that they got, and the programs that differ, by the kind of their first difference. */
+/** How the jobs ended, the advice that they got, and the programs that fail the test, by their first violation. */
 export function summaryOf(all: readonly Judged[]): string {
   const count = (fits: (one: Judged) => boolean) => all.filter(fits).length;
   const actions = all.flatMap(({ real }) => real.events.filter(({ asker }) => asker));
   const workers = new Set(actions.map(({ asker }) => asker));
-  const groups = (titleOf: (one: Judged) => string | undefined) =>
-    [...Map.groupBy(all, titleOf)].flatMap(([title, some]) => {
-      const names = smallestFirst(some).slice(0, 8).map(({ program }) => program.name);
-      return title === undefined ? [] : `  ${some.length} × ${title} (${names.join(" ")})`;
-    });
+  const groups = (titleOf: (one: Judged) => string | undefined) => groupsOf(all, titleOf);
   return [
-    `${all.length} programs, ${count(({ differences }) => differences.length > 0)} differ`,
+    `${all.length} programs, ${count(({ violations }) => violations.length > 0)} fail the test`,
     `  ${count(({ real }) => "value" in real.ending)} completed, ` +
     `${count(({ real }) => "isCancelled" in real.ending)} were cancelled, ` +
     `${count(({ real }) => real.failures.length > 0)} were retried by hand; ` +
     `${actions.length} actions on ${workers.size} workers`,
-    ...groups(({ advice }) => advice && `told: ${advice}`),
+    ...groups(({ standing, warnings }) =>
+      standing === "right" && warnings.length > 0 ? "right with a warning" : standing
+    ),
+    ...groups(({ advice }) => advice && `told: ${advice.replaceAll(/"[^"]*"/g, '"…"')}`),
     ...groups((one) => mismatchOf(one) && one.program.flaw && `held for ${one.program.flaw}`),
-    ...groups(({ limit }) => limit && `known limit: ${limit}`),
-    ...groups(kindOf),
+    ...groups(({ standing, differences: [first] }) =>
+      standing === "wrong with a warning" ? `warned: ${first!.split(":")[0]}` : undefined
+    ),
+    ...groups((one) => kindOf(one) && `FAILS: ${kindOf(one)}`),
   ].join("\n");
 }
 
-/** The smallest program of each kind of difference. */
+/** The smallest program of each kind of violation. */
 export function examplesOf(all: readonly Judged[]): Judged[] {
-  const differing = smallestFirst(all.filter(({ differences }) => differences.length > 0));
-  return [...Map.groupBy(differing, kindOf).values()].map(([smallest]) => smallest!);
+  const failing = smallestFirst(all.filter(({ violations }) => violations.length > 0));
+  return [...Map.groupBy(failing, kindOf).values()].map(([smallest]) => smallest!);
+}
+
+/** Each with its source and all traces, the smallest first, and then their kinds. */
+export function textOfRegressions(all: readonly Regression[], dialect: Dialect): string {
+  const texts = smallestFirst(all).flatMap((one) => [
+    `regression ${textOf(one, dialect)}`,
+    ...one.earlier.map(({ release, standing, real }) =>
+      `${release}:      ${standing}: ${traceOf(real.events)}`
+    ),
+    "",
+  ]);
+  const kinds = groupsOf(all, (one) => {
+    const right = one.earlier.filter(({ standing }) => standing === "right").map(({ release }) =>
+      release
+    );
+    const kind = one.differences[0]?.split(":")[0] ?? one.standing;
+    return `right on ${right.join(" and ")}: ${kind}${shapeOf(one)}`;
+  });
+  return [...texts, `${all.length} regressions`, ...kinds].join("\n");
 }
 
 /** A program's source, its faults and both traces. */
 export function textOf(
-  { program, real, reference, differences }: Judged,
+  { program, real, reference, differences, violations, standing, warnings }: Judged,
   dialect: Dialect,
 ): string {
   const faults = statementsOf(program.body).flatMap((one) => {
@@ -53,7 +76,9 @@ export function textOf(
   });
   const failures = real.failures.map(({ attempt, error }) => `${error?.message} (${attempt})`);
   return [
-    `${program.name}: ${differences.slice(0, 5).join("; ") || "no difference"}`,
+    `${program.name}: ${
+      [...new Set([standing, ...violations, ...differences])].slice(0, 6).join("; ")
+    }`,
     dialect.print(program),
     `flaw:       ${program.flaw ?? ""}`,
     `faults:     ${faults.join("; ")}`,
@@ -61,6 +86,8 @@ export function textOf(
     `real:       ${traceOf(real.events)}\n            ${JSON.stringify(real.ending)}`,
     `failed as:  ${failures.join("; ")}`,
     `refused:    ${real.refusal ?? ""}`,
+    `held by:    ${real.rolledBackFor ?? ""}`,
+    `children:   ${warnings.filter((text) => !real.log.includes(text)).join("; ")}`,
     `log:        ${real.log}`,
   ].filter((line) => !/^[a-z ]+: +$/.test(line)).join("\n");
 }
@@ -74,12 +101,30 @@ function traceOf(events: readonly Event[]): string {
   return texts.join(", ") + (events.length > EVENTS_SHOWN ? ", …" : "");
 }
 
-function kindOf({ differences: [first], program }: Judged): string | undefined {
-  if (first !== undefined && mayGoUnnoticed(program)) return `unnoticed: ${program.flaw}`;
-  return first?.split(":")[0];
+function kindOf(one: Judged): string | undefined {
+  const { violations: [first], program } = one;
+  if (first === undefined) return undefined;
+  if (program.isStrict && mayGoUnnoticed(program)) return `unnoticed: ${program.flaw}`;
+  return first.split(":")[0] + shapeOf(one);
 }
 
-function smallestFirst(some: readonly Judged[]): Judged[] {
+/** The statements that are the likeliest cause of a difference. */
+function shapeOf({ program }: Judged): string {
+  const ops = SHAPES.filter((op) => has(program.body, op));
+  return ops.length === 0 ? "" : ` [${ops.join(" ")}]`;
+}
+
+function groupsOf<One extends Judged>(
+  all: readonly One[],
+  titleOf: (one: One) => string | undefined,
+): string[] {
+  return [...Map.groupBy(smallestFirst(all), titleOf)].flatMap(([title, some]) => {
+    const names = some.slice(0, 8).map(({ program }) => program.name);
+    return title === undefined ? [] : `  ${some.length} × ${title} (${names.join(" ")})`;
+  });
+}
+
+function smallestFirst<One extends Judged>(some: readonly One[]): One[] {
   const sizeOf = ({ program }: Judged) => statementsOf(program.body).length;
   return some.toSorted((one, other) => sizeOf(one) - sizeOf(other));
 }

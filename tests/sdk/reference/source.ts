@@ -2,7 +2,7 @@
  * Source: what the printers of all languages share.
  * @module
  */
-import { type Block, handlerOf, has, type Keyed, type Program } from "./program.ts";
+import { type Block, handlerOf, type Keyed, type Program, statementsOf } from "./program.ts";
 
 /** Lines of code. A nested list is indented. */
 export type Lines = readonly (string | Lines)[];
@@ -23,7 +23,10 @@ export function scopeOf(program: Program): Scope {
 
 /** Such a function first asks the world for its `facts`, so that it needs no I/O between its steps. */
 export function needsFacts(body: Block): boolean {
-  return has(body, "postpone", "edit");
+  return statementsOf(body).some((one) =>
+    one.op === "edit" || one.op === "postpone" && !one.isAlways ||
+    one.op === "unordered" && one.over === "turned"
+  );
 }
 
 /** The value of the option `key`, if there is one. */

@@ -10,17 +10,18 @@ import { ROOT } from "../../support/node_process.ts";
 import { folderOfRelease, type Release } from "../../support/previous_release.ts";
 import { Workspace } from "../../support/workspace.ts";
 import type { Built, Dialect } from "./dialects.ts";
-import { drawProgram } from "./draw.ts";
+import { drawLooseProgram } from "./draw_loose.ts";
 import { drawStrictProgram } from "./draw_strict.ts";
-import { judge, type Judged, type Runs } from "./judge.ts";
+import type { Runs } from "./judge.ts";
 import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
-import type { Program } from "./program.ts";
-import type { Answer, Question } from "./questions.ts";
-import { RealRun, type RealRunOptions } from "./real_run.ts";
+import { needsRevision2, type Program, withoutChance } from "./program.ts";
+import type { Answer, Payload, Question } from "./questions.ts";
+import { logOf, RealRun, type RealRunOptions } from "./real_run.ts";
+import { judge, type Judged } from "./verdict.ts";
 import { type RealWorld, ReferenceWorld } from "./world.ts";
 
-export interface TrialOptions {
+export interface DrawOptions {
   readonly dialect: Dialect;
   readonly seed: number;
   /** How many for a handler that isn't strict, and for one that is. */
@@ -28,6 +29,11 @@ export interface TrialOptions {
   readonly strictPrograms: number;
   /** Strict programs also have flaws that may go unnoticed. Some of them will differ. */
   readonly hasUnnoticeable?: boolean | undefined;
+}
+
+export interface TrialOptions extends Pick<DrawOptions, "dialect" | "seed"> {
+  /** No worker is killed or stopped, and the programs leave nothing to chance. */
+  readonly isCalm?: boolean | undefined;
   /** Whose node and library are tried; absent: those of this source. */
   readonly release?: Release | undefined;
 }
@@ -37,18 +43,30 @@ const PROGRAMS_AT_ONCE = 100;
 const ACTIONS_PER_WORKER = 150;
 /** One more lost attempt would fail a job. */
 const KILLS_MAX = 3;
+const BEFORE_REVISION_2: readonly Release[] = ["0.1.0", "0.2.0", "0.3.0"];
 
-export async function runTrial(options: TrialOptions): Promise<Judged[]> {
-  const { dialect, seed, release, hasUnnoticeable = false } = options;
-  const source = release && await folderOfRelease(release);
-  const { isAsync, keptTraits } = dialect;
-  const abilities = { isAsync, keptTraits, hasRevision2: release === undefined };
+export function drawPrograms(options: DrawOptions): Program[] {
+  const { dialect: { isAsync, keepsLosers, keptTraits }, seed, hasUnnoticeable = false } = options;
+  const abilities = { isAsync, keepsLosers, keptTraits, hasRevision2: true, hasUnnoticeable };
   const drawn = (length: number, draw: typeof drawStrictProgram) =>
-    Array.from({ length }, (_, at) => draw(seed, at + 1, { ...abilities, hasUnnoticeable }));
-  const programs = [
+    Array.from({ length }, (_, at) => draw(seed, at + 1, abilities));
+  return [
     ...drawn(options.strictPrograms, drawStrictProgram),
-    ...drawn(options.programs, drawProgram),
+    ...drawn(options.programs, drawLooseProgram),
   ];
+}
+
+/** Leaves out the programs that the release can't run. */
+export async function runTrial(
+  drawn: readonly Program[],
+  options: TrialOptions,
+): Promise<Judged[]> {
+  const { dialect, seed, release, isCalm = false } = options;
+  const programs = drawn
+    .filter((one) => !(release && BEFORE_REVISION_2.includes(release) && needsRevision2(one)))
+    .map((one) => isCalm ? { ...one, body: withoutChance(one.body) } : one);
+  if (programs.length === 0) return [];
+  const source = release && await folderOfRelease(release);
   await using workspace = await Workspace.create();
   const folder = workspace.path("programs");
   await Deno.mkdir(folder);
@@ -56,8 +74,8 @@ export async function runTrial(options: TrialOptions): Promise<Judged[]> {
     dialect.build(programs, folder, source ?? ROOT),
     workspace.serve({ source }),
   ]);
-  await using trial = new Trial({ built, client, url: node.url, random: new Random(seed) });
-  return (await trial.run(programs)).map((runs) => ({ ...runs, ...judge(runs) }));
+  await using trial = new Trial({ built, client, url: node.url, random: new Random(seed), isCalm });
+  return (await trial.run(programs)).map(judge);
 }
 
 interface Parts {
@@ -65,7 +83,10 @@ interface Parts {
   readonly client: Client;
   readonly url: string;
   readonly random: Random;
+  readonly isCalm: boolean;
 }
+
+type BothRuns = Omit<Runs, "family" | "warnings">;
 
 class Trial implements AsyncDisposable {
   readonly #parts: Parts;
@@ -94,25 +115,32 @@ class Trial implements AsyncDisposable {
         return await this.#plain.get(program)?.answer(question, name, asker) ?? NO_MORE;
       }),
     );
-    const runs: Omit<Runs, "family">[] = [];
+    const runs: BothRuns[] = [];
     const left = programs.entries();
     const lanes = Array.from({ length: PROGRAMS_AT_ONCE }, async () => {
       for (const [at, program] of left) runs[at] = await this.#runTwice(program);
     });
     await Promise.race([Promise.all(lanes), this.#crash.promise]);
-    // The id of a child begins with its parent's.
+    // An undo names no function, but its id begins with its job's.
     const families = Map.groupBy(
       await this.#parts.client.list(),
-      ({ id }) => /[ps]\d+/.exec(id)![0],
+      ({ id, payload }) => /[ps]\d+/.exec((payload as Partial<Payload>).run ?? id)![0],
     );
-    return runs.map((one) => ({ ...one, family: families.get(one.program.name) ?? [] }));
+    return await Array.fromAsync(runs, async (one) => {
+      const family = families.get(one.program.name) ?? [];
+      const logs = await Promise.all(family.map(({ id }) => logOf(this.#parts.client, id)));
+      const warnings = logs.flat().flatMap((line) =>
+        /^\S+ ReplayWarning: (.*)/.exec(line)?.[1] ?? []
+      );
+      return { ...one, family, warnings };
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#processes.disposeAsync();
   }
 
-  async #runTwice(program: Program): Promise<Omit<Runs, "family">> {
+  async #runTwice(program: Program): Promise<BothRuns> {
     const { client, random } = this.#parts;
     const { name } = program;
     const places = placesOf(program);
@@ -128,7 +156,11 @@ class Trial implements AsyncDisposable {
     await this.#nextWriter.write(name);
     const ending = await plain.ending;
     this.#plain.delete(name);
-    return { program, real, reference: { ending, events: plain.events } };
+    return {
+      program,
+      real,
+      reference: { ending, events: plain.events, submitted: plain.submitted },
+    };
   }
 
   #startWorker(): void {
@@ -146,7 +178,7 @@ class Trial implements AsyncDisposable {
   }
 
   #replace(worker: ProgramProcess): void {
-    if (this.#processes.disposed) return;
+    if (this.#processes.disposed || this.#parts.isCalm) return;
     const running = [...this.#real.values()];
     const kills = this.#parts.random.chance(0.7) && running.every(({ kills }) => kills < KILLS_MAX);
     if (kills) { for (const one of running) one.kills++; }

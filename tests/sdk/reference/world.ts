@@ -10,7 +10,7 @@ import { hashText } from "../../../sim/world/random.ts";
 import { pause } from "../../support/eventually.ts";
 import { nameOfSleep, type Place } from "./places.ts";
 import type { Fault, Step } from "./program.ts";
-import type { Answer, Key, Question } from "./questions.ts";
+import type { Answer, Key, Payload, Question } from "./questions.ts";
 
 /** One try of an action, or a sleep that is over. */
 export interface Event {
@@ -31,6 +31,9 @@ export type Ending = { readonly value: unknown } | { readonly error: string };
 
 const STATUSES = [402, 402, 403, 503];
 const EDITED = "edited";
+const AGAIN = "again";
+/** Kills can make a job postpone itself again at one place, but not so often. */
+const ENDLESS_POSTPONEMENTS = 6;
 
 abstract class World {
   events: Event[] = [];
@@ -98,7 +101,9 @@ export class RealWorld extends World {
   /** Those that the attempts have taken at the edit. */
   readonly ways: (Question & { op: "way" })[] = [];
   code: "old" | "edited" | "rolled back" = "old";
-  readonly #notes: string[] = [];
+  /** How often the job was postponed at each place, since its last retry by hand. */
+  readonly postponements = new Map<string, number>();
+  readonly #notes = new Set<string>();
   /** Resolves when all requests so far are acknowledged. */
   sent: Promise<void> = Promise.resolve();
 
@@ -115,13 +120,20 @@ export class RealWorld extends World {
       this.winners.set(id, new Set(this.winners.get(id)).add(question.value));
     }
     if (question.op === "way") this.ways.push(question);
-    if (question.op === "note") this.#notes.push(question.value);
+    if (question.op === "note") {
+      this.#notes.add(question.value);
+      this.postponements.set(question.value, (this.postponements.get(question.value) ?? 0) + 1);
+    }
     if (question.op === "facts") {
-      return Promise.resolve({
-        value: [...this.#notes, ...this.code === "edited" ? [EDITED] : []],
-      });
+      const value = [...this.#notes, ...this.code === "edited" ? [EDITED] : []];
+      this.#notes.add(AGAIN);
+      return Promise.resolve({ value });
     }
     return super.answer(question, name, asker);
+  }
+
+  get isEndless(): boolean {
+    return this.postponements.values().some((count) => count >= ENDLESS_POSTPONEMENTS);
   }
 
   /** Each undo so far, and the tries that it has undone. */
@@ -158,6 +170,7 @@ export class RealWorld extends World {
 export class ReferenceWorld extends World {
   readonly #end = Promise.withResolvers<Ending>();
   readonly ending = this.#end.promise;
+  readonly submitted: Payload[] = [];
   readonly #mailbox: SentSignal[] = [];
 
   constructor(places: ReadonlyMap<string, Place>, private readonly real: RealWorld) {
@@ -167,6 +180,7 @@ export class ReferenceWorld extends World {
   override async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
     // What earlier attempts have done on the other way is then a difference.
     if (question.op === "facts") return { value: this.real.ways.at(-1)?.isNew ? [EDITED] : [] };
+    if (question.op === "submitted") this.submitted.push(question.value);
     if (question.op === "slept") this.noteSleep(question.value, Date.now());
     // A job's timeline has only the sleeps of its last run.
     if (question.op === "continued") this.events = this.events.filter((one) => !isSleep(one));
@@ -227,7 +241,7 @@ function failuresOf(id: string, fault: Fault | undefined): number {
   return fault === undefined || fault.isSelective && hashText(id) % 7 < 3 ? 0 : fault.times;
 }
 
-function idOf(name: string, key: Key): string {
+export function idOf(name: string, key: Key): string {
   const flat = (key: Key): Key[] => Array.isArray(key) ? key.flatMap(flat) : [key];
   return [name, ...flat(key)].join("/");
 }

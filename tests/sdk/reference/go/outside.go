@@ -152,6 +152,13 @@ func setOf(texts ...string) map[string]bool {
 	return set
 }
 
+func turned(facts []any, items ...string) []string {
+	if slices.Contains(facts, "again") {
+		slices.Reverse(items)
+	}
+	return items
+}
+
 func giving[T any](value T) func(context.Context) (T, error) {
 	return func(context.Context) (T, error) { return value, nil }
 }
@@ -176,7 +183,7 @@ func factsOf(place string) []any {
 	return facts
 }
 
-// isBusy is true for the first attempt that asks.
+// isBusy is true for the first attempt that asks. Without facts, it is always true.
 func isBusy(facts []any, place string, key ...any) bool {
 	value := joined(place, key...)
 	if slices.Contains(facts, any(value)) {

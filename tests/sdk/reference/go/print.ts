@@ -118,8 +118,12 @@ function statement(one: Statement, scope: Scope): Lines {
         "}",
       ];
     }
-    case "unordered":
-      return [`for ${one.name} := range setOf(${quoted(one.items)}) {`, round(one, scope), "}"];
+    case "unordered": {
+      const range = one.over === "turned"
+        ? `_, ${one.name} := range turned(facts, `
+        : `${one.name} := range setOf(`;
+      return [`for ${range}${quoted(one.items)}) {`, round(one, scope), "}"];
+    }
     case "resume":
       return [...READ.checkpoint, ...block(one.first, scope), ...rounds(one, scope)];
     case "walk":
@@ -136,9 +140,27 @@ function statement(one: Statement, scope: Scope): Lines {
     }
     case "every":
       return [`if ${one.loop}%${one.every} == 0 {`, block(one.body, scope), "}"];
+    case "stages":
+      return [...READ.checkpoint, ...block(one.body, scope)];
+    case "stage":
+      return [
+        `if first < ${one.number} {`,
+        ["seen := &list{}", "seen.note(first)", ...block(one.body, scope)],
+        checked(`orrery.Checkpoint(ctx, ${one.number})`),
+        "}",
+      ];
+    case "submit": {
+      const payload = `payload{Run: "${scope.program}_${one.name}", At: []any{${keyOf(scope)}}}`;
+      return [
+        `if _, err := runJob.SubmitOnCompletion(ctx, ${payload}, nil); err != nil {`,
+        ...RETURN_ERROR,
+      ];
+    }
+    case "collect":
+      throw new TypeError("Go can't race a function, so none can collect a signal");
     case "postpone":
       return [
-        `if isBusy(facts, ${placeOf(one.name, scope)}) {`,
+        `if isBusy(${one.isAlways ? "nil" : "facts"}, ${placeOf(one.name, scope)}) {`,
         checked("orrery.Postpone(time.Second)"),
         "}",
       ];

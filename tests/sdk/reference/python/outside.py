@@ -81,7 +81,7 @@ async def async_act(place: str, *key: object) -> Any:
 
 
 def is_busy(facts: list[str], place: str, *key: object) -> bool:
-    """True for the first attempt that asks."""
+    """True for the first attempt that asks. Without facts, it is always true."""
     if (value := joined(place, *key)) in facts:
         return False
     ask("note", place=place, value=value)
@@ -101,6 +101,10 @@ def joined(*parts: object) -> str:
 
 def shuffled(*items: str) -> list[str]:
     return random.sample(items, len(items))
+
+
+def turned(facts: list[str], *items: str) -> tuple[str, ...]:
+    return items[::-1] if "again" in facts else items
 
 
 def has_continued(at: object) -> bool:

@@ -61,7 +61,7 @@ export function factsOf(place: string): Promise<unknown> {
   return ask({ op: "facts", place });
 }
 
-/** True for the first attempt that asks. */
+/** True for the first attempt that asks. Without facts, it is always true. */
 export function isBusy(facts: readonly string[], place: string, ...key: Key[]): boolean {
   const value = joined(place, ...key);
   if (facts.includes(value)) return false;
@@ -86,6 +86,10 @@ export function joined(...parts: Key[]): string {
 
 export function shuffled<Item>(...items: Item[]): Item[] {
   return [...items].flatMap(() => items.splice(Math.random() * items.length, 1));
+}
+
+export function turned(facts: readonly string[], ...items: string[]): string[] {
+  return facts.includes("again") ? items.toReversed() : items;
 }
 
 export function hasContinued(at: Key): boolean {

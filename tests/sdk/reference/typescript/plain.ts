@@ -33,6 +33,10 @@ export class PlainContext {
 
   async checkpoint(): Promise<void> {}
 
+  async submit(_handler: string, value: Payload): Promise<void> {
+    await ask({ op: "submitted", place: this.program, value });
+  }
+
   currentStep() {
     return { cursor: null, saveCursor: async () => {} };
   }

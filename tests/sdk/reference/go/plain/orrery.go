@@ -162,6 +162,12 @@ func (t JobType[P, R]) Handle(run func(context.Context, P) (R, error)) { handler
 
 func (t JobType[P, R]) Undo(any) *Undo[P] { return &Undo[P]{} }
 
+func (t JobType[P, R]) SubmitOnCompletion(ctx context.Context, payload P, _ any) (string, error) {
+	w := ctx.Value(worldKey{}).(world)
+	_, err := w.ask(map[string]any{"op": "submitted", "place": w.program, "value": payload})
+	return "", err
+}
+
 // Call runs a job to its end.
 func (t JobType[P, R]) Call(ctx context.Context, payload P, options *CallOptions) (R, error) {
 	w := ctx.Value(worldKey{}).(world)

@@ -98,6 +98,9 @@ class Context(_Base):
 
     save_cursor = checkpoint
 
+    def submit(self, handler: str, payload: object) -> None:
+        self.ask("submitted", place=self.program, value=payload)
+
     def sleep(self, when: timedelta, **options: Any) -> None:
         time.sleep(max(0, when.total_seconds()))
         self._slept(when).result()
@@ -155,6 +158,9 @@ class AsyncContext(_Base):
         pass
 
     save_cursor = checkpoint
+
+    async def submit(self, handler: str, payload: object) -> None:
+        self.ask("submitted", place=self.program, value=payload)
 
     async def sleep(self, when: Duration, **options: Any) -> None:
         if isinstance(when, str):

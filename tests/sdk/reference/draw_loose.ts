@@ -1,0 +1,115 @@
+/**
+ * Draws a program for a handler that isn't strict. It uses nothing that 0.4.0 lacks.
+ * @module
+ */
+import { Random } from "../../../sim/world/random.ts";
+import { type Abilities, Drawer, type Place } from "./draw.ts";
+import { ChangeDrawer } from "./draw_changes.ts";
+import type { Block, Flaw, Program, Statement } from "./program.ts";
+
+/** The same seed and number always give the same program. */
+export function drawLooseProgram(seed: number, number: number, abilities: Abilities): Program {
+  const name = `p${number}`;
+  const random = new Random(seed).fork(name);
+  if (random.chance(0.3)) return { name, body: new Drawer(random, abilities).program() };
+  // Most can also run on 0.3.0.
+  const drawer = new LooseDrawer(random, { ...abilities, hasRevision2: random.chance(0.5) });
+  return { name, body: drawer.program(), flaw: drawer.flaw };
+}
+
+class LooseDrawer extends ChangeDrawer {
+  protected readonly hasCursors = false;
+
+  protected errs(flaw: Flaw): boolean {
+    this.flaw = flaw;
+    return true;
+  }
+
+  protected patches(): boolean {
+    this.flaw ??= "an edit without patched";
+    return false;
+  }
+
+  protected override parts(place: Place): Block[] {
+    const flat = { ...place, depth: 0 };
+    return this.oneOf<Block[]>(
+      [16, () => super.parts(place)],
+      [3, () => this.around(this.#stages(flat), flat)],
+      [4, () => this.around(this.#pages(flat), flat)],
+      [1, () => this.around(this.#submittingStep(flat), flat)],
+      [2, () => [[this.decision(flat)], [this.sleep(flat)]]],
+      [this.abilities.keepsLosers ? 1 : 0, () => this.around(this.#collect(flat), flat)],
+    );
+  }
+
+  /** With one stage, the checkpoint is a flag. */
+  #stages(place: Place): Statement {
+    const between = () =>
+      this.oneOf<Block>(
+        [2, () => []],
+        [3, () => [this.step(place)]],
+        [3, () => [this.sleep(place)]],
+        [1, () => this.block(place)],
+      );
+    const stages = this.several(1, this.random.pick([1, 3]), () => this.#work(place))
+      .flatMap((body, at): Block => [...between(), { op: "stage", number: at + 1, body }]);
+    return { op: "stages", body: [...stages, ...between()] };
+  }
+
+  /** A loop that stores a checkpoint after each round, and may then end its attempt whatever happens. */
+  #pages(place: Place): Statement {
+    const { random } = this;
+    const loop = this.name("page");
+    const work = this.#work(place);
+    const after = this.oneOf<Statement>(
+      [3, () => ({ ...this.postponement(), isAlways: true })],
+      [2, () => this.step(place)],
+      [1, () => this.sleep(place)],
+    );
+    const every = random.pick([1, 1, 2, 3]);
+    return {
+      op: "resume",
+      name: loop,
+      rounds: random.int(2, 3 + every),
+      first: this.block(place, 0, 1),
+      body: [
+        ...work,
+        { op: "checkpoint", loop, isNext: true },
+        every === 1 ? after : { op: "every", loop, every, body: [after] },
+      ],
+    };
+  }
+
+  /** What a checkpoint is to skip. */
+  #work(place: Place): Block {
+    return this.oneOf<Block>(
+      [4, () => [this.bare(place)]],
+      [3, () => [this.step(place)]],
+      [2, () => [this.#submission()]],
+      [1, () => this.round(place)],
+    );
+  }
+
+  #submittingStep(place: Place): Statement {
+    const walk = this.walk({ ...place, failing: 0.5 }, "checkpoint");
+    return { ...walk, body: [this.#submission(), ...walk.body] };
+  }
+
+  #submission(): Statement {
+    return { op: "submit", name: this.name("later"), child: [] };
+  }
+
+  #collect(place: Place): Statement {
+    const name = this.name("votes");
+    const sends = { signals: [name], afterMs: 0 };
+    return {
+      op: "collect",
+      name,
+      hasValue: this.random.chance(0.3),
+      body: [
+        { op: "step", name: this.name("ask"), isNamedByItem: false, sends },
+        this.sleep(place),
+      ],
+    };
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Verdict: whether what became of a program is allowed.
+ *
+ * A strict program must not differ from the reference, and may be held only if it has a flaw. Any other needs a ground for
+ * doubt to be anything but right and unwarned. It may then be held or refused before any wrong effect, differ with a
+ * `ReplayWarning`, or differ because the order of a loop has changed.
+ * @module
+ */
+import { hasGroundForDoubt } from "./flaws.ts";
+import { differencesOf, mismatchOf, retryAdviceOf, type Runs } from "./judge.ts";
+import { has, type Statement, statementsOf } from "./program.ts";
+
+export interface Judged extends Runs {
+  /** Each begins with its kind and a colon. */
+  readonly differences: readonly string[];
+  /** What is not allowed, in the same form. */
+  readonly violations: readonly string[];
+  readonly standing:
+    | "right"
+    | "held"
+    | "refused"
+    | "wrong with a warning"
+    | "wrong by a changed order"
+    | "wrong";
+  /** The message with which the job was refused, or told about a retry. */
+  readonly advice: string | undefined;
+}
+
+/** The errors that say what to change, each with the only statements that may get it. */
+const REFUSALS: readonly (readonly [RegExp, (one: Statement) => boolean])[] = [
+  [
+    /a checkpoint has skipped a sleep/,
+    (one) => (one.op === "resume" || one.op === "stages") && has([one], "sleep", "due"),
+  ],
+  // An error leaves a step running, and the next round of the loop uses its name.
+  [
+    /is still running, and concurrent steps need different names/,
+    (one) =>
+      ["loop", "resume", "unordered"].includes(one.op) && has([one], "try") &&
+      has([one], "all", "late"),
+  ],
+  // Earlier releases fail the job instead of holding it.
+  [/the replay doesn't fit this job's history/, () => true],
+];
+
+export function judge(runs: Runs): Judged {
+  const { program, real, warnings } = runs;
+  const hasDoubt = hasGroundForDoubt(program);
+  const refusal = hasDoubt ? refusalOf(runs) : undefined;
+  const isChildHeld = hasDoubt && "isStuck" in real.ending && !real.isEndless &&
+    mismatchOf(runs) !== undefined;
+  const differences = differencesOf(runs, { isRefused: refusal !== undefined || isChildHeld });
+  let standing: Judged["standing"] = "right";
+  if (differences.length > 0) standing = hasDoubt ? excuseOf(runs, differences) : "wrong";
+  else if (refusal !== undefined) standing = "refused";
+  else if (isChildHeld || "heldBy" in real.ending || real.rolledBackFor) standing = "held";
+  const violations = [
+    ...holds(runs),
+    ...standing === "wrong" ? differences : [],
+    ...hasDoubt ? [] : warnings.map((text) => `needless warning: ${text}`),
+  ];
+  return { ...runs, differences, violations, standing, advice: refusal ?? retryAdviceOf(real) };
+}
+
+function refusalOf({ program, real: { ending } }: Runs): string | undefined {
+  if (!("error" in ending)) return undefined;
+  return REFUSALS.find(([message, fits]) =>
+    message.test(ending.error) && statementsOf(program.body).some(fits)
+  )?.[0].source;
+}
+
+function holds(runs: Runs): string[] {
+  const { program, real: { ending, rolledBackFor } } = runs;
+  const message = mismatchOf(runs);
+  if (message === undefined || hasGroundForDoubt(program)) return [];
+  if (program.flaw === undefined) return [`held without a flaw: ${message}`];
+  const isRolledBack = rolledBackFor !== undefined;
+  return isRolledBack && "heldBy" in ending ? [`held after a rollback: ${message}`] : [];
+}
+
+function excuseOf(runs: Runs, differences: readonly string[]): Judged["standing"] {
+  if (runs.warnings.length > 0) return "wrong with a warning";
+  return isOfChangedOrder(runs, differences) ? "wrong by a changed order" : "wrong";
+}
+
+/** The differences are about the items of a loop whose order changes, and whose rounds share a name. */
+function isOfChangedOrder({ program, reference }: Runs, differences: readonly string[]): boolean {
+  const loop = program.body.find((one) => one.op === "unordered");
+  const isDistinct = (one: Statement) =>
+    one.op === "postpone" || one.op === "step" && one.isNamedByItem;
+  if (loop === undefined || loop.body.every(isDistinct)) return false;
+  const namesItem = (text: string) => loop.items.some((item) => text.includes(`/${item}`));
+  // An item that should have failed the job may have got the result of another, and anything follows from that.
+  return "error" in reference.ending && namesItem(reference.ending.error) ||
+    differences.every(namesItem);
+}
