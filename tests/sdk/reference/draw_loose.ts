@@ -5,7 +5,7 @@
 import { Random } from "../../../sim/world/random.ts";
 import { type Abilities, Drawer, type Place } from "./draw.ts";
 import { ChangeDrawer } from "./draw_changes.ts";
-import type { Block, Flaw, Program, Statement } from "./program.ts";
+import { type Block, type Flaw, type Program, type Statement, withParts } from "./program.ts";
 
 /** The same seed and number always give the same program. */
 export function drawLooseProgram(seed: number, number: number, abilities: Abilities): Program {
@@ -13,8 +13,19 @@ export function drawLooseProgram(seed: number, number: number, abilities: Abilit
   const random = new Random(seed).fork(name);
   if (random.chance(0.3)) return { name, body: new Drawer(random, abilities).program() };
   // Most can also run on 0.3.0.
-  const drawer = new LooseDrawer(random, { ...abilities, hasRevision2: random.chance(0.5) });
-  return { name, body: drawer.program(), flaw: drawer.flaw };
+  const hasRevision2 = random.chance(0.5);
+  const drawer = new LooseDrawer(random, { ...abilities, hasRevision2 });
+  const body = drawer.program();
+  return { name, body: hasRevision2 ? body : withWholeSleeps(body), flaw: drawer.flaw };
+}
+
+/** 0.3.0 fails at odd durations, such as negative ones, which would hide that it gets the rest of a program right. */
+function withWholeSleeps(block: Block): Block {
+  return block.map((one) => {
+    if (one.op === "due") return { op: "sleep", ms: 5 };
+    if (one.op === "sleep") return { ...one, ms: Math.ceil(Math.abs(one.ms)) };
+    return withParts(one, withWholeSleeps);
+  });
 }
 
 class LooseDrawer extends ChangeDrawer {

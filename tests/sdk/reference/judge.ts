@@ -51,7 +51,12 @@ const CLOCK_SLACK_MS = 2;
 export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: boolean }): string[] {
   const events = all.real.events.filter((event) => !isVoid(event, all.real));
   const runs = { ...all, real: { ...all.real, events }, reference: referenceOf(all) };
-  const checks = isRefused ? [extras, repetitions, undos, replays] : [
+  if (isRefused) {
+    const stopped = { ...runs, real: { ...runs.real, ending: { heldBy: "its refusal" } } };
+    const gaps = omissions({ ...stopped, reference: referenceOf(stopped) });
+    return [...gaps, ...[extras, repetitions, undos, replays].flatMap((check) => check(runs))];
+  }
+  const checks = [
     endings,
     retries,
     omissions,

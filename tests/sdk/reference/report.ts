@@ -48,7 +48,9 @@ export function textOfRegressions(all: readonly Regression[], dialect: Dialect):
   const texts = smallestFirst(all).flatMap((one) => [
     `regression ${textOf(one, dialect)}`,
     ...one.earlier.map(({ release, standing, real }) =>
-      `${release}:      ${standing}: ${traceOf(real.events)}`
+      `${release}:      ${standing}: ${traceOf(real.events)}\n            ${
+        JSON.stringify(real.ending)
+      }`
     ),
     "",
   ]);
