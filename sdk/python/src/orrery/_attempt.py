@@ -94,6 +94,8 @@ class Attempt:
         self.end_report: dict[str, Any] = {}
         """Empty until it has ended."""
         self.ctx: BaseContext | None = None
+        self.thread: int | None = None
+        """The one that runs a `def` handler."""
         self.variables: Context | None = None
         """The handler's context variables."""
         self.frames: Callable[[], Iterable[FrameType]] = tuple
@@ -178,6 +180,11 @@ class Attempt:
     def is_over(self) -> bool:
         """Nothing awaits a step that another thread still runs."""
         return self.has_failed or self._ended
+
+    @property
+    def is_in_other_thread(self) -> bool:
+        """True in a thread that a `def` handler has started."""
+        return self.thread not in (None, threading.get_ident())
 
     @property
     def must_halt(self) -> bool:

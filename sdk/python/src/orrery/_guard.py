@@ -156,6 +156,8 @@ class Guard:
         attempt = self._attempt
         if attempt.is_strict or not attempt.is_replaying or attempt.checkpoints.may_skip:
             return
+        if attempt.is_in_other_thread:  # The suspension may have come before that thread's step.
+            return
         # Older versions stored no fan-out without items.
         may_be_empty = new.kind == "each" and "emptyBelow" in attempt.data["waits"]
         if self.has_unreached and not (self._has_warned_of_new_use or may_be_empty):

@@ -26,7 +26,7 @@ from ._sync_context import Context
 def run_def(attempt: Attempt) -> None:
     current_attempt.set(attempt)
     ctx = attempt.ctx = Context(attempt)
-    thread = threading.get_ident()
+    thread = attempt.thread = threading.get_ident()
     attempt.frames = lambda: _frames_of_thread(thread)
     result = None
     try:

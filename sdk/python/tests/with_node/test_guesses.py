@@ -7,6 +7,7 @@ import itertools
 import logging
 import traceback
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from http import HTTPStatus
 from types import SimpleNamespace
 from typing import Any
@@ -193,6 +194,17 @@ def test_a_loop_that_leaves_nothing_to_guess_gets_no_warning(rig: Rig, work: str
         await ctx.sleep("1h")
 
     assert warnings_of(rig.start(run)) == ""
+
+
+def test_a_thread_that_began_late_gets_no_warning(shared_rig: Rig, effects: Effects) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        if effects:
+            with ThreadPoolExecutor() as pool:
+                pool.submit(lambda: ctx.step("late", nothing)).result()
+        effects.do("called")
+        ctx.sleep("1h")
+
+    assert warnings_of(shared_rig.start_def(run)) == ""
 
 
 class Declined(OSError):

@@ -43,8 +43,6 @@ class Host:
         self.lock = jobs.lock
         self.job = job
         self.ended: Future[Verdict] = pending_verdict()
-        self.thread: int | None = None
-        """The one that runs a `def` handler."""
         self._jobs = jobs
         self._timer: threading.Timer | None = None
         self._answers = ThreadPoolExecutor(1, "orrery-testing")
@@ -134,7 +132,7 @@ class Host:
     def _report_waits(self, report: dict[str, Any]) -> dict[str, Any]:
         history = self.job.history
         is_begun = self._begin_waits(report)
-        if self.thread not in (None, threading.get_ident()):
+        if self.attempt.is_in_other_thread:
             # A step in another thread can't suspend the job, so no clock would end its backoff.
             for wait in history.awaited:
                 if wait.terms["kind"] == "sleep" and wait.id.endswith(BACKOFF_SUFFIX):

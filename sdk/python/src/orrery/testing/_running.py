@@ -5,7 +5,6 @@ import contextlib
 import contextvars
 import importlib
 import sys
-import threading
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from typing import Any
 
@@ -61,7 +60,6 @@ async def run_in_loop(host: Host) -> None:
 
 
 def _run_def(host: Host) -> None:
-    host.thread = threading.get_ident()
     _variables().run(run_def, host.attempt)
     _announce(host)
 
