@@ -71,6 +71,8 @@ interface Batch {
   readonly lines: readonly string[];
   /** A write of them had an unknown outcome. */
   mayBeStored: boolean;
+  /** It is one log line, which is dropped if the log turns out to have its text. */
+  mayRepeat?: boolean;
 }
 
 /** Takes an attempt's outcome, and the log lines to be stored with it. */
@@ -222,9 +224,12 @@ export class AttemptWriter {
     );
   }
 
-  /** Adds lines to the job's log, in their order, as soon as that is possible. */
-  log(lines: readonly string[]): void {
-    this.#backlog.push({ lines, mayBeStored: false });
+  /**
+   * Adds lines to the job's log, in their order, as soon as that is possible. `once`: it is one line, and is left out if
+   * the log has the same text, from whatever time.
+   */
+  log(lines: readonly string[], options?: { readonly once: boolean }): void {
+    this.#backlog.push({ lines, mayBeStored: false, mayRepeat: options?.once === true });
     this.#hasUnsentLines = true;
     // The journal would drop the oldest lines anyway.
     let count = this.#backlog.reduce((sum, batch) => sum + batch.lines.length, 0);
@@ -258,6 +263,7 @@ export class AttemptWriter {
   /** The lines that can be stored with this outcome (dispatch.AW6). */
   #takeLastLines({ kind }: AttemptOutcome): readonly string[] | undefined {
     if (this.#logState !== "gathering" || this.#pending > 0) return undefined;
+    if (this.#backlog.some(mayRepeat)) return undefined;
     if (kind !== "ok" && kind !== "error" || this.#options.mayEndWithLog?.() === false) {
       return undefined;
     }
@@ -310,6 +316,7 @@ export class AttemptWriter {
       while (this.#backlog.length > 0) {
         if (failures === 0) this.#logState = "writing";
         const standing = failures > 0 ? await this.check() : "current";
+        if (this.#backlog.some(mayRepeat)) await this.#dropRepeatedLines();
         // A job that has handled the attempt's own end calls it outdated, too: then its last lines get one more try.
         if (standing !== "unknown" && !this.#isOutdated && await this.#appendBacklog()) {
           failures = 0;
@@ -326,6 +333,18 @@ export class AttemptWriter {
     }
     this.#logState = "idle";
     this.#reportEndIfReady();
+  }
+
+  async #dropRepeatedLines(): Promise<void> {
+    const id = actorId(this.key.jobId);
+    const query = { id, stream: LOG_STREAM, after: 0, limit: JOURNAL_LINES_MAX };
+    // If the log can't be read, a repeated line is better than a late one.
+    const log = await this.#options.system.journal(query).catch(() => []);
+    const known = new Set(log.map(({ text }) => withoutTime(text)));
+    this.#backlog = this.#backlog.filter((batch) =>
+      !batch.mayRepeat || !known.has(withoutTime(batch.lines[0]!))
+    );
+    for (const batch of this.#backlog) batch.mayRepeat = false;
   }
 
   async #appendBacklog(): Promise<boolean> {
@@ -391,4 +410,12 @@ function standingOf(settled: MessageOutcome<JobReply>): Standing {
   if (settled.kind === "missing") return "outdated";
   if (settled.kind !== "handled") return "unknown";
   return settled.reply?.kind === "refused" ? "outdated" : "current";
+}
+
+function mayRepeat(batch: Batch): boolean {
+  return batch.mayRepeat === true;
+}
+
+function withoutTime(logLine: string): string {
+  return logLine.slice(logLine.indexOf(" ") + 1);
 }

@@ -20,6 +20,7 @@
  *   dispatch.X8. An attempt that can't wait or continue because a node is too old postpones its job, and says why.
  * @module
  */
+import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
 import { WAIT_REFUSED } from "../actors/job/attempt/suspension.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
@@ -41,6 +42,7 @@ import type {
   AttemptReports,
   KeptStep,
 } from "../actors/job/attempt/attempt.ts";
+import { queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
 import { LOG_STREAM } from "../actors/job/state.ts";
 import {
@@ -51,6 +53,7 @@ import {
 import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
 import { HistoryReader } from "./history_reader_driver.ts";
+import type { ReplayWarnings } from "./replay_warnings_driver.ts";
 import type { AttemptDispatch } from "./runner.ts";
 import type { Slots } from "./slots.ts";
 import { encodeStep, stepStream, withoutValues } from "../actors/job/attempt/step_journal.ts";
@@ -96,6 +99,8 @@ export interface AttemptsOptions {
   readonly hasRevision?: (() => boolean) | undefined;
   /** The same for its latest revision. */
   readonly hasLatestRevision?: (() => boolean) | undefined;
+  /** Absent: they are only in the logs of their jobs. */
+  readonly replayWarnings?: Pick<ReplayWarnings, "note">;
   readonly log: (
     level: "warn" | "error",
     message: string,
@@ -125,6 +130,7 @@ export interface Execution {
 interface Attempt {
   readonly id: ActorId;
   readonly key: AttemptKey;
+  readonly handler: string;
   readonly lane: string;
   readonly run: number | undefined;
   readonly queue: string | undefined;
@@ -183,6 +189,7 @@ export class Attempts implements AttemptReports {
     const attempt: Attempt = {
       id: key.jobId as ActorId,
       key,
+      handler: order.name,
       lane,
       run,
       queue: order.submitter?.queue,
@@ -217,7 +224,19 @@ export class Attempts implements AttemptReports {
     const atMs = this.#options.clock.wallMs();
     if (atMs !== this.#logTime.atMs) this.#logTime = { atMs, text: new Date(atMs).toISOString() };
     const at = this.#logTime.text;
-    this.#writerOf(attempt).log(lines.map((line) => `${at} ${line}`));
+    const writer = this.#writerOf(attempt);
+    if (!lines.some(isWarning)) return writer.log(lines.map((line) => `${at} ${line}`));
+    for (const line of lines) {
+      const once = isWarning(line);
+      writer.log([`${at} ${line}`], { once });
+      if (once) this.#noteWarning(attempt, line);
+    }
+  }
+
+  #noteWarning({ id, handler, lane, execution }: Attempt, line: string): void {
+    const isRemote = execution.supervisor !== undefined;
+    const source = { handler, queue: queueOfLane(lane)!, jobId: id, isRemote };
+    this.#options.replayWarnings?.note(line, source);
   }
 
   async step(key: AttemptKey, ...[name, result, turn, effects]: KeptStep): Promise<void> {
@@ -482,6 +501,10 @@ export class Attempts implements AttemptReports {
     const message: JobMessage = { kind: "progress", token: attempt.key.token, percent };
     this.#options.signal(attempt.id, signed(message, attempt.execution.supervisor), () => {});
   }
+}
+
+function isWarning(line: string): boolean {
+  return line.startsWith(REPLAY_WARNING);
 }
 
 /** The addressee for an attempt that is not supervised here. */

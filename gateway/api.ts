@@ -78,7 +78,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
     historyRoute(services.history),
     ...fileRoutes(clock),
-    ...operationRoutes(services.node),
+    ...operationRoutes(services),
     ...workerRoutes({ workers: services.workers, clock, lifecycle: parts.lifecycle }),
     connectionsRoute(services),
     backupRoute(services.node),

@@ -14,6 +14,7 @@ import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
+import { ReplayWarnings } from "../dispatch/replay_warnings_driver.ts";
 import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
@@ -36,6 +37,7 @@ export interface NodeActors {
   readonly isForWorkers: IsForWorkers;
   readonly waitCauses: WaitCauses;
   readonly attempts: Attempts;
+  readonly replayWarnings: ReplayWarnings;
   readonly workers: RemoteWorkers;
   /** This node's permits of cluster-wide limits. */
   readonly permits: PermitsDriver;
@@ -67,8 +69,10 @@ export function hostActors(options: ActorsOptions): NodeActors {
   });
   slots.join(permits);
   slots.onFreed((lane) => system.capacityFreed(lane));
+  const replayWarnings = new ReplayWarnings({ clock, nodes, log });
   const attempts = new Attempts({
     ...shared,
+    replayWarnings,
     isInCluster: !nodes.isAlone,
   });
   const workers = new RemoteWorkers({
@@ -108,7 +112,16 @@ export function hostActors(options: ActorsOptions): NodeActors {
     hasHandler: (name) => dispatcher.hasHandler(name),
     causeOf: (lane) => dispatcher.causeOf(lane),
   });
-  return { features, dispatcher, isForWorkers, waitCauses, attempts, workers, permits };
+  return {
+    features,
+    dispatcher,
+    isForWorkers,
+    waitCauses,
+    attempts,
+    replayWarnings,
+    workers,
+    permits,
+  };
 }
 
 function hostLimiters(

@@ -44,6 +44,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
   return {
     ...servicesOfFeatures(features),
+    replayWarnings: (namespaces) => options.replayWarnings.list(namespaces),
     records: createRecordService(system, () => options.host.readSettings()),
     jobs: createJobService({
       system,

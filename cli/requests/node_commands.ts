@@ -56,7 +56,7 @@ export const NODE_COMMANDS: Commands = {
     }),
   },
   "handlers": {
-    summary: "list the node's handlers and any errors in their files",
+    summary: "list the node's handlers, errors in their files, and replay warnings",
     examples: ["handlers"],
     request: () => ({ path: "/handlers", show: handlerTable }),
   },
@@ -72,8 +72,8 @@ export const NODE_COMMANDS: Commands = {
   },
 };
 
-/** The handlers, what one may mean otherwise, then what is wrong with which file of the node. */
-function handlerTable({ node, handlers, problems, loading }: Answer): string {
+/** The handlers, what one may mean otherwise, what is wrong with which file of the node, and replay warnings. */
+function handlerTable({ node, handlers, problems, loading, replayWarnings }: Answer): string {
   const rows = (handlers as Answer[]).map(({ name, kind, file }) => [name, kind, file ?? "-"]);
   const doubtful = (handlers as Answer[]).flatMap(({ file, warnings }) =>
     (warnings as string[] | undefined ?? []).map((warning) => `${file} on ${node}: ${warning}`)
@@ -88,8 +88,12 @@ function handlerTable({ node, handlers, problems, loading }: Answer): string {
   const coming = (loading as string[] | undefined ?? []).map((file) =>
     `${file} on ${node} is still being loaded`
   );
+  const guessed = (replayWarnings as Answer[] | undefined ?? []).map(
+    ({ handler, queue, text, jobId, lastSeenAt }) =>
+      `${handler} has a replay warning: ${text}\n  last seen ${lastSeenAt} in job ${jobId}, queue ${queue}`,
+  );
   const list = table(rows.map((row) => row.map(String)), ["NAME", "KIND", "FILE"]);
-  return [list, ...doubtful, ...wrong, ...coming].join("\n");
+  return [list, ...doubtful, ...wrong, ...coming, ...guessed].join("\n");
 }
 
 /** What is shown of a file that cannot be used. */

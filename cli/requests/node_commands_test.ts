@@ -33,6 +33,24 @@ Deno.test("handlers shows what is loaded, and what is wrong with which file", ()
   assert.equal(show({ handlers }).split("\n").length, 4, "as earlier versions answer");
 });
 
+Deno.test("handlers shows replay warnings, also for the handlers of workers", () => {
+  const lastSeenAt = "2027-01-01T00:00:00.000Z";
+  const replayWarnings = [{
+    handler: "pay",
+    queue: "shop",
+    text: "add a key",
+    jobId: "j",
+    lastSeenAt,
+  }];
+  assert.deepEqual(
+    planned(["handlers"]).show({ ...ANSWER, replayWarnings }).split("\n").slice(-2),
+    [
+      "pay has a replay warning: add a key",
+      `  last seen ${lastSeenAt} in job j, queue shop`,
+    ],
+  );
+});
+
 Deno.test("handlers reload has the node read its folder, and shows the same", () => {
   const { method, path, show } = planned(["handlers", "reload"]);
   assert.deepEqual([method, path], ["POST", "/handlers/reload"]);

@@ -8,7 +8,7 @@ import { count, span } from "../parts/format.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/** @typedef {Partial<api.HistoryGroup> & {note?: Node | null}} StatsRow */
+/** @typedef {Partial<api.HistoryGroup> & {note?: import("../parts/dom.js").Child}} StatsRow */
 
 const COLUMNS = [
   { label: "Activity", kind: "bare full" },

@@ -1,5 +1,5 @@
 /**
- * Handler: one of them: its file, how its jobs fare, its last runs, and what waits for it.
+ * Handler: one of them: its file, its replay warnings, how its jobs fare, its last runs, and what waits for it.
  * @module
  */
 import { get, part } from "../api.js";
@@ -9,6 +9,7 @@ import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRateText, spanOrDash, statsTable } from "../history/stats_table.js";
 import {
+  badge,
   card,
   crumb,
   editorLink,
@@ -25,7 +26,13 @@ import {
 } from "../parts/dom.js";
 import { count, many, moment, span } from "../parts/format.js";
 import { dueAt, stateBadge, waitSummary } from "../parts/job_waits.js";
-import { handlerPath, problemNote, problemsOf, reloadButton } from "./handlers.js";
+import {
+  handlerPath,
+  problemNote,
+  problemsOf,
+  reloadButton,
+  replayWarningsOf,
+} from "./handlers.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
@@ -44,6 +51,12 @@ const RUN_COLUMNS = [
   { label: "Result or error", kind: "wrap bare" },
   { label: "Took", kind: "num" },
   { label: "Started" },
+];
+const WARNING_COLUMNS = [
+  { label: "Warning", kind: "wrap bare" },
+  { label: "Latest job", kind: "mono" },
+  { label: "Queue" },
+  { label: "Last seen" },
 ];
 const WAITING_COLUMNS = [
   { label: "Job", kind: "lead mono" },
@@ -81,7 +94,7 @@ export function handlerPage(page) {
         get("/workers", {}, page.signal),
       ]);
       const serving = workers.filter(({ handlers }) => handlers.some((one) => one.name === name));
-      refresh(about, aboutCards(name, loaded, serving.length));
+      refresh(about, aboutCards(name, loaded, serving.length), warningsCard(loaded, filter));
       refresh(jobs, await Promise.all([runsCard(page, filter), waitingCard(page, filter)]));
     } catch (error) {
       if (page.signal.aborted) return;
@@ -140,6 +153,19 @@ function aboutCards(name, loaded, workers) {
   ]);
   known.classList.add("inline");
   return [known, problems, warnings.map(note)];
+}
+
+/**
+ * @param {api.Handlers} loaded
+ * @param {Filter} filter
+ */
+function warningsCard(loaded, filter) {
+  const rows = replayWarningsOf(loaded, filter).map(({ text, jobId, queue, lastSeenAt }) => ({
+    cells: [el("bdi", {}, text), link(`/jobs/${part(jobId)}`, jobId), queue, moment(lastSeenAt)],
+  }));
+  const aside = badge("results may be wrong", "warning");
+  return rows.length > 0 &&
+    card("Replay warnings", { aside }, table("Replay warnings", WARNING_COLUMNS, rows));
 }
 
 /**

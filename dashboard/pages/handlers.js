@@ -64,10 +64,12 @@ export function handlersPage(page) {
       ]);
       const remote = new Set(workers.flatMap(({ handlers }) => handlers.map(({ name }) => name)));
       /** @param {string} name */
-      const noteOf = (name) =>
+      const noteOf = (name) => [
         remote.has(name) && !namesOf(loaded).includes(name)
           ? el("span", { class: "tag" }, "in workers")
-          : statusBadge(name, loaded);
+          : statusBadge(name, loaded),
+        replayWarningsOf(loaded, { name, queue }).length > 0 && badge("replay warning", "warning"),
+      ];
       const idle = new Set(queue === undefined ? [...namesOf(loaded), ...remote] : []);
       for (const { key } of groups) if (key !== null) idle.delete(key);
       rows = [...groups, ...[...idle].map((key) => ({ key }))]
@@ -112,6 +114,14 @@ export function handlerPath(name, queue) {
  */
 export function problemsOf(name, { problems }) {
   return problems.filter(({ handler, names }) => handler === name || names.includes(name));
+}
+
+/**
+ * @param {api.Handlers} loaded the answer of `GET /handlers`
+ * @param {{name: string, queue?: string | undefined}} filter
+ */
+export function replayWarningsOf({ replayWarnings = [] }, { name, queue }) {
+  return replayWarnings.filter((one) => one.handler === name && one.queue === (queue ?? one.queue));
 }
 
 /**

@@ -8,13 +8,17 @@
  */
 import { z } from "../../deps.ts";
 import type { HandlersStatus } from "../../dispatch/executor.ts";
+import type { ReplayWarning } from "../../dispatch/replay_warnings_driver.ts";
 import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
+import type { GatewayServices } from "../options.ts";
 import { clusterResponseSchema, handlersResponseSchema } from "../schemas/responses.ts";
 import type { Readiness } from "../../runtime/system/actor_system.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
+
+type Services = Pick<GatewayServices, "node" | "replayWarnings">;
 
 const nodeParams = z.strictObject({ id: z.string() });
 const healthSchema = z.strictObject({ status: z.string(), node: z.string() }).meta({
@@ -78,11 +82,16 @@ function metricsRoute({ metrics }: NodeService): Route[] {
 }
 
 /** {@link healthRoutes}, `/handlers`, `/handlers/reload`, `/cluster`, `/cluster/node/{id}/drain`. */
-export function operationRoutes(node: NodeService): Route[] {
-  return [...healthRoutes(node), ...handlerRoutes(node), ...clusterRoutes(node)];
+export function operationRoutes(services: Services): Route[] {
+  const { node } = services;
+  return [...healthRoutes(node), ...handlerRoutes(services), ...clusterRoutes(node)];
 }
 
-function handlerRoutes(node: NodeService): Route[] {
+function handlerRoutes({ node, replayWarnings }: Services): Route[] {
+  const answer = async (status: HandlersStatus, namespaces: readonly string[] | null) => ({
+    ...handlers(node, status),
+    replayWarnings: (await replayWarnings?.(namespaces) ?? []).map(replayWarningView),
+  });
   return [
     route({
       method: "GET",
@@ -90,14 +99,15 @@ function handlerRoutes(node: NodeService): Route[] {
       access: { scope: "read", over: "queues" },
       id: "listHandlers",
       tag: "operations",
-      summary: "List this node's handlers and any errors in their files",
+      summary:
+        "List this node's handlers, errors in their files, and the cluster's replay warnings",
       responses: {
         200: {
           description: "The handlers of the node that received the request",
           schema: handlersResponseSchema,
         },
       },
-      handle: () => handlers(node, node.handlers()),
+      handle: (_request, { principal }) => answer(node.handlers(), principal.namespaces),
     }),
     route({
       method: "POST",
@@ -112,7 +122,8 @@ function handlerRoutes(node: NodeService): Route[] {
           schema: handlersResponseSchema,
         },
       },
-      handle: async () => handlers(node, await node.reloadHandlers()),
+      handle: async (_request, { principal }) =>
+        answer(await node.reloadHandlers(), principal.namespaces),
     }),
   ];
 }
@@ -172,6 +183,10 @@ function handlers({ node }: NodeService, status: HandlersStatus) {
     names,
   }));
   return { node, handlers: list, problems, loading: status.loading };
+}
+
+function replayWarningView({ handler, queue, text, jobId, seenAtMs }: ReplayWarning) {
+  return { handler, queue, text, jobId, lastSeenAt: new Date(seenAtMs).toISOString() };
 }
 
 async function cluster(node: NodeService) {

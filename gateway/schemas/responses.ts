@@ -93,6 +93,15 @@ export const handlersResponseSchema = z.strictObject({
     names: z.array(z.string()).describe("The handlers that were found in the file"),
   })),
   loading: z.array(z.string()).describe("Files that are still loading"),
+  replayWarnings: z.array(z.strictObject({
+    handler: z.string(),
+    queue: z.string(),
+    text: z.string(),
+    jobId: z.string().describe("The job that logged it last"),
+    lastSeenAt: moment,
+  })).optional().describe(
+    "Of the last 24 hours, from all nodes and workers, the latest first. Absent before version 0.5.0",
+  ),
 }).meta({ id: "Handlers" });
 
 /** The nodes and the owners of the shards. */

@@ -65,7 +65,7 @@ export async function upgrade(
   const [previous, upgraded] = [await folderOfRelease(from), new Set(options.upgraded)];
   await using receiver = Receiver.start();
   await using rig = await ClusterRig.start([], {
-    handlers: ["ledger"],
+    handlers: ["ledger", "guessing"],
     config: configOf(receiver),
     key: ADMIN_KEY,
     sourceOf: (name) => upgraded.has(name) ? undefined : previous,
@@ -119,6 +119,7 @@ export async function upgrade(
     const after = await Array.fromAsync(examine(sources, { rollback: from }));
     assert.ok(after.some(({ message }) => message.includes(feature.title)));
   }
+  if (upgraded.size === options.names.length) await assertWarningsListed(rig);
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);
   assert.deepEqual(lines.filter(({ event, code }) => MISUNDERSTOOD.test(`${event} ${code}`)), []);
@@ -190,7 +191,7 @@ async function cross(
     const job = await api.submit("echo", id, { id, queue: "team", delay: "500ms" });
     assert.equal(await job.result({ signal: AbortSignal.timeout(HANGS_AFTER_MS) }), id);
   }));
-  for (const list of ["failures", "history", "queues", "keys"]) {
+  for (const list of ["failures", "history", "queues", "keys", "handlers"]) {
     await ask(pair[0]!.client, `GET /${list}`);
   }
   const nodes = (await ask(pair[0]!.client, "GET /cluster"))["nodes"] as NodeView[];
@@ -199,6 +200,31 @@ async function cross(
     nodes.find(({ id, state }) => id === name && state !== "left" && state !== "dead")?.version
   );
   assert.deepEqual(versions, [VERSION, version]);
+}
+
+/** Every node lists the replay warnings of all, each once, and a team gets only its own. */
+async function assertWarningsListed(rig: ClusterRig): Promise<void> {
+  for (const node of rig.nodes) {
+    const ids = await rig.idsOf(node, { prefix: `guess-${node.name}`, count: 2 });
+    const jobs = [{ queue: "team", payload: node.name }, { queue: "other", payload: "shared" }];
+    for (const [at, job] of jobs.entries()) {
+      await ask(node.client, "POST /job", { ...job, name: "guessing", id: ids[at] });
+      await reach(node.client, `/job/${ids[at]}`, "completed");
+    }
+  }
+  const names = rig.nodes.map(({ name }) => name).sort();
+  for (const { process } of rig.nodes) {
+    for (const [key, expected] of [[TEAM_KEY, names], [ADMIN_KEY, [...names, "shared"]]] as const) {
+      let texts: string[] = [];
+      await eventually(async () => {
+        const { replayWarnings } = await ask(new Client(() => process.url, key), "GET /handlers");
+        texts = (replayWarnings as { text: string }[]).map(({ text }) => text).sort();
+        return isDeepStrictEqual(texts, expected) || undefined;
+      }, { what: () => `the warnings ${expected}: ${texts}` });
+    }
+  }
+  const lines = rig.nodes.flatMap(({ process }) => process.lines);
+  assert.ok(lines.some(({ event }) => event === "handlers.replay-warning"));
 }
 
 /** Large jobs of `node`, which the versions count under different tallies. Returns what changes them. */

@@ -82,7 +82,7 @@ export async function send(
 export async function startDashboardNode(): Promise<
   { workspace: Workspace; node: NodeProcess; client: Client }
 > {
-  const workspace = await Workspace.create({ config: CONFIG, handlers: ["changing"] });
+  const workspace = await Workspace.create({ config: CONFIG, handlers: ["changing", "guessing"] });
   await workspace.writeHandler("order", ORDER);
   await workspace.writeHandler("approval", APPROVAL);
   await workspace.writeHandler("trip", TRIP);

@@ -1,7 +1,7 @@
 /**
  * A rolling upgrade with a release's own clients and workers, in every language and on every store that a cluster can
  * use: first the nodes are replaced under load, and then the workers, while workflows wait. On Redis, workers of this
- * version hold jobs meanwhile, until one node has been rolled back.
+ * version hold jobs meanwhile, until one node has been rolled back, and jobs of many kinds wait through all of it.
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../runtime/version.ts";
@@ -22,6 +22,8 @@ import {
 } from "../support/previous_release.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
+import { LeftJobs } from "./left_jobs.ts";
+import { leftScripts } from "./left_scripts.ts";
 
 /** No attempt is lost because the machine is slow. */
 const LEASE_MS = 3_600_000;
@@ -82,6 +84,24 @@ class Application implements AsyncDisposable {
     });
     this.#workflows.push(id);
     await this.#waitsFor(id, "first");
+  }
+
+  /** Leaves jobs waiting. The returned function checks how they go on with the new worker. */
+  async leaveScripts(version: Release): Promise<() => Promise<void>> {
+    const scripts = Object.entries(leftScripts(this.#old, version));
+    for (const [label, { actions }] of scripts) {
+      await this.#waitsFor(await this.#submit(label, "script", { do: actions }), "go");
+    }
+    return async () => {
+      for (const [label, { signals, said, submitted }] of scripts) {
+        const id = this.#idOf(label);
+        for (const name of signals) await this.#signal(id, name);
+        assert.equal((await this.#old.ends(id)).submitted.length, submitted, id);
+        await this.#workers.at(-1)!.says(id, said[1].at(-1)!);
+        const texts = this.#workers.map((worker) => worker.said(id).map(({ text }) => text));
+        assert.deepEqual({ id, texts }, { id, texts: said });
+      }
+    };
   }
 
   /** Submits jobs and awaits their results, until `change` has ended. */
@@ -225,6 +245,11 @@ async function upgrade(
     ),
   );
   await inAll((one) => one.start());
+  const leftJobs = kind === "redis" ? new LeftJobs(rig, version) : undefined;
+  await leftJobs?.leave();
+  const scriptChecks = await Promise.all(
+    (kind === "redis" ? applications : []).map((one) => one.leaveScripts(version)),
+  );
   await inAll((one) => one.advanceWorkflows());
   for (const node of rig.nodes) {
     const replaced = replace(node);
@@ -233,6 +258,8 @@ async function upgrade(
   }
   await inAll((one) => one.upgradeWorker());
   await inAll((one) => one.assertWorkflowsEnd());
+  await Promise.all(scriptChecks.map((check) => check()));
+  await leftJobs?.assertGoOn();
   if (holders.length > 0) await replace(rig.nodes[0]!, version);
   await Promise.all(holders.map((check) => check()));
 }

@@ -22,6 +22,8 @@ export interface ErrorReport {
 
 /** The name of the error that holds a job. If an operator may accept the change, `details.change` names it. */
 export const REPLAY_MISMATCH = "ReplayMismatchError";
+/** What a line of a job's log begins with if a result of its replay rests on a guess. */
+export const REPLAY_WARNING = "ReplayWarning: ";
 /** Longest error message or stack; the rest is cut. */
 export const ERROR_CHARS_MAX = 8_192;
 /** Names of base classes in one error; the rest is dropped. */

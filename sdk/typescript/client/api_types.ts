@@ -1285,7 +1285,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** List this node's handlers and any errors in their files */
+        /** List this node's handlers, errors in their files, and the cluster's replay warnings */
         readonly get: operations["listHandlers"];
         readonly put?: never;
         readonly post?: never;
@@ -3807,6 +3807,16 @@ export interface components {
             }[];
             /** @description Files that are still loading */
             readonly loading: readonly string[];
+            /** @description Of the last 24 hours, from all nodes and workers, the latest first. Absent before version 0.5.0 */
+            readonly replayWarnings?: readonly {
+                readonly handler: string;
+                readonly queue: string;
+                readonly text: string;
+                /** @description The job that logged it last */
+                readonly jobId: string;
+                /** Format: date-time */
+                readonly lastSeenAt: string;
+            }[];
         };
         readonly Cluster: {
             readonly nodes: readonly {

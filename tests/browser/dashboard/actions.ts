@@ -1,6 +1,7 @@
 /** Users' actions in the dashboard, in a real browser. */
 import assert from "node:assert/strict";
 import { decidesOnHeldJobs } from "./held.ts";
+import { followsReplayWarning } from "./replay_warnings.ts";
 import { picture, setLook, violations } from "../../support/browser.ts";
 import type { Step, Visit } from "../../support/dashboard_look.ts";
 import { HOSTILE, LONG_NUMBER, send, TRACE_ID } from "../../support/dashboard_node.ts";
@@ -399,5 +400,6 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "a waiting job is found, shows its timeline, and is signalled": signals,
   "an undo that has failed is named, and leads to its job": undoes,
   "held jobs are accepted and cancelled, alone and by group": decidesOnHeldJobs,
+  "a replay warning leads from the list of handlers to its job": followsReplayWarning,
   "the first key is made, and used": makesFirstKey,
 };
