@@ -32,7 +32,7 @@ const loop = (round: string) => `for (let at = ctx.lastCheckpoint ?? 0; at < 4; 
 const SENDS = { before: ["send 0", "send 1"], after: ["send 2", "send 3"], isLoose: true } as const;
 
 export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
-  "sleep": {
+  "sleeps": {
     code: `const paid = await step("pay");
       await ctx.sleep(1);
       await ctx.sleep("30d", { name: "trial" });
