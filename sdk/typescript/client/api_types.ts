@@ -3861,6 +3861,8 @@ export interface components {
                 readonly checkpoint?: string;
                 /** @constant */
                 readonly checkpointFinal?: true;
+                /** @description JSON text. */
+                readonly checkpointNote?: string;
                 readonly revision?: number;
                 readonly steps?: readonly {
                     readonly name: string;
@@ -3873,6 +3875,7 @@ export interface components {
                         /** @description JSON text. */
                         readonly payload: string;
                         readonly step?: readonly (string | number)[];
+                        readonly number?: number;
                         /** @constant */
                         readonly restored: true;
                     }[];
@@ -4018,6 +4021,7 @@ export interface components {
             readonly value: string;
             /** @constant */
             readonly final?: true;
+            readonly note?: string;
         } | {
             readonly token: string;
             /** @constant */
