@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { REPLAY_MISMATCH } from "../../actors/job/attempt/error.ts";
+import { REPLAY_MISMATCH, REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import { ask } from "../scenarios/mixed_traffic.ts";
 import { type Client, FINAL_STATES, type JobView } from "../support/client.ts";
 import type { ClusterRig } from "../support/cluster_rig.ts";
@@ -42,6 +42,7 @@ export class LeftJobs {
     for (const { id } of this.#jobs) await ask(this.#client, "POST /job", { id, name: id });
     for (const { id, waitsFor = "go" } of this.#jobs) {
       await this.#client.until(id, (job) => {
+        assert.notEqual(job.state, "failed", job.error?.message);
         const { waitingFor } = job as { waitingFor?: { name: string }[] | null };
         return job.state === "scheduled" && waitingFor?.[0]?.name === waitsFor;
       }, { what: `waits for ${waitsFor}` });
@@ -75,6 +76,16 @@ export class LeftJobs {
       await this.#client.finish(id);
     }
     await this.#assertAll(whole);
+    await this.#assertWarnings();
+  }
+
+  async #assertWarnings(): Promise<void> {
+    const warned: string[] = [];
+    for (const { id } of this.#jobs) {
+      const log = JSON.stringify(await ask(this.#client, `GET /job/${id}/logs`));
+      if (log.includes(REPLAY_WARNING)) warned.push(id);
+    }
+    assert.deepEqual(warned, this.#jobs.filter(({ warns }) => warns).map(({ id }) => id));
   }
 
   async #loadWithoutStrict(): Promise<void> {

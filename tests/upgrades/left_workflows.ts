@@ -24,6 +24,8 @@ export interface LeftWorkflow {
   readonly ends?: "failed";
   /** Its last effect is that of another job, after its own end. */
   readonly actsLate?: true;
+  /** Its replay has to guess, and says so. */
+  readonly warns?: true;
   /** It breaks a rule of strict handlers. */
   readonly isLoose?: true;
 }
@@ -107,7 +109,7 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
   },
   "undos": {
     code: `const book = (part) =>
-        step(part, part, { undo: { name: "act", payload: { text: "undo " + part, of } } });
+        ctx.step(part, () => ({ text: "undo " + act(part), of }), { undo: "act" });
       await book("flight");
       await book("hotel");
       await go();
@@ -147,18 +149,21 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
       await step("send", "send " + at);
       await ctx.checkpoint(at + 1);`),
     ...SENDS,
+    warns: true,
   },
   "checkpoints-one-name-skipped-wait": {
     code: loop(`await step("send", "send " + at);
       await ctx.checkpoint(at + 1);
       if (at === 1) await go();`),
     ...SENDS,
+    warns: true,
   },
   "checkpoints-names-by-item": {
     code: loop(`await step("send " + at);
       if (at === 1) await go();
       await ctx.checkpoint(at + 1);`),
     ...SENDS,
+    warns: true,
   },
   "checkpoint-as-flag": {
     code: `const isCharged = ctx.lastCheckpoint;
@@ -174,6 +179,7 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
     before: ["load", "charge"],
     after: ["ship"],
     isLoose: true,
+    warns: true,
   },
 };
 
