@@ -193,14 +193,15 @@ async function assertFailedStepsGoOn(opened: Opened): Promise<void> {
 /** If the first attempt stored a checkpoint, the second would take the steps of earlier pages for its own. */
 async function assertCheckpointStaysFinal(opened: Opened): Promise<void> {
   const { client } = opened;
-  const log = await ask(client, "GET /job/pages/logs");
   await ask(client, "POST /job/pages/signal/after-2", null);
   assert.equal((await waitsFor(client, "pages", "after-3")).checkpoint, null);
-  // A node that had missed the mark would set it again, and say so.
-  assert.deepEqual(await ask(client, "GET /job/pages/logs"), log);
   await ask(client, "POST /job/pages/signal/after-3", null);
   await client.reach("pages", "completed");
   assert.deepEqual(await workOf(opened, "pages"), ["3", "4"]);
+  // Both replays have warned. A node that had missed the mark would set it again, and say so.
+  const { lines } = await ask(client, "GET /job/pages/logs");
+  const added = (lines as { text: string }[]).slice(1).map(({ text }) => text);
+  assert.match(added.join("\n"), /^\S+ ReplayWarning: the step "send" .*$/);
 }
 
 /** It is in its second run, with the unread signals and the signals' keys of the first. */

@@ -158,6 +158,25 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
     ...SENDS,
     warns: true,
   },
+  "checkpoints-first-round": {
+    code: loop(`await step("send", "send " + at);
+      await ctx.checkpoint(at + 1);
+      await go();`),
+    wakes: Array(4).fill("signal/go"),
+    before: ["send 0"],
+    after: ["send 1", "send 2", "send 3"],
+    isLoose: true,
+    warns: true,
+  },
+  "checkpoints-last-round": {
+    code: loop(`if (at === 3) await go();
+      await step("send", "send " + at);
+      await ctx.checkpoint(at + 1);`),
+    before: ["send 0", "send 1", "send 2"],
+    after: ["send 3"],
+    isLoose: true,
+    warns: true,
+  },
   "checkpoints-names-by-item": {
     code: loop(`await step("send " + at);
       if (at === 1) await go();

@@ -11,7 +11,9 @@ export async function followsReplayWarning(
   const { id } = await client.submit({ name: "guessing", payload });
   await client.reach(id, "completed");
   await page.goto(`${url}/#/handlers`);
-  await page.getByRole("row").filter({ hasText: "replay warning" }).getByRole("link").click();
+  await page.getByRole("row").filter({ hasText: "replay warning" }).getByRole("link", {
+    name: "guessing",
+  }).click();
   const row = page.getByRole("table", { name: "Replay warnings" }).getByRole("row")
     .filter({ hasText: payload });
   await row.waitFor();
