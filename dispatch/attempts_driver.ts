@@ -54,7 +54,6 @@ import {
 import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
 import { HistoryReader } from "./history_reader_driver.ts";
-import type { ReplayWarnings } from "./replay_warnings_driver.ts";
 import type { AttemptDispatch } from "./runner.ts";
 import type { Slots } from "./slots.ts";
 import { encodeStep, stepStream, withoutValues } from "../actors/job/attempt/step_journal.ts";
@@ -84,6 +83,15 @@ const NO_ROOM: AttemptOutcome = {
   noWorker: true,
 };
 
+/** The attempt that has logged a replay warning. */
+export interface WarningSource {
+  readonly handler: string;
+  readonly queue: string;
+  readonly jobId: string;
+  /** It runs at a worker, which has a log of its own. */
+  readonly isRemote: boolean;
+}
+
 /** What the attempts need of their node. */
 export interface AttemptsOptions {
   readonly clock: Clock;
@@ -101,7 +109,7 @@ export interface AttemptsOptions {
   /** The same for its latest revision. */
   readonly hasLatestRevision?: (() => boolean) | undefined;
   /** Absent: they are only in the logs of their jobs. */
-  readonly replayWarnings?: Pick<ReplayWarnings, "note">;
+  readonly replayWarnings?: { note(line: string, source: WarningSource): void };
   readonly log: (
     level: "warn" | "error",
     message: string,

@@ -6,7 +6,7 @@ import type { CalendarService } from "../actors/calendar/service.ts";
 import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
-import type { ReplayWarnings } from "../dispatch/replay_warnings_driver.ts";
+import type { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";

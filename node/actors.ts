@@ -14,7 +14,7 @@ import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
-import { ReplayWarnings } from "../dispatch/replay_warnings_driver.ts";
+import { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
 import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";

@@ -8,7 +8,7 @@
  */
 import { z } from "../../deps.ts";
 import type { HandlersStatus } from "../../dispatch/executor.ts";
-import type { ReplayWarning } from "../../dispatch/replay_warnings_driver.ts";
+import type { ReplayWarning } from "../../services/jobs/replay_warnings.ts";
 import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";

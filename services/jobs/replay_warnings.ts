@@ -5,11 +5,12 @@
  * supervised, and a list asks all nodes. Code that isn't fixed warns again, so a restart hides nothing for long.
  * @module
  */
-import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
-import { covers } from "../actors/queue/namespaces.ts";
-import type { Clock } from "../runtime/clock.ts";
-import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
-import type { Log } from "../runtime/telemetry/log.ts";
+import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import type { WarningSource } from "../../dispatch/attempts_driver.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
 
 /** How long a warning is listed after it was last seen, ms. */
 const LISTED_MS = 86_400_000;
@@ -31,12 +32,6 @@ export interface ReplayWarning {
   readonly text: string;
   readonly jobId: string;
   readonly seenAtMs: number;
-}
-
-/** The attempt that has logged a warning. */
-export interface WarningSource extends Pick<ReplayWarning, "handler" | "queue" | "jobId"> {
-  /** It runs at a worker, which has a log of its own. */
-  readonly isRemote: boolean;
 }
 
 export interface ReplayWarningsOptions {

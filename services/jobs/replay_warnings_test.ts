@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
-import { Nodes } from "../runtime/cluster/nodes_driver.ts";
-import type { InstanceId } from "../runtime/ids.ts";
-import { ReplayWarnings, type WarningSource } from "./replay_warnings_driver.ts";
+import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
+import type { WarningSource } from "../../dispatch/attempts_driver.ts";
+import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { ReplayWarnings } from "./replay_warnings.ts";
 
 const SOURCE: WarningSource = { handler: "pay", queue: "shop", jobId: "j", isRemote: false };
 
