@@ -96,7 +96,7 @@ Deno.test("unchanged code fits: submitted ids, outcomes, caught errors, races an
       await Promise.race([ctx.call("child", sent), ctx.waitFor("stop")]);
       await ctx.step("pay", effect("pay", 1), {
         key: 1,
-        retry: { attempts: 2, backoff: "fixed", delay: "1h" },
+        retry: { attempts: 2, backoff: "fixed", base: "1h" },
       });
     };
     assert.equal(await tried(run, run, strict), "1");

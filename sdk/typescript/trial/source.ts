@@ -6,12 +6,16 @@ import { isTransient, RefusedError, UnreachableError } from "../client/failures.
 import { type ApiRequest, Requester, type RequesterOptions } from "../client/requester.ts";
 import type { Attempt, Report, Verdict } from "../worker/protocol.ts";
 
-interface ReplayPage {
+interface Paged {
+  readonly cursor: string | null;
+}
+
+interface ReplayPage extends Paged {
   readonly attempts: readonly Attempt[];
   readonly skipped: readonly { jobId: string; queue: string; reason: string }[];
 }
 
-interface JobPage {
+interface JobPage extends Paged {
   readonly jobs: readonly { id: string; name: string; queue: string }[];
 }
 
@@ -50,9 +54,9 @@ export class TrialSource {
     }
   }
 
-  async *#pages<Page>(first: string): AsyncGenerator<Page> {
+  async *#pages<Page extends Paged>(first: string): AsyncGenerator<Page> {
     for (let path = first;;) {
-      const page = await this.#send<Page & { cursor: string | null }>({ path });
+      const page = await this.#send<Page>({ path });
       yield page;
       if (!page.cursor) return;
       path = `${first}&cursor=${encodeURIComponent(page.cursor)}`;
