@@ -17,13 +17,12 @@ const shutdownGraceMax = 2500 * time.Millisecond
 // attempt is one run of a handler, from its start until the node has its end.
 type attempt struct {
 	*assignment
-	worker          *Worker
-	ctx             context.Context         // the handler's
-	stop            context.CancelCauseFunc // ends the handler's context
-	forgotten       chan struct{}           // closed when the worker no longer holds the attempt
-	grace           time.Duration
-	firstCheckpoint string // the one that the attempt came with
-	isStrict        bool
+	worker    *Worker
+	ctx       context.Context         // the handler's
+	stop      context.CancelCauseFunc // ends the handler's context
+	forgotten chan struct{}           // closed when the worker no longer holds the attempt
+	grace     time.Duration
+	isStrict  bool
 
 	// Guarded by the worker's mutex.
 	outbox
@@ -33,7 +32,8 @@ type attempt struct {
 	steps       *stepLedger // nil until it is needed, like the next three
 	waits       *waitLedger
 	guard       *guard
-	checkpoints *checkpointWatch
+	kept        *keptCalls
+	checkpoint  checkpointLedger
 	course      course
 	submissions []*submission
 	callsOwn    int         // how many submissions were made outside of steps
@@ -41,15 +41,16 @@ type attempt struct {
 	halting     *reportBody // the end that follows when the running steps have finished
 	returned    bool        // the handler has returned
 
-	hasReadCheckpoint bool    // outside of steps
-	isCheckpointMuted bool    // the latest one wasn't reported, because the handler was replaying
-	dueCheckpoint     *report // must be durable before the next step or wait
+	hasReadCheckpoint bool // outside of steps
+	hasNewWork        bool // the attempt has run a step or reported waits
 
 	running        []*runningStep // including those in a backoff
 	hasStepsBeside bool           // a step was used in another goroutine than the handler's
 	newResults     int            // how many steps and waits have ended in this attempt
 	stirredAt      time.Time      // when a step or a wait last began or ended
 	changed        chan struct{}  // closed at the next change; nil while nobody waits for one
+
+	checkpointOrder sync.Mutex // one checkpoint is stored at a time; take it before order
 
 	// order keeps reports of waits apart from those of steps, so that the node and the handler agree
 	// on which result came first. Take it before mu.
@@ -70,7 +71,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(a.TimeoutMs)*time.Millisecond, ErrTimeout)
 		defer cancel()
 	}
-	a.ctx, a.grace, a.firstCheckpoint = ctx, handler.grace, a.Checkpoint
+	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpointLedger(a.assignment)
 	a.isStrict = handler.strict || a.worker.strict && !handler.notStrict
 	returned := make(chan struct{})
 	defer close(returned)
@@ -90,13 +91,13 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	})
 
 	var result string
-	var isPostponed bool
+	var isPostponed, continues bool
 	err := errors.New("the handler called runtime.Goexit")
 	defer func() {
 		if value := recover(); value != nil {
 			err = panicError(value)
 		}
-		a.settle(err, isPostponed)
+		a.settle(err, isPostponed, continues)
 		end := a.end(result, err)
 		unwatch()
 		a.stop(ErrAttemptEnded)
@@ -107,26 +108,30 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		result, err = a.callHandler(ctx, handler)
 		return err
 	})
-	isPostponed = asError[*postponement](err) != nil
+	isPostponed, continues = asError[*postponement](err) != nil, asError[*continuation](err) != nil
 }
 
 // callHandler also marks the handler's goroutine: callerIn looks for it on the stack.
 func (a *attempt) callHandler(ctx context.Context, handler Handler) (string, error) {
 	result, err := handler.run(ctx, a.Payload)
 	if err != nil && asError[*continuation](err) == nil {
-		a.isOutOfTries.Store(slices.ContainsFunc(escapedAmong(a.failedSteps(), err), func(f *failedStep) bool { return f.retry != nil }))
+		a.isOutOfTries.Store(slices.ContainsFunc(a.escapedSteps(err), func(f *failedStep) bool { return f.retry != nil }))
 		return "", err
 	}
 	return result, cmp.Or(a.createDetachedChildren(), err)
 }
 
 // settle lets no further step begin, now that the handler has returned, and waits for those that matter.
-func (a *attempt) settle(err error, isPostponed bool) {
+func (a *attempt) settle(err error, isPostponed, continues bool) {
 	a.mu.Lock()
 	if !isPostponed {
 		a.guardReturn(err)
 	}
 	isHalting := a.halting != nil
+	isComplete := a.doomed == nil && (err == nil || continues)
+	if !isHalting && a.stopCause() == nil && (isComplete || a.hasNewWork) {
+		a.warnOfUnreached(isComplete)
+	}
 	a.returned = !isHalting
 	a.announceChange()
 	a.mu.Unlock()

@@ -3,13 +3,38 @@ package orrery
 import (
 	"context"
 	"fmt"
+	"sync"
 )
+
+// checkpointLedger has what an attempt knows of its checkpoint. The attempt's mutex guards it.
+type checkpointLedger struct {
+	start     string // JSON text of the one that the attempt came with
+	startNote checkpointNote
+	text      string       // of the one to store: the handler's latest, or the final one
+	position  *int         // for its note
+	isMuted   bool         // it wasn't reported, because the handler was replaying
+	needsNote bool         // the handler isn't strict, and has read the checkpoint
+	loops     *loopWatch   // nil unless it has done so outside of steps
+	due       func() error // stores what must be durable before the next step or wait
+}
+
+func newCheckpointLedger(a *assignment) checkpointLedger {
+	c := checkpointLedger{start: orNull(a.Checkpoint), text: orNull(a.Checkpoint)}
+	if a.CheckpointNote != "" && !a.CheckpointFinal {
+		note, err := decode[checkpointNote]([]byte(a.CheckpointNote))
+		if err == nil { // another library may have notes of its own
+			note.isStored = true
+			c.startNote, c.position = note, note.Position
+		}
+	}
+	return c
+}
 
 // Checkpoint stores a value for later attempts, and returns once it is durable. It still works
 // during the grace period after ctx has ended.
 //
-// Give keys to the steps and waits of a loop that goes on from its checkpoint. Without, they are known by
-// their order, so the job keeps an earlier checkpoint and replays from there, or is held if it is strict.
+// Give keys to the steps and waits of a loop that goes on from its checkpoint. Without, a strict handler's
+// job is held. For others, Orrery has to guess which round a result belongs to, and logs a ReplayWarning.
 func Checkpoint(ctx context.Context, value any) error {
 	a, err := attemptIn(ctx, "Checkpoint")
 	if err != nil {
@@ -19,46 +44,110 @@ func Checkpoint(ctx context.Context, value any) error {
 	if err := unlessRepeated(err, a.isRepeating(ctx)); err != nil {
 		return err
 	}
-	if a.suspension.Load() != nil {
-		return ErrSuspended
-	}
-	r, err := a.reportCheckpoint(ctx, text)
-	if r != nil {
-		err = a.stored(r)
-	}
-	if err != nil {
-		return err
-	}
+	from := callerIn(ctx)
+	return a.obeyHalt(ctx, from, a.writeCheckpoint(stepIn(ctx), from, text))
+}
+
+func (a *attempt) writeCheckpoint(step *runningStep, from caller, text string) error {
+	a.checkpointOrder.Lock()
+	defer a.checkpointOrder.Unlock()
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if err := a.whyNoCheckpoint(step); err != nil {
+		return err
+	}
+	if !a.CheckpointFinal {
+		if err := a.replaceCheckpoint(from, text); err != nil {
+			return err
+		}
+	}
 	a.Checkpoint = text
 	return nil
 }
 
-// reportCheckpoint returns no report for a checkpoint that is only kept in memory.
-func (a *attempt) reportCheckpoint(ctx context.Context, text string) (*report, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	step := stepIn(ctx)
-	if step != nil && step.isAbandoned {
-		return nil, ErrSuspended
+// whyNoCheckpoint is called with a.mu. step may be nil.
+func (a *attempt) whyNoCheckpoint(step *runningStep) error {
+	if a.suspension.Load() != nil || step != nil && step.isAbandoned {
+		return ErrSuspended
 	}
-	if step != nil && a.isStrict {
-		if err := a.checkResumable(step, "checkpoint"); err != nil {
-			return nil, err
+	for s := step; s != nil && a.isStrict; s = s.outer {
+		if (s == step || s.hasReadCheckpoint) && a.checkResumable(s, "checkpoint") != nil {
+			return a.abandon(step)
 		}
 	}
-	c := a.checkpoints
-	if c != nil && text != orNull(a.Checkpoint) {
-		c.changes++
-		c.isHeldBack = c.waitedInRound && step == nil
-		c.workedAtChange, c.waitedInRound = c.worked, false
+	return nil
+}
+
+// replaceCheckpoint is called like storeCheckpoint.
+func (a *attempt) replaceCheckpoint(from caller, text string) error {
+	c := &a.checkpoint
+	textBefore, positionBefore := c.text, c.position
+	if text != c.text {
+		if err := a.watchChange(from); err != nil {
+			return err
+		}
+		c.text, c.position = text, a.settledLength()
 	}
-	isWanted := !a.CheckpointFinal && (c == nil || !c.isHeldBack)
-	if a.isCheckpointMuted = isWanted && !a.isStrict && a.isRepeating(ctx); a.isCheckpointMuted || !isWanted {
-		return nil, nil
+	a.openKeptCalls().noteCheckpoint()
+	// An older node has no place for the note, without which the next attempt would skip that wait.
+	mayStore := a.hasLatestRevision() || c.loops == nil || !c.loops.note.BesideWait
+	if c.isMuted = mayStore && !a.isStrict && !from.inStep && a.isReplaying(); c.isMuted || !mayStore {
+		return nil
 	}
-	return a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text}), nil
+	err := a.storeCheckpoint()
+	if err != nil && !a.CheckpointFinal {
+		c.text, c.position = textBefore, positionBefore
+	}
+	return err
+}
+
+// settledLength is the length of the history, or nil while a step has no position yet. The caller holds a.mu.
+func (a *attempt) settledLength() *int {
+	if len(a.running) > 0 {
+		return nil
+	}
+	length := a.length()
+	for _, f := range a.course.failed {
+		if !f.isStored {
+			length++
+		}
+	}
+	return &length
+}
+
+// storeCheckpoint is called with a.checkpointOrder and a.mu, and releases a.mu meanwhile.
+func (a *attempt) storeCheckpoint() error {
+	if err := a.keepPassedCalls(); err != nil {
+		return err
+	}
+	report := a.worker.queueAwaited(a, reportBody{
+		Kind: "checkpoint", Value: a.checkpoint.text, Final: a.CheckpointFinal && a.isRevised(), Note: a.noteText(),
+	})
+	a.mu.Unlock()
+	defer a.mu.Lock()
+	return a.stored(report)
+}
+
+// makeCheckpointDue has the checkpoint stored before the next step or wait goes on. The caller holds a.mu.
+func (a *attempt) makeCheckpointDue() {
+	a.checkpoint.isMuted = false
+	a.checkpoint.due = sync.OnceValue(func() error {
+		a.checkpointOrder.Lock()
+		defer a.checkpointOrder.Unlock()
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return a.storeCheckpoint()
+	})
+}
+
+func (a *attempt) awaitDueCheckpoint() error {
+	a.mu.Lock()
+	due := a.checkpoint.due
+	a.mu.Unlock()
+	if due == nil {
+		return nil
+	}
+	return due()
 }
 
 // LastCheckpoint returns the last value that this attempt or an earlier one stored, and whether there
@@ -68,18 +157,7 @@ func LastCheckpoint[T any](ctx context.Context) (value T, ok bool, err error) {
 	if err != nil {
 		return value, false, err
 	}
-	a.mu.Lock()
-	text := a.Checkpoint
-	// What a step reads can't make the handler skip a step or a wait.
-	if step := stepIn(ctx); step == nil {
-		a.hasReadCheckpoint = true
-	} else if a.isStrict {
-		step.resumesAt = "checkpoint"
-	}
-	if a.checkpoints == nil && a.hasReadCheckpoint && !a.isStrict {
-		a.checkpoints = &checkpointWatch{firstUses: map[[2]string]int{}}
-	}
-	a.mu.Unlock()
+	text := a.readCheckpoint(stepIn(ctx))
 	if text == "" {
 		return value, false, nil
 	}
@@ -89,76 +167,35 @@ func LastCheckpoint[T any](ctx context.Context) (value T, ok bool, err error) {
 	return value, true, nil
 }
 
-// checkpointWatch guesses where the loops are in a handler that isn't strict and has read its checkpoint,
-// from its steps and waits without keys, by the rules in docs/worker-protocol.md. A round is the time
-// between two changes of the checkpoint. The attempt's mutex guards it.
-type checkpointWatch struct {
-	changes   int
-	firstUses map[[2]string]int // by kind and name: how many changes came before
-	base      string            // the checkpoint at the first use
-	served    bool              // a use that is no sleep was stored
-
-	worked, workedAtChange bool // a use was no sleep
-	waitedInRound          bool
-	isHeldBack             bool // the checkpoint follows a wait, which may be part of the loop, so it isn't stored
-}
-
-// checkUse makes a checkpoint final if going on from a later one would skip uses. It may halt the
-// attempt. The caller holds a.mu, and then calls awaitDueCheckpoint.
-func (a *attempt) checkUse(u use, isStored bool) {
-	if u.key != "" && !isStored && a.isCheckpointMuted && !a.CheckpointFinal { // it was no repetition after all
-		a.isCheckpointMuted, a.dueCheckpoint = false, a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: a.Checkpoint})
-	}
-	c := a.checkpoints
-	if c == nil || a.CheckpointFinal || u.key != "" {
-		return
-	}
-	start, inForce, key := orNull(a.firstCheckpoint), orNull(a.Checkpoint), [2]string{u.kind, u.name}
-	if len(c.firstUses) == 0 {
-		c.base = inForce
-	}
-	if _, isUsed := c.firstUses[key]; !isUsed {
-		c.firstUses[key] = c.changes
-	}
-	c.served = c.served || isStored && u.kind != "sleep"
-	c.waitedInRound = c.waitedInRound || u.kind != "step"
-	c.worked = c.worked || u.kind != "sleep"
-	isInLoop := c.firstUses[key] < c.changes && (c.worked || c.isHeldBack)
-	// Only a second round would show whether the steps of the first come again.
-	endsRound := u.kind != "step" && start == "null" && c.changes == 1 && c.workedAtChange
-	hasSkipped := u.kind != "step" && isStored && start != "null" && inForce != start
-	switch {
-	case (hasSkipped || isInLoop) && !c.worked:
-		_ = a.beginFailure(brokenRule("a checkpoint has skipped a sleep that the replay needs: give %v a Key, or do the work of each round in a step", u))
-	case isInLoop || endsRound || hasSkipped:
-		a.replayInOrder(hasSkipped)
-	}
-}
-
-func (a *attempt) replayInOrder(hasSkipped bool) {
-	if !hasSkipped && (orNull(a.firstCheckpoint) == "null" || !a.checkpoints.served) {
-		a.keepCheckpoint(a.checkpoints.base)
-		return
-	}
-	a.keepCheckpoint("null")
-	a.beginHalt(restart())
-}
-
-func (a *attempt) keepCheckpoint(text string) {
-	a.CheckpointFinal = true
-	a.dueCheckpoint = a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text, Final: a.isRevised()})
-}
-
-// awaitDueCheckpoint holds steps and waits back until the checkpoint that checkUse has reported is durable.
-func (a *attempt) awaitDueCheckpoint() error {
+func (a *attempt) readCheckpoint(step *runningStep) string {
 	a.mu.Lock()
-	due := a.dueCheckpoint
-	a.mu.Unlock()
-	if due == nil {
-		return nil
+	defer a.mu.Unlock()
+	c := &a.checkpoint
+	c.needsNote = !a.isStrict
+	if step == nil {
+		a.hasReadCheckpoint = true
+	} else if step.hasReadCheckpoint = true; a.isStrict {
+		step.resumesAt = "checkpoint"
 	}
-	return a.stored(due)
+	if c.loops == nil && a.hasReadCheckpoint && !a.isStrict {
+		c.loops = newLoopWatch(c.startNote.loopNote)
+	}
+	return a.Checkpoint
 }
+
+// checkpointMaySkip tells whether a checkpoint can skip code in step, which may be nil. What a step reads
+// can't skip anything outside of it. The caller holds a.mu.
+func (a *attempt) checkpointMaySkip(step *runningStep) bool {
+	for ; step != nil; step = step.outer {
+		if step.hasReadCheckpoint {
+			return true
+		}
+	}
+	return a.hasReadCheckpoint
+}
+
+// hasResumed tells whether the handler has read a checkpoint of an earlier attempt. The caller holds a.mu.
+func (a *attempt) hasResumed() bool { return a.hasReadCheckpoint && a.checkpoint.start != "null" }
 
 // orNull returns the JSON text of a checkpoint that may be missing.
 func orNull(text string) string {

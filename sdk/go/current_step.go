@@ -88,7 +88,7 @@ func (h *StepHandle) whyNoCursor() error {
 // checkResumable halts the attempt if going on from a cursor or a checkpoint would lose the jobs that a
 // step has submitted. The caller holds a.mu.
 func (a *attempt) checkResumable(step *runningStep, what string) error {
-	if step.callsOwn == 0 {
+	if len(step.submissions) == 0 {
 		return nil
 	}
 	_ = a.beginFailure(brokenRule("%v has submitted a job and then saves a %s, so a retry would lose that job. "+

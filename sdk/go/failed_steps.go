@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 )
 
 // This file stores the errors of steps, so that replays take the way that the handler took after them,
@@ -35,7 +34,7 @@ type failedStep struct {
 	hadWorked         bool   // likewise
 	reaction          string // the first step or child since
 	handlerReaction   string // the first of those on the handler's goroutine
-	hasOwnReaction    bool   // a step with the same key, or likewise without one, has completed since
+	ownReaction       string // the first step since with the same key, or likewise without one
 	waited            bool
 	superseded        bool  // a later use of its name has completed
 	sleeps            []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
@@ -64,7 +63,9 @@ func (c *course) noteCompletion(step *runningStep) {
 	for _, f := range c.failed {
 		if step.number > f.uses { // one that was already running is no reaction
 			f.noteReaction(step.name, step.from)
-			f.hasOwnReaction = f.hasOwnReaction || step.itemKey == f.itemKey
+			if step.itemKey == f.itemKey {
+				f.ownReaction = cmp.Or(f.ownReaction, step.name)
+			}
 			f.superseded = f.superseded || step.name == f.name
 		}
 	}
@@ -142,7 +143,7 @@ func (a *attempt) storeFailedSteps(failed []*failedStep) error {
 			continue
 		}
 		failure := endOf(f.err)
-		body := reportBody{Result: "null", Error: failure.Error, Position: pointer(f.position + earlier)}
+		body := reportBody{Result: "null", Error: withLosses(failure.Error, f.err), Position: pointer(f.position + earlier)}
 		if a.isRevised() && f.retry == nil && failure.allowsRetry() {
 			body.Retryable = pointer(true)
 		}
@@ -175,7 +176,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	}
 	a.order.Lock()
 	defer a.order.Unlock()
-	escaped := escapedAmong(a.failedSteps(), err)
+	escaped := a.escapedSteps(err)
 	a.mu.Lock()
 	hasUnusedResults := func(f *failedStep) bool {
 		uses := a.steps.usesOf(f.name)
@@ -197,8 +198,10 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	if end.Kind == "failed" && d.forbidsRetry {
 		end.Retryable = pointer(false)
 	}
-	if line := cmp.Or(d.whyNoRetry, d.warning); line != "" {
-		a.worker.queueLogLine(a, line)
+	if d.whyNoRetry != "" {
+		a.worker.queueLogLine(a, d.whyNoRetry)
+	} else if d.warning != "" {
+		a.warn(d.warning)
 	}
 	if end.Kind == "failed" && d.mayHaveUndone {
 		end.Error.Message += " (not retried: see the job's log)"
@@ -248,8 +251,9 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 			d.forbidsRetry, d.mayHaveUndone, d.whyNoRetry = true, true, f.notRetriedMessage()
 		case !hasEscaped && (f.waited || f.superseded || f.retry != nil || isDirect):
 			stays = true
-		case f.mayHaveBeenCompensated():
-			d.warning = cmp.Or(d.warning, f.warningMessage())
+		}
+		if reaction := cmp.Or(f.handlerReaction, f.ownReaction); !stays && !a.isStrict && f.hadWorked && reaction != "" {
+			d.warning = cmp.Or(d.warning, retryAfterReaction(f.use(), reaction))
 		}
 		if stays {
 			d.staying = append(d.staying, f)
@@ -267,7 +271,7 @@ func (f *failedStep) isFollowedBy(step *runningStep) bool { return step.number >
 
 // isOnlyBesideOtherItems is true for an item of an errgroup after whose error only its siblings went on.
 func (f *failedStep) isOnlyBesideOtherItems() bool {
-	return !f.from.onHandler && !f.waited && f.handlerReaction == "" && !f.hasOwnReaction
+	return !f.from.onHandler && !f.waited && f.handlerReaction == "" && f.ownReaction == ""
 }
 
 func (f *failedStep) mayHaveBeenCompensated() bool { return f.hadWorked && f.handlerReaction != "" }
@@ -275,11 +279,6 @@ func (f *failedStep) mayHaveBeenCompensated() bool { return f.hadWorked && f.han
 // failedTogetherWith finds the other steps of an errgroup, which returns only the first of their errors.
 func (f *failedStep) failedTogetherWith(other *failedStep) bool {
 	return !f.from.onHandler && !other.from.onHandler && f.handlerUses == other.handlerUses && !f.superseded
-}
-
-func (f *failedStep) warningMessage() string {
-	return fmt.Sprintf("the step %[1]q failed, and the handler then ran %[2]q. A retry runs %[1]q again, but not the steps before it. "+
-		"If %[2]q undoes one of them, that gives a wrong result: use StepWith and its options Undo and Retry instead", f.name, f.handlerReaction)
 }
 
 func (f *failedStep) notRetriedMessage() string {
@@ -295,12 +294,13 @@ func (f *failedStep) builtOnMessage() string {
 
 func (f *failedStep) otherWayMessage() string {
 	return fmt.Sprintf("the handler went on after the error of the step %q, but returned it in a replay, so the job is not retried. "+
-		"A replay gets a copy of the error: test it with orrery.ErrorName or errors.Is instead of errors.As or ==", f.name)
+		"A replay gets a copy of the error: test it with orrery.ErrorName instead of errors.Is, errors.As or ==", f.name)
 }
 
-// escapedAmong returns the steps whose errors are in err. Of several with the same error, such as
+// escapedSteps returns the steps whose errors are in err. Of several with the same error, such as
 // io.EOF, that is the last one.
-func escapedAmong(failed []*failedStep, err error) (escaped []*failedStep) {
+func (a *attempt) escapedSteps(err error) (escaped []*failedStep) {
+	failed := a.failedSteps()
 	for _, f := range slices.Backward(failed) {
 		isTaken := slices.ContainsFunc(escaped, func(later *failedStep) bool { return isSameError(later.err, f.err) })
 		if !isTaken && wraps(err, f.err) {
@@ -310,13 +310,7 @@ func escapedAmong(failed []*failedStep, err error) (escaped []*failedStep) {
 	if len(escaped) > 0 {
 		return escaped
 	}
-	// The verb %v keeps only the text, and the error of another goroutine would then count as handled.
-	for _, f := range slices.Backward(failed) {
-		if !f.from.onHandler && strings.Contains(fmt.Sprint(err), fmt.Sprint(f.err)) {
-			return []*failedStep{f}
-		}
-	}
-	return nil
+	return a.escapedByText(failed, err)
 }
 
 // wraps is errors.Is without the methods Is, by which a stored copy equals all errors with its text.

@@ -95,9 +95,6 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 	return nil
 }
 
-// wasEmpty tells whether a fan-out that isn't stored ran before, when those without items weren't stored.
-func (a *attempt) wasEmpty() bool { return a.Waits != nil && a.isBefore(a.Waits.EmptyBelow) }
-
 // noItems is the outcome of a fan-out without items that the node doesn't store.
 func noItems() *waitOutcome { return &waitOutcome{Position: -1} }
 

@@ -20,6 +20,8 @@ type guard struct {
 	entries []*entry
 	byID    map[string]*entry
 	sequels []sequel
+
+	hasWarnedOfNewUse bool
 }
 
 // sequel is what followed a stored error that the handler has got again.
@@ -45,7 +47,7 @@ func (g *guard) noteUse(u use) {
 	}
 	// A loop with keys may begin with another item this time.
 	g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool {
-		return s.next.isReached || s.failed.key == "" && s.next.key != "" && s.next.change() == u.change()
+		return s.next.isReached || s.failed.key == "" && s.next.key != "" && u.key != "" && s.next.change() == u.change()
 	})
 }
 
@@ -66,12 +68,12 @@ func (g *guard) noteStoredError(u use) {
 
 // obstacleTo says what blocks a step or a wait, if anything. The zero use stands for the handler's return.
 func (a *attempt) obstacleTo(work use) *mismatch {
-	const remedy = "A replay gets a copy of the error: test it with orrery.ErrorName or errors.Is instead of errors.As or ==. " +
+	const remedy = "A replay gets a copy of the error: test it with orrery.ErrorName instead of errors.Is, errors.As or ==. " +
 		"In a loop over a map, give each step a Key. If the code has changed, roll it back"
 	if len(a.Steps) == 0 && a.Waits == nil {
 		return nil
 	}
-	g, maySkip := a.openGuard(), a.hasReadCheckpoint && orNull(a.firstCheckpoint) != "null"
+	g, maySkip := a.openGuard(), a.hasResumed()
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		isOnlyForItem := maySkip || s.failed.key != "" && s.next.key == ""

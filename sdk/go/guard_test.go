@@ -79,6 +79,9 @@ func checkReplays(t *testing.T, cases map[string]replayCase) {
 	for left := len(cases); left > 0; {
 		r := receive(t, node.reports)
 		text := cmp.Or(r.Name, r.Kind)
+		if r.Kind == "log" && strings.HasPrefix(r.Lines[0], warningPrefix) {
+			text = "warning"
+		}
 		if r.Kind == "failed" && r.Error.Name == "ReplayMismatchError" && !r.allowsRetry() && r.Rerun == nil {
 			text = fmt.Sprint("held ", cmp.Or(r.Error.Details["change"], "by a rule"))
 		}
@@ -98,15 +101,16 @@ func TestGuardHoldsOnlyReplaysThatStray(t *testing.T) {
 		"same way":             {steps: history("pay! ask"), run: steps("pay ask mail"), want: "mail, completed"},
 		"other way":            {steps: history("pay! ask"), run: steps("pay cancel"), want: "held step:ask"},
 		"accepted way":         {steps: history("pay! ask"), waits: &storedWaits{Accepted: []string{"step:ask"}}, run: steps("pay cancel"), want: "cancel, completed"},
-		"other item first":     {steps: history("load! pay/a"), run: steps("load pay/b"), want: "pay [key b], completed"},
+		"other item first":     {steps: history("load! pay/a"), run: steps("load pay/b"), want: "pay [key b], warning, completed"},
+		"item without its key": {steps: history("load! pay/a"), run: steps("load pay"), want: "held step:pay"},
 		"other item between":   {steps: history("pay/a! ask/a"), run: steps("pay/a ask/b ask/a"), want: "ask [key b], completed"},
 		"other way of an item": {steps: history("pay/a! pay/b ask/a"), run: steps("pay/a cancel/a"), want: "held step:ask"},
 		"new way of an item":   {steps: history("pay/a!"), waits: afterOneSleep(1), run: steps("pay/a cancel/a"), want: "held sleep:sleep"},
-		"resumed":              {steps: history("load! first"), checkpoint: "1", run: resuming(steps("load second")), want: "second, completed"},
+		"resumed":              {steps: history("load! first"), checkpoint: "1", run: resuming(steps("load second")), want: "warning, second, warning, completed"},
 		"resumed item":         {steps: history("pay/a! round/1"), checkpoint: "1", run: resuming(steps("pay/a ask/a")), want: "ask [key a], completed"},
 		"changed call":         {steps: history("pay!!"), waits: &storedWaits{Open: otherCall}, run: call, want: "held call:test"},
 		"accepted call":        {waits: &storedWaits{Open: otherCall, Accepted: []string{"call:test"}}, run: call, want: "waiting"},
-		"renamed":              {steps: history("pay"), run: steps("charge"), want: "charge, completed"},
+		"renamed":              {steps: history("pay"), run: steps("charge"), want: "charge, warning, completed"},
 
 		"strict step":   {strict: true, steps: history("pay"), run: steps("charge"), want: "held step:pay"},
 		"strict return": {strict: true, steps: history("pay"), run: steps(""), want: "held step:pay"},
@@ -154,6 +158,14 @@ func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
 			submit(ctx)
 			_ = must(CurrentStep(ctx)).SaveCursor(1)
 		})},
+		"inner checkpoint after a submission": {strict: true, want: "submit, held by a rule", run: inStep(nil, resuming(func(ctx context.Context) {
+			submit(ctx)
+			within(ctx, 1, func(ctx context.Context) { _ = Checkpoint(ctx, 1) })
+		}))},
+		"cursor after a failed step's submission": {want: "submit, held by a rule", run: inStep(nil, func(ctx context.Context) {
+			_, _ = Step(ctx, "inner", func(ctx context.Context) (int, error) { submit(ctx); return 0, context.Canceled })
+			_ = must(CurrentStep(ctx)).SaveCursor(1)
+		})},
 		"checkpoint after a submission": {strict: true, want: "submit, held by a rule", run: inStep(nil, func(ctx context.Context) {
 			submit(ctx)
 			_ = Checkpoint(ctx, 1)
@@ -187,7 +199,7 @@ func TestCheckpointOfAReplayIsReportedBeforeNewWorkWithAKey(t *testing.T) {
 	waits := &storedWaits{ResumeAt: pointer(1)}
 	checkReplays(t, map[string]replayCase{
 		"stored": {steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "completed"},
-		"new":    {steps: history("pay/a"), waits: waits, run: after("pay/b"), want: "checkpoint, pay [key b], completed"},
+		"new":    {steps: history("pay/a"), waits: waits, run: after("pay/b"), want: "checkpoint, pay [key b], warning, completed"},
 		"strict": {strict: true, steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "checkpoint, completed"},
 	})
 }

@@ -184,7 +184,7 @@ func reportOf(err error, budget *int) *ErrorReport {
 	if p, ok := err.(*panicked); ok {
 		report.Stack = cut(p.stack, errorTextMax)
 	}
-	if child := (*ChildError)(nil); errors.As(err, &child) && child != nil {
+	if child := childErrorIn(err); child != nil {
 		report.Code, report.Details = child.Code, child.details()
 	}
 	if cause := errors.Unwrap(err); cause != nil && *budget > 0 {
@@ -250,8 +250,9 @@ func (r *ErrorReport) addBases(err error, budget *int) {
 	}
 }
 
-func typeOf(err error) reflect.Type {
-	kind := reflect.TypeOf(err)
+func typeOf(err error) reflect.Type { return withoutPointer(reflect.TypeOf(err)) }
+
+func withoutPointer(kind reflect.Type) reflect.Type {
 	if kind.Kind() == reflect.Pointer {
 		return kind.Elem()
 	}

@@ -20,6 +20,7 @@ type entry struct {
 	use
 	position   int
 	isOptional bool // a right replay may leave it out
+	isDone     bool // it is a step that has completed
 	isReached  bool
 }
 
@@ -57,12 +58,14 @@ func stepEntries(steps []storedStep) (entries []*entry, detours []detour) {
 	}
 	nextTries := map[stepKey]int{}
 	for _, step := range slices.Backward(steps) {
-		if step.Nested || isInner[step.key()] || isPatchMarker(step.Name) {
+		if step.Nested || isInner[step.key()] || isMarker(step.Name) {
 			continue
 		}
 		next, hasNext := nextTries[step.key()]
 		if !hasNext {
-			entries, next = append(entries, newEntry("step", step.Name, step.Turn, step.position)), positionOfEnd
+			e := newEntry("step", step.Name, step.Turn, step.position)
+			e.isDone = step.Error == nil && step.isFinal()
+			entries, next = append(entries, e), positionOfEnd
 		}
 		if step.Again || hasNext && step.BackoffMs == nil {
 			detours = append(detours, detour{step.position, next})

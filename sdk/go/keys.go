@@ -20,12 +20,14 @@ func withKey(name string, option any) (stored, key string, err error) {
 	if key, err = keyText(option); err != nil {
 		return name, "", err
 	}
-	stored = name + " [key " + key + "]"
+	stored = keyed(name, key)
 	if over := chars(stored) - stepNameMax; over > 0 {
 		return name, "", fmt.Errorf("its name and Key are %d characters too long: use a shorter key, such as an id or a hash", over)
 	}
 	return stored, key, nil
 }
+
+func keyed(name, key string) string { return name + " [key " + key + "]" }
 
 func keyText(option any) (string, error) {
 	value := reflect.ValueOf(option)
@@ -70,11 +72,8 @@ func (u use) change() string {
 }
 
 func (u use) String() string {
-	switch u.kind {
-	case "each":
+	if u.kind == "each" {
 		return fmt.Sprintf("the fan-out %q", u.name)
-	case "signal":
-		return fmt.Sprintf("the wait %q", u.name)
 	}
 	return fmt.Sprintf("the %s %q", u.kind, u.name)
 }

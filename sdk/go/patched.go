@@ -48,15 +48,10 @@ func (a *attempt) patched(id string, from caller) (bool, error) {
 	isStored := l.usesOf(name).lastStored > 0
 	answer := isStored || !slices.ContainsFunc(a.openGuard().entries, (*entry).isMissing)
 	if answer && !isStored {
-		if err := a.storeStep(reportBody{Kind: "step", Name: name, Turn: 1, Result: "true"}); err != nil {
-			return false, a.doom(err)
+		if err := a.storeMarker(patchMarker, id, nil); err != nil {
+			return false, err
 		}
 	}
 	l.patches[id] = answer
 	return answer, nil
-}
-
-func isPatchMarker(stored string) bool {
-	name, key := splitKey(stored)
-	return name == patchMarker && key != ""
 }

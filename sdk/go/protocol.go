@@ -8,7 +8,7 @@ import "encoding/json"
 // The revisions of the protocol, and the releases whose nodes first had them.
 const (
 	revision, revisedRelease      = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
-	latestRevision, latestRelease = 3, "0.5.0" // held jobs, cursors, and undo of calls; reports don't name it
+	latestRevision, latestRelease = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
 )
 
 type workRequest struct {
@@ -54,6 +54,7 @@ type assignment struct {
 	TimeoutMs       int64        `json:"timeoutMs"`
 	Checkpoint      string       `json:"checkpoint"`
 	CheckpointFinal bool         `json:"checkpointFinal"`
+	CheckpointNote  string       `json:"checkpointNote"`
 	Revision        int          `json:"revision"`
 	Steps           []storedStep `json:"steps"`
 	Waits           *storedWaits `json:"waits"`
@@ -68,17 +69,17 @@ func (a *assignment) hasLatestRevision() bool { return a.Revision >= latestRevis
 
 // storedStep is one try of a step.
 type storedStep struct {
-	Name      string            `json:"name"`
-	Turn      int               `json:"turn"`
-	Result    string            `json:"result"`
-	Submitted []json.RawMessage `json:"submitted"`
-	Inner     []stepKey         `json:"inner"`
-	Nested    bool              `json:"nested"`
-	Error     *ErrorReport      `json:"error"`
-	Try       int               `json:"try"`
-	Retryable bool              `json:"retryable"`
-	BackoffMs *int64            `json:"backoffMs"`
-	Again     bool              `json:"again"`
+	Name      string       `json:"name"`
+	Turn      int          `json:"turn"`
+	Result    string       `json:"result"`
+	Submitted []*call      `json:"submitted"`
+	Inner     []stepKey    `json:"inner"`
+	Nested    bool         `json:"nested"`
+	Error     *ErrorReport `json:"error"`
+	Try       int          `json:"try"`
+	Retryable bool         `json:"retryable"`
+	BackoffMs *int64       `json:"backoffMs"`
+	Again     bool         `json:"again"`
 
 	position    int
 	backoffTurn int // the turn of the wait that follows it
@@ -175,10 +176,11 @@ type takenSignal struct {
 
 // call is one SubmitOnCompletion.
 type call struct {
-	Request string `json:"request"`
-	Payload string `json:"payload"`
-	Step    []any  `json:"step,omitempty"`
-	Number  int    `json:"number,omitempty"`
+	Request  string `json:"request"`
+	Payload  string `json:"payload"`
+	Step     []any  `json:"step,omitempty"`
+	Number   int    `json:"number,omitempty"`
+	Restored bool   `json:"restored,omitempty"`
 }
 
 // reportBody has the fields of all kinds of reports.
@@ -216,6 +218,7 @@ type reportBody struct {
 	BackoffMs    *int64        `json:"backoffMs,omitempty"`
 	Rerun        []any         `json:"rerun,omitempty"` // tries of steps, and ids of sleeps
 	Final        bool          `json:"final,omitempty"`
+	Note         string        `json:"note,omitempty"`
 	Payload      string        `json:"payload,omitempty"`
 	Unread       []takenSignal `json:"unread,omitempty"`
 

@@ -56,7 +56,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	l.turns[name]++
 	terms.Turn = l.turns[name]
 	w, fits := l.find(terms)
-	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty() {
+	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty(w.use) {
 		w.unsent, w.outcome = nil, noItems()
 	}
 	a.checkWait(w, fits)
@@ -91,12 +91,14 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 func (a *attempt) checkWait(w *wait, fits bool) {
 	a.openGuard().noteUse(w.use)
 	a.stir(theHandler)
-	a.checkUse(w.use, w.unsent == nil)
+	v := visit{use: w.use, position: a.waits.positionOf(w), hasOtherTerms: !fits && !a.isAccepted(w.use)}
+	a.warnIfNew(v)
+	a.watchUse(v)
 	switch err := a.checkIdentity(w.use, nil); {
 	case a.halting != nil:
 	case err != nil:
 		_ = a.beginFailure(err)
-	case !fits && !a.isAccepted(w.use):
+	case v.hasOtherTerms:
 		_ = a.beginFailure(changedWait(w.use))
 	case w.unsent != nil && w.unsent.Undo != "" && !a.hasLatestRevision():
 		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), latestRelease))
@@ -122,6 +124,16 @@ func (l *waitLedger) find(terms *newWait) (w *wait, fits bool) {
 		w.unsent = terms
 	}
 	return w, !isStored || check == terms.Check
+}
+
+func (l *waitLedger) positionOf(w *wait) int {
+	if w.unsent != nil {
+		return positionOfNew
+	}
+	if outcome := l.ended[w.id]; outcome != nil {
+		return outcome.Position
+	}
+	return positionOfOpen
 }
 
 // open makes a wait pending, unless it has ended.
@@ -207,6 +219,7 @@ func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
 			a.awaitChange(me.ctx.Done(), time.Time{})
 		case isReady && !now.Before(calmAt):
 			report.Kind = "waiting"
+			a.warnOfUnreached(false)
 			a.suspend(report)
 		case isReady && (calm < calmUnseen || len(report.Begin) == 0 && calmAt.Before(askAt)):
 			a.awaitChange(me.ctx.Done(), calmAt)
@@ -293,6 +306,7 @@ func summaryOf(report reportBody) string { return fmt.Sprint(*report.Known, repo
 // with a.mu, which it releases meanwhile.
 func (a *attempt) reportWaits() error {
 	a.waits.reporting++
+	a.hasNewWork = true
 	a.mu.Unlock()
 	defer func() {
 		a.mu.Lock()

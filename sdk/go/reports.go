@@ -45,6 +45,7 @@ type outbox struct {
 	lastProgress *report
 	logBytes     int
 	linesDropped int
+	warnings     []string // the replay warnings among its log lines
 }
 
 // queue adds a report. It returns nil if the attempt is over. The caller holds w.mu.

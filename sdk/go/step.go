@@ -112,6 +112,9 @@ type runningStep struct {
 	cursor      string // JSON text
 	resumesAt   string // "cursor" or "checkpoint", once it has read that
 
+	hasReadCheckpoint bool
+	hasSubmitted      bool // also if it has only repeated a kept call
+
 	isWorking   bool // it waits neither at the guard nor in a backoff
 	isInTry     bool // it has Retry, and its function is running, or was at the job's timeout
 	isAbandoned bool // see [attempt.abandon]
@@ -120,6 +123,17 @@ type runningStep struct {
 func (s *runningStep) use() use { return use{kind: "step", name: s.name, key: s.itemKey, turn: s.turn} }
 
 func (s *runningStep) key() stepKey { return stepKey{s.name, s.turn} }
+
+// visit takes the step's last stored try, or nil.
+func (s *runningStep) visit(stored *storedStep) visit {
+	switch {
+	case stored == nil:
+		return visit{use: s.use(), position: positionOfNew}
+	case !stored.isFinal():
+		return visit{use: s.use(), position: positionOfOpen}
+	}
+	return visit{use: s.use(), position: stored.position}
+}
 
 type runningStepKey struct{}
 
@@ -174,15 +188,19 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 		outer.inner = append(outer.inner, step.key())
 	}
 	stored, err := uses.lastTryOf(step.key())
-	if stored != nil {
+	if stored != nil && stored.Turn != step.turn {
 		step.turn = stored.Turn
+		a.warn(resultOfLaterUse(step.use()))
 	}
 	a.openGuard().noteUse(step.use())
 	hasEnd := stored != nil && stored.isFinal()
-	if !from.inStep {
+	if v := step.visit(stored); from.inStep {
+		a.watchInnerStep(v, step.outer)
+	} else {
 		step.number = a.course.noteUse(from)
 		a.stir(from)
-		a.checkUse(step.use(), hasEnd)
+		a.warnIfNew(v)
+		a.watchUse(v)
 		err = cmp.Or(a.whyNotGoOn(from), err)
 	}
 	switch {
@@ -214,7 +232,7 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 		a.course.noteCompletion(step)
 		return stored.Result, nil
 	}
-	err := stepError(stored.Error, stored.Retryable)
+	err := a.copyOfError(step.use(), stored)
 	if step.outer == nil {
 		step.try = stored.Try
 		a.guard.noteStoredError(step.use())
@@ -284,7 +302,7 @@ func (a *attempt) admit(step *runningStep) error {
 		}
 		return a.obstacleTo(step.use())
 	})
-	step.isWorking = err == nil
+	step.isWorking, a.hasNewWork = err == nil, true
 	return err
 }
 
@@ -347,6 +365,7 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	a.steps.usesOf(step.name).running = false
 	if isStored {
 		a.course.noteCompletion(step)
+		a.openKeptCalls().noteStored(step.submissions)
 	} else if step.outer != nil {
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
 	}

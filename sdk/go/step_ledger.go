@@ -42,7 +42,7 @@ func newStepLedger(stored []storedStep, waits *storedWaits) *stepLedger {
 	}
 	reopenInnerSteps(stored, last)
 	for i := range stored {
-		if step := &stored[i]; last[step.key()] == step && step.isFinal() {
+		if step := &stored[i]; last[step.key()] == step && step.isFinal() && !isMarker(step.Name) {
 			l.valid = append(l.valid, step)
 			for _, inner := range step.Inner {
 				l.usesOf(inner.name).skipped[inner.turn] = true

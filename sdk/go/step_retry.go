@@ -113,7 +113,7 @@ func (a *attempt) backOff(ctx context.Context, step *runningStep, isInPlace bool
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	w.lost = true
-	if err == nil && len(step.inner)+len(step.submissions) > 0 {
+	if err == nil && (len(step.inner) > 0 || step.hasSubmitted) {
 		// Only a new attempt forgets the turns and submissions of the failed try.
 		a.beginHalt(restart())
 		return errHalting

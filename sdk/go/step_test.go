@@ -36,6 +36,7 @@ func TestStepThatTheHandlerRetriedReturnsItsOneResult(t *testing.T) {
 		equal(t, must(Step(ctx, "pay", returning(-1))), 7)
 		return Step(ctx, "pay", returning(-1))
 	})
+	contains(t, node.expect("log").Lines[0], "got the result of the next use of its name")
 	equal(t, node.expect("failed").Error.Name, "StepRefusedError")
 }
 

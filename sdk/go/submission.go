@@ -55,17 +55,40 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 			"so a retry could lose that job. Submit it in a step with a Key", job.Name))
 	}
 	s := &submission{call: &call{Request: request, Payload: payload}}
-	if step == nil {
-		a.callsOwn++
-		s.call.Number = a.callsOwn
-	} else {
-		step.callsOwn++
-		s.call.Step = []any{step.name, step.turn, step.callsOwn}
-		step.submissions = append(step.submissions, s)
-	}
+	a.placeSubmission(s, step)
 	s.report = a.worker.queueAwaited(a, reportBody{Kind: "submit", Call: s.call})
 	a.submissions = append(a.submissions, s)
 	return s, nil
+}
+
+// placeSubmission gives s the next free number in step, which may be nil, unless it repeats a kept call.
+// The caller holds a.mu.
+func (a *attempt) placeSubmission(s *submission, step *runningStep) {
+	kept := a.openKeptCalls()
+	if step != nil {
+		step.hasSubmitted = true
+	}
+	if a.checkpointMaySkip(step) {
+		if same := a.keptCallLike(s.call); same != nil {
+			s.call = same
+			return
+		}
+		if !a.isStrict {
+			kept.recent = append(kept.recent, s)
+		}
+	}
+	for isTaken := true; isTaken; isTaken = kept.hasPlaceOf(s.call) {
+		if step == nil {
+			a.callsOwn++
+			s.call.Number = a.callsOwn
+		} else {
+			step.callsOwn++
+			s.call.Step = []any{step.name, step.turn, step.callsOwn}
+		}
+	}
+	if step != nil {
+		step.submissions = append(step.submissions, s)
+	}
 }
 
 // jobIDOf waits for the node's verdict on a submission.
@@ -91,13 +114,16 @@ func (a *attempt) acceptedCalls(submissions []*submission) (calls []any, err err
 	return calls, nil
 }
 
-// restoredCalls returns the submissions that earlier attempts stored with their steps.
+// restoredCalls returns the submissions that earlier attempts stored with their checkpoints and steps.
 func (a *attempt) restoredCalls() (calls []any) {
 	if len(a.Steps) == 0 {
 		return nil
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	for _, kept := range a.openKeptCalls().restored {
+		calls = append(calls, kept.call)
+	}
 	for _, step := range a.openStepLedger().valid {
 		for _, call := range step.Submitted {
 			calls = append(calls, call)

@@ -3,6 +3,7 @@ package orrery
 import (
 	"context"
 	"io"
+	"strings"
 	"testing"
 	"time"
 )
@@ -81,6 +82,7 @@ func TestOldNodeGetsNoNewFields(t *testing.T) {
 		return nil, Sleep(ctx, "", time.Hour)
 	})
 	equal(t, node.expect("step").Name, "b")
+	contains(t, node.expect("log").Lines[0], "seems to be in a loop")
 	kept := node.expect("checkpoint")
 	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",false]`)
 	equal(t, node.expect("step").Retryable, nil)
@@ -100,6 +102,7 @@ func TestFanOutThatAnOldLibraryDidNotStoreWasEmpty(t *testing.T) {
 		_ = Sleep(ctx, "", time.Hour)
 		return testJob.CallEach(ctx, Items([]any{1}), nil)
 	})
+	contains(t, node.expect("log").Lines[0], "counts as having no items")
 	equal(t, node.expect("items").Turn, 2)
 }
 
@@ -113,6 +116,9 @@ func TestLoopThatAnOldLibraryLeftAtACheckpointStartsAgainWithout(t *testing.T) {
 			_ = Sleep(ctx, "", time.Hour)
 		}
 	})
+	for lines := ""; !strings.Contains(lines, "seems to be in a loop"); {
+		lines = jsonOf(node.expect("log").Lines)
+	}
 	kept := node.expect("checkpoint")
 	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",true]`)
 	equal(t, *node.expect("postponed").DelayMs, 0)

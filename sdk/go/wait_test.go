@@ -81,6 +81,7 @@ func TestReplayedErrorOfAStepKeepsItsNameAndSentinel(t *testing.T) {
 		_, err := Step(ctx, "read", returning(1))
 		return []any{ErrorName(err), err.Error(), errors.Is(err, io.EOF), errors.Is(err, io.ErrClosedPipe)}, nil
 	})
+	contains(t, node.expect("log").Lines[0], "they have the same text")
 	equal(t, node.expect("completed").Result, `["Short","reading: EOF",true,false]`)
 }
 

@@ -88,6 +88,7 @@ type Worker struct {
 	polls     pollLedger
 	reports   []*report
 	seq       int64
+	warnings  map[string][]string // by handler: the replay warnings that were logged
 }
 
 type workerState int
@@ -131,6 +132,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		allEnded:      make(signal, 1),
 		free:          cmp.Or(options.Concurrency, defaultConcurrency),
 		held:          map[string]*attempt{},
+		warnings:      map[string][]string{},
 	}
 	w.batchEndsMax = max(batchEndsMin, (w.free+reportLoops-1)/reportLoops)
 	if w.middleware == nil {

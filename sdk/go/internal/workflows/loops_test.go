@@ -88,7 +88,7 @@ func TestCheckpointsInsideStepsStayInForce(t *testing.T) {
 	s.completes("0, 1, 2, 3")
 }
 
-func TestCheckpointThatSkipsASleepHoldsTheJob(t *testing.T) {
+func TestCheckpointThatSkipsASleepFailsTheJob(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
 		next, _, _ := orrery.LastCheckpoint[int](ctx)
@@ -98,7 +98,7 @@ func TestCheckpointThatSkipsASleepHoldsTheJob(t *testing.T) {
 		}
 		return "", nil
 	})
-	contains(t, s.strays("").Message, "do the work of each round in a step")
+	contains(t, s.fails("").Error.Message, "do the work of each round in a step")
 }
 
 func TestLoopOverTheSortedKeysOfAMap(t *testing.T) {

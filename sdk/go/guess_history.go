@@ -1,0 +1,48 @@
+package orrery
+
+import "slices"
+
+// This file warns where the replay of a handler that isn't strict differs from its history, and goes on.
+// The callers of its functions hold a.mu.
+
+// warnIfNew is called before a wait, or a step outside of others. Before the place where the job was
+// suspended, unchanged code uses nothing new.
+func (a *attempt) warnIfNew(v visit) {
+	if v.isStored() || v.key != "" || a.isStrict || !a.isReplaying() || a.hasResumed() {
+		return
+	}
+	if g := a.openGuard(); !g.hasWarnedOfNewUse && slices.ContainsFunc(g.entries, (*entry).isMissing) {
+		g.hasWarnedOfNewUse = true
+		a.warn(notInHistory(v.use))
+	}
+}
+
+// warnOfUnreached is called when the attempt ends. isComplete: so does the job.
+func (a *attempt) warnOfUnreached(isComplete bool) {
+	if e := a.firstPassedOver(isComplete); e != nil {
+		a.warn(neverReached(e.use, a.hasResumed()))
+	}
+}
+
+func (a *attempt) firstPassedOver(isComplete bool) *entry {
+	if a.isStrict || len(a.Steps) == 0 && a.Waits == nil {
+		return nil
+	}
+	for _, e := range a.openGuard().entries {
+		// Until the job's end, an item with a key may still come, and so may what followed an error.
+		isDue := (e.key == "" || isComplete && !a.hasResumed()) && (!e.isOptional || isComplete && e.isDone)
+		if isDue && !e.isReached && !a.isAccepted(e.use) {
+			return e
+		}
+	}
+	return nil
+}
+
+// wasEmpty guesses whether a fan-out that isn't stored ran before, when those without items weren't stored.
+func (a *attempt) wasEmpty(u use) bool {
+	wasEmpty := a.Waits != nil && a.isBefore(a.Waits.EmptyBelow)
+	if wasEmpty {
+		a.warn(takenForEmpty(u))
+	}
+	return wasEmpty
+}

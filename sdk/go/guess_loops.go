@@ -1,0 +1,229 @@
+package orrery
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+)
+
+// This file guesses whether a checkpoint has skipped rounds of a loop whose steps and waits have no keys,
+// by the rules in docs/worker-protocol.md. The callers of its functions hold a.mu.
+//
+// If skipped code has used a name which comes again, the next use gets the result of a skipped one. But
+// a step before the loop gets its own result in just the same way. So each checkpoint is stored, with a
+// note of what looked like a loop. Only if the resumed attempt bears that out does the job go back to the
+// checkpoint before the loop, and keep it for good.
+
+const (
+	repeatedMax   = 20 // bounds the note; a round shows by its first names
+	positionOfNew = -1
+)
+
+var errSkippedSleep = Permanent(Named("WaitRefusedError", errors.New("a checkpoint has skipped a sleep that the replay needs: "+
+	"in a handler that waits, do the work of each round in a step, or give the sleep a Key")))
+
+// checkpointNote is stored with a checkpoint.
+type checkpointNote struct {
+	Position *int `json:"position,omitempty"` // the length of the history; nil: anything may have come before
+	loopNote
+	Submitted []int `json:"submitted,omitempty"` // see keptCalls.batches
+
+	isStored bool
+}
+
+type loopNote struct {
+	Repeated   []string `json:"repeated,omitempty"`   // "kind:name" of work both before and after a checkpoint
+	BesideWait bool     `json:"besideWait,omitempty"` // a wait may be in one loop with the checkpoint
+	Base       string   `json:"base,omitempty"`       // the checkpoint to go back to
+}
+
+// visit is a step or a wait that is about to run, or to get its stored result.
+type visit struct {
+	use
+	position      int  // or positionOfNew, or positionOfOpen if it has begun and not ended
+	hasOtherTerms bool // it was stored for another payload or signal
+}
+
+func (v visit) isStored() bool { return v.position != positionOfNew }
+func (v visit) isWait() bool   { return v.kind != "step" }
+func (v visit) isWork() bool   { return v.kind != "sleep" }
+
+// loopWatch follows the outer steps and waits of a handler that has read its checkpoint.
+type loopWatch struct {
+	note      loopNote
+	changes   int                 // of the checkpoint
+	firstUses map[string]firstUse // by "kind:name"
+	old       *use                // the first that got a result from before the checkpoint
+	hasLater  bool                // the handler has come to something that was stored after it, as it should
+
+	hasWork, hadWorkAtChange bool
+	hasWaitSinceChange       bool
+	hasWarnedOfFinal         bool
+}
+
+type firstUse struct {
+	changes int
+	isOld   bool
+}
+
+func newLoopWatch(note loopNote) *loopWatch {
+	return &loopWatch{note: note, firstUses: map[string]firstUse{}}
+}
+
+// noteText returns the note for the checkpoint, or "" if it has none.
+func (a *attempt) noteText() string {
+	c := &a.checkpoint
+	if !c.needsNote || a.CheckpointFinal || !a.hasLatestRevision() {
+		return ""
+	}
+	note := checkpointNote{Position: c.position, Submitted: a.openKeptCalls().batches}
+	if l := c.loops; l != nil && (len(l.note.Repeated) > 0 || l.note.BesideWait) {
+		note.loopNote = l.note
+	}
+	text, _ := encode(note) // which has only texts and numbers
+	return string(text)
+}
+
+// watchChange is called when the handler writes another checkpoint. It may halt the attempt.
+func (a *attempt) watchChange(from caller) error {
+	l := a.checkpoint.loops
+	if l == nil {
+		return nil
+	}
+	if !from.inStep && (a.isReplaying() || !l.hasLater) && a.mayBeInAnotherRound() && a.whyNotGoOn(from) == nil {
+		a.goBack(*l.old)
+		return errHalting
+	}
+	l.changes++
+	l.note.BesideWait = l.hasWaitSinceChange && !from.inStep
+	l.hadWorkAtChange, l.hasWaitSinceChange = l.hasWork, false
+	return nil
+}
+
+// watchUse is called before a wait, or a step outside of others. It may halt the attempt. The caller then
+// calls awaitDueCheckpoint.
+func (a *attempt) watchUse(v visit) {
+	switch c := &a.checkpoint; {
+	case a.whyNotGoOn(caller{}) != nil:
+	case v.key != "":
+		if !v.isStored() && c.isMuted && c.text != c.start { // it was no repetition after all
+			a.makeCheckpointDue()
+		}
+	case c.loops == nil:
+	case !a.CheckpointFinal:
+		a.watchLoops(v)
+	case v.isStored():
+		a.warnOfFinalCheckpoint(v.use)
+	}
+}
+
+// watchInnerStep is called before a step inside outer, which is nil if it isn't known.
+func (a *attempt) watchInnerStep(v visit, outer *runningStep) {
+	if v.key == "" && !a.isStrict && a.checkpointMaySkip(outer) && a.checkpoint.isOld(v) {
+		a.warn(resultBeforeCheckpoint(v.use))
+	}
+}
+
+// isOld tells whether v gets a result from before the checkpoint at which the job has resumed.
+func (c *checkpointLedger) isOld(v visit) bool {
+	limit := positionOfOpen
+	if c.text == c.start && c.startNote.Position != nil {
+		limit = *c.startNote.Position
+	}
+	return c.start != "null" && v.isStored() && v.position < limit
+}
+
+func (a *attempt) watchLoops(v visit) {
+	c, l := &a.checkpoint, a.checkpoint.loops
+	isOld := c.isOld(v)
+	l.noteVisit(v, isOld, c.text)
+	switch hasSkipped := a.hasSkippedRounds(v); {
+	case hasSkipped && !l.hasWork: // going back would repeat all of the loop's work
+		_ = a.beginFailure(errSkippedSleep)
+	case hasSkipped:
+		a.goBack(v.use)
+	case !v.isStored() && a.isReplaying() && a.mayBeInAnotherRound():
+		a.goBack(*l.old)
+	default:
+		if isOld && l.old == nil {
+			l.old = &v.use
+			a.warn(resultBeforeCheckpoint(v.use))
+		}
+		if l.addToNote(v, c.start) {
+			a.renewNote(v.use)
+		}
+	}
+}
+
+func (l *loopWatch) noteVisit(v visit, isOld bool, checkpoint string) {
+	if _, isUsed := l.firstUses[v.change()]; !isUsed {
+		l.firstUses[v.change()] = firstUse{l.changes, isOld}
+	}
+	if isOld {
+		checkpoint = "null"
+	}
+	l.note.Base = cmp.Or(l.note.Base, checkpoint)
+	l.hasWork = l.hasWork || v.isWork()
+	l.hasWaitSinceChange = l.hasWaitSinceChange || v.isWait() && !isOld
+	l.hasLater = l.hasLater || v.isStored() && !isOld
+}
+
+func (a *attempt) hasSkippedRounds(v visit) bool {
+	c, l := &a.checkpoint, a.checkpoint.loops
+	note, first := c.startNote, l.firstUses[v.change()]
+	isRepeatedWork := v.isWork() &&
+		(first.isOld && first.changes < l.changes || c.isOld(v) && slices.Contains(l.note.Repeated, v.change()))
+	isPastItsHistory := v.isStored() && c.text != c.start && (v.isWait() || note.BesideWait)
+	// If the job had gone on from there, it is rather the code that has changed.
+	isNextChild := v.hasOtherTerms && note.BesideWait && note.Position != nil && *note.Position == a.length()
+	return c.start != "null" && (isRepeatedWork || isPastItsHistory || isNextChild)
+}
+
+// mayBeInAnotherRound is asked when the handler does something new instead of retracing its history.
+func (a *attempt) mayBeInAnotherRound() bool {
+	c := &a.checkpoint
+	return c.loops.old != nil && c.loops.hasWork && c.startNote.BesideWait
+}
+
+// addToNote tells whether v has added something.
+func (l *loopWatch) addToNote(v visit, start string) bool {
+	isRepeated := l.firstUses[v.change()].changes < l.changes
+	if isRepeated && v.isWork() {
+		isNew := !slices.Contains(l.note.Repeated, v.change()) && len(l.note.Repeated) < repeatedMax
+		if isNew {
+			l.note.Repeated = append(l.note.Repeated, v.change())
+		}
+		return isNew
+	}
+	// Only a second round would show whether the steps of the first come again.
+	endsFirstRound := v.isWait() && start == "null" && l.changes == 1 && l.hadWorkAtChange
+	isBeside := endsFirstRound || isRepeated && l.hasWork
+	l.note.BesideWait = l.note.BesideWait || isBeside
+	return isBeside
+}
+
+func (a *attempt) renewNote(u use) {
+	if c := &a.checkpoint; !a.hasLatestRevision() {
+		a.keepForGood(c.loops.note.Base, u)
+	} else if !c.isMuted || !a.isReplaying() {
+		a.makeCheckpointDue()
+	}
+}
+
+func (a *attempt) goBack(u use) {
+	a.keepForGood(orNull(a.checkpoint.startNote.Base), u)
+	a.beginHalt(restart())
+}
+
+func (a *attempt) keepForGood(checkpoint string, u use) {
+	a.checkpoint.text, a.CheckpointFinal = checkpoint, true
+	a.warnOfFinalCheckpoint(u)
+	a.makeCheckpointDue()
+}
+
+func (a *attempt) warnOfFinalCheckpoint(u use) {
+	if l := a.checkpoint.loops; !l.hasWarnedOfFinal {
+		l.hasWarnedOfFinal = true
+		a.warn(checkpointGivenUp(u))
+	}
+}

@@ -1,0 +1,127 @@
+package orrery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// This file stores the submissions that a checkpoint may skip, and guesses which of them come again. The
+// callers of its functions hold a.mu.
+//
+// They are stored as a step of their own, a batch, which the checkpoint's note names. A later call that
+// looks the same is sent as the kept one, so the node makes one job of both.
+
+// batchMarker is the name of these steps. Their keys count from 1.
+const batchMarker = "submitted before checkpoint"
+
+type keptCalls struct {
+	restored  []*keptCall // what earlier attempts have submitted
+	batches   []int       // for the note of the next checkpoint
+	lastBatch int
+
+	// The calls of this attempt that no step has stored: those since the latest checkpoint, and those before.
+	recent, passed []*submission
+}
+
+type keptCall struct {
+	*call
+	job          string
+	look         callLook
+	batch        int
+	hasComeAgain bool
+}
+
+// callLook has either the key or id of a job, or its name and payload.
+type callLook struct{ key, job, payload string }
+
+func lookOf(c *call) (job string, look callLook) {
+	request, _ := decode[struct{ Name, ID, Key string }]([]byte(c.Request)) // a library has written it
+	if key := cmp.Or(request.Key, request.ID); key != "" {
+		return request.Name, callLook{key: key}
+	}
+	return request.Name, callLook{job: request.Name, payload: c.Payload}
+}
+
+// openKeptCalls reads the stored batches when they are first needed.
+func (a *attempt) openKeptCalls() *keptCalls {
+	if a.kept != nil {
+		return a.kept
+	}
+	k, note := &keptCalls{}, a.checkpoint.startNote
+	for _, step := range a.Steps {
+		key, isBatch := markerKey(step.Name, batchMarker)
+		if !isBatch {
+			continue
+		}
+		k.lastBatch, _ = strconv.Atoi(key)
+		counts := slices.Contains(note.Submitted, k.lastBatch) || !note.isStored && a.checkpoint.start != "null"
+		if counts {
+			k.batches = append(k.batches, k.lastBatch)
+		}
+		for _, c := range step.Submitted {
+			if counts || c.Step != nil { // a step that has completed since won't make its calls again
+				job, look := lookOf(c)
+				k.restored = append(k.restored, &keptCall{call: c, job: job, look: look, batch: k.lastBatch})
+			}
+		}
+	}
+	a.kept = k
+	return k
+}
+
+// keptCallLike returns the kept call that c repeats, or nil.
+func (a *attempt) keptCallLike(c *call) *call {
+	restored := a.openKeptCalls().restored
+	job, look := lookOf(c)
+	if look.key == "" && slices.ContainsFunc(restored, func(k *keptCall) bool { return k.job == job }) {
+		a.warn(submissionAfterResuming(job))
+	}
+	alike := slices.DeleteFunc(slices.Clone(restored), func(k *keptCall) bool { return k.look != look })
+	isOfEachRound := slices.ContainsFunc(alike, func(k *keptCall) bool { return k.batch != alike[0].batch })
+	i := slices.IndexFunc(alike, func(k *keptCall) bool { return !k.hasComeAgain })
+	if isOfEachRound || i < 0 {
+		return nil
+	}
+	alike[i].hasComeAgain = true
+	return alike[i].call
+}
+
+// hasPlaceOf tells whether a kept call has the number of c, which gives a job its id.
+func (k *keptCalls) hasPlaceOf(c *call) bool {
+	return slices.ContainsFunc(k.restored, func(kept *keptCall) bool {
+		return kept.Number == c.Number && fmt.Sprint(kept.Step) == fmt.Sprint(c.Step)
+	})
+}
+
+func (k *keptCalls) noteCheckpoint() { k.passed, k.recent = append(k.passed, k.recent...), nil }
+
+// noteStored takes the submissions of a completed step.
+func (k *keptCalls) noteStored(stored []*submission) {
+	k.recent = slices.DeleteFunc(k.recent, func(s *submission) bool { return slices.Contains(stored, s) })
+}
+
+// keepPassedCalls stores the calls before the checkpoint, or dooms the attempt. The caller also holds
+// a.checkpointOrder. It releases a.mu meanwhile.
+func (a *attempt) keepPassedCalls() error {
+	k := a.openKeptCalls()
+	passed := k.passed
+	if len(passed) == 0 || a.CheckpointFinal || !a.hasLatestRevision() {
+		return nil
+	}
+	a.mu.Unlock()
+	calls, err := a.acceptedCalls(passed)
+	a.order.RLock()
+	defer a.order.RUnlock()
+	a.mu.Lock()
+	if err != nil {
+		return err
+	}
+	k.lastBatch++
+	if err := a.storeMarker(batchMarker, strconv.Itoa(k.lastBatch), calls); err != nil {
+		return err
+	}
+	k.passed, k.batches = nil, append(k.batches, k.lastBatch)
+	return nil
+}
