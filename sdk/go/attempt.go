@@ -23,6 +23,7 @@ type attempt struct {
 	forgotten chan struct{}           // closed when the worker no longer holds the attempt
 	grace     time.Duration
 	isStrict  bool
+	isTrial   bool // see [TrialReplay]
 
 	// Guarded by the worker's mutex.
 	outbox
@@ -72,7 +73,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		defer cancel()
 	}
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpointLedger(a.assignment)
-	a.isStrict = handler.strict || a.worker.strict && !handler.notStrict
+	a.isStrict = a.worker.isStrict(handler)
 	returned := make(chan struct{})
 	defer close(returned)
 	unwatch := context.AfterFunc(ctx, func() {

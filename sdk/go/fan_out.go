@@ -75,7 +75,9 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 	terms := w.unsent
 	var err error
 	if terms != nil {
-		err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) })
+		if err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) }); err == nil {
+			err = a.stopIfTrial()
+		}
 	}
 	a.mu.Unlock()
 	if terms == nil || err != nil {

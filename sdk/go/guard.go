@@ -81,9 +81,10 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
 		}
 	}
-	if a.isStrict {
+	if a.isStrict || a.isTrial {
 		for _, e := range g.entries {
-			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key)
+			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key) ||
+				!a.isStrict && work.key != "" && e.key != work.key
 			if e.isMissing() && e.blocks(work) && !mayPass {
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
 					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
@@ -122,6 +123,9 @@ func (a *attempt) obstacleToWaits(awaited []*wait) *mismatch {
 	}
 	if len(awaited) == 0 {
 		return nil
+	}
+	if a.isTrial {
+		return a.obstacleAfterWaits()
 	}
 	return a.obstacleTo(waiting)
 }

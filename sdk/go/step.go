@@ -302,6 +302,9 @@ func (a *attempt) admit(step *runningStep) error {
 		}
 		return a.obstacleTo(step.use())
 	})
+	if err == nil {
+		err = a.stopIfTrial()
+	}
 	step.isWorking, a.hasNewWork = err == nil, true
 	return err
 }

@@ -157,6 +157,8 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 	return w, nil
 }
 
+func (w *Worker) isStrict(h Handler) bool { return h.strict || w.strict && !h.notStrict }
+
 // processMark ends the ids of this process's workers, and so tells nodes that they die together.
 var processMark = randomHex()
 

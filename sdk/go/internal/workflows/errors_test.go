@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 	"testing"
 
 	"orrery"
@@ -43,7 +42,6 @@ func TestErrorOfAGoroutineThatIsJoinedAfterAWaitIsRetried(t *testing.T) {
 			s.fails("before, x, x, x")
 			must(s.job.Retry(t.Context()))
 			s.completes("before, x, x, x, x")
-			equal(t, strings.Contains(s.log(), "because it contains its text"), verb == "%v")
 		})
 	}
 }

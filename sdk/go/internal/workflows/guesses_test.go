@@ -160,8 +160,17 @@ func TestWarningNamesTheStepWhoseResultIsAGuess(t *testing.T) {
 				return 0, orrery.Named("Missing", &fs.PathError{Err: fs.ErrNotExist})
 			})
 			s.note(fmt.Sprint(errors.As(err, new(*fs.PathError))))
+			s.step(ctx, "note")
 			must(orrery.Step(ctx, "next", s.failing("next", 1)))
 		}, `looked for a *fs.PathError in the error of the step "read"`},
+		"error returned as text": {func(ctx context.Context, s *scene) {
+			g, _ := newGroup(ctx)
+			g.start(func() (string, error) { return orrery.Step(ctx, "pay", s.failing("pay", 1)) })
+			err := g.join()
+			if s.step(ctx, "note"); err != nil {
+				panic(err.Error())
+			}
+		}, `taken for that of the step "pay", because it contains its text`},
 		"undo in a goroutine": {func(ctx context.Context, s *scene) {
 			g, _ := newGroup(ctx)
 			g.start(func() (string, error) {

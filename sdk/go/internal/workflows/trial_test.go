@@ -1,0 +1,93 @@
+package workflows
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"orrery"
+)
+
+func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
+	const old = "charge submit each pay/a pay/b wait ship"
+	for name, c := range map[string]struct {
+		old, new string
+		strict   bool
+		queues   []string
+		want     string
+	}{
+		"unchanged":            {old: old, new: old, want: "fit 1, strays [], skipped [], warnings []"},
+		"patched":              {old: "a wait", new: "patched a wait b", strict: true, want: "fit 1"},
+		"renamed step":         {old: "a wait", new: "b wait", want: `strays [ReplayMismatchError: the replay doesn't fit`},
+		"removed item":         {old: "pay/a wait", new: "wait", strict: true, want: `without having reached the step "pay [key a]"`},
+		"error":                {old: "wait", new: "panic wait", want: "The handler's error: panic: broken"},
+		"new item first":       {old: "pay/a wait", new: "pay/b pay/a wait", want: "skipped [its replay stopped before"},
+		"new step at the end":  {old: "wait", new: "start a wait", want: "fit 1"},
+		"new items at the end": {old: "wait", new: "start each wait", want: "fit 1"},
+		"new detached child":   {old: "wait", new: "start detached", want: "fit 1"},
+		"guess":                {old: "catch wait", new: "catch wait", want: "fit 1, strays [], skipped [], warnings [errors.Is took"},
+		"checkpoint":           {old: "checkpoint wait", new: "panic", want: "skipped [it has a checkpoint"},
+		"new checkpoint":       {old: "wait", new: "checkpoint wait", strict: true, want: "fit 1"},
+		"other queue":          {old: "wait", new: "panic", queues: []string{"other"}, want: "fit 0, strays [], skipped []"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			child := s.child("child")
+			s.options.Strict = c.strict
+			s.startWith("", s.program(c.old, child))
+			s.awaitSuspension("go", 1)
+			state := func() string {
+				return s.describe() + string(must(json.Marshal([]any{must(s.job.Get(t.Context())), must(s.job.Timeline(t.Context()))})))
+			}
+			before := state()
+			handler := orrery.JobType[string, string]{Name: "main-" + s.id}.Handle(s.program(c.new, child))
+			r := must(orrery.TrialReplay(t.Context(), s.client, orrery.WorkerOptions{Handlers: []orrery.Handler{handler}, Strict: c.strict, Queues: c.queues}))
+			summary := fmt.Sprintf("fit %d, strays %v, skipped %v, warnings %v", r.Fit, r.Strays, r.Skipped, r.Warnings)
+			contains(t, strings.ReplaceAll(summary, "job "+s.job.ID+" of main-"+s.id+": ", ""), c.want)
+			equal(t, state(), before)
+		})
+	}
+}
+
+// program makes a handler of words. Those that aren't listed are steps, as "name" or "name/key".
+func (s *scene) program(words string, child orrery.JobType[string, string]) func(context.Context, string) (string, error) {
+	return func(ctx context.Context, _ string) (string, error) {
+		for _, word := range strings.Fields(words) {
+			switch name, key, hasKey := strings.Cut(word, "/"); {
+			case word == "wait":
+				must(orrery.WaitFor[string](ctx, "go", nil))
+			case word == "start":
+				orrery.StartWaitFor[string](ctx, "go", nil)
+			case word == "detached":
+				child.StartCall(ctx, "", &orrery.CallOptions{Detached: true})
+			case word == "submit":
+				must(child.Call(ctx, must(child.SubmitOnCompletion(ctx, "", nil)), nil))
+			case word == "each":
+				items := func(yield func(string, error) bool) { yield(s.effect("item")(ctx)) }
+				for one, err := range must(child.CallEach(ctx, items, nil)).Children(ctx) {
+					s.step(ctx, must(one, err).Result)
+				}
+			case word == "patched":
+				if must(orrery.Patched(ctx, "v2")) {
+					s.step(ctx, "new")
+				}
+			case word == "catch":
+				if _, err := orrery.Step(ctx, word, s.failing(word, 1)); errors.Is(err, errDeclined) {
+					s.step(ctx, "ask")
+				}
+			case word == "checkpoint":
+				check(orrery.Checkpoint(ctx, 1))
+			case word == "panic":
+				panic("broken")
+			case hasKey:
+				must(orrery.StepWith(ctx, name, s.effect(word), &options{Key: key}))
+			default:
+				s.step(ctx, word)
+			}
+		}
+		return "", nil
+	}
+}
