@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync"
 )
 
 // This file stores the errors of steps, so that replays take the way that the handler took after them,
@@ -34,7 +35,9 @@ type failedStep struct {
 	hadWorked         bool   // likewise
 	reaction          string // the first step or child since
 	handlerReaction   string // the first of those on the handler's goroutine
-	ownReaction       string // the first step since with the same key, or likewise without one
+	hasOwnReaction    bool   // a step with the same key, or likewise without one, has completed since
+	ownReaction       string // the first of those on its goroutine
+	goroutine         string
 	waited            bool
 	superseded        bool  // a later use of its name has completed
 	sleeps            []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
@@ -51,6 +54,7 @@ func (c *course) noteUse(from caller) int {
 
 func (c *course) noteError(f *failedStep) {
 	f.uses, f.handlerUses, f.hadWorked = c.uses, c.handlerUses, c.hasWorked
+	f.goroutine = goroutineName()
 	c.failed = append(c.failed, f)
 	c.hasItemFailed = c.hasItemFailed || f.itemKey != ""
 }
@@ -60,11 +64,13 @@ func (c *course) noteCompletion(step *runningStep) {
 		return
 	}
 	c.hasWorked = true
+	goroutine := sync.OnceValue(goroutineName)
 	for _, f := range c.failed {
 		if step.number > f.uses { // one that was already running is no reaction
 			f.noteReaction(step.name, step.from)
-			if step.itemKey == f.itemKey {
-				f.ownReaction = cmp.Or(f.ownReaction, step.name)
+			f.hasOwnReaction = f.hasOwnReaction || step.itemKey == f.itemKey
+			if f.ownReaction == "" && step.itemKey == f.itemKey && f.goroutine == goroutine() {
+				f.ownReaction = step.name
 			}
 			f.superseded = f.superseded || step.name == f.name
 		}
@@ -271,7 +277,7 @@ func (f *failedStep) isFollowedBy(step *runningStep) bool { return step.number >
 
 // isOnlyBesideOtherItems is true for an item of an errgroup after whose error only its siblings went on.
 func (f *failedStep) isOnlyBesideOtherItems() bool {
-	return !f.from.onHandler && !f.waited && f.handlerReaction == "" && f.ownReaction == ""
+	return !f.from.onHandler && !f.waited && f.handlerReaction == "" && !f.hasOwnReaction
 }
 
 func (f *failedStep) mayHaveBeenCompensated() bool { return f.hadWorked && f.handlerReaction != "" }

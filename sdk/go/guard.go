@@ -82,9 +82,11 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		}
 	}
 	if a.isStrict || a.isTrial {
+		// On trial: a loop that isn't strict may have entries without keys between its items.
+		isItem := !a.isStrict && work.key != "" &&
+			slices.ContainsFunc(g.entries, func(e *entry) bool { return e.key != "" && e.change() == work.change() })
 		for _, e := range g.entries {
-			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key) ||
-				!a.isStrict && work.key != "" && e.key != work.key
+			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key) || isItem && e.key != work.key
 			if e.isMissing() && e.blocks(work) && !mayPass {
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
 					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)

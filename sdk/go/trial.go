@@ -7,26 +7,25 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 )
 
 // TrialReport says how the unfinished jobs fit a worker's handlers.
 type TrialReport struct {
-	Fit      int        // how many jobs would go on
-	Strays   []TrialJob // would be held, fail, or pass over a stored step or wait
+	Replayed int        // how many jobs were checked, including those that would stray
+	Strayed  []TrialJob // would be held, fail, or pass over a stored step or wait
 	Skipped  []TrialJob // could not be judged, such as those that wait for a retry
-	Warnings []TrialJob // one for each ReplayWarning
+	Warned   []TrialJob // one for each ReplayWarning of the other jobs
 }
 
 // TrialJob is what a trial replay says about one job.
 type TrialJob struct {
-	JobID   string
-	Name    string // of its handler
+	ID      string
+	Handler string
 	Message string
 }
 
-func (j TrialJob) String() string { return fmt.Sprintf("job %s of %s: %s", j.JobID, j.Name, j.Message) }
+func (j TrialJob) String() string { return fmt.Sprintf("job %s of %s: %s", j.ID, j.Handler, j.Message) }
 
 // replayPage is the answer of GET /replays.
 type replayPage struct {
@@ -49,11 +48,14 @@ func TrialReplay(ctx context.Context, client *Client, options WorkerOptions) (*T
 	if err != nil {
 		return nil, err
 	}
-	t := &trial{client: client, model: w, queues: options.Queues}
+	t := &trial{client: client, model: w, queues: options.Queues, seen: map[string]bool{}}
 	for _, name := range slices.Sorted(maps.Keys(w.handlers)) {
 		if err := t.tryHandler(ctx, name); err != nil {
 			return nil, fmt.Errorf("orrery: the trial replay of %q failed: %w", name, err)
 		}
+	}
+	if err := t.skipOthers(ctx); err != nil {
+		return nil, fmt.Errorf("orrery: the trial replay can't list the waiting jobs: %w", err)
 	}
 	return &t.report, nil
 }
@@ -62,16 +64,35 @@ type trial struct {
 	client *Client
 	model  *Worker // has the settings, and is never started
 	queues []string
+	seen   map[string]bool // a job that changes its state meanwhile is listed again
 	report TrialReport
 }
 
-func (t *trial) tryHandler(ctx context.Context, name string) error {
-	seen := map[string]bool{} // a job that changes its state meanwhile is listed again
-	isIgnored := func(id, queue string) bool {
-		wasSeen := seen[id]
-		seen[id] = true
-		return wasSeen || len(t.queues) > 0 && !slices.Contains(t.queues, queue)
+// takes is true once for each job in the worker's queues.
+func (t *trial) takes(id, queue string) bool {
+	wasSeen := t.seen[id]
+	t.seen[id] = true
+	return !wasSeen && (len(t.queues) == 0 || slices.Contains(t.queues, queue))
+}
+
+// skipOthers names the waiting jobs that weren't tried.
+func (t *trial) skipOthers(ctx context.Context) error {
+	for job, err := range t.client.Jobs(ctx, url.Values{"waitingFor": {"any"}, "limit": {"200"}}) {
+		if err != nil {
+			return err
+		}
+		reason := "this code has no handler of that name"
+		if _, isKnown := t.model.handlers[job.Name]; isKnown {
+			reason = "it began to wait during the trial"
+		}
+		if t.takes(job.ID, job.Queue) {
+			t.report.Skipped = append(t.report.Skipped, TrialJob{job.ID, job.Name, reason})
+		}
 	}
+	return nil
+}
+
+func (t *trial) tryHandler(ctx context.Context, name string) error {
 	for query := (url.Values{"name": {name}}); ; {
 		var page replayPage
 		if err := t.client.Do(ctx, http.MethodGet, "/replays?"+query.Encode(), nil, &page); statusOf(err) == http.StatusNotFound {
@@ -80,11 +101,11 @@ func (t *trial) tryHandler(ctx context.Context, name string) error {
 			return err
 		}
 		for _, job := range page.Skipped {
-			if !isIgnored(job.JobID, job.Queue) {
+			if t.takes(job.JobID, job.Queue) {
 				t.report.Skipped = append(t.report.Skipped, TrialJob{job.JobID, name, job.Reason})
 			}
 		}
-		jobs := slices.DeleteFunc(page.Attempts, func(job *assignment) bool { return isIgnored(job.JobID, job.Queue) })
+		jobs := slices.DeleteFunc(page.Attempts, func(job *assignment) bool { return !t.takes(job.JobID, job.Queue) })
 		if err := t.tryJobs(ctx, jobs); err != nil || page.Cursor == "" {
 			return err
 		}
@@ -119,15 +140,16 @@ func (t *trial) tryJobs(ctx context.Context, jobs []*assignment) error {
 }
 
 func (r *TrialReport) add(job *assignment, f finding) {
-	switch {
-	case f.whyStrays != "":
-		r.Strays = append(r.Strays, TrialJob{job.JobID, job.Name, f.whyStrays})
-	case f.whySkipped != "":
+	if f.whySkipped != "" {
 		r.Skipped = append(r.Skipped, TrialJob{job.JobID, job.Name, f.whySkipped})
-	default:
-		r.Fit++
+		return
+	}
+	r.Replayed++
+	if f.whyStrays != "" {
+		r.Strayed = append(r.Strayed, TrialJob{job.JobID, job.Name, f.whyStrays})
+		return
 	}
 	for _, line := range f.warnings {
-		r.Warnings = append(r.Warnings, TrialJob{job.JobID, job.Name, strings.TrimPrefix(line, warningPrefix)})
+		r.Warned = append(r.Warned, TrialJob{job.JobID, job.Name, line})
 	}
 }

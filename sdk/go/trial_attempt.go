@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -13,6 +14,8 @@ import (
 // of its own that has no link to a node, so none of its reports can be stored.
 
 const trialTimeMax = 10 * time.Second
+
+var errJobGone = errors.New("the node no longer finds it")
 
 // finding is the result for one job. Without a reason, the job fits.
 type finding struct {
@@ -46,8 +49,8 @@ func (t *trial) tryJob(ctx context.Context, job *assignment) (finding, error) {
 			if r.isEnd {
 				return a.findingAt(r.body), nil
 			}
-			if err := t.answer(ctx, r); statusOf(err) == http.StatusNotFound {
-				return finding{whySkipped: "it was deleted during its replay"}, nil
+			if err := t.answer(ctx, r); statusOf(err) == http.StatusNotFound || err == errJobGone {
+				return finding{whySkipped: errJobGone.Error()}, nil
 			} else if err != nil {
 				return finding{}, err
 			}
@@ -84,6 +87,9 @@ func (t *trial) answer(ctx context.Context, r *report) error {
 		if _, err := t.client.send(ctx, request{method: http.MethodPost, path: "/replays", body: body, repeatable: true}, &v); err != nil {
 			return err
 		}
+		if r.body.Kind == "outcomes" && v.Verdict == verdictOK && len(v.Outcomes) == 0 {
+			return errJobGone
+		}
 	} else if len(r.body.Begin) > 0 {
 		r.attempt.mu.Lock()
 		_ = r.attempt.stopIfTrial()
@@ -103,11 +109,11 @@ func (a *attempt) stopIfTrial() error {
 	return errHalting
 }
 
-// obstacleAfterWaits says what would block the handler once its pending waits have ended. The caller holds a.mu.
+// obstacleAfterWaits says what would block the handler once the awaited waits have ended. The caller holds a.mu.
 func (a *attempt) obstacleAfterWaits() *mismatch {
-	hasKeys := slices.ContainsFunc(a.waits.pending, func(w *wait) bool { return w.use.key != "" })
+	hasKeys := slices.ContainsFunc(a.waits.pending, func(w *wait) bool { return !w.lost && w.use.key != "" })
 	for _, w := range a.waits.pending {
-		if w.use.key != "" || !hasKeys {
+		if !w.lost && (w.use.key != "" || !hasKeys) {
 			if m := a.obstacleTo(w.use); m != nil {
 				return m
 			}

@@ -188,6 +188,22 @@ func TestWarningNamesTheStepWhoseResultIsAGuess(t *testing.T) {
 	}
 }
 
+func TestStepOfAnotherGoroutineIsNotTakenForAnUndo(t *testing.T) {
+	s := newScene(t)
+	equal(t, s.warningsOf(func(ctx context.Context) {
+		s.step(ctx, "book")
+		g, failed := newGroup(ctx)
+		g.start(func() (string, error) { return orrery.Step(ctx, "pay", s.failing("pay", 1)) })
+		g.start(func() (string, error) {
+			if orrery.AttemptOf(ctx).Number == 1 {
+				<-failed.Done()
+			}
+			return orrery.Step(ctx, "mail", s.effect("mail"))
+		})
+		check(g.join())
+	}), "")
+}
+
 func TestLoopWithKeysGetsNoWarning(t *testing.T) {
 	s := newScene(t)
 	mail := s.child("mail")

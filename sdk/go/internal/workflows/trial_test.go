@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,26 +13,30 @@ import (
 )
 
 func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
+	const fits = "replayed 1, strays [], skipped []"
 	const old = "charge submit each pay/a pay/b wait ship"
 	for name, c := range map[string]struct {
 		old, new string
+		suffix   string // of the new handler's name
 		strict   bool
 		queues   []string
 		want     string
 	}{
-		"unchanged":            {old: old, new: old, want: "fit 1, strays [], skipped [], warnings []"},
-		"patched":              {old: "a wait", new: "patched a wait b", strict: true, want: "fit 1"},
+		"unchanged":            {old: old, new: old, want: fits + ", warnings []"},
+		"patched":              {old: "a wait", new: "patched a wait b", strict: true, want: fits},
 		"renamed step":         {old: "a wait", new: "b wait", want: `strays [ReplayMismatchError: the replay doesn't fit`},
 		"removed item":         {old: "pay/a wait", new: "wait", strict: true, want: `without having reached the step "pay [key a]"`},
+		"added key":            {old: "pay wait", new: "pay/a wait", want: `without having reached the step "pay"`},
+		"renamed handler":      {old: "wait", suffix: "2", want: "skipped [this code has no handler"},
 		"error":                {old: "wait", new: "panic wait", want: "The handler's error: panic: broken"},
 		"new item first":       {old: "pay/a wait", new: "pay/b pay/a wait", want: "skipped [its replay stopped before"},
-		"new step at the end":  {old: "wait", new: "start a wait", want: "fit 1"},
-		"new items at the end": {old: "wait", new: "start each wait", want: "fit 1"},
-		"new detached child":   {old: "wait", new: "start detached", want: "fit 1"},
-		"guess":                {old: "catch wait", new: "catch wait", want: "fit 1, strays [], skipped [], warnings [errors.Is took"},
+		"new step at the end":  {old: "wait", new: "start a wait", want: fits},
+		"new items at the end": {old: "wait", new: "start each wait", want: fits},
+		"new detached child":   {old: "wait", new: "start detached", want: fits},
+		"guess":                {old: "catch wait", new: "catch wait", want: "replayed 1, strays [], skipped [], warnings [ReplayWarning: errors.Is took"},
 		"checkpoint":           {old: "checkpoint wait", new: "panic", want: "skipped [it has a checkpoint"},
-		"new checkpoint":       {old: "wait", new: "checkpoint wait", strict: true, want: "fit 1"},
-		"other queue":          {old: "wait", new: "panic", queues: []string{"other"}, want: "fit 0, strays [], skipped []"},
+		"new checkpoint":       {old: "wait", new: "checkpoint wait", strict: true, want: fits},
+		"other queue":          {old: "wait", new: "panic", queues: []string{"other"}, want: "replayed 0, strays [], skipped []"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
@@ -43,9 +48,10 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 				return s.describe() + string(must(json.Marshal([]any{must(s.job.Get(t.Context())), must(s.job.Timeline(t.Context()))})))
 			}
 			before := state()
-			handler := orrery.JobType[string, string]{Name: "main-" + s.id}.Handle(s.program(c.new, child))
+			handler := orrery.JobType[string, string]{Name: "main-" + s.id + c.suffix}.Handle(s.program(c.new, child))
 			r := must(orrery.TrialReplay(t.Context(), s.client, orrery.WorkerOptions{Handlers: []orrery.Handler{handler}, Strict: c.strict, Queues: c.queues}))
-			summary := fmt.Sprintf("fit %d, strays %v, skipped %v, warnings %v", r.Fit, r.Strays, r.Skipped, r.Warnings)
+			r.Skipped = slices.DeleteFunc(r.Skipped, func(job orrery.TrialJob) bool { return job.ID != s.job.ID }) // those of other tests
+			summary := fmt.Sprintf("replayed %d, strays %v, skipped %v, warnings %v", r.Replayed, r.Strayed, r.Skipped, r.Warned)
 			contains(t, strings.ReplaceAll(summary, "job "+s.job.ID+" of main-"+s.id+": ", ""), c.want)
 			equal(t, state(), before)
 		})
