@@ -20,6 +20,7 @@
  *   dispatch.X8. An attempt that can't wait or continue because a node is too old postpones its job, and says why.
  * @module
  */
+import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
 import { WAIT_REFUSED } from "../actors/job/attempt/suspension.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
@@ -42,6 +43,7 @@ import type {
   CheckpointMarks,
   KeptStep,
 } from "../actors/job/attempt/attempt.ts";
+import { queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
 import { LOG_STREAM } from "../actors/job/state.ts";
 import {
@@ -81,6 +83,15 @@ const NO_ROOM: AttemptOutcome = {
   noWorker: true,
 };
 
+/** The attempt that has logged a replay warning. */
+export interface WarningSource {
+  readonly handler: string;
+  readonly queue: string;
+  readonly jobId: string;
+  /** It runs at a worker, which has a log of its own. */
+  readonly isRemote: boolean;
+}
+
 /** What the attempts need of their node. */
 export interface AttemptsOptions {
   readonly clock: Clock;
@@ -97,6 +108,8 @@ export interface AttemptsOptions {
   readonly hasRevision?: (() => boolean) | undefined;
   /** The same for its latest revision. */
   readonly hasLatestRevision?: (() => boolean) | undefined;
+  /** Absent: they are only in the logs of their jobs. */
+  readonly replayWarnings?: { note(line: string, source: WarningSource): void };
   readonly log: (
     level: "warn" | "error",
     message: string,
@@ -126,6 +139,7 @@ export interface Execution {
 interface Attempt {
   readonly id: ActorId;
   readonly key: AttemptKey;
+  readonly handler: string;
   readonly lane: string;
   readonly run: number | undefined;
   readonly queue: string | undefined;
@@ -184,6 +198,7 @@ export class Attempts implements AttemptReports {
     const attempt: Attempt = {
       id: key.jobId as ActorId,
       key,
+      handler: order.name,
       lane,
       run,
       queue: order.submitter?.queue,
@@ -218,7 +233,19 @@ export class Attempts implements AttemptReports {
     const atMs = this.#options.clock.wallMs();
     if (atMs !== this.#logTime.atMs) this.#logTime = { atMs, text: new Date(atMs).toISOString() };
     const at = this.#logTime.text;
-    this.#writerOf(attempt).log(lines.map((line) => `${at} ${line}`));
+    const writer = this.#writerOf(attempt);
+    if (!lines.some(isWarning)) return writer.log(lines.map((line) => `${at} ${line}`));
+    for (const line of lines) {
+      const once = isWarning(line);
+      writer.log([`${at} ${line}`], { once });
+      if (once) this.#noteWarning(attempt, line);
+    }
+  }
+
+  #noteWarning({ id, handler, lane, execution }: Attempt, line: string): void {
+    const isRemote = execution.supervisor !== undefined;
+    const source = { handler, queue: queueOfLane(lane)!, jobId: id, isRemote };
+    this.#options.replayWarnings?.note(line, source);
   }
 
   async step(key: AttemptKey, ...[name, result, turn, effects]: KeptStep): Promise<void> {
@@ -483,6 +510,10 @@ export class Attempts implements AttemptReports {
     const message: JobMessage = { kind: "progress", token: attempt.key.token, percent };
     this.#options.signal(attempt.id, signed(message, attempt.execution.supervisor), () => {});
   }
+}
+
+function isWarning(line: string): boolean {
+  return line.startsWith(REPLAY_WARNING);
 }
 
 /** The addressee for an attempt that is not supervised here. */

@@ -75,7 +75,9 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 	terms := w.unsent
 	var err error
 	if terms != nil {
-		err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) })
+		if err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) }); err == nil {
+			err = a.stopIfTrial()
+		}
 	}
 	a.mu.Unlock()
 	if terms == nil || err != nil {
@@ -94,9 +96,6 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 	a.waits.open(w)
 	return nil
 }
-
-// wasEmpty tells whether a fan-out that isn't stored ran before, when those without items weren't stored.
-func (a *attempt) wasEmpty() bool { return a.Waits != nil && a.isBefore(a.Waits.EmptyBelow) }
 
 // noItems is the outcome of a fan-out without items that the node doesn't store.
 func noItems() *waitOutcome { return &waitOutcome{Position: -1} }

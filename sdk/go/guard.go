@@ -20,6 +20,8 @@ type guard struct {
 	entries []*entry
 	byID    map[string]*entry
 	sequels []sequel
+
+	hasWarnedOfNewUse bool
 }
 
 // sequel is what followed a stored error that the handler has got again.
@@ -45,7 +47,7 @@ func (g *guard) noteUse(u use) {
 	}
 	// A loop with keys may begin with another item this time.
 	g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool {
-		return s.next.isReached || s.failed.key == "" && s.next.key != "" && s.next.change() == u.change()
+		return s.next.isReached || s.failed.key == "" && s.next.key != "" && u.key != "" && s.next.change() == u.change()
 	})
 }
 
@@ -66,12 +68,12 @@ func (g *guard) noteStoredError(u use) {
 
 // obstacleTo says what blocks a step or a wait, if anything. The zero use stands for the handler's return.
 func (a *attempt) obstacleTo(work use) *mismatch {
-	const remedy = "A replay gets a copy of the error: test it with orrery.ErrorName or errors.Is instead of errors.As or ==. " +
+	const remedy = "A replay gets a copy of the error: test it with orrery.ErrorName instead of errors.Is, errors.As or ==. " +
 		"In a loop over a map, give each step a Key. If the code has changed, roll it back"
 	if len(a.Steps) == 0 && a.Waits == nil {
 		return nil
 	}
-	g, maySkip := a.openGuard(), a.hasReadCheckpoint && orNull(a.firstCheckpoint) != "null"
+	g, maySkip := a.openGuard(), a.hasResumed()
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		isOnlyForItem := maySkip || s.failed.key != "" && s.next.key == ""
@@ -79,9 +81,12 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
 		}
 	}
-	if a.isStrict {
+	if a.isStrict || a.isTrial {
+		// On trial: a loop that isn't strict may have entries without keys between its items.
+		isItem := !a.isStrict && work.key != "" &&
+			slices.ContainsFunc(g.entries, func(e *entry) bool { return e.key != "" && e.change() == work.change() })
 		for _, e := range g.entries {
-			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key)
+			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key) || isItem && e.key != work.key
 			if e.isMissing() && e.blocks(work) && !mayPass {
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
 					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
@@ -120,6 +125,9 @@ func (a *attempt) obstacleToWaits(awaited []*wait) *mismatch {
 	}
 	if len(awaited) == 0 {
 		return nil
+	}
+	if a.isTrial {
+		return a.obstacleAfterWaits()
 	}
 	return a.obstacleTo(waiting)
 }

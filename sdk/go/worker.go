@@ -88,6 +88,7 @@ type Worker struct {
 	polls     pollLedger
 	reports   []*report
 	seq       int64
+	warnings  map[string][]string // by handler: the replay warnings that were logged
 }
 
 type workerState int
@@ -131,6 +132,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		allEnded:      make(signal, 1),
 		free:          cmp.Or(options.Concurrency, defaultConcurrency),
 		held:          map[string]*attempt{},
+		warnings:      map[string][]string{},
 	}
 	w.batchEndsMax = max(batchEndsMin, (w.free+reportLoops-1)/reportLoops)
 	if w.middleware == nil {
@@ -154,6 +156,8 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 	}
 	return w, nil
 }
+
+func (w *Worker) isStrict(h Handler) bool { return h.strict || w.strict && !h.notStrict }
 
 // processMark ends the ids of this process's workers, and so tells nodes that they die together.
 var processMark = randomHex()
