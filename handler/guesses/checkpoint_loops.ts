@@ -16,6 +16,8 @@ export interface Visit extends Named {
   /** Undefined: it is new. Infinite: it has begun, and not ended. */
   readonly position: number | undefined;
   readonly isInStep?: boolean;
+  /** The next use of this step's name is stored too. */
+  readonly comesAgain?: boolean;
   /** It was stored for another payload or signal. */
   readonly hasOtherTerms?: boolean;
 }
@@ -35,9 +37,9 @@ export interface LoopNote {
 export type Finding = { readonly action: "note" | "go back" | "refuse"; readonly use: Named };
 
 export interface LoopParts {
-  /** The checkpoint with which the attempt began, and its note. */
+  /** The checkpoint with which the attempt began, and its note. Versions before 0.5.0 stored none. */
   readonly start: string;
-  readonly note: LoopNote;
+  readonly note: LoopNote | undefined;
   readonly timeline: Pick<Timeline, "isReplaying" | "length">;
   readonly warn: Warn;
 }
@@ -51,6 +53,8 @@ export class CheckpointLoops {
   /** By `kind:name`: how often the checkpoint had changed at the first use, and whether that got an old result. */
   readonly #first = new Map<string, { readonly changes: number; readonly isOld: boolean }>();
   readonly #repeated: string[];
+  /** Stands in for `repeated` where there is no note: the steps with old results whose next use is stored. */
+  readonly #comingAgain = new Map<string, Named>();
   #position: number | undefined;
   #besideWait: boolean;
   #base: string | undefined;
@@ -64,7 +68,7 @@ export class CheckpointLoops {
   #hasLater = false;
 
   constructor(parts: LoopParts) {
-    const { position, repeated = [], besideWait = false, base } = parts.note;
+    const { position, repeated = [], besideWait = false, base } = parts.note ?? {};
     this.#parts = parts;
     this.#position = position;
     this.#repeated = [...repeated];
@@ -83,6 +87,8 @@ export class CheckpointLoops {
     { isInStep, position }: { readonly isInStep: boolean; readonly position: number | undefined },
   ): Finding | undefined {
     const isAstray = !isInStep && (this.#parts.timeline.isReplaying || !this.#hasLater);
+    const [use] = isInStep ? [] : this.#comingAgain.values();
+    if (use !== undefined) return { action: "go back", use };
     const finding = isAstray ? this.#anotherRound() : undefined;
     this.#changes++;
     this.#position = position;
@@ -97,10 +103,12 @@ export class CheckpointLoops {
     const { start, note, warn } = this.#parts;
     const { kind, position } = use;
     const isOld = start !== "null" && position !== undefined &&
-      position < (text === start ? note.position ?? Infinity : Infinity);
+      position < (text === start ? note?.position ?? Infinity : Infinity);
     if (use.isInStep) return void (isOld && warn(resultBeforeCheckpoint(use)));
     const id = `${kind}:${use.name}`;
     if (!this.#first.has(id)) this.#first.set(id, { changes: this.#changes, isOld });
+    if (isOld && use.comesAgain && note === undefined) this.#comingAgain.set(id, use);
+    else this.#comingAgain.delete(id);
     this.#base ??= isOld ? "null" : text;
     this.#hasWork ||= kind !== "sleep";
     this.#hasWaitSinceChange ||= kind !== "step" && !isOld;
@@ -117,7 +125,7 @@ export class CheckpointLoops {
     use: Visit,
     { isOld, hasMoved }: { isOld: boolean; hasMoved: boolean },
   ): Finding | undefined {
-    const { note, timeline } = this.#parts;
+    const { note = {}, timeline } = this.#parts;
     const { kind, position } = use;
     const id = `${kind}:${use.name}`;
     const first = this.#first.get(id)!;
@@ -136,7 +144,7 @@ export class CheckpointLoops {
   /** The handler does something new instead of retracing its history. */
   #anotherRound(): Finding | undefined {
     const use = this.#old;
-    return use && this.#hasWork && this.#parts.note.besideWait
+    return use && this.#hasWork && this.#parts.note?.besideWait
       ? { action: "go back", use }
       : undefined;
   }

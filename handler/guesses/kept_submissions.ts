@@ -30,11 +30,11 @@ interface Kept extends ReturnType<typeof lookOf> {
 export class KeptSubmissions {
   /** For the note of the next checkpoint. */
   readonly batches: number[] = [];
-  /** The handler has read its checkpoint. Calls before that come again in every attempt. */
-  maySkip = false;
   readonly #parts: KeptSubmissionParts;
   readonly #kept: Kept[] = [];
-  #unstored: SentCall[] = [];
+  /** The calls that no step has stored: those since the latest checkpoint, and those before. */
+  #recent: SentCall[] = [];
+  readonly #passed: SentCall[] = [];
   #lastBatch = 0;
   #storing: Promise<void> | undefined;
 
@@ -64,7 +64,7 @@ export class KeptSubmissions {
 
   /** The kept call that `call` repeats, if any. */
   repeatedBy(call: JobRequestCall): JobRequestCall | undefined {
-    if (this.#kept.length === 0 || !this.maySkip) return undefined;
+    if (this.#kept.length === 0) return undefined;
     const { job, hasKey, look } = lookOf(call);
     if (!hasKey && this.#kept.some((kept) => kept.job === job)) {
       this.#parts.warn(submissionAfterResuming(job));
@@ -76,18 +76,24 @@ export class KeptSubmissions {
     return same?.call;
   }
 
+  /** The handler has made a call that a checkpoint may skip. */
   sent(call: SentCall): void {
-    if (this.maySkip) this.#unstored.push(call);
+    this.#recent.push(call);
+  }
+
+  /** It has written a checkpoint. */
+  passed(): void {
+    this.#passed.push(...this.#recent.splice(0));
   }
 
   /** These were stored with their step. */
   stored(calls: readonly SentCall[]): void {
-    this.#unstored = this.#unstored.filter((one) => !calls.includes(one));
+    this.#recent = this.#recent.filter((one) => !calls.includes(one));
   }
 
-  /** Resolves when all calls so far are stored. Undefined: there never were any. */
+  /** Resolves when the calls before the checkpoint are stored. Undefined: there never were any. */
   store(): Promise<void> | undefined {
-    const calls = this.#unstored.splice(0);
+    const calls = this.#passed.splice(0);
     if (calls.length === 0) return this.#storing;
     this.batches.push(++this.#lastBatch);
     return this.#storing = this.#parts.store(withKey(SUBMITTED, this.#lastBatch), calls);

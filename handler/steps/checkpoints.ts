@@ -62,6 +62,7 @@ export class Checkpoints {
   #submissions: KeptSubmissions | undefined;
   /** The checkpoint was taken for a repetition, and not stored. */
   #isUnstored = false;
+  #wasReadOutside = false;
   #hasWarned = false;
 
   constructor(facts: AttemptFacts, parts: CheckpointParts) {
@@ -83,13 +84,21 @@ export class Checkpoints {
     });
   }
 
+  /** Tells whether a checkpoint may skip the running code in a handler that isn't strict. What a step reads skips nothing outside. */
+  get maySkip(): boolean {
+    if (this.#loops === undefined) return false;
+    return this.#wasReadOutside ||
+      this.#parts.host.steps.scope?.withOuter.some((one) => one.hasReadCheckpoint) === true;
+  }
+
   read(): unknown {
     const { host: { guard, warn, steps: { scope, timeline } }, bigint } = this.#parts;
     const start = this.#start;
-    guard.hasResumed = start !== "null";
+    if (scope === undefined) this.#wasReadOutside = true;
+    else scope.hasReadCheckpoint = true;
+    guard.hasResumed = this.#wasReadOutside && start !== "null";
     if (!timeline.isStrict) {
-      this.#loops ??= new CheckpointLoops({ start, note: this.#note ?? {}, timeline, warn });
-      this.submissions.maySkip = true;
+      this.#loops ??= new CheckpointLoops({ start, note: this.#note, timeline, warn });
     } else if (scope === undefined) guard.needsKeys = true;
     else scope.resumes = true;
     return (this.#parsed ??= { value: parseOwnJson(this.#text, bigint) }).value;
@@ -99,7 +108,10 @@ export class Checkpoints {
     const { host } = this.#parts;
     const { scope, timeline: { isStrict }, settledLength: position } = host.steps;
     const isInStep = scope !== undefined;
-    if (isStrict && scope?.submitted.length) host.hold(skippedSubmission("checkpoint"));
+    const resuming = scope?.withOuter.filter((one) => one === scope || one.hasReadCheckpoint);
+    if (isStrict && resuming?.some(({ submitted }) => submitted.length > 0)) {
+      host.hold(skippedSubmission("checkpoint"));
+    }
     if (scope?.failure !== undefined) throw scope.failure;
     // The handler may have caught the error of the step that it would pass.
     if (host.isHeld && !isInStep) return await never();
@@ -107,6 +119,7 @@ export class Checkpoints {
       this.#loops?.changed({ isInStep, position });
     if (finding) return this.#act(finding), await never();
     this.#written = text;
+    this.#submissions?.passed();
     // An older node has no place for the note, without which the next attempt would skip that wait.
     const mayStore = !this.#isFinal && (host.hasLatestRevision || !this.#loops?.note.besideWait);
     this.#isUnstored = mayStore && host.isRepeated && !isStrict;
@@ -117,7 +130,7 @@ export class Checkpoints {
 
   /** If there is a promise, the use goes on only after it (executor.CP1). The attempt may be closed by then. */
   before(use: Visit): Promise<void> | undefined {
-    if (this.#loops === undefined) return undefined;
+    if (this.#loops === undefined || !this.maySkip) return undefined;
     const isStored = use.position !== undefined;
     if (keyOf(use.name) !== undefined) {
       if (isStored || !this.#isUnstored || this.#isFinal) return undefined;
@@ -133,7 +146,9 @@ export class Checkpoints {
     const { host } = this.#parts;
     if (action === "refuse") return void host.refuse(new WaitRefusedError(SKIPPED_SLEEP));
     if (action === "note" && host.hasLatestRevision) {
-      return this.#isUnstored && host.isRepeated ? undefined : this.#store(this.#written);
+      return this.#isUnstored && host.isRepeated
+        ? undefined
+        : this.#storeWithSubmissions(this.#written);
     }
     this.#isFinal = true;
     this.#warn(use);

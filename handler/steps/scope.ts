@@ -47,6 +47,9 @@ export class StepScope {
   isOpen = true;
   /** It has read where an earlier try stopped. */
   resumes = false;
+  hasReadCheckpoint = false;
+  /** It has repeated a call of `ctx.submit` that was kept with a checkpoint. */
+  hasRepeatedCall = false;
   /** Its own calls of `ctx.submit` so far. */
   calls = 0;
   readonly submitted: SentCall[] = [];
@@ -85,6 +88,11 @@ export class StepScope {
   /** The name of the step, this one or one around it, in which order doesn't identify a step. */
   get needingKeys(): string | undefined {
     return this.resumes || keyOf(this.name) !== undefined ? this.name : this.outer?.needingKeys;
+  }
+
+  /** This step, and those around it. */
+  get withOuter(): StepScope[] {
+    return [this, ...this.outer?.withOuter ?? []];
   }
 
   /** Also fails the steps around it, whatever they catch. */

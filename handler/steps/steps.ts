@@ -72,6 +72,7 @@ export interface Backoff {
 export interface StepHost {
   readonly checkpoints: {
     readonly submissions: KeptSubmissions;
+    readonly maySkip: boolean;
     before(use: Visit): Promise<void> | undefined;
   };
   readonly warn: Warn;
@@ -237,9 +238,12 @@ export class Steps {
   submit(asked: SubmitCall): Promise<string> {
     const { scope } = this;
     if (scope?.failure !== undefined) return Promise.reject(scope.failure);
-    const { submit, host: { checkpoints: { submissions } } } = this.#parts;
-    const repeated = asked.kind === "submit" ? submissions.repeatedBy(asked) : undefined;
-    if (repeated !== undefined) return submit(repeated);
+    const { submit, host: { checkpoints: { submissions, maySkip } } } = this.#parts;
+    const repeated = maySkip && asked.kind === "submit" ? submissions.repeatedBy(asked) : undefined;
+    if (repeated !== undefined) {
+      if (scope !== undefined) scope.hasRepeatedCall = true;
+      return submit(repeated);
+    }
     const call = asked.kind === "unfit"
       ? asked
       : submissions.numbered(() =>
@@ -249,7 +253,7 @@ export class Steps {
       );
     const sent = { call, accepted: submit(call) };
     scope?.submitted.push(sent);
-    submissions.sent(sent);
+    if (maySkip) submissions.sent(sent);
     return sent.accepted;
   }
 
@@ -349,7 +353,8 @@ export class Steps {
       const isInStep = outer !== undefined;
       if (!isInStep) ended = this.errors.stepBegins(name);
       const position = kept && (isStored ? kept.position : Infinity);
-      const noted = this.#parts.host.checkpoints.before({ ...use, position, isInStep });
+      const visit = { ...use, position, isInStep, comesAgain: uses.kept.has(turn + 1) };
+      const noted = this.#parts.host.checkpoints.before(visit);
       if (noted !== undefined) await noted;
       if (!isInStep && this.timeline.isClosed) return await never();
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
@@ -420,7 +425,7 @@ export class Steps {
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
       if ("result" in end) return end.result;
       delayMs = end.backoffMs;
-      hadEffects = scope.submitted.length + scope.inner.length > 0;
+      hadEffects = scope.submitted.length + scope.inner.length > 0 || scope.hasRepeatedCall;
       isInPlace = !hadEffects && host.isShort(delayMs);
     }
   }

@@ -172,8 +172,6 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
     code: loop(`if (at === 3) await go();
       await step("send", "send " + at);
       await ctx.checkpoint(at + 1);`),
-    // At the checkpoint that 0.3.0 leaves, the last round gets the result of the first.
-    releases: ["0.4.0"],
     before: ["send 0", "send 1", "send 2"],
     after: ["send 3"],
     isLoose: true,

@@ -269,3 +269,45 @@ Deno.test("a retry after an undo forgets what was submitted before the discarded
     "booking 2",
   ]);
 });
+
+Deno.test("a checkpoint that is read inside a step skips nothing outside of it", async () => {
+  const rows: number[] = [];
+  const { payloads, warnings } = await completed(async (ctx) => {
+    for (const end of [3, 6]) {
+      await ctx.step("import", async () => {
+        for (let at = resumed(ctx); at < end; at++) {
+          if (at === 5) failFirst(ctx);
+          await ctx.checkpoint(rows.push(at));
+        }
+      });
+    }
+    await ctx.submit("echo", "done");
+    await ctx.checkpoint(7);
+    await ctx.sleep("1h");
+  });
+  assert.deepEqual([rows, payloads, warnings], [range(6), ["done"], ""]);
+});
+
+Deno.test("the tries of a step submit a job that was kept with a checkpoint only once", async () => {
+  const { effect } = effects();
+  const { payloads } = await completed((ctx) =>
+    ctx.step("walk", async () => {
+      const first = resumed(ctx);
+      await ctx.submit("echo", "begun");
+      await ctx.checkpoint(first + 1);
+      effect("work", 2)();
+    }, { retry: { attempts: 3, base: "1s" } })
+  );
+  assert.deepEqual(payloads, ["begun"]);
+});
+
+Deno.test("a strict step can't resume past its submission by the checkpoint of an inner step", async () => {
+  const { job } = await start({
+    main: (ctx) =>
+      ctx.step("walk", async () => {
+        await ctx.submit("echo", resumed(ctx));
+        await ctx.step("save", () => ctx.checkpoint(1), { key: 0 });
+      }),
+  }, { strict: true });
+  await assert.rejects(job.result(), /a job from ctx.submit would be lost/);
+});
