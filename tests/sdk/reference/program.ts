@@ -208,7 +208,7 @@ export type Statement =
 export interface Unordered {
   readonly op: "unordered";
   readonly name: string;
-  /** `turned`: a list that is reversed after the first attempt, which leaves nothing to chance. */
+  /** `turned`: a list that is reversed after the first attempt that comes to it. */
   readonly over: "set" | "map" | "turned";
   readonly items: readonly string[];
   readonly body: Block;

@@ -22,7 +22,7 @@ export type Question =
   | { readonly op: "rows"; readonly place: string; readonly key: Key }
   /** This racer has won. */
   | { readonly op: "saw"; readonly place: string; readonly key: Key; readonly value: number }
-  /** The texts that were noted so far, `again` after the first attempt, and `edited` if this attempt has the edited code. */
+  /** The texts that were noted so far, and `edited` if this attempt has the edited code. */
   | { readonly op: "facts"; readonly place: string }
   | { readonly op: "note"; readonly place: string; readonly value: string }
   /** An attempt with the old or the edited code has come to the edit, and takes the old or the new way. */

@@ -31,7 +31,6 @@ export type Ending = { readonly value: unknown } | { readonly error: string };
 
 const STATUSES = [402, 402, 403, 503];
 const EDITED = "edited";
-const AGAIN = "again";
 /** Kills can make a job postpone itself again at one place, but not so often. */
 const ENDLESS_POSTPONEMENTS = 6;
 
@@ -126,7 +125,6 @@ export class RealWorld extends World {
     }
     if (question.op === "facts") {
       const value = [...this.#notes, ...this.code === "edited" ? [EDITED] : []];
-      this.#notes.add(AGAIN);
       return Promise.resolve({ value });
     }
     return super.answer(question, name, asker);

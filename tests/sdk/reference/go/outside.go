@@ -152,8 +152,8 @@ func setOf(texts ...string) map[string]bool {
 	return set
 }
 
-func turned(facts []any, items ...string) []string {
-	if slices.Contains(facts, "again") {
+func turned(facts []any, place string, items ...string) []string {
+	if !isBusy(facts, place) {
 		slices.Reverse(items)
 	}
 	return items

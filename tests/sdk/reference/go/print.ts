@@ -120,7 +120,7 @@ function statement(one: Statement, scope: Scope): Lines {
     }
     case "unordered": {
       const range = one.over === "turned"
-        ? `_, ${one.name} := range turned(facts, `
+        ? `_, ${one.name} := range turned(facts, "${scope.program}", `
         : `${one.name} := range setOf(`;
       return [`for ${range}${quoted(one.items)}) {`, round(one, scope), "}"];
     }

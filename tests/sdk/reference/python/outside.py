@@ -103,8 +103,8 @@ def shuffled(*items: str) -> list[str]:
     return random.sample(items, len(items))
 
 
-def turned(facts: list[str], *items: str) -> tuple[str, ...]:
-    return items[::-1] if "again" in facts else items
+def turned(facts: list[str], place: str, *items: str) -> tuple[str, ...]:
+    return items if is_busy(facts, place) else items[::-1]
 
 
 def has_continued(at: object) -> bool:

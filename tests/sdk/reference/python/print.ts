@@ -112,7 +112,7 @@ class Printer {
         const all = {
           set: `{${items}}`,
           map: `dict.fromkeys(shuffled(${items}))`,
-          turned: `turned(facts, ${items})`,
+          turned: `turned(facts, "${scope.program}", ${items})`,
         };
         return this.#rounds(one, all[one.over], scope);
       }

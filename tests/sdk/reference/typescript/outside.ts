@@ -88,8 +88,8 @@ export function shuffled<Item>(...items: Item[]): Item[] {
   return [...items].flatMap(() => items.splice(Math.random() * items.length, 1));
 }
 
-export function turned(facts: readonly string[], ...items: string[]): string[] {
-  return facts.includes("again") ? items.toReversed() : items;
+export function turned(facts: readonly string[], place: string, ...items: string[]): string[] {
+  return isBusy(facts, place) ? items : items.toReversed();
 }
 
 export function hasContinued(at: Key): boolean {

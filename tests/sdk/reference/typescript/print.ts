@@ -79,9 +79,9 @@ function statement(one: Statement, scope: Scope): Lines {
       return [`for (const ${item} of ${items}) {`, block(one.body, inLoop(scope, item)), "}"];
     }
     case "unordered": {
-      const items = `${one.over === "turned" ? "turned(facts, " : "shuffled("}${
-        quoted(one.items)
-      })`;
+      const items = one.over === "turned"
+        ? `turned(facts, "${scope.program}", ${quoted(one.items)})`
+        : `shuffled(${quoted(one.items)})`;
       const all = one.over === "set"
         ? `new Set(${items})`
         : `new Map(${items}.map((key) => [key, 1])).keys()`;
