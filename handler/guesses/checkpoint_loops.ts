@@ -40,7 +40,7 @@ export interface LoopParts {
   /** The checkpoint with which the attempt began, and its note. Versions before 0.5.0 stored none. */
   readonly start: string;
   readonly note: LoopNote | undefined;
-  readonly timeline: Pick<Timeline, "isReplaying" | "length">;
+  readonly timeline: Pick<Timeline, "isReplaying">;
   readonly warn: Warn;
 }
 
@@ -49,6 +49,8 @@ const REPEATED_MAX = 20;
 
 /** Created when the handler first reads its checkpoint. */
 export class CheckpointLoops {
+  /** The handler has written a checkpoint, if only the same one again: nothing old comes after that. */
+  hasWritten = false;
   readonly #parts: LoopParts;
   /** By `kind:name`: how often the checkpoint had changed at the first use, and whether that got an old result. */
   readonly #first = new Map<string, { readonly changes: number; readonly isOld: boolean }>();
@@ -129,13 +131,12 @@ export class CheckpointLoops {
     const { kind, position } = use;
     const id = `${kind}:${use.name}`;
     const first = this.#first.get(id)!;
-    const isRepeatedWork = kind !== "sleep" && (first.isOld && first.changes < this.#changes ||
-      isOld && this.#repeated.includes(id));
-    const isPastItsHistory = position !== undefined && hasMoved &&
-      (kind !== "step" || note.besideWait);
-    // If the job had gone on from there, it is rather the code that has changed.
-    const isNextChild = use.hasOtherTerms && note.besideWait && note.position === timeline.length;
-    if (isRepeatedWork || isPastItsHistory || isNextChild) {
+    const isNextRound = first.changes < this.#changes || note.besideWait && position === undefined;
+    const isRepeatedWork = kind !== "sleep" &&
+      (first.isOld && isNextRound || isOld && this.#repeated.includes(id));
+    const isPastItsHistory = position !== undefined && hasMoved && kind !== "step";
+    const cannotBeOld = use.hasOtherTerms || this.hasWritten && this.#hasWork;
+    if (isRepeatedWork || isPastItsHistory || note.besideWait && isOld && cannotBeOld) {
       return { action: this.#hasWork ? "go back" : "refuse", use };
     }
     return position === undefined && timeline.isReplaying ? this.#anotherRound() : undefined;

@@ -89,15 +89,44 @@ Deno.test("a loop goes back, without a pause, before a step gets the result of a
   assert.match(await log(), /ReplayWarning: the step "render" seems to be in a loop.*`key`/);
 });
 
-Deno.test("a loop that fails between two children goes on with the second", async () => {
-  const { payloads } = await completed(async (ctx) => {
-    for (let at = resumed(ctx); at < 2; at++) {
-      await ctx.call("echo", at);
-      await ctx.checkpoint(at + 1);
+Deno.test("a loop of two rounds does its second, in whatever order it works, sleeps and checkpoints", async () => {
+  for (
+    const round of [
+      "call next fail",
+      "call next sleep",
+      "sleep call next",
+      "this sleep call",
+      "this sleep step",
+      "step sleep next fail",
+    ]
+  ) {
+    const done: number[] = [];
+    const { payloads } = await completed(async (ctx) => {
+      for (let at = resumed(ctx); at < 2; at++) {
+        for (const part of round.split(" ")) {
+          if (part === "call") await ctx.call("echo", at);
+          else if (part === "step") await ctx.step("send", () => done.push(at));
+          else if (part === "sleep") await ctx.sleep("1h");
+          else if (part === "fail") failFirst(ctx);
+          else await ctx.checkpoint(part === "this" ? at : at + 1);
+        }
+      }
+    });
+    assert.deepEqual([...done, ...payloads], [0, 1], round);
+  }
+});
+
+Deno.test("a loop that checkpoints only some rounds goes back when its step comes again", async () => {
+  const sent: number[] = [];
+  await completed(async (ctx) => {
+    for (let at = resumed(ctx); at < 3; at++) {
+      await ctx.step("send", () => sent.push(at));
+      await ctx.sleep("1h");
+      if (at === 0) await ctx.checkpoint(1);
       failFirst(ctx);
     }
   });
-  assert.deepEqual(payloads, [0, 1]);
+  assert.deepEqual(sent, range(3));
 });
 
 class Declined extends Error {
