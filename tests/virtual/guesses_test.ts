@@ -89,15 +89,44 @@ Deno.test("a loop goes back, without a pause, before a step gets the result of a
   assert.match(await log(), /ReplayWarning: the step "render" seems to be in a loop.*`key`/);
 });
 
-Deno.test("a loop that fails between two children goes on with the second", async () => {
-  const { payloads } = await completed(async (ctx) => {
-    for (let at = resumed(ctx); at < 2; at++) {
-      await ctx.call("echo", at);
-      await ctx.checkpoint(at + 1);
+Deno.test("a loop of two rounds does its second, in whatever order it works, sleeps and checkpoints", async () => {
+  for (
+    const round of [
+      "call next fail",
+      "call next sleep",
+      "sleep call next",
+      "this sleep call",
+      "this sleep step",
+      "step sleep next fail",
+    ]
+  ) {
+    const done: number[] = [];
+    const { payloads } = await completed(async (ctx) => {
+      for (let at = resumed(ctx); at < 2; at++) {
+        for (const part of round.split(" ")) {
+          if (part === "call") await ctx.call("echo", at);
+          else if (part === "step") await ctx.step("send", () => done.push(at));
+          else if (part === "sleep") await ctx.sleep("1h");
+          else if (part === "fail") failFirst(ctx);
+          else await ctx.checkpoint(part === "this" ? at : at + 1);
+        }
+      }
+    });
+    assert.deepEqual([...done, ...payloads], [0, 1], round);
+  }
+});
+
+Deno.test("a loop that checkpoints only some rounds goes back when its step comes again", async () => {
+  const sent: number[] = [];
+  await completed(async (ctx) => {
+    for (let at = resumed(ctx); at < 3; at++) {
+      await ctx.step("send", () => sent.push(at));
+      await ctx.sleep("1h");
+      if (at === 0) await ctx.checkpoint(1);
       failFirst(ctx);
     }
   });
-  assert.deepEqual(payloads, [0, 1]);
+  assert.deepEqual(sent, range(3));
 });
 
 class Declined extends Error {
@@ -268,4 +297,46 @@ Deno.test("a retry after an undo forgets what was submitted before the discarded
   assert.deepEqual(await Promise.all(jobs.map(({ id }) => node.client.job(id).result())), [
     "booking 2",
   ]);
+});
+
+Deno.test("a checkpoint that is read inside a step skips nothing outside of it", async () => {
+  const rows: number[] = [];
+  const { payloads, warnings } = await completed(async (ctx) => {
+    for (const end of [3, 6]) {
+      await ctx.step("import", async () => {
+        for (let at = resumed(ctx); at < end; at++) {
+          if (at === 5) failFirst(ctx);
+          await ctx.checkpoint(rows.push(at));
+        }
+      });
+    }
+    await ctx.submit("echo", "done");
+    await ctx.checkpoint(7);
+    await ctx.sleep("1h");
+  });
+  assert.deepEqual([rows, payloads, warnings], [range(6), ["done"], ""]);
+});
+
+Deno.test("the tries of a step submit a job that was kept with a checkpoint only once", async () => {
+  const { effect } = effects();
+  const { payloads } = await completed((ctx) =>
+    ctx.step("walk", async () => {
+      const first = resumed(ctx);
+      await ctx.submit("echo", "begun");
+      await ctx.checkpoint(first + 1);
+      effect("work", 2)();
+    }, { retry: { attempts: 3, base: "1s" } })
+  );
+  assert.deepEqual(payloads, ["begun"]);
+});
+
+Deno.test("a strict step can't resume past its submission by the checkpoint of an inner step", async () => {
+  const { job } = await start({
+    main: (ctx) =>
+      ctx.step("walk", async () => {
+        await ctx.submit("echo", resumed(ctx));
+        await ctx.step("save", () => ctx.checkpoint(1), { key: 0 });
+      }),
+  }, { strict: true });
+  await assert.rejects(job.result(), /a job from ctx.submit would be lost/);
 });
