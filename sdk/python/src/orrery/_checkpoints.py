@@ -17,7 +17,7 @@ from ._guesses.warnings import checkpoint_given_up
 from ._json import to_text
 from ._keys import key_of
 from ._outbox import Verdict, if_accepted
-from ._rules import broken_by_saving
+from ._rules import broken_by_checkpoint
 from ._steps import current_step
 
 if TYPE_CHECKING:
@@ -41,10 +41,11 @@ class Checkpoints:
         """The job keeps its stored checkpoint for good."""
         has_note = "checkpointNote" in data and not self._is_final
         self._note: dict[str, Any] = json.loads(data["checkpointNote"]) if has_note else {}
+        self._has_note = has_note
         batches = self._note.get("submitted", ()) if has_note or self._start == "null" else None
         self.submissions = KeptSubmissions(data.get("steps", ()), batches, attempt.warn)
         self.is_read = False
-        """In a strict handler, only reading it outside of steps counts."""
+        """Outside of steps: what a step reads skips nothing outside of it."""
         self._loops: CheckpointLoops | None = None
         self._is_unstored = False
         """The one in force was taken for a repetition, and not reported."""
@@ -57,16 +58,25 @@ class Checkpoints:
         """Whether the handler has resumed at a checkpoint."""
         return self.is_read and self._start != "null"
 
+    @property
+    def is_guessing(self) -> bool:
+        """Whether a checkpoint may skip the running code, in a handler that isn't strict."""
+        if self._loops is None:
+            return False
+        around = () if (step := current_step.get()) is None else step.outwards()
+        return self.is_read or any(one.has_read_checkpoint for one in around)
+
     def read(self) -> str:
         attempt = self._attempt
         with attempt.lock:
-            if attempt.is_strict and (step := current_step.get()) is not None:
-                step.resumes = True
+            if (step := current_step.get()) is not None:
+                step.has_read_checkpoint = True
+                step.resumes |= attempt.is_strict
             else:
                 self.is_read = True
             if not attempt.is_strict and self._loops is None:
-                self._loops = CheckpointLoops(attempt, self._note, self.may_skip)
-                self.submissions.may_skip = True
+                note = self._note if self._has_note else None
+                self._loops = CheckpointLoops(attempt, note, has_resumed=self._start != "null")
             return self._in_force
 
     def write(self, value: object) -> Future[Verdict] | None:
@@ -75,9 +85,7 @@ class Checkpoints:
         with attempt.lock:
             attempt.raise_if_suspended()
             step, loops = current_step.get(), None if self._is_final else self._loops
-            if step is not None:
-                broken = broken_by_saving(step, "a checkpoint") if attempt.is_strict else None
-                attempt.enforce(broken, step)
+            attempt.enforce(broken_by_checkpoint(attempt, step), step)
             if attempt.must_halt:
                 return None
             is_change = loops is not None and _differ(text, self._in_force)
@@ -85,22 +93,25 @@ class Checkpoints:
                 self._act(finding)
                 return None
             self._in_force = text
+            self.submissions.note_checkpoint()
+            if loops is not None:
+                loops.has_written = True
             # An older node has no place for the note, without which a replay would skip that wait.
             lacks_note = loops is not None and loops.is_beside_wait and not attempt.has_revision_3
             may_store = not (self._is_final or lacks_note)
             self._is_unstored = may_store and attempt.is_repeating and not attempt.is_strict
-            return self._store_with_submissions() if may_store and not self._is_unstored else None
+            return self._store() if may_store and not self._is_unstored else None
 
     def note_use(self, use: Visit) -> None:
         """This may make the attempt leave. Hold the lock."""
-        if self._loops is None or self._attempt.must_halt:
+        if self._loops is None or not self.is_guessing or self._attempt.must_halt:
             return
         has_moved = _differ(self._in_force, self._start)
         if key_of(use.name) is not None:
             if use.position is None and self._is_unstored and not self._is_final:
                 self._is_unstored = False
                 if has_moved:
-                    self._attempt.waits.require(self._store_with_submissions())
+                    self._attempt.waits.require(self._store())
         elif self._is_final:
             if use.position is not None:
                 self._warn(use)
@@ -119,9 +130,7 @@ class Checkpoints:
         elif not attempt.has_revision_3:
             self._keep_for_good(self._loops.note["base"], finding.use)
         elif not (self._is_unstored and attempt.is_repeating):
-            send = self._store_with_submissions if self._is_unstored else self._store
-            self._is_unstored = False
-            attempt.waits.require(send())
+            attempt.waits.require(self._store())
 
     def _keep_for_good(self, text: str, use: Visit) -> None:
         self._is_final = True
@@ -134,15 +143,12 @@ class Checkpoints:
             self._has_warned = True
             self._attempt.warn(checkpoint_given_up(use.kind, use.name))
 
-    def _store_with_submissions(self) -> Future[Verdict]:
+    def _store(self) -> Future[Verdict]:
         if self._attempt.has_revision_3 and (batch := self.submissions.next_batch()):
             waits, before = self._attempt.waits, self._last_batch + batch.verdicts
             stored = if_accepted(before, lambda: waits.store_step(batch, batch.report("true")))
             self._last_batch = [stored]
             waits.require(stored)
-        return self._store()
-
-    def _store(self) -> Future[Verdict]:
         fields = {"value": self._in_force}
         if self._loops is not None and self._attempt.has_revision_3:
             batches = self.submissions.batches

@@ -61,6 +61,13 @@ def broken_by_patch(attempt: Attempt, patch_id: str) -> str | None:
     return None
 
 
+def broken_by_checkpoint(attempt: Attempt, step: Step | None) -> str | None:
+    for one in step.outwards() if attempt.is_strict and step is not None else ():
+        if one.calls and (one is step or one.has_read_checkpoint):
+            return broken_by_saving(one, "a checkpoint")
+    return None
+
+
 def broken_by_saving(step: Step, what: str) -> str | None:
     if step.calls:
         return (

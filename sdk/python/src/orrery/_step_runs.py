@@ -307,7 +307,8 @@ class StepRuns:
         if step.line is not None and step.line["turn"] != step.turn:
             attempt.warn(result_of_later_use(name))
         position = math.inf if step.line is not None and step.stored is None else step.position
-        attempt.checkpoints.note_use(Visit("step", name, position, is_in_step=outer is not None))
+        is_in_step, comes_again = outer is not None, self.stored.has_next_use(step)
+        attempt.checkpoints.note_use(Visit("step", name, position, is_in_step, comes_again))
         if step.stored is None and options and not attempt.is_revised:
             attempt.postpone_until_upgrade(
                 f'the option {min(options)} of the step "{name}"', "0.4.0"

@@ -53,6 +53,7 @@ class Step:
     cursor: str = "null"
     resumes: bool = False
     """It has read its cursor or the checkpoint, so another try may skip a part of it."""
+    has_read_checkpoint: bool = False
     is_abandoned: bool = False
     """The attempt leaves in the middle of it, and nothing of this try is stored."""
     has_returned: bool = False
@@ -147,6 +148,10 @@ class Steps:
     def has_unused_results(self, name: str) -> bool:
         """Whether an earlier attempt has used the name more often than this one so far."""
         return any(turn > self._turns.get(name, 0) for turn in self._results.get(name, ()))
+
+    def has_next_use(self, step: Step) -> bool:
+        use = step.name, step.turn + 1
+        return use in self._last_tries and use not in self._skipped
 
     def next_turn(self, name: str) -> int:
         turn = self._turns.get(name, 0) + 1

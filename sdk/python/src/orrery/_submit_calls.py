@@ -45,10 +45,11 @@ class SubmitCalls:
             raise
         with attempt.lock:
             attempt.enforce(broken_by_submission(attempt, step), step)
-            repeated = self._kept.repeated_by(call)
+            may_skip = attempt.checkpoints.is_guessing
+            repeated = self._kept.repeated_by(call) if may_skip else None
             call = repeated or call | self._next_place(step)
             verdict = attempt.ask({"kind": "submit", "call": call})
-            if repeated is None:
+            if may_skip and repeated is None:
                 self._kept.note_sent(call, verdict)
             self._calls.append(call)
             self.verdicts.append(verdict)

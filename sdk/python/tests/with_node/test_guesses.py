@@ -111,6 +111,35 @@ def test_a_loop_that_fails_between_two_children_goes_on(rig: Rig) -> None:
     assert sorted(echoes(rig).values()) == [0, 1]
 
 
+def test_a_loop_that_an_older_version_left_goes_back(rig: TestNodeRig, effects: Effects) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        # A checkpoint that wasn't read has no note.
+        for at in range(0 if ctx.attempt == 1 else ctx.last_checkpoint or 0, 3):
+            fail_first(ctx, at == 2)
+            await ctx.step("send", effects.do, at)
+            await ctx.checkpoint(at + 1)
+
+    result_of(rig.start(run))
+    assert effects == [0, 1, 2]
+
+
+def test_what_a_step_reads_skips_nothing_outside(shared_rig: Rig, effects: Effects) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        def walk(table: str) -> None:
+            for at in range(ctx.last_checkpoint or 0, 2):
+                effects.do(f"{table}{at}", fails=at)
+                ctx.checkpoint(at + 1)
+            ctx.checkpoint(0)
+
+        for table in "ab":
+            ctx.step("walk", walk, table)
+            ctx.submit("echo")
+
+    assert warnings_of(shared_rig.start_def(run)) == ""
+    assert effects == ["a0", "a1", "a1", "b0", "b1", "b1"]
+    assert len(echoes(shared_rig)) == 2
+
+
 def test_a_held_handler_does_not_pass_a_checkpoint(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         try:

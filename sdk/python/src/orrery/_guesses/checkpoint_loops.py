@@ -29,6 +29,8 @@ class Visit(NamedTuple):
     position: float | None
     """`None`: it is new. Infinite: it has begun, and not ended."""
     is_in_step: bool = False
+    comes_again: bool = False
+    """The next use of this step's name is stored too."""
     has_other_terms: bool = False
     """It was stored for another payload or signal."""
 
@@ -56,15 +58,21 @@ class _FirstUse(NamedTuple):
 class CheckpointLoops:
     """Created when the handler first reads its checkpoint. The session's lock guards it."""
 
-    def __init__(self, attempt: Attempt, note: Mapping[str, Any], has_resumed: bool) -> None:
+    def __init__(self, attempt: Attempt, note: Mapping[str, Any] | None, has_resumed: bool) -> None:
+        """Versions before 0.5.0 stored no note."""
+        self.has_written = False
+        """The handler has written a checkpoint, if only the same one: nothing old follows that."""
+        self._has_note = note is not None
         self._attempt = attempt
-        self._at_start = note
+        self._at_start = note = note or {}
         self._has_resumed = has_resumed
         self._position: int | None = note.get("position")
         self._repeated: list[str] = list(note.get("repeated", ()))
         self.is_beside_wait: bool = note.get("besideWait", False)
         self._base: str | None = note.get("base")
         self._first: dict[str, _FirstUse] = {}
+        self._coming_again: dict[str, Visit] = {}
+        """In place of a note's `repeated`: the steps with old results whose next use is stored."""
         self._changes = 0
         self._has_work = self._had_work_at_change = self._has_wait_since_change = False
         self._old: Visit | None = None
@@ -82,6 +90,8 @@ class CheckpointLoops:
 
     def changed(self, is_in_step: bool) -> Finding | None:
         """The handler writes another checkpoint."""
+        if self._coming_again and not is_in_step:
+            return Finding("go back", next(iter(self._coming_again.values())))
         is_astray = not is_in_step and (self._attempt.is_replaying or not self._has_later)
         self._changes += 1
         self._position = self._attempt.waits.settled_length
@@ -99,6 +109,10 @@ class CheckpointLoops:
                 self._attempt.warn(result_before_checkpoint(use.kind, use.name))
             return None
         self._first.setdefault(use.id, _FirstUse(self._changes, is_old))
+        if is_old and use.comes_again and not self._has_note:
+            self._coming_again[use.id] = use
+        else:
+            self._coming_again.pop(use.id, None)
         self._base = self._base or ("null" if is_old else text)
         self._has_work |= use.is_work
         self._has_wait_since_change |= use.kind != "step" and not is_old
@@ -112,15 +126,12 @@ class CheckpointLoops:
 
     def _has_skipped(self, use: Visit, is_old: bool, has_moved: bool) -> Finding | None:
         first, was_beside_wait = self._first[use.id], self._at_start.get("besideWait")
-        comes_again = first.is_old and first.changes < self._changes
-        is_repeated_work = use.is_work and (comes_again or (is_old and use.id in self._repeated))
-        is_past_its_history = (
-            use.position is not None and has_moved and (use.kind != "step" or was_beside_wait)
-        )
-        # If the job had gone on from there, it is rather the code that has changed.
-        is_at_end = self._at_start.get("position") == self._attempt.waits.length
-        is_next_child = use.has_other_terms and was_beside_wait and is_at_end
-        if is_repeated_work or is_past_its_history or is_next_child:
+        is_next_round = first.changes < self._changes or (was_beside_wait and use.position is None)
+        is_repeated = (first.is_old and is_next_round) or (is_old and use.id in self._repeated)
+        is_past_its_history = use.position is not None and has_moved and use.kind != "step"
+        cannot_be_old = use.has_other_terms or (self.has_written and self._has_work)
+        is_misplaced = was_beside_wait and is_old and cannot_be_old
+        if (use.is_work and is_repeated) or is_past_its_history or is_misplaced:
             return Finding("go back" if self._has_work else "refuse", use)
         is_early = use.position is None and self._attempt.is_replaying
         return self._another_round() if is_early else None

@@ -44,11 +44,11 @@ class KeptSubmissions:
         """`batches`: the keys of the steps that belong to the checkpoint, or `None` for all."""
         self.batches: list[int] = []
         """For the note of the next checkpoint."""
-        self.may_skip = False
-        """The handler has read its checkpoint. Calls before that come again in every attempt."""
         self._warn = warn
         self._kept: list[_Kept] = []
-        self._unstored: list[tuple[Call, Future[Verdict]]] = []
+        # The calls that no step has stored: those since the latest checkpoint, and those before.
+        self._recent: list[tuple[Call, Future[Verdict]]] = []
+        self._passed: list[tuple[Call, Future[Verdict]]] = []
         self._last_batch = 0
         for step in steps:
             if without_key(step["name"]) == SUBMITTED_MARKER and (key := key_of(step["name"])):
@@ -71,7 +71,7 @@ class KeptSubmissions:
 
     def repeated_by(self, call: Call) -> Call | None:
         """The kept call to send in its place, if any."""
-        if not (self._kept and self.may_skip):
+        if not self._kept:
             return None
         look = _look_of(call)
         if not look.has_key and any(kept.look.job == look.job for kept in self._kept):
@@ -85,16 +85,20 @@ class KeptSubmissions:
         return {field: value for field, value in same.call.items() if field != "restored"}
 
     def note_sent(self, call: Call, verdict: Future[Verdict]) -> None:
-        if self.may_skip:
-            self._unstored.append((call, verdict))
+        """The handler has made a call that a checkpoint may skip."""
+        self._recent.append((call, verdict))
+
+    def note_checkpoint(self) -> None:
+        self._passed += self._recent
+        self._recent = []
 
     def forget(self, calls: list[Call]) -> None:
         """These were stored with their step, or taken back."""
-        self._unstored = [sent for sent in self._unstored if sent[0] not in calls]
+        self._recent = [sent for sent in self._recent if sent[0] not in calls]
 
     def next_batch(self) -> Step | None:
         """The step to store before a checkpoint, if there are new calls."""
-        sent, self._unstored = self._unstored, []
+        sent, self._passed = self._passed, []
         if not sent:
             return None
         self._last_batch += 1
