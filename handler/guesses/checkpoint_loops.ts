@@ -29,6 +29,8 @@ export interface LoopNote {
   readonly repeated?: readonly string[];
   /** A wait is next to the checkpoint, and may be in one loop with it. */
   readonly besideWait?: boolean;
+  /** There has been work since the checkpoint was read. */
+  readonly hasWork?: boolean;
   /** The checkpoint to go back to, JSON text. */
   readonly base?: string;
 }
@@ -66,8 +68,6 @@ export class CheckpointLoops {
   #hasWaitSinceChange = false;
   /** The first use that got an old result: one from before the checkpoint. */
   #old: Named | undefined;
-  /** It has come to something that was stored after the checkpoint, as it should. */
-  #hasLater = false;
 
   constructor(parts: LoopParts) {
     const { position, repeated = [], besideWait = false, base } = parts.note ?? {};
@@ -76,19 +76,20 @@ export class CheckpointLoops {
     this.#repeated = [...repeated];
     this.#besideWait = besideWait;
     this.#base = base;
+    this.#hasWork = parts.note?.hasWork === true;
   }
 
   get note(): LoopNote {
     const [position, repeated, besideWait] = [this.#position, this.#repeated, this.#besideWait];
     if (repeated.length === 0 && !besideWait) return { position };
-    return { position, repeated, besideWait, base: this.#base ?? "null" };
+    return { position, repeated, besideWait, hasWork: this.#hasWork, base: this.#base ?? "null" };
   }
 
   /** The handler writes another checkpoint. */
   changed(
     { isInStep, position }: { readonly isInStep: boolean; readonly position: number | undefined },
   ): Finding | undefined {
-    const isAstray = !isInStep && (this.#parts.timeline.isReplaying || !this.#hasLater);
+    const isAstray = !isInStep && this.#parts.timeline.isReplaying;
     const [use] = isInStep ? [] : this.#comingAgain.values();
     if (use !== undefined) return { action: "go back", use };
     const finding = isAstray ? this.#anotherRound() : undefined;
@@ -114,7 +115,6 @@ export class CheckpointLoops {
     this.#base ??= isOld ? "null" : text;
     this.#hasWork ||= kind !== "sleep";
     this.#hasWaitSinceChange ||= kind !== "step" && !isOld;
-    this.#hasLater ||= position !== undefined && !isOld;
     if (start !== "null") {
       const finding = this.#hasSkipped(use, { isOld, hasMoved: text !== start });
       if (finding !== undefined) return finding;
@@ -135,7 +135,9 @@ export class CheckpointLoops {
     const isRepeatedWork = kind !== "sleep" &&
       (first.isOld && isNextRound || isOld && this.#repeated.includes(id));
     const isPastItsHistory = position !== undefined && hasMoved && kind !== "step";
-    const cannotBeOld = use.hasOtherTerms || this.hasWritten && this.#hasWork;
+    // A checkpoint that a step has written isn't written again when that step is replayed.
+    const cannotBeOld = use.hasOtherTerms ||
+      (this.hasWritten || note.position === undefined) && this.#hasWork;
     if (isRepeatedWork || isPastItsHistory || note.besideWait && isOld && cannotBeOld) {
       return { action: this.#hasWork ? "go back" : "refuse", use };
     }

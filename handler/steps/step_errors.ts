@@ -117,7 +117,7 @@ export class StepErrors {
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
     const unsafe = this.isStrict ? rerun.find(isBuiltOn) : risky.find(({ hasWaited }) => hasWaited);
-    const [guess] = risky;
+    const guess = risky[0] ?? rerun.find((one) => one.reaction !== undefined && !hasEscaped(one));
     if (guess && !unsafe) this.warn(retryAfterReaction(guess.step.use[0], guess.reaction!));
     return {
       rerun: [

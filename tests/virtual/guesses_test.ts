@@ -39,6 +39,7 @@ Deno.test("work that a checkpoint marks as done is done once, whatever is around
       "load stage stage sleep fail stage",
       "sleep stage sleep stage sleep",
       "sleep stage fail stage",
+      "load call stage fail stage ship",
     ]
   ) {
     const parts = program.split(" ");
@@ -97,7 +98,7 @@ Deno.test("a loop of two rounds does its second, in whatever order it works, sle
       "sleep call next",
       "this sleep call",
       "this sleep step",
-      "step sleep next fail",
+      "step save sleep",
     ]
   ) {
     const done: number[] = [];
@@ -108,6 +109,7 @@ Deno.test("a loop of two rounds does its second, in whatever order it works, sle
           else if (part === "step") await ctx.step("send", () => done.push(at));
           else if (part === "sleep") await ctx.sleep("1h");
           else if (part === "fail") failFirst(ctx);
+          else if (part === "save") await ctx.step("save", () => ctx.checkpoint(at + 1));
           else await ctx.checkpoint(part === "this" ? at : at + 1);
         }
       }
@@ -127,6 +129,18 @@ Deno.test("a loop that checkpoints only some rounds goes back when its step come
     }
   });
   assert.deepEqual(sent, range(3));
+});
+
+Deno.test("a loop that sleeps, and has a step in only some rounds, goes back too", async () => {
+  const sent: number[] = [];
+  await completed(async (ctx) => {
+    for (let at = resumed(ctx); at < 3; at++) {
+      if (at !== 1) await ctx.step("send", () => sent.push(at));
+      await ctx.checkpoint(at + 1);
+      await ctx.sleep("1h");
+    }
+  });
+  assert.deepEqual(sent, [0, 2]);
 });
 
 class Declined extends Error {
@@ -170,6 +184,11 @@ Deno.test("a warning names the step whose result is a guess, or that was never r
           failFirst(ctx);
         }
       }), /"inner" got a result/],
+    [async (ctx) => {
+      await ctx.step("ship", () => failFirst(ctx)).catch(nothing);
+      await ctx.step("print", nothing);
+      failFirst(ctx);
+    }, /A retry runs "ship" again/],
     [edited(["a", "b"], ["a"]), /"b" is stored, but the replay never came to it.*ctx.patched/],
     [edited(["a"], ["a", "b"]), /"b" is new, although the job had passed this place/],
     [catching((error) => error instanceof Declined), /"pay" was taken for an instance of Declined/],

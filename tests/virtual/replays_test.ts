@@ -241,7 +241,7 @@ Deno.test("a loop that fails between a checkpoint and its next wait goes on with
   const { job } = await start({
     main: async (ctx) => {
       const bodies = [];
-      for (let at = resumed(ctx); at < 2; at++) {
+      for (let at = resumed(ctx); at < 3; at++) {
         bodies.push(await ctx.waitFor("next"));
         await ctx.checkpoint(at + 1);
         if (ctx.attempt === 1) throw new Error("once");
@@ -249,8 +249,8 @@ Deno.test("a loop that fails between a checkpoint and its next wait goes on with
       return bodies;
     },
   });
-  for (const body of ["a", "b"]) await job.signal("next", body);
-  assert.deepEqual(await job.result(), ["a", "b"]);
+  for (const body of ["a", "b", "c"]) await job.signal("next", body);
+  assert.deepEqual(await job.result(), ["a", "b", "c"]);
 });
 
 Deno.test("waits before and after a loop with checkpoints don't make it begin again", async () => {
@@ -304,4 +304,26 @@ Deno.test("a step that follows a wait goes on from its checkpoint", async () => 
   });
   await job.result();
   assert.deepEqual(begun, [0, 100]);
+});
+
+Deno.test("after a failed child is retried, no sleep takes the place of the one in finally", async () => {
+  const { done, effect } = effects();
+  const { job, node } = await start({
+    main: async (ctx) => {
+      try {
+        await ctx.call("sign", null, { retry: { attempts: 1 } });
+        await ctx.sleep("1d");
+        await ctx.step("remind", effect("remind"));
+      } finally {
+        await ctx.sleep("1m");
+      }
+    },
+    sign: effect("sign", 1),
+  }, { strict: true });
+  await node.pass("2m");
+  await job.retry();
+  await node.pass("1h");
+  assert.deepEqual(done, ["sign failed", "sign"]);
+  await job.result();
+  assert.equal(done.at(-1), "remind");
 });

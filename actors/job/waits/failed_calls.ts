@@ -5,14 +5,19 @@
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { keyOf } from "../attempt/keys.ts";
+import { waitId } from "../attempt/waits.ts";
 import type { JobWaits, OpenWait } from "./state.ts";
 
 /** The job has gone on to the waits `added`. */
 export function afterNewWaits(waits: JobWaits, added: readonly OpenWait[]): Partial<JobWaits> {
   const { failedCalls: earlier = waits.earlierFailedCalls } = waits;
+  const earlierFailedCalls = added.some(({ child }) => child) ? undefined : earlier;
+  const sleeps = added.filter(({ kind, name }) => kind === "sleep" && name === "sleep").map(waitId);
   return {
     failedCalls: undefined,
-    earlierFailedCalls: added.some(({ child }) => child) ? undefined : earlier,
+    earlierFailedCalls,
+    laterSleeps: earlierFailedCalls &&
+      [...waits.failedCalls ? [] : waits.laterSleeps ?? [], ...sleeps],
     keyedFailedCalls: withOtherKeys(waits, added),
   };
 }
@@ -36,8 +41,11 @@ export function withFailedCalls(waits: JobWaits, error: ErrorReport | null): Job
   const begun = waits.begun + failedCalls.length;
   if (begun > JOURNAL_LINES_MAX) return waits;
   const left = keyed.filter(({ child }) => !failedCalls.some((one) => one.child === child));
+  const sleeps = list === "earlierFailedCalls" ? waits.laterSleeps ?? [] : [];
+  const ended = sleeps.filter((id) => !open.some((wait) => waitId(wait) === id));
   return {
     ...waits,
+    ...(ended.length > 0 && { dropped: [...new Set([...waits.dropped ?? [], ...ended])] }),
     open: [...open, ...failedCalls],
     begun,
     keyedFailedCalls: left.length === 0 ? undefined : left,

@@ -74,7 +74,8 @@ class LooseDrawer extends ChangeDrawer {
     const work = this.#work(place);
     const after = this.oneOf<Statement>(
       [3, () => ({ ...this.postponement(), isAlways: true })],
-      [2, () => this.step(place)],
+      // If it failed, the program itself would skip it: its checkpoint says that the round is over.
+      [2, () => this.step({ ...place, failing: 0 })],
       [1, () => this.sleep(place)],
     );
     const every = random.pick([1, 1, 2, 3]);

@@ -135,9 +135,9 @@ function skippedBy(runs: Runs): Event[] {
   const found = byId(real.events);
   return [...byId(dueOf(runs))].flatMap(([id, wanted]) => {
     const event = wanted[0]!;
-    // The program itself skips a sleep if it is killed between its checkpoint and that sleep.
+    // The program itself skips the rest of a round if it is killed after its checkpoint.
     const excused = event.place.isAfterCheckpoint ? lossesOf(runs).length : 0;
-    const least = isSleep(event) ? wanted.length - excused : 1;
+    const least = (isSleep(event) ? wanted.length : 1) - excused;
     const isMissing = (found.get(id)?.length ?? 0) < least;
     return isMissing && !isLeftBehind(event, runs) ? [event] : [];
   });
