@@ -157,7 +157,8 @@ class StepErrors:
                 self._rule_escaped(failure, stays, ruling)
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
             has_failed = not failure.is_cancellation or failure.error is cause
-            if failure.reaction and failure.had_work and has_failed and not stays:
+            is_guess = failure.had_work or failure not in escaped
+            if failure.reaction and is_guess and has_failed and not stays:
                 ruling.warning = ruling.warning or retry_after_reaction(step.name, failure.reaction)
         return ruling
 

@@ -225,6 +225,17 @@ def test_a_loop_that_leaves_nothing_to_guess_gets_no_warning(rig: Rig, work: str
     assert warnings_of(rig.start(run)) == ""
 
 
+def test_a_retry_that_takes_back_a_caught_error_warns(rig: Rig) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        try:
+            await ctx.step("pay", fail_first, ctx)
+        except ConnectionError:
+            await ctx.step("remind", nothing)
+        fail_first(ctx)
+
+    assert 'then ran "remind". A retry runs "pay" again' in warnings_of(rig.start(run))
+
+
 def test_a_thread_that_began_late_gets_no_warning(shared_rig: Rig, effects: Effects) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         if effects:

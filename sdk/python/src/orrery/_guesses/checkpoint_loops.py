@@ -74,25 +74,24 @@ class CheckpointLoops:
         self._coming_again: dict[str, Visit] = {}
         """In place of a note's `repeated`: the steps with old results whose next use is stored."""
         self._changes = 0
-        self._has_work = self._had_work_at_change = self._has_wait_since_change = False
+        self._has_work: bool = note.get("hasWork", False)
+        self._had_work_at_change = self._has_wait_since_change = False
         self._old: Visit | None = None
         """The first use that got an old result: one from before the checkpoint."""
-        self._has_later = False
-        """It has come to something that was stored after the checkpoint, as it should."""
 
     @property
     def note(self) -> dict[str, Any]:
         note: dict[str, Any] = {} if self._position is None else {"position": self._position}
         if self._repeated or self.is_beside_wait:
-            base = self._base or "null"
-            note.update(repeated=self._repeated, besideWait=self.is_beside_wait, base=base)
+            note.update(repeated=self._repeated, besideWait=self.is_beside_wait)
+            note.update(hasWork=self._has_work, base=self._base or "null")
         return note
 
     def changed(self, is_in_step: bool) -> Finding | None:
         """The handler writes another checkpoint."""
         if self._coming_again and not is_in_step:
             return Finding("go back", next(iter(self._coming_again.values())))
-        is_astray = not is_in_step and (self._attempt.is_replaying or not self._has_later)
+        is_astray = not is_in_step and self._attempt.is_replaying
         self._changes += 1
         self._position = self._attempt.waits.settled_length
         self._had_work_at_change = self._has_work
@@ -116,7 +115,6 @@ class CheckpointLoops:
         self._base = self._base or ("null" if is_old else text)
         self._has_work |= use.is_work
         self._has_wait_since_change |= use.kind != "step" and not is_old
-        self._has_later |= use.position is not None and not is_old
         if self._has_resumed and (finding := self._has_skipped(use, is_old, has_moved)):
             return finding
         if is_old and self._old is None:
@@ -129,7 +127,9 @@ class CheckpointLoops:
         is_next_round = first.changes < self._changes or (was_beside_wait and use.position is None)
         is_repeated = (first.is_old and is_next_round) or (is_old and use.id in self._repeated)
         is_past_its_history = use.position is not None and has_moved and use.kind != "step"
-        cannot_be_old = use.has_other_terms or (self.has_written and self._has_work)
+        # A checkpoint that a step has written isn't written again when that step is replayed.
+        may_have_passed = self.has_written or "position" not in self._at_start
+        cannot_be_old = use.has_other_terms or (may_have_passed and self._has_work)
         is_misplaced = was_beside_wait and is_old and cannot_be_old
         if (use.is_work and is_repeated) or is_past_its_history or is_misplaced:
             return Finding("go back" if self._has_work else "refuse", use)
