@@ -52,6 +52,7 @@ def nothing() -> None: ...
         "load stage stage sleep fail stage",
         "sleep stage sleep stage sleep",
         "sleep stage fail stage",
+        "load call stage fail stage ship",
     ],
 )
 def test_work_that_a_checkpoint_marks_is_done_once(
@@ -98,6 +99,29 @@ def test_a_loop_goes_back_without_a_pause(rig: TestNodeRig, effects: Effects) ->
     rig.node.advance("1h")
     assert effects == ["0: for 0", "1: for 1"]
     assert 'the step "render" seems to be in a loop' in warnings_of(job)
+
+
+@pytest.mark.parametrize(
+    ("program", "rounds"),
+    [("this sleep step", [0, 1]), ("step save sleep", [0, 1]), ("step next sleep", [0, 2])],
+)
+def test_a_loop_that_sleeps_does_its_last_round(
+    shared_rig: Rig, effects: Effects, program: str, rounds: list[int]
+) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        left = range(ctx.last_checkpoint or 0, rounds[-1] + 1)
+        for at, part in itertools.product(left, program.split()):
+            if part == "sleep":
+                ctx.sleep("1h")
+            elif part == "save":
+                ctx.step("save", ctx.checkpoint, at + 1)
+            elif part != "step":
+                ctx.checkpoint(at + (part == "next"))
+            elif at in rounds:
+                ctx.step("send", effects.do, at)
+
+    result_of(shared_rig.start_def(run))
+    assert effects == rounds
 
 
 def test_a_loop_that_fails_between_two_children_goes_on(rig: Rig) -> None:
