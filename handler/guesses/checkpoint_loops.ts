@@ -51,8 +51,8 @@ const REPEATED_MAX = 20;
 
 /** Created when the handler first reads its checkpoint. */
 export class CheckpointLoops {
-  /** The handler has written a checkpoint, if only the same one again: nothing old comes after that. */
-  hasWritten = false;
+  /** The handler has used something new, or written a checkpoint, if only the same one: nothing old comes after that. */
+  hasGoneOn = false;
   readonly #parts: LoopParts;
   /** By `kind:name`: how often the checkpoint had changed at the first use, and whether that got an old result. */
   readonly #first = new Map<string, { readonly changes: number; readonly isOld: boolean }>();
@@ -113,6 +113,7 @@ export class CheckpointLoops {
     if (isOld && use.comesAgain && note === undefined) this.#comingAgain.set(id, use);
     else this.#comingAgain.delete(id);
     this.#base ??= isOld ? "null" : text;
+    this.hasGoneOn ||= position === undefined;
     this.#hasWork ||= kind !== "sleep";
     this.#hasWaitSinceChange ||= kind !== "step" && !isOld;
     if (start !== "null") {
@@ -137,7 +138,7 @@ export class CheckpointLoops {
     const isPastItsHistory = position !== undefined && hasMoved && kind !== "step";
     // A checkpoint that a step has written isn't written again when that step is replayed.
     const cannotBeOld = use.hasOtherTerms ||
-      (this.hasWritten || note.position === undefined) && this.#hasWork;
+      (this.hasGoneOn || note.position === undefined) && this.#hasWork;
     if (isRepeatedWork || isPastItsHistory || note.besideWait && isOld && cannotBeOld) {
       return { action: this.#hasWork ? "go back" : "refuse", use };
     }

@@ -120,7 +120,7 @@ export class Checkpoints {
     if (finding) return this.#act(finding), await never();
     this.#written = text;
     this.#submissions?.passed();
-    if (this.#loops !== undefined) this.#loops.hasWritten = true;
+    if (this.#loops !== undefined) this.#loops.hasGoneOn = true;
     // An older node has no place for the note, without which the next attempt would skip that wait.
     const mayStore = !this.#isFinal && (host.hasLatestRevision || !this.#loops?.note.besideWait);
     this.#isUnstored = mayStore && host.isRepeated && !isStrict;

@@ -99,6 +99,7 @@ Deno.test("a loop of two rounds does its second, in whatever order it works, sle
       "this sleep call",
       "this sleep step",
       "step save sleep",
+      "named step sleep next fail",
     ]
   ) {
     const done: number[] = [];
@@ -109,6 +110,7 @@ Deno.test("a loop of two rounds does its second, in whatever order it works, sle
           else if (part === "step") await ctx.step("send", () => done.push(at));
           else if (part === "sleep") await ctx.sleep("1h");
           else if (part === "fail") failFirst(ctx);
+          else if (part === "named") await ctx.step(`read ${at}`, nothing);
           else if (part === "save") await ctx.step("save", () => ctx.checkpoint(at + 1));
           else await ctx.checkpoint(part === "this" ? at : at + 1);
         }

@@ -11,7 +11,7 @@ import { examplesOf, summaryOf, textOf } from "./report.ts";
 import { drawPrograms, runTrial } from "./trial.ts";
 
 const SEED = Number(Deno.env.get("ORRERY_SEED") ?? 1);
-const COUNTS = { programs: 70, strictPrograms: 30 };
+const COUNTS = { programs: 100, strictPrograms: 30 };
 
 Deno.test("random workflows do what their code says", async (test) => {
   // The languages run side by side, because each mostly waits for the leases of killed workers.

@@ -57,7 +57,9 @@ export function judge(runs: Runs): Judged {
   const violations = [
     ...holds(runs),
     ...standing === "wrong" ? differences : [],
-    ...hasDoubt || program.flaw?.startsWith("a decision") ? [] : warnings.map((text) => `needless warning: ${text}`),
+    ...hasDoubt || program.flaw?.startsWith("a decision")
+      ? []
+      : warnings.map((text) => `needless warning: ${text}`),
   ];
   return { ...runs, differences, violations, standing, advice: refusal ?? retryAdviceOf(real) };
 }

@@ -95,7 +95,7 @@ class Checkpoints:
             self._in_force = text
             self.submissions.note_checkpoint()
             if loops is not None:
-                loops.has_written = True
+                loops.has_gone_on = True
             # An older node has no place for the note, without which a replay would skip that wait.
             lacks_note = loops is not None and loops.is_beside_wait and not attempt.has_revision_3
             may_store = not (self._is_final or lacks_note)

@@ -60,8 +60,8 @@ class CheckpointLoops:
 
     def __init__(self, attempt: Attempt, note: Mapping[str, Any] | None, has_resumed: bool) -> None:
         """Versions before 0.5.0 stored no note."""
-        self.has_written = False
-        """The handler has written a checkpoint, if only the same one: nothing old follows that."""
+        self.has_gone_on = False
+        """The handler has used something new or written any checkpoint: nothing old follows."""
         self._has_note = note is not None
         self._attempt = attempt
         self._at_start = note = note or {}
@@ -113,6 +113,7 @@ class CheckpointLoops:
         else:
             self._coming_again.pop(use.id, None)
         self._base = self._base or ("null" if is_old else text)
+        self.has_gone_on |= use.position is None
         self._has_work |= use.is_work
         self._has_wait_since_change |= use.kind != "step" and not is_old
         if self._has_resumed and (finding := self._has_skipped(use, is_old, has_moved)):
@@ -128,7 +129,7 @@ class CheckpointLoops:
         is_repeated = (first.is_old and is_next_round) or (is_old and use.id in self._repeated)
         is_past_its_history = use.position is not None and has_moved and use.kind != "step"
         # A checkpoint that a step has written isn't written again when that step is replayed.
-        may_have_passed = self.has_written or "position" not in self._at_start
+        may_have_passed = self.has_gone_on or "position" not in self._at_start
         cannot_be_old = use.has_other_terms or (may_have_passed and self._has_work)
         is_misplaced = was_beside_wait and is_old and cannot_be_old
         if (use.is_work and is_repeated) or is_past_its_history or is_misplaced:
