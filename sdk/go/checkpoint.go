@@ -89,6 +89,9 @@ func (a *attempt) replaceCheckpoint(from caller, text string) error {
 		c.text, c.position = text, a.settledLength()
 	}
 	a.openKeptCalls().noteCheckpoint()
+	if c.loops != nil {
+		c.loops.hasGoneOn = true
+	}
 	// An older node has no place for the note, without which the next attempt would skip that wait.
 	mayStore := a.hasLatestRevision() || c.loops == nil || !c.loops.note.BesideWait
 	if c.isMuted = mayStore && !a.isStrict && !from.inStep && a.isReplaying(); c.isMuted || !mayStore {

@@ -235,6 +235,7 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
 	// What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
 	keepsStored := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.isCopy })
+	var ofUndo, ofCaught string // warnings
 	for _, f := range a.course.failed {
 		hasEscaped, stays := slices.Contains(escaped, f), false
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
@@ -258,8 +259,12 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 		case !hasEscaped && (f.waited || f.superseded || f.retry != nil || isDirect):
 			stays = true
 		}
-		if reaction := cmp.Or(f.handlerReaction, f.ownReaction); !stays && !a.isStrict && f.hadWorked && reaction != "" {
-			d.warning = cmp.Or(d.warning, retryAfterReaction(f.use(), reaction))
+		if reaction := cmp.Or(f.handlerReaction, f.ownReaction); !stays && !a.isStrict && reaction != "" {
+			if warning := retryAfterReaction(f.use(), reaction); f.hadWorked {
+				ofUndo = cmp.Or(ofUndo, warning)
+			} else if !hasEscaped {
+				ofCaught = cmp.Or(ofCaught, warning)
+			}
 		}
 		if stays {
 			d.staying = append(d.staying, f)
@@ -268,6 +273,7 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 			d.sleeps = append(d.sleeps, f.sleeps...)
 		}
 	}
+	d.warning = cmp.Or(ofUndo, ofCaught)
 	return d
 }
 

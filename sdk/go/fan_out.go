@@ -65,7 +65,7 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 			return nil, childError(outcome.Error, "")
 		}
 		ended, err := readStored[fanOutResult]("the fan-out's result", outcome.Result)
-		return &FanOut[R]{Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed, batch: ended.Batch}, err
+		return &FanOut[R]{Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed, batch: ended.Batch, use: s.wait.use}, err
 	}}
 }
 
@@ -146,6 +146,7 @@ type FanOut[R any] struct {
 	Completed int
 	Failed    int // or cancelled
 	batch     string
+	use       use
 }
 
 // Child is how the child job for one item ended.
@@ -170,7 +171,7 @@ func (f *FanOut[R]) Children(ctx context.Context) iter.Seq2[Child[R], error] {
 			for _, outcome := range outcomes {
 				child := Child[R]{Index: outcome.Index, JobID: outcome.JobID, State: outcome.State}
 				if outcome.State == StateCompleted {
-					child.Result, child.Err = readStored[R]("the child's result", outcome.Result)
+					child.Result, child.Err = readOutcome[R](ctx, f.use, "the child's result", outcome.Result)
 				} else {
 					child.Err = childError(cmp.Or(outcome.Error, &ErrorReport{Name: "JobCancelled", Message: "it was cancelled"}), outcome.JobID)
 				}

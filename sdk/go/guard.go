@@ -21,6 +21,7 @@ type guard struct {
 	byID    map[string]*entry
 	sequels []sequel
 
+	unreadable        *unreadable // the latest
 	hasWarnedOfNewUse bool
 }
 
@@ -166,7 +167,7 @@ func (a *attempt) guardReturn(err error) {
 		return
 	}
 	_ = a.passGuard(func() *mismatch {
-		m := a.obstacleTo(use{})
+		m := cmp.Or(a.changedType(err), a.obstacleTo(use{}))
 		if m != nil {
 			m.cause = err
 		}

@@ -80,7 +80,9 @@ func checkReplays(t *testing.T, cases map[string]replayCase) {
 		r := receive(t, node.reports)
 		text := cmp.Or(r.Name, r.Kind)
 		if r.Kind == "log" && strings.HasPrefix(r.Lines[0], warningPrefix) {
-			text = "warning"
+			if text = "warning"; strings.HasSuffix(got[r.Token], "warning, ") {
+				continue // lines in a row may or may not share a report
+			}
 		}
 		if r.Kind == "failed" && r.Error.Name == "ReplayMismatchError" && !r.allowsRetry() && r.Rerun == nil {
 			text = fmt.Sprint("held ", cmp.Or(r.Error.Details["change"], "by a rule"))

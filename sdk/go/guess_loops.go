@@ -34,6 +34,7 @@ type checkpointNote struct {
 type loopNote struct {
 	Repeated   []string `json:"repeated,omitempty"`   // "kind:name" of work both before and after a checkpoint
 	BesideWait bool     `json:"besideWait,omitempty"` // a wait may be in one loop with the checkpoint
+	HasWork    bool     `json:"hasWork,omitempty"`    // since the checkpoint was read, also in earlier attempts
 	Base       string   `json:"base,omitempty"`       // the checkpoint to go back to
 }
 
@@ -42,6 +43,7 @@ type visit struct {
 	use
 	position      int  // or positionOfNew, or positionOfOpen if it has begun and not ended
 	hasOtherTerms bool // it was stored for another payload or signal
+	comesAgain    bool // the next use of this step's name is stored too
 }
 
 func (v visit) isStored() bool { return v.position != positionOfNew }
@@ -50,15 +52,16 @@ func (v visit) isWork() bool   { return v.kind != "sleep" }
 
 // loopWatch follows the outer steps and waits of a handler that has read its checkpoint.
 type loopWatch struct {
-	note      loopNote
-	changes   int                 // of the checkpoint
-	firstUses map[string]firstUse // by "kind:name"
-	old       *use                // the first that got a result from before the checkpoint
-	hasLater  bool                // the handler has come to something that was stored after it, as it should
+	note        loopNote
+	changes     int                 // of the checkpoint
+	firstUses   map[string]firstUse // by "kind:name"
+	old         *use                // the first that got a result from before the checkpoint
+	comingAgain []use               // stands in for Repeated without a note: steps with old results whose next use is stored
+	hasGoneOn   bool                // the handler has used something new, or written any checkpoint: nothing old comes after that
 
-	hasWork, hadWorkAtChange bool
-	hasWaitSinceChange       bool
-	hasWarnedOfFinal         bool
+	hadWorkAtChange    bool
+	hasWaitSinceChange bool
+	hasWarnedOfFinal   bool
 }
 
 type firstUse struct {
@@ -90,13 +93,18 @@ func (a *attempt) watchChange(from caller) error {
 	if l == nil {
 		return nil
 	}
-	if !from.inStep && (a.isReplaying() || !l.hasLater) && a.mayBeInAnotherRound() && a.whyNotGoOn(from) == nil {
+	switch {
+	case from.inStep || a.whyNotGoOn(from) != nil:
+	case len(l.comingAgain) > 0:
+		a.goBack(l.comingAgain[0])
+		return errHalting
+	case a.isReplaying() && a.mayBeInAnotherRound():
 		a.goBack(*l.old)
 		return errHalting
 	}
 	l.changes++
 	l.note.BesideWait = l.hasWaitSinceChange && !from.inStep
-	l.hadWorkAtChange, l.hasWaitSinceChange = l.hasWork, false
+	l.hadWorkAtChange, l.hasWaitSinceChange = l.note.HasWork, false
 	return nil
 }
 
@@ -137,8 +145,12 @@ func (a *attempt) watchLoops(v visit) {
 	c, l := &a.checkpoint, a.checkpoint.loops
 	isOld := c.isOld(v)
 	l.noteVisit(v, isOld, c.text)
+	l.comingAgain = slices.DeleteFunc(l.comingAgain, func(u use) bool { return u.change() == v.change() })
+	if isOld && v.comesAgain && !c.startNote.isStored {
+		l.comingAgain = append(l.comingAgain, v.use)
+	}
 	switch hasSkipped := a.hasSkippedRounds(v); {
-	case hasSkipped && !l.hasWork: // going back would repeat all of the loop's work
+	case hasSkipped && !l.note.HasWork: // going back would repeat all of the loop's work
 		_ = a.beginFailure(errSkippedSleep)
 	case hasSkipped:
 		a.goBack(v.use)
@@ -163,26 +175,26 @@ func (l *loopWatch) noteVisit(v visit, isOld bool, checkpoint string) {
 		checkpoint = "null"
 	}
 	l.note.Base = cmp.Or(l.note.Base, checkpoint)
-	l.hasWork = l.hasWork || v.isWork()
+	l.note.HasWork = l.note.HasWork || v.isWork()
 	l.hasWaitSinceChange = l.hasWaitSinceChange || v.isWait() && !isOld
-	l.hasLater = l.hasLater || v.isStored() && !isOld
+	l.hasGoneOn = l.hasGoneOn || !v.isStored()
 }
 
 func (a *attempt) hasSkippedRounds(v visit) bool {
 	c, l := &a.checkpoint, a.checkpoint.loops
 	note, first := c.startNote, l.firstUses[v.change()]
-	isRepeatedWork := v.isWork() &&
-		(first.isOld && first.changes < l.changes || c.isOld(v) && slices.Contains(l.note.Repeated, v.change()))
-	isPastItsHistory := v.isStored() && c.text != c.start && (v.isWait() || note.BesideWait)
-	// If the job had gone on from there, it is rather the code that has changed.
-	isNextChild := v.hasOtherTerms && note.BesideWait && note.Position != nil && *note.Position == a.length()
-	return c.start != "null" && (isRepeatedWork || isPastItsHistory || isNextChild)
+	isNextRound := first.changes < l.changes || note.BesideWait && !v.isStored()
+	isRepeatedWork := v.isWork() && (first.isOld && isNextRound || c.isOld(v) && slices.Contains(l.note.Repeated, v.change()))
+	isPastItsHistory := v.isStored() && c.text != c.start && v.isWait()
+	// A checkpoint that a step has written isn't written again when that step is replayed.
+	cannotBeOld := v.hasOtherTerms || (l.hasGoneOn || note.Position == nil) && l.note.HasWork
+	return c.start != "null" && (isRepeatedWork || isPastItsHistory || note.BesideWait && c.isOld(v) && cannotBeOld)
 }
 
 // mayBeInAnotherRound is asked when the handler does something new instead of retracing its history.
 func (a *attempt) mayBeInAnotherRound() bool {
 	c := &a.checkpoint
-	return c.loops.old != nil && c.loops.hasWork && c.startNote.BesideWait
+	return c.loops.old != nil && c.loops.note.HasWork && c.startNote.BesideWait
 }
 
 // addToNote tells whether v has added something.
@@ -197,7 +209,7 @@ func (l *loopWatch) addToNote(v visit, start string) bool {
 	}
 	// Only a second round would show whether the steps of the first come again.
 	endsFirstRound := v.isWait() && start == "null" && l.changes == 1 && l.hadWorkAtChange
-	isBeside := endsFirstRound || isRepeated && l.hasWork
+	isBeside := endsFirstRound || isRepeated && l.note.HasWork
 	l.note.BesideWait = l.note.BesideWait || isBeside
 	return isBeside
 }

@@ -44,3 +44,14 @@ func TestCopyOfAnErrorWarnsOnlyWhereItMayDifferFromTheOriginal(t *testing.T) {
 		}
 	}
 }
+
+func TestLoopWithoutANoteGoesBackIfItsStepComesAgain(t *testing.T) {
+	twice := []storedStep{{Name: "send", Turn: 1, Result: "1"}, {Name: "send", Turn: 2, Result: "1"}}
+	before := func(uses string) func(context.Context) {
+		return resuming(func(ctx context.Context) { steps(uses)(ctx); _ = Checkpoint(ctx, 3) })
+	}
+	checkReplays(t, map[string]replayCase{
+		"last round": {steps: twice, checkpoint: "2", run: before("send"), want: "warning, checkpoint, postponed"},
+		"no loop":    {steps: twice, checkpoint: "2", run: before("send send"), want: "warning, checkpoint, completed"},
+	})
+}

@@ -68,9 +68,15 @@ func StepWith[T any](ctx context.Context, name string, run func(ctx context.Cont
 	// The first attempt also reads the JSON, so that every attempt sees the same value.
 	result, err := decode[T]([]byte(text))
 	if err != nil {
-		return none, fmt.Errorf("orrery: can't read the stored result of step %q: %w", name, err)
+		return none, a.noteUnreadable(a.lastUseOf(plan), fmt.Errorf("orrery: can't read the stored result of step %q: %w", name, err))
 	}
 	return result, nil
+}
+
+func (a *attempt) lastUseOf(plan stepPlan) use {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return use{kind: "step", name: plan.name, key: plan.itemKey, turn: a.steps.usesOf(plan.name).turn}
 }
 
 // stepPlan is what the handler asks of a step.
@@ -199,6 +205,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	} else {
 		step.number = a.course.noteUse(from)
 		a.stir(from)
+		v.comesAgain = uses.lastTries[step.turn+1] != nil
 		a.warnIfNew(v)
 		a.watchUse(v)
 		err = cmp.Or(a.whyNotGoOn(from), err)

@@ -118,13 +118,14 @@ func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOption
 	case !o.Deadline.IsZero():
 		invalid = terms.endAt(o.Deadline)
 	}
+	s := startWait(ctx, "WaitFor", terms, o.Key, invalid)
 	return &Future[T]{
-		started: startWait(ctx, "WaitFor", terms, o.Key, invalid),
+		started: s,
 		valueOf: func(outcome *waitOutcome) (body T, err error) {
 			if outcome.Result == "" {
 				return body, Permanent(Named("SignalTimeoutError", fmt.Errorf("waiting for %q: %w", signal, ErrSignalTimeout)))
 			}
-			return readStored[T](fmt.Sprintf("the body of the signal %q", signal), outcome.Result)
+			return readOutcome[T](ctx, s.wait.use, fmt.Sprintf("the body of the signal %q", signal), outcome.Result)
 		},
 	}
 }
@@ -160,13 +161,14 @@ func (t JobType[P, R]) StartCall(ctx context.Context, payload P, options *CallOp
 		// Only its payload tells it from another call that new code has put before it.
 		terms.Check = checkOf(text)
 	}
+	s := startWait(ctx, "Call", terms, o.Key, errors.Join(requestErr, payloadErr, undoErr))
 	return &Future[R]{
-		started: startWait(ctx, "Call", terms, o.Key, errors.Join(requestErr, payloadErr, undoErr)),
+		started: s,
 		valueOf: func(outcome *waitOutcome) (result R, err error) {
 			if outcome.Error != nil {
 				return result, childError(outcome.Error, "")
 			}
-			return readStored[R]("the child's result", outcome.Result)
+			return readOutcome[R](ctx, s.wait.use, "the child's result", outcome.Result)
 		},
 	}
 }

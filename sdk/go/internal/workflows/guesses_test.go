@@ -49,6 +49,7 @@ func TestWorkThatACheckpointMarksAsDoneIsDoneOnce(t *testing.T) {
 		"load stage stage sleep fail stage",
 		"sleep stage sleep stage sleep",
 		"sleep stage fail stage",
+		"load call stage fail stage ship",
 	} {
 		t.Run(program, func(t *testing.T) {
 			s := newScene(t)
@@ -93,17 +94,69 @@ func TestStepInSomeRoundsDoesNotMakeARetryRepeatAll(t *testing.T) {
 	equal(t, s.count("mail"), 10)
 }
 
-func TestLoopThatFailsBetweenTwoChildrenGoesOnWithTheSecond(t *testing.T) {
+func TestLoopOfTwoRoundsDoesItsSecond(t *testing.T) {
+	for _, round := range []string{
+		"call next fail",
+		"call next sleep",
+		"sleep call next",
+		"this sleep call",
+		"this sleep step",
+		"step save sleep",
+		"named step sleep next fail",
+	} {
+		t.Run(round, func(t *testing.T) {
+			s := newScene(t)
+			send := s.child("send")
+			contains(t, s.warningsOf(func(ctx context.Context) {
+				for at := resumed(ctx); at < 2; at++ {
+					item := strconv.Itoa(at)
+					next := func(ctx context.Context) { check(orrery.Checkpoint(ctx, at+1)) }
+					parts := map[string]func(){
+						"call":  func() { must(send.Call(ctx, item, nil)) },
+						"step":  func() { must(orrery.Step(ctx, "send", s.effect("send "+item))) },
+						"sleep": func() { check(nap(ctx)) },
+						"fail":  func() { failFirst(ctx) },
+						"named": func() { inStep(ctx, "read "+item, func(context.Context) {}) },
+						"save":  func() { inStep(ctx, "save", next) },
+						"this":  func() { check(orrery.Checkpoint(ctx, at)) },
+						"next":  func() { next(ctx) },
+					}
+					for _, part := range strings.Fields(round) {
+						parts[part]()
+					}
+				}
+			}), "seems to be in a loop with checkpoints")
+			s.completes("send 0, send 1")
+		})
+	}
+}
+
+func TestLoopThatCheckpointsOnlySomeRoundsGoesBack(t *testing.T) {
 	s := newScene(t)
-	pack := s.child("pack")
-	contains(t, s.warningsOf(func(ctx context.Context) {
-		for at := resumed(ctx); at < 2; at++ {
-			must(pack.Call(ctx, strconv.Itoa(at), nil))
-			check(orrery.Checkpoint(ctx, at+1))
+	s.warningsOf(func(ctx context.Context) {
+		for at := resumed(ctx); at < 3; at++ {
+			must(orrery.Step(ctx, "send", s.effect(strconv.Itoa(at))))
+			if check(nap(ctx)); at == 0 {
+				check(orrery.Checkpoint(ctx, 1))
+			}
 			failFirst(ctx)
 		}
-	}), "seems to be in a loop with checkpoints")
-	s.completes("pack 0, pack 1")
+	})
+	s.completes("0, 1, 2")
+}
+
+func TestSleepingLoopWithAStepInSomeRoundsGoesBack(t *testing.T) {
+	s := newScene(t)
+	s.warningsOf(func(ctx context.Context) {
+		for at := resumed(ctx); at < 3; at++ {
+			if at != 1 {
+				must(orrery.Step(ctx, "send", s.effect(strconv.Itoa(at))))
+			}
+			check(orrery.Checkpoint(ctx, at+1))
+			check(nap(ctx))
+		}
+	})
+	s.completes("0, 2")
 }
 
 func TestLoopInsideARepeatedStepResumesWithoutAWarning(t *testing.T) {
@@ -171,6 +224,11 @@ func TestWarningNamesTheStepWhoseResultIsAGuess(t *testing.T) {
 				panic(err.Error())
 			}
 		}, `taken for that of the step "pay", because it contains its text`},
+		"caught error": {func(ctx context.Context, s *scene) {
+			_, _ = orrery.Step(ctx, "ship", s.failing("ship", 1))
+			s.step(ctx, "print")
+			failFirst(ctx)
+		}, `A retry runs "ship" again`},
 		"undo in a goroutine": {func(ctx context.Context, s *scene) {
 			g, _ := newGroup(ctx)
 			g.start(func() (string, error) {

@@ -35,3 +35,74 @@ func TestHeldJobUndoesNothingAndGoesOn(t *testing.T) {
 		})
 	}
 }
+
+// readAs reads a text as a T.
+func readAs[T any](ctx context.Context, source, childName string) (err error) {
+	child := orrery.JobType[string, T]{Name: childName}
+	switch source {
+	case "step":
+		_, err = orrery.Step(ctx, "load", func(context.Context) (value T, _ error) { return value, nil })
+	case "signal":
+		_, err = orrery.WaitFor[T](ctx, "data", nil)
+	case "child":
+		_, err = child.Call(ctx, "", nil)
+	case "fan-out":
+		for one, readErr := range must(child.CallEach(ctx, orrery.Items([]string{""}), nil)).Children(ctx) {
+			err = must(one, readErr).Err
+		}
+	}
+	return err
+}
+
+func TestChangedTypeOfAResultHoldsAStrictJob(t *testing.T) {
+	for _, source := range []string{"step", "signal", "child", "fan-out"} {
+		t.Run(source, func(t *testing.T) {
+			s := newScene(t)
+			s.options.Strict = true
+			refund := s.child("refund")
+			child := s.handle("load", func(context.Context, string) (string, error) { return "text", nil })
+			var isChanged, hasRead atomic.Bool
+			s.start(func(ctx context.Context) (string, error) {
+				must(orrery.StepWith(ctx, "charge", s.effect("charge"), &options{Undo: refund.Undo(nil)}))
+				approval := orrery.StartWaitFor[string](ctx, "approval", nil) // so the replay reaches all that is stored
+				read := readAs[string]
+				if isChanged.Load() {
+					read = readAs[int]
+				}
+				if err := read(ctx, source, child.Name); err != nil {
+					return "", err
+				}
+				hasRead.Store(true)
+				return orrery.Step(ctx, "ship", s.effect(must(approval.Get(ctx))))
+			})
+			s.signal("data", "text")
+			s.eventually("the read", hasRead.Load)
+			s.awaitSuspension("approval", 1)
+			isChanged.Store(true)
+			s.signal("approval", "ship")
+			contains(t, s.strays("charge").Message, "doesn't fit its Go type")
+			isChanged.Store(false)
+			s.eventually("the retry", func() bool {
+				_, err := s.job.RetryWith(t.Context(), orrery.RetryOptions{})
+				return err == nil || s.count("ship") > 0
+			})
+			s.completes("charge, ship")
+		})
+	}
+}
+
+func TestMalformedSignalsDoNotHoldAStrictJob(t *testing.T) {
+	s := newScene(t)
+	s.options.Strict = true
+	s.start(func(ctx context.Context) (string, error) {
+		if _, err := orrery.WaitFor[int](ctx, "first", nil); err != nil {
+			s.step(ctx, "ask again")
+		}
+		_, err := orrery.WaitFor[int](ctx, "second", nil)
+		return "", err
+	})
+	s.signal("first", "text")
+	s.awaitSuspension("second", 1)
+	s.signal("second", "text")
+	contains(t, s.fails("ask again").Error.Message, `can't read the body of the signal "second"`)
+}
