@@ -109,7 +109,7 @@ function lookOf({ request, payload }: JobRequestCall) {
   return {
     job: String(name),
     hasKey: key !== undefined,
-    look: JSON.stringify(key ?? [name, payload]),
+    look: JSON.stringify(key ?? [request, payload]),
   };
 }
 

@@ -74,5 +74,5 @@ export function signalOfLoser(name: string, { isPassedOn }: { isPassedOn: boolea
 
 export function submissionAfterResuming(job: string): string {
   return `ctx.submit(${JSON.stringify(job)}) was also called before the checkpoint at which the ` +
-    "job resumed, and only the payload tells whether that is the same job. Give it a `key`";
+    "job resumed, and only its arguments tell whether that is the same job. Give it a `key`";
 }

@@ -121,10 +121,8 @@ export class Checkpoints {
     this.#written = text;
     this.#submissions?.passed();
     if (this.#loops !== undefined) this.#loops.hasGoneOn = true;
-    // An older node has no place for the note, without which the next attempt would skip that wait.
-    const mayStore = !this.#isFinal && (host.hasLatestRevision || !this.#loops?.note.besideWait);
-    this.#isUnstored = mayStore && host.isRepeated && !isStrict;
-    if (mayStore && !this.#isUnstored) await this.#storeWithSubmissions(text);
+    this.#isUnstored = host.isRepeated && !isStrict;
+    if (!this.#isFinal && !this.#isUnstored) await this.#storeWithSubmissions(text);
     this.#text = text;
     this.#parsed = undefined;
   }
@@ -153,6 +151,7 @@ export class Checkpoints {
     }
     this.#isFinal = true;
     this.#warn(use);
+    // An older node has no place for the note, without which the next attempt could skip work.
     if (action === "note") return this.#store(this.#loops!.note.base!);
     host.restartAfter(this.#store(this.#note?.base ?? "null"));
   }

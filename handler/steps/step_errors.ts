@@ -33,7 +33,7 @@ interface Tracked {
   readonly hadWork: boolean;
   /** The first step that has completed, or child that was called, since the handler got the error. */
   reaction?: string;
-  /** The steps that have begun since, and not ended. */
+  /** The steps that have begun since, and are running or have failed half done. */
   running: number;
   /** It has waited since. */
   hasWaited?: true;

@@ -127,6 +127,8 @@ interface StepCall extends StepRules {
   readonly fn: () => unknown;
   readonly outer: StepScope | undefined;
   readonly listeners: Listeners;
+  /** A try has failed, a part of which the next one may skip. */
+  isHalfDone?: boolean;
 }
 
 /** How a try ended, unless with the step's final error. */
@@ -361,7 +363,7 @@ export class Steps {
       ended?.("completed");
       return parseOwnJson(text, this.#parts.bigint);
     } catch (error) {
-      ended?.("failed");
+      if (!call.isHalfDone) ended?.("failed");
       if (outer === undefined) this.#parts.host.guard.thrown(name);
       throw error;
     } finally {
@@ -468,6 +470,7 @@ export class Steps {
       return { result };
     } catch (error) {
       const { name, turn, tries, outer } = scope;
+      call.isHalfDone ||= scope.resumes || scope.inner.length > 0;
       const thrown = { use: [name, turn, tries] as const, error, listeners: call.listeners };
       if (retry !== undefined && !host.isEnding()) {
         const backoffMs = await this.#storeFailure(scope, error, {

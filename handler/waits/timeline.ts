@@ -18,6 +18,9 @@ import { type Listeners, never, type Watcher } from "./watched.ts";
 /** Tests of handlers may replace the timers later. */
 const setImmediate = nodeSetImmediate;
 
+/** Bluebird runs its callbacks in the next turn of the event loop, and needs another after each native promise. */
+const LIBRARY_TURNS = 8;
+
 interface Delivery {
   readonly position: number;
   /** Null while its result is being stored. */
@@ -59,6 +62,7 @@ export class Timeline implements Watcher {
   #reached = -1;
   #requests = 0;
   #isScheduled = false;
+  #turnsToSkip = 0;
 
   /** `length`: of the stored history. `resumeAt`: as in `StoredWaits`. `nextTurn`: the simulator has its own. */
   constructor(
@@ -169,6 +173,10 @@ export class Timeline implements Watcher {
     this.schedule();
   }
 
+  handedToLibrary(): void {
+    this.#turnsToSkip = LIBRARY_TURNS;
+  }
+
   unheard(loser: Listeners, value: unknown): void {
     if (!this.isStrict) this.signals?.unheard(loser, value);
   }
@@ -179,7 +187,9 @@ export class Timeline implements Watcher {
     this.#isScheduled = true;
     this.#nextTurn(() => {
       this.#isScheduled = false;
-      this.#deliverNext();
+      if (this.#turnsToSkip === 0) return this.#deliverNext();
+      this.#turnsToSkip--;
+      this.schedule();
     });
   }
 

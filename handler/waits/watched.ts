@@ -23,6 +23,8 @@ export interface Watcher {
   adopted: Set<object> | undefined;
   /** One of its promises has a new listener. */
   listened(listeners: Listeners): void;
+  /** A promise library has got a value, and passes it on in its own time. */
+  handedToLibrary(): void;
   /** One that has lost its race has settled, and nobody got its value. */
   unheard(listeners: Listeners, value: unknown): void;
 }
@@ -135,7 +137,11 @@ export class Watched<Value> extends Promise<Value> {
     if (listeners.watcher?.isOver) return ownThen(this, ok, fail);
     listeners.add();
     if (!isResolving(ok) || !isResolving(fail)) {
-      listeners.isInLibrary ||= ok?.name === "resolve" && fail?.name === "reject";
+      if (ok?.name === "resolve" && fail?.name === "reject") {
+        listeners.isInLibrary = true;
+        const handed = () => listeners.watcher?.handedToLibrary();
+        ownThen(this, handed, handed);
+      }
       const derived = new Listeners(listeners.watcher);
       listeners.derived.push(derived);
       return following(ownThen(this, ok, fail), derived);

@@ -92,9 +92,7 @@ func (a *attempt) replaceCheckpoint(from caller, text string) error {
 	if c.loops != nil {
 		c.loops.hasGoneOn = true
 	}
-	// An older node has no place for the note, without which the next attempt would skip that wait.
-	mayStore := a.hasLatestRevision() || c.loops == nil || !c.loops.note.BesideWait
-	if c.isMuted = mayStore && !a.isStrict && !from.inStep && a.isReplaying(); c.isMuted || !mayStore {
+	if c.isMuted = !a.isStrict && !from.inStep && a.isReplaying(); c.isMuted {
 		return nil
 	}
 	err := a.storeCheckpoint()

@@ -242,7 +242,8 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 		switch {
 		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
-		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || slices.ContainsFunc(a.running, f.isFollowedBy)):
+		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || slices.ContainsFunc(a.running, f.isFollowedBy) ||
+			slices.ContainsFunc(a.course.failed, f.isFollowedByHalfDone)):
 			stays = true
 		case f.isUnanswered():
 		case a.isStrict && hasEscaped && f.isOnlyBesideOtherItems():
@@ -278,6 +279,11 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 }
 
 func (f *failedStep) isUnanswered() bool { return f.reaction == "" && !f.waited }
+
+// isFollowedByHalfDone tells whether later began after f had failed, and a retry may skip a part of it.
+func (f *failedStep) isFollowedByHalfDone(later *failedStep) bool {
+	return f.isFollowedBy(later.runningStep) && (later.resumesAt != "" || len(later.inner) > 0)
+}
 
 func (f *failedStep) isFollowedBy(step *runningStep) bool { return step.number > f.uses }
 

@@ -33,15 +33,15 @@ type keptCall struct {
 	hasComeAgain bool
 }
 
-// callLook has either the key or id of a job, or its name and payload.
-type callLook struct{ key, job, payload string }
+// callLook has either the key or id of a job, or its request and payload.
+type callLook struct{ key, request, payload string }
 
 func lookOf(c *call) (job string, look callLook) {
 	request, _ := decode[struct{ Name, ID, Key string }]([]byte(c.Request)) // a library has written it
 	if key := cmp.Or(request.Key, request.ID); key != "" {
 		return request.Name, callLook{key: key}
 	}
-	return request.Name, callLook{job: request.Name, payload: c.Payload}
+	return request.Name, callLook{request: c.Request, payload: c.Payload}
 }
 
 // openKeptCalls reads the stored batches when they are first needed.

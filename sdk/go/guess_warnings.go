@@ -105,5 +105,5 @@ func typeNotStored(failed use, kind string) string {
 
 func submissionAfterResuming(job string) string {
 	return fmt.Sprintf("SubmitOnCompletion of %q was also called before the checkpoint at which the job resumed, "+
-		"and only the payload tells whether that is the same job. Give it a Key", job)
+		"and only its arguments tell whether that is the same job. Give it a Key", job)
 }

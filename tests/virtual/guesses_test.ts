@@ -3,6 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import type { HandlerContext } from "../../mod.ts";
 import { effects, fatal, type Run, start } from "../support/workflow_node.ts";
 
@@ -247,7 +248,8 @@ Deno.test("a signal that a losing function has used is not delivered again", asy
 Deno.test("a wait that is left in a library's race is refused if the handler is strict, and else warned of", async () => {
   const main: Run = async (ctx) => {
     await new Promise((settle, fail) => {
-      const resolve = (value: unknown) => settle(value);
+      // Like Bluebird, it goes on in the next turn of the event loop.
+      const resolve = (value: unknown) => setImmediate(settle, value);
       const reject = (error: unknown) => fail(error);
       for (const one of [ctx.waitFor("go"), ctx.sleep("1m")]) one.then(resolve, reject);
     });
@@ -360,4 +362,14 @@ Deno.test("a strict step can't resume past its submission by the checkpoint of a
       }),
   }, { strict: true });
   await assert.rejects(job.result(), /a job from ctx.submit would be lost/);
+});
+
+Deno.test("rounds that submit one payload with different options lose none", async () => {
+  const { payloads } = await completed(async (ctx) => {
+    const day = resumed(ctx) + 1;
+    await ctx.submit("echo", "reminder", { delay: `${day}h` });
+    await ctx.checkpoint(day);
+    if (day < 3) ctx.postpone("1m");
+  });
+  assert.equal(payloads.length, 3);
 });

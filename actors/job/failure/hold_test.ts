@@ -8,7 +8,7 @@ import { start } from "../start.ts";
 import type { JobState } from "../state.ts";
 import { contextOf, jobIn, specOf } from "../testing/samples.ts";
 import { failureOf } from "./group.ts";
-import { hasHold, isHeld } from "./hold.ts";
+import { hasHold, isHeld, isMismatch } from "./hold.ts";
 
 const error = { name: "Error", message: "boom" };
 const ACCEPT = { acceptChange: true };
@@ -108,4 +108,10 @@ Deno.test("retry() accepts a change once, and says why it can't", () => {
     assert.equal(state, job);
     assert.match(reply?.kind === "refused" ? reply.why : "", why);
   }
+});
+
+Deno.test("isMismatch() lets a worker of 0.4.0 fail the loop whose checkpoint has skipped a sleep", () => {
+  const holds = (message: string) => isMismatch({ name: "ReplayMismatchError", message });
+  assert.equal(holds("the replay doesn't fit this job's history"), true);
+  assert.equal(holds("a checkpoint has skipped a sleep that the replay needs"), false);
 });

@@ -204,6 +204,17 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await hasSaid(worker, id, ["inner", "last"]);
   },
 
+  async "a caught error stays when the strict step after it fails half done"(scene, worker) {
+    const fallback = step("fallback", work("part"), FAIL_FIRST);
+    const id = await strict(scene, [
+      caught(step("a", FAIL_FIRST, say("a"))),
+      fallback,
+      work("last"),
+    ]);
+    await scene.ends(id);
+    await hasSaid(worker, id, ["part", "last"]);
+  },
+
   async "patched is false for a job that has passed it, and keeps its answer"(scene) {
     const patched = (name: string) => after({ op: "patched", name });
     const id = await strict(scene, [

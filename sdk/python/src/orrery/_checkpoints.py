@@ -96,9 +96,7 @@ class Checkpoints:
             self.submissions.note_checkpoint()
             if loops is not None:
                 loops.has_gone_on = True
-            # An older node has no place for the note, without which a replay would skip that wait.
-            lacks_note = loops is not None and loops.is_beside_wait and not attempt.has_revision_3
-            may_store = not (self._is_final or lacks_note)
+            may_store = not self._is_final
             self._is_unstored = may_store and attempt.is_repeating and not attempt.is_strict
             return self._store() if may_store and not self._is_unstored else None
 

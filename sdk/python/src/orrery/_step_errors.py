@@ -79,10 +79,14 @@ class StepErrors:
         self._failures: dict[Step, _Failure] = {}
         self._clock = itertools.count()
         self._has_work = False
+        self._half_done_at = -1
+        """When the latest step was used that has failed, and of which a retry may skip a part."""
 
     def note_failure(self, step: Step) -> None:
         """The step has failed, now or in an earlier attempt. The handler has yet to hear of it."""
         self._failures[step] = _Failure(step)
+        if step.resumes or step.inner:
+            self._half_done_at = max(self._half_done_at, self.under_way.get(step, -1))
 
     def note_raised(self, step: Step, error: BaseException) -> None:
         if (failure := self._failures.pop(step, None)) is not None:
@@ -126,7 +130,7 @@ class StepErrors:
         ruling = Ruling()
         cause = None if thrown is None else thrown.__cause__
         escaped = self._escaped(thrown)
-        followed = set(self._received_by(max(self.under_way.values(), default=-1)))
+        followed = set(self._received_by(max([self._half_done_at, *self.under_way.values()])))
         if all(failure.step.error is None for failure in escaped):
             # What built on a stored error may come later, or be skipped by a checkpoint.
             followed |= {one for one in self._failures.values() if one.step.error is not None}
@@ -158,7 +162,7 @@ class StepErrors:
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
             has_failed = not failure.is_cancellation or failure.error is cause
             is_guess = failure.had_work or failure not in escaped
-            if failure.reaction and is_guess and has_failed and not stays:
+            if failure.reaction and is_guess and has_failed and not (stays or self._is_strict):
                 ruling.warning = ruling.warning or retry_after_reaction(step.name, failure.reaction)
         return ruling
 

@@ -68,7 +68,7 @@ class CheckpointLoops:
         self._has_resumed = has_resumed
         self._position: int | None = note.get("position")
         self._repeated: list[str] = list(note.get("repeated", ()))
-        self.is_beside_wait: bool = note.get("besideWait", False)
+        self._is_beside_wait: bool = note.get("besideWait", False)
         self._base: str | None = note.get("base")
         self._first: dict[str, _FirstUse] = {}
         self._coming_again: dict[str, Visit] = {}
@@ -82,8 +82,8 @@ class CheckpointLoops:
     @property
     def note(self) -> dict[str, Any]:
         note: dict[str, Any] = {} if self._position is None else {"position": self._position}
-        if self._repeated or self.is_beside_wait:
-            note.update(repeated=self._repeated, besideWait=self.is_beside_wait)
+        if self._repeated or self._is_beside_wait:
+            note.update(repeated=self._repeated, besideWait=self._is_beside_wait)
             note.update(hasWork=self._has_work, base=self._base or "null")
         return note
 
@@ -95,7 +95,7 @@ class CheckpointLoops:
         self._changes += 1
         self._position = self._attempt.waits.settled_length
         self._had_work_at_change = self._has_work
-        self.is_beside_wait = self._has_wait_since_change and not is_in_step
+        self._is_beside_wait = self._has_wait_since_change and not is_in_step
         self._has_wait_since_change = False
         return self._another_round() if is_astray else None
 
@@ -153,5 +153,5 @@ class CheckpointLoops:
         is_first_round = not self._has_resumed and self._changes == 1
         ends_first_round = use.kind != "step" and is_first_round and self._had_work_at_change
         is_in_loop = ends_first_round or (is_repeated and self._has_work)
-        self.is_beside_wait |= is_in_loop
+        self._is_beside_wait |= is_in_loop
         return is_in_loop

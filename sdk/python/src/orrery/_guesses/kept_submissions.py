@@ -111,4 +111,5 @@ class KeptSubmissions:
 def _look_of(call: Call) -> _Look:
     request = json.loads(call["request"])
     job, key = request["name"], request.get("key", request.get("id"))
-    return _Look(job, key is not None, json.dumps([job, call["payload"]] if key is None else key))
+    identity = [request, call["payload"]] if key is None else key
+    return _Look(job, key is not None, json.dumps(identity))

@@ -112,7 +112,7 @@ def field_not_stored(step: str, field: str) -> str:
 def submission_after_resuming(job: str) -> str:
     return (
         f'ctx.submit("{job}") was also called before the checkpoint at which the job resumed, and'
-        " only the payload tells whether that is the same job. Give it a `key`"
+        " only its arguments tell whether that is the same job. Give it a `key`"
     )
 
 
