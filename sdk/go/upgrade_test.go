@@ -82,6 +82,7 @@ func TestOldNodeGetsNoNewFields(t *testing.T) {
 		return nil, Sleep(ctx, "", time.Hour)
 	})
 	equal(t, node.expect("step").Name, "b")
+	equal(t, node.expect("checkpoint").Note, "")
 	contains(t, node.expect("log").Lines[0], "seems to be in a loop")
 	kept := node.expect("checkpoint")
 	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",false]`)
