@@ -44,6 +44,11 @@ export function notInHistory(use: Named): string {
     "behind ctx.patched, and give the steps of a loop a `key`";
 }
 
+export function sleepOutOfOrder(use: Named): string {
+  return `${the(use)} comes later than when it was stored, so a sleep may have got the outcome ` +
+    "of another. Give each sleep a `name`, and put changes of the code behind ctx.patched";
+}
+
 export function resultOfLaterUse(name: string): string {
   return `${the({ kind: "step", name })} failed in an earlier attempt, and got the result of the ` +
     `next use of its name. ${USE_KEYS}`;

@@ -9,7 +9,7 @@
  */
 import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import { Promise } from "../attempt/primordials.ts";
-import { neverReached, notInHistory, type Warn } from "../guesses/warnings.ts";
+import { neverReached, notInHistory, sleepOutOfOrder, type Warn } from "../guesses/warnings.ts";
 import type { StoredTry } from "../steps/ledger.ts";
 import type { Timeline } from "../waits/timeline.ts";
 import { never } from "../waits/watched.ts";
@@ -57,12 +57,14 @@ export class ReplayGuard {
   readonly #parts: GuardParts;
   readonly #reached = new Set<string>();
   #all: readonly Entry[] | undefined;
+  #byId: ReadonlyMap<string, Entry> | undefined;
   #stored: ReadonlySet<string> | undefined;
   #required: Entry[] | undefined;
   #forks: Fork[] = [];
   #hasEnded = false;
   #hasNewWork = false;
   #hasWarnedOfNewUse = false;
+  #hasWarnedOfOrder = false;
   /** An item's error may have ended its loop, before items that came earlier in another attempt. */
   #hasItemFailed = false;
 
@@ -84,7 +86,10 @@ export class ReplayGuard {
     this.#reached.add(waitId(use));
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
-      if (!isInStep) this.#warnIfNew(use);
+      if (!isInStep) {
+        this.#warnIfNew(use);
+        this.#warnIfLate(use);
+      }
       const isRepeated = this.#parts.timeline.isStrict && use.kind === "step" && use.turn > 1;
       return isRepeated ? repeatedName(use) : undefined;
     }
@@ -135,6 +140,22 @@ export class ReplayGuard {
       (!entry.isOptional || isComplete && entry.isDone)
     );
     if (passed !== undefined) warn(neverReached(passed, this));
+  }
+
+  /** Unchanged code comes to an entry before it gets any later result. Otherwise unnamed sleeps may have swapped turns. */
+  #warnIfLate(use: Use): void {
+    const { timeline, waits, warn } = this.#parts;
+    if (waits === undefined || timeline.isStrict || this.hasResumed || this.#hasWarnedOfOrder) {
+      return;
+    }
+    this.#byId ??= new Map(this.#entries.map((entry) => [entry.id, entry]));
+    const late = this.#byId.get(waitId(use));
+    if (late === undefined || late.isOptional || timeline.isBefore(late.position + 1)) return;
+    this.#hasWarnedOfOrder = this.#entries.some(({ id, kind, name, position }) =>
+      kind === "sleep" && name === "sleep" && this.#reached.has(id) &&
+      position >= late.position && !timeline.isBefore(position)
+    );
+    if (this.#hasWarnedOfOrder) warn(sleepOutOfOrder(use));
   }
 
   /** Before the place where the job was suspended, unchanged code uses nothing new. */

@@ -35,6 +35,8 @@ interface Tracked {
   reaction?: string;
   /** The steps that have begun since, and are running or have failed half done. */
   running: number;
+  /** The first step that has begun since. */
+  follower?: string;
   /** It has waited since. */
   hasWaited?: true;
   /** The ids of the unnamed sleeps since. If the step succeeds in a retry, other sleeps get their turns. */
@@ -73,7 +75,10 @@ export class StepErrors {
   /** A step begins. Returns the function to call at its end. */
   stepBegins(name: string): (how: "completed" | "failed") => void {
     const received = this.#received();
-    for (const one of received) one.running++;
+    for (const one of received) {
+      one.running++;
+      one.follower ??= name;
+    }
     return (how) => {
       for (const one of received) one.running--;
       if (how === "failed") return;
@@ -117,8 +122,11 @@ export class StepErrors {
     );
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
     const unsafe = this.isStrict ? rerun.find(isBuiltOn) : risky.find(({ hasWaited }) => hasWaited);
-    const guess = risky[0] ?? rerun.find((one) => one.reaction !== undefined && !hasEscaped(one));
-    if (guess && !unsafe) this.warn(retryAfterReaction(guess.step.use[0], guess.reaction!));
+    const guess = risky[0] ??
+      rerun.find((one) => (one.reaction !== undefined || one.running > 0) && !hasEscaped(one));
+    if (guess && !unsafe) {
+      this.warn(retryAfterReaction(guess.step.use[0], guess.reaction ?? guess.follower!));
+    }
     return {
       rerun: [
         ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),

@@ -23,6 +23,8 @@ type guard struct {
 
 	unreadable        *unreadable // the latest
 	hasWarnedOfNewUse bool
+	hasWarnedOfOrder  bool
+	ownPosition       int // of the latest stored result that the handler has got on its own goroutine
 }
 
 // sequel is what followed a stored error that the handler has got again.

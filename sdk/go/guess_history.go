@@ -17,6 +17,25 @@ func (a *attempt) warnIfNew(v visit) {
 	}
 }
 
+// warnIfLate is called likewise, on the handler's goroutine. Unchanged code comes to an entry before it gets any
+// later result. Otherwise unnamed sleeps may have swapped turns.
+func (a *attempt) warnIfLate(u use) {
+	g := a.openGuard()
+	late := g.byID[u.id()]
+	if late == nil || late.isOptional || late.position >= g.ownPosition || u.key != "" || a.isStrict || a.hasResumed() {
+		return
+	}
+	isPassedSleep := func(e *entry) bool {
+		return e.kind == "sleep" && e.name == "sleep" && e.isReached && late.position <= e.position && e.position <= g.ownPosition
+	}
+	if !g.hasWarnedOfOrder && slices.ContainsFunc(g.entries, isPassedSleep) {
+		g.hasWarnedOfOrder = true
+		a.warn(sleepOutOfOrder(u))
+	}
+}
+
+func (g *guard) noteOwnResult(position int) { g.ownPosition = max(g.ownPosition, position) }
+
 // warnOfUnreached is called when the attempt ends. isComplete: so does the job.
 func (a *attempt) warnOfUnreached(isComplete bool) {
 	if e := a.firstPassedOver(isComplete); e != nil {

@@ -57,6 +57,11 @@ func checkpointGivenUp(u use) string {
 		"and repeats the work outside of steps. " + useKeys
 }
 
+func sleepOutOfOrder(u use) string {
+	return the(u) + " comes later than when it was stored, so a sleep may have got the outcome of another. " +
+		"Give each sleep a name, and put changes of the code under orrery.Patched"
+}
+
 func neverReached(stored use, hasResumed bool) string {
 	fix := "Put changes of the code behind orrery.Patched, and make decisions in steps"
 	if hasResumed {

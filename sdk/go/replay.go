@@ -93,6 +93,7 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 	a.stir(theHandler)
 	v := visit{use: w.use, position: a.waits.positionOf(w), hasOtherTerms: !fits && !a.isAccepted(w.use)}
 	a.warnIfNew(v)
+	a.warnIfLate(v.use)
 	a.watchUse(v)
 	switch err := a.checkIdentity(w.use, nil); {
 	case a.halting != nil:

@@ -207,6 +207,9 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 		a.stir(from)
 		v.comesAgain = uses.lastTries[step.turn+1] != nil
 		a.warnIfNew(v)
+		if from.onHandler {
+			a.warnIfLate(v.use)
+		}
 		a.watchUse(v)
 		err = cmp.Or(a.whyNotGoOn(from), err)
 	}
@@ -235,6 +238,9 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 // serveStep gives a use the end that an earlier attempt has stored. The caller holds a.mu.
 func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, error) {
 	a.noteDelivery(stored.position)
+	if step.from.onHandler {
+		a.openGuard().noteOwnResult(stored.position)
+	}
 	if stored.Error == nil {
 		a.course.noteCompletion(step)
 		return stored.Result, nil

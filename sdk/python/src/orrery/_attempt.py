@@ -119,6 +119,8 @@ class Attempt:
         """The last error of a step with `retry` has left its handler."""
         self.atomic_blocks: AtomicBlocks | None = None
         self._reached = -math.inf
+        self.own_position = -math.inf
+        """That of the latest result which the handler has got in its own thread."""
         """The highest position that the handler has got."""
         self._checkpoints: Checkpoints | None = None
         self._waits: Waits | None = None
@@ -207,6 +209,8 @@ class Attempt:
     def note_delivery(self, position: float | None) -> None:
         if position is not None:
             self._reached = max(self._reached, position)
+            if not self.is_in_other_thread:
+                self.own_position = max(self.own_position, position)
 
     def begin(self) -> Any:
         """Returns the payload for the handler."""

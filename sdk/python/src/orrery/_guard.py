@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ._guesses.warnings import never_reached, not_in_history
+from ._guesses.warnings import never_reached, not_in_history, sleep_out_of_order
 from ._keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
 from ._steps import Step
 
@@ -68,6 +68,7 @@ class Guard:
         """The attempt has run a step or has waited."""
         self._reached: set[Entry] = set()
         self._has_warned_of_new_use = False
+        self._has_warned_of_order = False
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
         self._deadline: float | None = None
@@ -87,6 +88,8 @@ class Guard:
         self._reached.add(entry)
         if may_be_new and entry not in self._entries and key_of(entry.name) is None:
             self._warn_if_early(entry)
+        if self._entries.get(entry) and key_of(entry.name) is None:
+            self._warn_if_late(entry)
         for failed, next_one in list(self._after_errors.items()):
             # The items of a loop may come in another order.
             takes_any_key = key_of(failed.name) is None and all(
@@ -164,6 +167,18 @@ class Guard:
             self._has_warned_of_new_use = True
             attempt.warn(not_in_history(new.kind, new.name))
 
+    def _warn_if_late(self, late: Entry) -> None:
+        """Unchanged code comes to an entry before it gets any later result."""
+        attempt, positions = self._attempt, self._positions
+        if attempt.is_strict or attempt.checkpoints.may_skip or attempt.is_in_other_thread:
+            return
+        if self._has_warned_of_order or positions[late] >= attempt.own_position:
+            return
+        sleeps = (one for one in self._reached if one[:2] == ("sleep", "sleep"))
+        if any(positions[late] <= positions.get(one, -1) <= attempt.own_position for one in sleeps):
+            self._has_warned_of_order = True
+            attempt.warn(sleep_out_of_order(late.kind, late.name))
+
     def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
         """An unreached entry, and the step whose error requires it."""
         attempt = self._attempt
@@ -199,10 +214,14 @@ class Guard:
         return {one: key_of(one.name) for one, counts in self._entries.items() if counts}
 
     @cached_property
+    def _positions(self) -> dict[Entry, float]:
+        return _positions(self._tries, self._attempt.data.get("waits", {}))
+
+    @cached_property
     def _entries(self) -> dict[Entry, bool]:
         """In their order, each with whether it can be required."""
         waits = self._attempt.data.get("waits", {})
-        positions = _positions(self._tries, waits)
+        positions = self._positions
         detours = _detours([*self._tries, *waits.get("ended", ())])
         return {
             entry: not self.is_accepted(entry.change)

@@ -162,9 +162,16 @@ class StepErrors:
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
             has_failed = not failure.is_cancellation or failure.error is cause
             is_guess = failure.had_work or failure not in escaped
-            if failure.reaction and is_guess and has_failed and not (stays or self._is_strict):
-                ruling.warning = ruling.warning or retry_after_reaction(step.name, failure.reaction)
+            reaction = failure.reaction or (None if failure in escaped else self._follower(failure))
+            if reaction and is_guess and has_failed and not (stays or self._is_strict):
+                ruling.warning = ruling.warning or retry_after_reaction(step.name, reaction)
         return ruling
+
+    def _follower(self, failure: _Failure) -> str | None:
+        """A step that has begun since the handler got this error, and is still running."""
+        since = failure.received_at
+        later = (step for step, at in self.under_way.items() if since is not None and at >= since)
+        return next((step.name for step in later), None)
 
     def _escaped(self, thrown: BaseException | None) -> list[_Failure]:
         ids, failures = _ids_in(thrown), self._failures.values()

@@ -281,7 +281,8 @@ class Waits:
             and any(wait_id.startswith("signal:") for wait_id in awaited)
         )
         if is_idle and len(begin) == len(unsent) and not may_have_signal:
-            attempt.warn_of_unreached(is_complete=False)
+            if attempt.handler.is_async:  # Otherwise a thread may not have come to its step yet.
+                attempt.warn_of_unreached(is_complete=False)
             attempt.suspend({"kind": "waiting", **report})
         elif is_idle or unsent or (awaited and time.monotonic() >= self.ask_at):
             self._reporting = True

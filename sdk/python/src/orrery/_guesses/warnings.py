@@ -70,6 +70,14 @@ def not_in_history(kind: str, name: str) -> str:
     )
 
 
+def sleep_out_of_order(kind: str, name: str) -> str:
+    return (
+        f"{_the(kind, name)} comes later than when it was stored, so a sleep may have got the"
+        " outcome of another. Give each sleep a `name`, and put changes of the code behind"
+        " ctx.patched"
+    )
+
+
 def result_of_later_use(step: str) -> str:
     return (
         f"{_the('step', step)} failed in an earlier attempt, and got the result of the next use of"
