@@ -5,7 +5,7 @@ import "slices"
 // This file warns where the replay of a handler that isn't strict differs from its history, and goes on.
 // The callers of its functions hold a.mu.
 
-// warnIfNew is called before a wait, or a step outside of others. Before the place where the job was
+// warnIfNew is called before a wait, or a step on the handler's goroutine. Before the place where the job was
 // suspended, unchanged code uses nothing new.
 func (a *attempt) warnIfNew(v visit) {
 	if v.isStored() || v.key != "" || a.isStrict || !a.isReplaying() || a.hasResumed() {
@@ -17,7 +17,7 @@ func (a *attempt) warnIfNew(v visit) {
 	}
 }
 
-// warnIfLate is called likewise, on the handler's goroutine. Unchanged code comes to an entry before it gets any
+// warnIfLate is called likewise. Unchanged code comes to an entry before it gets any
 // later result. Otherwise unnamed sleeps may have swapped turns.
 func (a *attempt) warnIfLate(u use) {
 	g := a.openGuard()
@@ -36,7 +36,8 @@ func (a *attempt) warnIfLate(u use) {
 
 func (g *guard) noteOwnResult(position int) { g.ownPosition = max(g.ownPosition, position) }
 
-// warnOfUnreached is called when the attempt ends. isComplete: so does the job.
+// warnOfUnreached is called when the handler returns: before that, a goroutine may still be on its way.
+// isComplete: the job ends too.
 func (a *attempt) warnOfUnreached(isComplete bool) {
 	if e := a.firstPassedOver(isComplete); e != nil {
 		a.warn(neverReached(e.use, a.hasResumed()))

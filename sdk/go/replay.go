@@ -220,7 +220,6 @@ func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
 			a.awaitChange(me.ctx.Done(), time.Time{})
 		case isReady && !now.Before(calmAt):
 			report.Kind = "waiting"
-			a.warnOfUnreached(false)
 			a.suspend(report)
 		case isReady && (calm < calmUnseen || len(report.Begin) == 0 && calmAt.Before(askAt)):
 			a.awaitChange(me.ctx.Done(), calmAt)
@@ -244,6 +243,7 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	delete(a.waits.undelivered, winner.id)
 	a.noteDelivery(winner.outcome.Position)
 	if winner.backoff == nil {
+		a.openGuard().noteOwnResult(winner.outcome.Position)
 		a.course.noteWait("")
 	}
 	if winner.use.key != "" && winner.outcome.Error != nil {

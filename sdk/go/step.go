@@ -206,8 +206,8 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 		step.number = a.course.noteUse(from)
 		a.stir(from)
 		v.comesAgain = uses.lastTries[step.turn+1] != nil
-		a.warnIfNew(v)
-		if from.onHandler {
+		if from.onHandler { // a suspension may have come before the step of another goroutine
+			a.warnIfNew(v)
 			a.warnIfLate(v.use)
 		}
 		a.watchUse(v)

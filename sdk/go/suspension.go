@@ -88,7 +88,7 @@ func (a *attempt) calmNeeded() (calm time.Duration, isIdle bool) {
 		return 0, false
 	case !handlerWaits || a.openStepLedger().backingOff > 0:
 		return calmUnseen, true
-	case a.hasStepsBeside || a.firstPassedOver(false) != nil: // a goroutine may be on its way there
+	case a.hasStepsBeside:
 		return calmBeside, true
 	}
 	return calmAlone, true

@@ -278,7 +278,7 @@ function step(one: Step, scope: Scope): string {
   const { name, isNamedByItem, attempts, hasUndo } = one;
   const { items } = scope;
   const title = isNamedByItem && items.length > 0
-    ? `fmt.Sprintf("${name}${" %d".repeat(items.length)}", ${items.join(", ")})`
+    ? `fmt.Sprintf("${name}${" %v".repeat(items.length)}", ${items.join(", ")})`
     : `"${name}"`;
   const action = `acting(${placeOf(name, scope)}${one.takesLast ? ", seen.last()" : ""})`;
   if (one.isBare) return `${action}(ctx)`;
