@@ -44,9 +44,10 @@ export function notInHistory(use: Named): string {
     "behind ctx.patched, and give the steps of a loop a `key`";
 }
 
-export function sleepOutOfOrder(use: Named): string {
-  return `${the(use)} comes later than when it was stored, so a sleep may have got the outcome ` +
-    "of another. Give each sleep a `name`, and put changes of the code behind ctx.patched";
+export function outOfOrder(use: Named): string {
+  return `${the(use)} comes later than when it was stored, so steps or sleeps have changed ` +
+    "places. Put changes of the code behind ctx.patched, give each sleep a `name`, and the steps " +
+    "of a loop a `key`";
 }
 
 export function resultOfLaterUse(name: string): string {

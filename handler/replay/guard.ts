@@ -9,7 +9,7 @@
  */
 import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import { Promise } from "../attempt/primordials.ts";
-import { neverReached, notInHistory, sleepOutOfOrder, type Warn } from "../guesses/warnings.ts";
+import { neverReached, notInHistory, outOfOrder, type Warn } from "../guesses/warnings.ts";
 import type { StoredTry } from "../steps/ledger.ts";
 import type { Timeline } from "../waits/timeline.ts";
 import { never } from "../waits/watched.ts";
@@ -142,20 +142,22 @@ export class ReplayGuard {
     if (passed !== undefined) warn(neverReached(passed, this));
   }
 
-  /** Unchanged code comes to an entry before it gets any later result. Otherwise unnamed sleeps may have swapped turns. */
+  /** Unchanged code comes to an entry before it gets any later result. That matters if the result is new, or a sleep has no name. */
   #warnIfLate(use: Use): void {
-    const { timeline, waits, warn } = this.#parts;
-    if (waits === undefined || timeline.isStrict || this.hasResumed || this.#hasWarnedOfOrder) {
+    const { timeline, tries, waits, warn } = this.#parts;
+    const length = tries.length + (waits?.ended.length ?? 0);
+    if (length === 0 || timeline.isStrict || this.hasResumed || this.#hasWarnedOfOrder) {
       return;
     }
     this.#byId ??= new Map(this.#entries.map((entry) => [entry.id, entry]));
     const late = this.#byId.get(waitId(use));
     if (late === undefined || late.isOptional || timeline.isBefore(late.position + 1)) return;
-    this.#hasWarnedOfOrder = this.#entries.some(({ id, kind, name, position }) =>
-      kind === "sleep" && name === "sleep" && this.#reached.has(id) &&
-      position >= late.position && !timeline.isBefore(position)
-    );
-    if (this.#hasWarnedOfOrder) warn(sleepOutOfOrder(use));
+    this.#hasWarnedOfOrder = !timeline.isBefore(length) ||
+      this.#entries.some(({ id, kind, name, position }) =>
+        kind === "sleep" && name === "sleep" && this.#reached.has(id) &&
+        position >= late.position && !timeline.isBefore(position)
+      );
+    if (this.#hasWarnedOfOrder) warn(outOfOrder(use));
   }
 
   /** Before the place where the job was suspended, unchanged code uses nothing new. */

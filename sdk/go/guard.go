@@ -24,7 +24,7 @@ type guard struct {
 	unreadable        *unreadable // the latest
 	hasWarnedOfNewUse bool
 	hasWarnedOfOrder  bool
-	ownPosition       int // of the latest stored result that the handler has got on its own goroutine
+	ownPosition       int // of the latest result that the handler has got on its own goroutine; positionOfOpen: a new step's
 }
 
 // sequel is what followed a stored error that the handler has got again.

@@ -18,7 +18,7 @@ func (a *attempt) warnIfNew(v visit) {
 }
 
 // warnIfLate is called likewise. Unchanged code comes to an entry before it gets any
-// later result. Otherwise unnamed sleeps may have swapped turns.
+// later result. That matters if the result is new, or a sleep has no name.
 func (a *attempt) warnIfLate(u use) {
 	g := a.openGuard()
 	late := g.byID[u.id()]
@@ -28,9 +28,9 @@ func (a *attempt) warnIfLate(u use) {
 	isPassedSleep := func(e *entry) bool {
 		return e.kind == "sleep" && e.name == "sleep" && e.isReached && late.position <= e.position && e.position <= g.ownPosition
 	}
-	if !g.hasWarnedOfOrder && slices.ContainsFunc(g.entries, isPassedSleep) {
+	if !g.hasWarnedOfOrder && (g.ownPosition == positionOfOpen || slices.ContainsFunc(g.entries, isPassedSleep)) {
 		g.hasWarnedOfOrder = true
-		a.warn(sleepOutOfOrder(u))
+		a.warn(outOfOrder(u))
 	}
 }
 

@@ -57,9 +57,9 @@ func checkpointGivenUp(u use) string {
 		"and repeats the work outside of steps. " + useKeys
 }
 
-func sleepOutOfOrder(u use) string {
-	return the(u) + " comes later than when it was stored, so a sleep may have got the outcome of another. " +
-		"Give each sleep a name, and put changes of the code under orrery.Patched"
+func outOfOrder(u use) string {
+	return the(u) + " comes later than when it was stored, so steps or sleeps have changed places. " +
+		"Put changes of the code under orrery.Patched, give each sleep a name, and the steps of a loop a Key"
 }
 
 func neverReached(stored use, hasResumed bool) string {

@@ -382,6 +382,9 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	if isStored {
 		a.course.noteCompletion(step)
 		a.openKeptCalls().noteStored(step.submissions)
+		if step.from.onHandler && !step.from.inStep {
+			a.openGuard().noteOwnResult(positionOfOpen)
+		}
 	} else if step.outer != nil {
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
 	}

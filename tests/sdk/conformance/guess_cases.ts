@@ -56,10 +56,13 @@ export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Prom
     assert.equal(worker.errors.match(/ReplayWarning: the step \\?"removed/g)?.length, 1);
   },
 
-  async "an unnamed sleep that takes the turn of another gets a warning"(scene) {
+  async "an unnamed sleep in the place of another, or a new step before a stored one, gets a warning"(
+    scene,
+  ) {
     const removed = [{ ...sleep(1), attempt: 1 }, step("a"), FAIL_FIRST, sleep(1)];
     const added = [{ ...sleep(1), attempt: 2 }, step("a"), sleep(1), FAIL_FIRST];
-    await Promise.all([removed, added].map(async (actions) => {
+    const inserted = [{ ...step("new"), attempt: 2 }, step("a"), FAIL_FIRST];
+    await Promise.all([removed, added, inserted].map(async (actions) => {
       assert.match(await warningsOf(scene, await scene.script(actions)), /comes later than when/);
     }));
   },

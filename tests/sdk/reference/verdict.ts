@@ -43,8 +43,11 @@ const REFUSALS: readonly (readonly [RegExp, (one: Statement) => boolean])[] = [
   [/the replay doesn't fit this job's history/, () => true],
 ];
 
+/** Go can't see when a handler asks a goroutine for its error, so any step meanwhile may be a reaction to that. */
+const REACTION_IN_GO = /A retry runs .* again.*use StepWith/;
+
 export function judge(runs: Runs): Judged {
-  const { program, real, warnings } = runs;
+  const { program, real } = runs;
   const hasDoubt = hasGroundForDoubt(program);
   const refusal = hasDoubt ? refusalOf(runs) : undefined;
   const isChildHeld = hasDoubt && "isStuck" in real.ending && !real.isEndless &&
@@ -57,11 +60,17 @@ export function judge(runs: Runs): Judged {
   const violations = [
     ...holds(runs),
     ...standing === "wrong" ? differences : [],
-    ...hasDoubt || program.flaw?.startsWith("a decision")
-      ? []
-      : warnings.map((text) => `needless warning: ${text}`),
+    ...needlessWarnings(runs).map((text) => `needless warning: ${text}`),
   ];
   return { ...runs, differences, violations, standing, advice: refusal ?? retryAdviceOf(real) };
+}
+
+function needlessWarnings({ program, warnings }: Runs): readonly string[] {
+  if (hasGroundForDoubt(program) || program.flaw?.startsWith("a decision")) return [];
+  const failsUnseen = statementsOf(program.body).some((one) =>
+    one.op === "late" && "fault" in one.task
+  );
+  return warnings.filter((text) => !(failsUnseen && REACTION_IN_GO.test(text)));
 }
 
 function refusalOf({ program, real: { ending } }: Runs): string | undefined {

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ._guesses.warnings import never_reached, not_in_history, sleep_out_of_order
+from ._guesses.warnings import never_reached, not_in_history, out_of_order
 from ._keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
 from ._steps import Step
 
@@ -66,6 +66,8 @@ class Guard:
         self._tries = tries
         self.has_new_work = False
         """The attempt has run a step or has waited."""
+        self.has_new_result = False
+        """A new step has completed in the handler's own thread."""
         self._reached: set[Entry] = set()
         self._has_warned_of_new_use = False
         self._has_warned_of_order = False
@@ -172,12 +174,13 @@ class Guard:
         attempt, positions = self._attempt, self._positions
         if attempt.is_strict or attempt.checkpoints.may_skip or attempt.is_in_other_thread:
             return
-        if self._has_warned_of_order or positions[late] >= attempt.own_position:
+        own, reached = positions[late], math.inf if self.has_new_result else attempt.own_position
+        if self._has_warned_of_order or own >= reached:
             return
         sleeps = (one for one in self._reached if one[:2] == ("sleep", "sleep"))
-        if any(positions[late] <= positions.get(one, -1) <= attempt.own_position for one in sleeps):
+        if self.has_new_result or any(own <= positions.get(one, -1) <= reached for one in sleeps):
             self._has_warned_of_order = True
-            attempt.warn(sleep_out_of_order(late.kind, late.name))
+            attempt.warn(out_of_order(late.kind, late.name))
 
     def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
         """An unreached entry, and the step whose error requires it."""

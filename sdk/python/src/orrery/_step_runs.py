@@ -92,6 +92,8 @@ class StepRuns:
                 attempt.note_delivery(step.position)
                 if step.outer is None:
                     self.errors.note_completed(step, used_at)
+                    if step.line is None and not attempt.is_in_other_thread:
+                        self.guard.has_new_result = True
         finally:
             with attempt.lock:
                 self.under_way.discard(step.name)

@@ -70,11 +70,11 @@ def not_in_history(kind: str, name: str) -> str:
     )
 
 
-def sleep_out_of_order(kind: str, name: str) -> str:
+def out_of_order(kind: str, name: str) -> str:
     return (
-        f"{_the(kind, name)} comes later than when it was stored, so a sleep may have got the"
-        " outcome of another. Give each sleep a `name`, and put changes of the code behind"
-        " ctx.patched"
+        f"{_the(kind, name)} comes later than when it was stored, so steps or sleeps have changed"
+        " places. Put changes of the code behind ctx.patched, give each sleep a `name`, and the"
+        " steps of a loop a `key`"
     )
 
 
