@@ -198,7 +198,10 @@ function disorders(runs: Runs): string[] {
     // An action that never succeeds may be tried again at any later time.
     const done = tries.filter(({ hasFailed }) => !hasFailed);
     const [from, to] = [done[0] ?? tries.at(-1)!, done.at(-1) ?? tries[0]!];
-    return [{ event, fromMs: from.atMs, toMs: to.atMs - (isSleep(event) ? CLOCK_SLACK_MS : 0) }];
+    // A retry after an undo may be cancelled before it tries that action again.
+    const isDue = done.length === 0 && runs.real.undone.size > 0 && isCutShort(runs.real);
+    const fromMs = isDue ? Infinity : from.atMs;
+    return [{ event, fromMs, toMs: to.atMs - (isSleep(event) ? CLOCK_SLACK_MS : 0) }];
   });
   return spans.flatMap((later, at) => {
     const earlier = spans.slice(0, at)
