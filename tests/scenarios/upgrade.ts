@@ -113,13 +113,13 @@ export async function upgrade(
   const sources = { args, env: {}, readFile: () => undefined };
   const findings = await Array.fromAsync(examine(sources, { rollback: from }));
   assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
+  if (upgraded.size === options.names.length) await assertWarningsListed(rig);
   const feature = NEW_SINCE[from];
   if (feature !== null && upgraded.size === options.names.length) {
     await ask(rig.nodes[0]!.client, ...feature.request);
     const after = await Array.fromAsync(examine(sources, { rollback: from }));
     assert.ok(after.some(({ message }) => message.includes(feature.title)));
   }
-  if (upgraded.size === options.names.length) await assertWarningsListed(rig);
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);
   assert.deepEqual(lines.filter(({ event, code }) => MISUNDERSTOOD.test(`${event} ${code}`)), []);
