@@ -63,7 +63,6 @@ export class ReplayGuard {
   #forks: Fork[] = [];
   #hasEnded = false;
   #hasNewWork = false;
-  #hasWarnedOfNewUse = false;
   #hasWarnedOfOrder = false;
   /** An item's error may have ended its loop, before items that came earlier in another attempt. */
   #hasItemFailed = false;
@@ -165,13 +164,13 @@ export class ReplayGuard {
     const { timeline, tries, waits, warn } = this.#parts;
     if (timeline.isStrict || !timeline.isReplaying || this.hasResumed) return;
     // Older versions stored no fan-out without items.
-    if (this.#hasWarnedOfNewUse || use.kind === "each" && waits?.emptyBelow !== undefined) return;
+    if (this.#hasWarnedOfOrder || use.kind === "each" && waits?.emptyBelow !== undefined) return;
     this.#stored ??= new Set([
       ...tries.map((one) => waitId({ ...one, kind: "step" })),
       ...this.#entries.map(({ id }) => id),
     ]);
     if (this.#stored.has(waitId(use)) || !this.isBehind) return;
-    this.#hasWarnedOfNewUse = true;
+    this.#hasWarnedOfOrder = true;
     warn(notInHistory(use));
   }
 

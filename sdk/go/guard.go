@@ -21,10 +21,9 @@ type guard struct {
 	byID    map[string]*entry
 	sequels []sequel
 
-	unreadable        *unreadable // the latest
-	hasWarnedOfNewUse bool
-	hasWarnedOfOrder  bool
-	ownPosition       int // of the latest result that the handler has got on its own goroutine; positionOfOpen: a new step's
+	unreadable       *unreadable // the latest
+	hasWarnedOfOrder bool
+	ownPosition      int // of the latest result that the handler has got on its own goroutine; positionOfOpen: a new step's
 }
 
 // sequel is what followed a stored error that the handler has got again.

@@ -11,8 +11,8 @@ func (a *attempt) warnIfNew(v visit) {
 	if v.isStored() || v.key != "" || a.isStrict || !a.isReplaying() || a.hasResumed() {
 		return
 	}
-	if g := a.openGuard(); !g.hasWarnedOfNewUse && slices.ContainsFunc(g.entries, (*entry).isMissing) {
-		g.hasWarnedOfNewUse = true
+	if g := a.openGuard(); !g.hasWarnedOfOrder && slices.ContainsFunc(g.entries, (*entry).isMissing) {
+		g.hasWarnedOfOrder = true
 		a.warn(notInHistory(v.use))
 	}
 }

@@ -69,7 +69,6 @@ class Guard:
         self.has_new_result = False
         """A new step has completed in the handler's own thread."""
         self._reached: set[Entry] = set()
-        self._has_warned_of_new_use = False
         self._has_warned_of_order = False
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
@@ -165,8 +164,8 @@ class Guard:
             return
         # Older versions stored no fan-out without items.
         may_be_empty = new.kind == "each" and "emptyBelow" in attempt.data["waits"]
-        if self.has_unreached and not (self._has_warned_of_new_use or may_be_empty):
-            self._has_warned_of_new_use = True
+        if self.has_unreached and not (self._has_warned_of_order or may_be_empty):
+            self._has_warned_of_order = True
             attempt.warn(not_in_history(new.kind, new.name))
 
     def _warn_if_late(self, late: Entry) -> None:
