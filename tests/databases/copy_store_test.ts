@@ -59,7 +59,10 @@ async function run(workspace: Workspace, { from, to, killAt }: Copy) {
 
 async function copy(workspace: Workspace, what: Copy): Promise<CopyReport> {
   const startMs = Date.now();
-  const { code, out, err, memoryMiB } = await run(workspace, what);
+  const first = await run(workspace, what);
+  // On a busy machine a server may answer too late. Then do once what the command advises.
+  const wasLate = /no answer within \d+ ms\. Run the command again/.test(first.err);
+  const { code, out, err, memoryMiB } = wasLate ? await run(workspace, what) : first;
   assert.equal(code, 0, err);
   if (JOBS > 10_000) {
     const figures = `${what.to.split(":")[0]}: ${Date.now() - startMs} ms, ${memoryMiB} MiB`;
