@@ -24,6 +24,7 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import type { Mutable } from "../../runtime/mutable.ts";
 import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/attempt.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import { refusedWaits, WAITING } from "./attempt/suspension.ts";
@@ -481,7 +482,7 @@ function recorded(
   error?: ErrorReport,
 ): Pick<JobState, "attempts"> {
   const { job, running, nowMs } = ending;
-  const record: AttemptRecord = {
+  const record: Mutable<AttemptRecord> = {
     number: running.number,
     node: running.node,
     startedAtMs: running.startedAtMs,
@@ -489,6 +490,7 @@ function recorded(
     outcome,
     error: error === undefined ? null : brief(error),
   };
+  if (running.worker !== undefined) record.worker = running.worker.id;
   // A suspended attempt goes on after its wait, or after the upgrade, so it has one record in the end.
   const last = job.attempts.at(-1);
   const wasSuspended = last?.outcome === "interrupted" &&

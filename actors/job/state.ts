@@ -15,6 +15,8 @@ export interface AttemptRecord {
   /** A lost or interrupted attempt is repeated under the same number. */
   readonly number: number;
   readonly node: string;
+  /** The id of the remote worker that ran it; absent: `node` did, or a version before 0.5.0 has written the job since. */
+  readonly worker?: string;
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   readonly outcome: AttemptEnd;

@@ -47,7 +47,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
- * Annotations: e details of the error · a those of each attempt's · j ticket of the latest jobs that it has created
+ * Annotations: e details of the error · a those of each attempt's · w each attempt's worker ·
+ * j ticket of the latest jobs that it has created
  * with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed it · d who cancelled it. The last two
  * are also read as fields.
  */
@@ -80,9 +81,11 @@ export function encodeHead(job: JobState): string {
   if (job.waits !== undefined) head.y = job.waits;
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
   const details = job.attempts.map(({ error }) => encodeDetails(error));
+  const workers = job.attempts.map(({ worker }) => worker);
   return annotate(JSON.stringify(head), {
     e: encodeDetails(job.error),
     a: details.some(Boolean) ? details : undefined,
+    w: workers.some(Boolean) ? workers : undefined,
     j: job.lastJoin,
     k: job.checkpointNote,
     l: job.suspicion?.level,
@@ -129,7 +132,10 @@ export function decodeHead(
       ? null
       : decodeError(fields.list("e"), annotations.raw("e")),
     attempts: fields.list("a").map((attempt, at) =>
-      decodeAttempt(attempt, createdAtMs, annotations.list("a")[at])
+      decodeAttempt(attempt, createdAtMs, {
+        details: annotations.list("a")[at],
+        worker: annotations.list("w")[at],
+      })
     ),
     breached: fields.list("x").map(decodeBreach),
   };
@@ -196,7 +202,11 @@ function encodeAttempt(attempt: AttemptRecord, birthMs: number): readonly unknow
   return error === null ? known : [...known, encodeError(error)];
 }
 
-function decodeAttempt(value: unknown, birthMs: number, details: unknown): AttemptRecord {
+function decodeAttempt(
+  value: unknown,
+  birthMs: number,
+  { details, worker }: { readonly details: unknown; readonly worker: unknown },
+): AttemptRecord {
   const list: readonly unknown[] = Array.isArray(value) ? value : [];
   const [number, node, startedMs, finishedMs, end, error] = list;
   const outcome = typeof end === "number" ? ENDS[end] : undefined;
@@ -204,7 +214,7 @@ function decodeAttempt(value: unknown, birthMs: number, details: unknown): Attem
     typeof number !== "number" || typeof node !== "string" || typeof startedMs !== "number" ||
     typeof finishedMs !== "number" || outcome === undefined || list.length > 6
   ) throw corrupt(WHAT, 'field "a" is not a list of attempts');
-  return {
+  const attempt: Mutable<AttemptRecord> = {
     number,
     node,
     startedAtMs: birthMs + startedMs,
@@ -212,6 +222,8 @@ function decodeAttempt(value: unknown, birthMs: number, details: unknown): Attem
     outcome,
     error: error === undefined ? null : decodeError(error, details),
   };
+  if (typeof worker === "string") attempt.worker = worker;
+  return attempt;
 }
 
 function decodeBreach(value: unknown): ServiceLevel {

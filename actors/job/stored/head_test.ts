@@ -6,6 +6,7 @@ import { decodeHead, encodeHead } from "./head.ts";
 /** These texts are in existing stores: changing one of them changes the stored format, and old jobs must still be read. */
 const BIRTH_MS = NOW_MS - 1_000;
 const error = { name: "Error", message: "boom", stack: "at run()" };
+const ran = { number: 1, node: "a", startedAtMs: NOW_MS, finishedAtMs: NOW_MS, error: null };
 const FORMS = [
   [jobIn("pending"), '{"s":1}'],
   [jobIn("scheduled", { runAtMs: NOW_MS + 60_000 }), '{"s":0,"w":60000}'],
@@ -49,6 +50,12 @@ const FORMS = [
   ],
   [jobIn("pending", { waiting: "key", run: 2 }), '{"s":1,"h":2,"g":2}'],
   [jobIn("cancelled", { purged: true }), '{"s":6,"f":999,"z":1}'],
+  [
+    jobIn("pending", {
+      attempts: [{ ...ran, outcome: "lost" }, { ...ran, outcome: "lost", worker: "w1" }],
+    }),
+    '{"s":{"w":[null,"w1"]},"s":1,"a":[[1,"a",1000,1000,3],[1,"a",1000,1000,3]]}',
+  ],
 ] as const;
 
 Deno.test("encodeHead() writes every kind of job in the form that stores hold", () => {
