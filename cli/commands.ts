@@ -22,6 +22,7 @@ import {
 } from "./command.ts";
 import { BACKUP_COMMANDS } from "./requests/backup_commands.ts";
 import { helpOf, overview, type Section } from "./help.ts";
+import { BACKLOG_COMMAND } from "./requests/backlog_command.ts";
 import { HISTORY_COMMAND } from "./requests/history_command.ts";
 import { ALERT_SETTINGS_COMMANDS } from "./requests/alert_settings_commands.ts";
 import { FAILURE_COMMANDS } from "./requests/failure_commands.ts";
@@ -78,7 +79,10 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
     commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, import: IMPORT_COMMAND },
   },
   { title: "Failures and search", commands: FAILURE_COMMANDS },
-  { title: "Queues", commands: { queues: QUEUES_COMMAND, queue: QUEUE_COMMAND } },
+  {
+    title: "Queues",
+    commands: { queues: QUEUES_COMMAND, queue: QUEUE_COMMAND, backlog: BACKLOG_COMMAND },
+  },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },
   { title: "Flows", commands: FLOW_COMMANDS },
   { title: "Alerts", commands: { ...ALERT_COMMANDS, ...ALERT_SETTINGS_COMMANDS } },

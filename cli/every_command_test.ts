@@ -28,6 +28,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "dismiss-all": inQueue,
   "purge-all": inQueue,
   "history": inQueue,
+  "backlog": inQueue,
   "import": () => [FILE],
   "queue": (_, queue) => [queue, "--pause"],
   "schedule create": (id, queue) => ["mail", "--id", id, "--queue", queue, "--every", "1h"],

@@ -82,6 +82,7 @@ export const OPTIONS = {
   "flow": text("ID", "only the jobs of this flow"),
   "sequence": text("N", "start at this event sequence number"),
   "name": text("NAME", "filter by job name"),
+  "within": text("15m", "the time in which a backlog should be gone; default: 15m"),
   "by": text("name|queue", "group rows by handler name or by queue; default: name"),
   "failure": text("GROUP", "only jobs in this failure group (see orrery failures)"),
   "waiting-for": text(

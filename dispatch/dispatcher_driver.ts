@@ -152,8 +152,9 @@ export class Dispatcher implements WakeAdmission {
     switch (effect.kind) {
       case "changed": {
         if (this.#changes.length === 0) this.#changedAtMs = this.#options.clock.wallMs();
-        const { before, after } = effect;
-        return void this.#changes.push({ id, version, atMs: this.#changedAtMs, before, after });
+        const { before, after, runMs } = effect;
+        const atMs = this.#changedAtMs;
+        return void this.#changes.push({ id, version, atMs, before, after, runMs });
       }
       case "run":
         return this.#run(id, effect);

@@ -71,7 +71,13 @@ export class Loader {
     const { clock } = parts.env;
     this.#folder = new HandlerFolder({
       clock,
-      list: () => listHandlerFiles(handlersDir),
+      list: () =>
+        listHandlerFiles(handlersDir).catch((error) => {
+          const isUnused = parts.options.handlersDirOptional &&
+            this.#folder.state.found.length === 0;
+          if (isUnused && error instanceof Deno.errors.NotFound) return [];
+          throw error;
+        }),
       stampOf,
       packages: () => packagesStamp(handlersDir),
       read: (files, listener) =>

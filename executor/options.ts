@@ -25,6 +25,8 @@ export interface ReplaceableHandler {
 export interface ExecutorOptions {
   /** The folder of handler files; a missing one counts as empty, and is reported. */
   readonly handlersDir: string;
+  /** Nobody has named that folder, so it is no problem if it has never existed. */
+  readonly handlersDirOptional?: boolean;
   /** The maximum permissions of any handler; null: no maximum. See catalog/permissions.ts for the rule. */
   readonly permissionsCap: HandlerPermissions | null;
   /** Handlers that may run in the node's process although there is a cap. */

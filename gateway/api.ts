@@ -17,6 +17,7 @@ import { fileRoutes } from "./files/file_routes.ts";
 import { FlowParser } from "./flows/flow_parser.ts";
 import { flowRoutes } from "./flows/flow_routes.ts";
 import { type GraphqlDeps, graphqlRoute } from "./graphql/graphql_route.ts";
+import { backlogRoute } from "./queues/backlog_route.ts";
 import { historyRoute } from "./history/history_route.ts";
 import type { BodyReader } from "./http/body.ts";
 import type { Deadlines } from "./http/deadlines.ts";
@@ -78,6 +79,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
     historyRoute(services.history),
+    backlogRoute(services.backlogs),
     ...fileRoutes(clock),
     ...operationRoutes(services),
     ...workerRoutes({ workers: services.workers, clock, lifecycle: parts.lifecycle }),

@@ -13,6 +13,7 @@ import type { AlertService } from "../services/alerts/alert_service.ts";
 import type { ConnectionStatus } from "../services/brokers/status.ts";
 import type { DeclaredRetry } from "../services/declarations/declarations.ts";
 import type { FlowService } from "../services/flows/service.ts";
+import type { BacklogService } from "../services/backlogs/backlog_service.ts";
 import type { HistoryService } from "../services/history/history_service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
 import type { KeyService } from "../services/keys/key_service.ts";
@@ -79,6 +80,7 @@ export interface GatewayServices extends FeatureServices {
   readonly calendars: CalendarService;
   readonly flows: FlowService;
   readonly history: HistoryService;
+  readonly backlogs: BacklogService;
   readonly alerts: AlertService;
   readonly webhooks: WebhookService;
   readonly keys: KeyService;

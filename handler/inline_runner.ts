@@ -20,6 +20,7 @@ import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
 import type { ContextParts } from "./attempt/parts.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
+import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
 import type { HandlerContext } from "./define.ts";
 import { endOf, GRACE_MS, interrupted, stopped, type StopReason } from "./attempt/outcomes.ts";
 import {
@@ -90,6 +91,7 @@ export class InlineRunner {
   readonly #reports: ReportsWithSubmit;
   readonly #clock: Clock;
   readonly #spans: CodeSpans | undefined;
+  readonly #stopwatch = new Stopwatch(() => this.#clock.monotonicMs());
   readonly #attempts = new ChurnMap<string, InlineAttempt>();
   /** The async context in which the runner was made. A caller's may be that of another job. */
   readonly #root = new AsyncResource("OrreryRunner");
@@ -133,7 +135,7 @@ export class InlineRunner {
     if (timeoutMs !== null) {
       attempt.timer = this.#clock.after(timeoutMs, () => this.#stop(attempt, "timeout"));
     }
-    const call = () => around(() => void this.#call(attempt, code));
+    const call = () => around(() => this.#stopwatch.start((lap) => this.#call(attempt, code, lap)));
     const spans = this.#spans;
     // Also for one that is not traced, because the runner may have been made within another trace.
     attempt.context.runInAsyncScope(spans ? () => spans.within(order.trace?.parent, call) : call);
@@ -156,7 +158,7 @@ export class InlineRunner {
   }
 
   /** Never rejects. */
-  async #call(attempt: InlineAttempt, code: InlineCode): Promise<void> {
+  async #call(attempt: InlineAttempt, code: InlineCode, lap: Lap): Promise<void> {
     const { run, bigint } = code;
     let outcome: AttemptOutcome;
     let ctx: HandlerContext | undefined;
@@ -176,7 +178,7 @@ export class InlineRunner {
       const failure = failureOf(error, { log: ctx?.log, nowMs: this.#clock.wallMs() });
       outcome = ctx === undefined ? failure : await courseOf(ctx).threw(error, failure);
     }
-    this.#end(attempt, endOf(attempt.postponed ?? outcome, attempt));
+    this.#end(attempt, endOf(attempt.postponed ?? this.#stopwatch.stop(lap, outcome), attempt));
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */

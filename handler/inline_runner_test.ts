@@ -69,7 +69,7 @@ const settle = () => new Promise((turn) => setImmediate(turn));
 Deno.test("InlineRunner runs code and reports its result", async () => {
   const { ended, timers } = setup((_ctx, payload) => payload, { timeoutMs: 50 });
   await settle();
-  assert.deepEqual(ended, [{ kind: "ok", result: "[1]" }]);
+  assert.deepEqual(ended, [{ kind: "ok", result: "[1]", runMs: 0 }]);
   assert.equal(timers.size, 0);
 });
 
@@ -85,7 +85,11 @@ Deno.test("InlineRunner runs code within its attempt's span, and within none if 
     };
     const { ended } = setup(() => active ?? null, { spans, ...(trace && { trace }) });
     await settle();
-    assert.deepEqual(ended, [{ kind: "ok", result: JSON.stringify(trace?.parent ?? null) }]);
+    assert.deepEqual(ended, [{
+      kind: "ok",
+      result: JSON.stringify(trace?.parent ?? null),
+      runMs: 0,
+    }]);
   }
 });
 

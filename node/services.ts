@@ -8,6 +8,7 @@ import type { GatewayServices } from "../gateway/options.ts";
 import { WorkerService } from "../services/workers/worker_service.ts";
 import { Keys } from "../services/keys/key_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
+import { BacklogService } from "../services/backlogs/backlog_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
@@ -43,7 +44,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
   const isMissing = (name: string, queue?: string) => options.dispatcher.isMissing(name, queue);
   const missing = () =>
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
-  return {
+  const services: Omit<NodeServices, "backlogs"> = {
     ...servicesOfFeatures(features),
     replayWarnings: (namespaces) => options.replayWarnings.list(namespaces),
     records: createRecordService(system, () => options.host.readSettings()),
@@ -94,4 +95,14 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
     }),
   };
+  const backlogs = new BacklogService({
+    clock,
+    queues,
+    store: options.host.store,
+    history: services.history,
+    jobs: services.jobs,
+    versions: options.versions,
+    workersFor: (job) => options.isForWorkers(job) ? options.workers.registry.countFor(job) : 0,
+  });
+  return { ...services, backlogs };
 }

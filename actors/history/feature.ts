@@ -13,6 +13,7 @@ export const historyFeature = {
     const driver = new HistoryDriver({ clock, store, system, boot: nodes.self });
     host.register({ behaviour: historyBehaviour });
     host.events.subscribe(driver.recorder);
+    system.onInserted((drafts) => driver.recorder.inserted(drafts, clock.wallMs()));
     return { driver };
   },
 } satisfies Feature;

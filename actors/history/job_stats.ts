@@ -3,8 +3,15 @@
  * @module
  */
 import type { JobEvent } from "../job/events.ts";
+import type { JobState } from "../job/state.ts";
 import { Histogram } from "./histogram.ts";
 import type { VarintReader } from "./varints.ts";
+
+/** Behind a long backlog, a job's state changes long after it became due. After this long it is no new arrival, ms. */
+const ARRIVAL_LAG_MS_MAX = 30_000;
+
+/** What is counted of a job's event. */
+export type Change = Pick<JobEvent, "atMs" | "before" | "after" | "runMs">;
 
 /** Counts and durations, which can be added up. */
 export class JobStats {
@@ -13,6 +20,10 @@ export class JobStats {
   cancelled = 0;
   /** Attempts that failed or were lost, and are repeated. */
   retried = 0;
+  /** Jobs that became due, also for a retry or after a wait. */
+  arrived = 0;
+  /** Jobs that were due or running, and have ended or go on later. */
+  departed = 0;
   /** From an attempt's due time to its start. */
   readonly lag = new Histogram();
   /** Of attempts that returned, threw or timed out: the end of the others says nothing about the handler. */
@@ -24,8 +35,12 @@ export class JobStats {
   }
 
   /** Counts the change of a job from one state to another. */
-  observe({ before, after }: Pick<JobEvent, "before" | "after">): void {
+  observe({ atMs, before, after, runMs }: Change): void {
     const { state, running, attempts } = after;
+    if (isDue(before) !== isDue(after)) {
+      if (isDue(before)) this.departed++;
+      else if (atMs - after.runAtMs < ARRIVAL_LAG_MS_MAX) this.arrived++;
+    }
     if (running !== null) {
       // A job whose attempt was lost or interrupted keeps its due time, but has only waited since.
       const dueMs = Math.max(after.runAtMs, attempts.at(-1)?.finishedAtMs ?? 0);
@@ -38,7 +53,7 @@ export class JobStats {
     const { outcome, startedAtMs, finishedAtMs } = attempts.at(-1)!;
     if (state === "retrying" || (state === "pending" && outcome === "lost")) this.retried++;
     if (outcome === "ok" || outcome === "error" || outcome === "timeout") {
-      this.runTime.observe(finishedAtMs - startedAtMs);
+      this.runTime.observe(runMs ?? finishedAtMs - startedAtMs);
     }
   }
 
@@ -47,6 +62,8 @@ export class JobStats {
     this.failed += other.failed;
     this.cancelled += other.cancelled;
     this.retried += other.retried;
+    this.arrived += other.arrived;
+    this.departed += other.departed;
     this.lag.add(other.lag);
     this.runTime.add(other.runTime);
   }
@@ -57,11 +74,12 @@ export class JobStats {
       this.cancelled =
       this.retried =
         0;
+    this.arrived = this.departed = 0;
     this.lag.clear();
     this.runTime.clear();
   }
 
-  /** Appends its numbers to `out`; `width`: as for {@link Histogram.write}. */
+  /** Appends its numbers to `out`, except `arrived` and `departed`; `width`: as for {@link Histogram.write}. */
   write(out: number[], width: number): void {
     out.push(this.completed, this.failed, this.cancelled, this.retried);
     this.lag.write(out, width);
@@ -77,4 +95,8 @@ export class JobStats {
     this.lag.read(numbers, width);
     this.runTime.read(numbers, width);
   }
+}
+
+function isDue({ state }: JobState): boolean {
+  return state === "pending" || state === "running";
 }

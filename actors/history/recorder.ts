@@ -5,15 +5,18 @@
  * look-ups and a few additions.
  * @module
  */
-import type { JobEvent, JobSubscriber } from "../job/events.ts";
+import type { Draft } from "../../runtime/snapshot.ts";
+import { JOB_KIND, label } from "../job/codec.ts";
+import type { JobSubscriber } from "../job/events.ts";
 import type { Delta } from "./behaviour.ts";
+import type { Change } from "./job_stats.ts";
 import { MINUTE_MS } from "./ranges.ts";
 import { SeriesTable } from "./series_table.ts";
 
 /** Deltas that wait in memory while the store takes none, one a minute; beyond that the oldest is dropped. */
 const UNSTORED_MAX = 120;
 
-type Change = Pick<JobEvent, "atMs" | "before" | "after">;
+const [PENDING, NAME, QUEUE] = [label.state("pending"), label.name(""), label.queue("")];
 
 /** The counts of one instance. */
 export class Recorder implements JobSubscriber {
@@ -25,11 +28,21 @@ export class Recorder implements JobSubscriber {
   constructor(private readonly boot: string) {}
 
   changed(events: readonly Change[]): void {
-    for (const event of events) if (event.after.state !== event.before.state) this.#count(event);
+    for (const event of events) {
+      const { atMs, before, after: { state, spec } } = event;
+      if (state !== before.state) this.#tableAt(atMs).of(spec.queue, spec.name).observe(event);
+    }
   }
 
-  #count(event: Change): void {
-    const { atMs, after } = event;
+  /** Counts the jobs among new actors that are due at once. */
+  inserted(drafts: readonly Draft[], atMs: number): void {
+    for (const { kind, index: { labels } } of drafts) {
+      if (kind !== JOB_KIND || !labels.includes(PENDING)) continue;
+      this.#tableAt(atMs).of(valueOf(QUEUE, labels), valueOf(NAME, labels)).arrived++;
+    }
+  }
+
+  #tableAt(atMs: number): SeriesTable {
     // Changes are heard of slightly out of order: only a clock that was set back opens an earlier minute.
     if (Math.abs(atMs - this.#minuteMs) >= MINUTE_MS) this.#close();
     if (this.#open === undefined) {
@@ -37,7 +50,7 @@ export class Recorder implements JobSubscriber {
       this.#minuteMs = atMs - atMs % MINUTE_MS;
       this.#sequence++;
     }
-    this.#open.of(after.spec.queue, after.spec.name).observe(event);
+    return this.#open;
   }
 
   /** All that is not known to be stored, oldest first. The last may still grow. */
@@ -67,4 +80,8 @@ export class Recorder implements JobSubscriber {
     this.#closed = this.unstored().slice(-UNSTORED_MAX);
     this.#open = undefined;
   }
+}
+
+function valueOf(prefix: string, labels: readonly string[]): string {
+  return labels.find((one) => one.startsWith(prefix))!.slice(prefix.length);
 }

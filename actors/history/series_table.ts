@@ -30,14 +30,17 @@ export interface Series {
  */
 export function readSeries(text: string, visit: (series: Series) => void): number {
   try {
-    const { width, names, numbers } = JSON.parse(text);
+    const { width, names, numbers, traffic } = JSON.parse(text);
     if (!WIDTHS.includes(width)) throw new RangeError(`buckets of width ${width}`);
     const stats = new JobStats();
+    const pairs = traffic === undefined ? undefined : new VarintReader(traffic);
     for (const reader = new VarintReader(numbers); !reader.done; stats.clear()) {
       const queue = names[reader.next()];
       const name = names[reader.next()];
       if (typeof queue !== "string" || typeof name !== "string") throw new RangeError("no name");
       stats.read(reader, width);
+      stats.arrived = pairs?.next() ?? 0;
+      stats.departed = pairs?.next() ?? 0;
       visit({ queue, name, stats });
     }
     return width;
@@ -93,7 +96,11 @@ export class SeriesTable {
       stats.write(out, this.#width);
     }
     const numbers = encodeVarints(out);
-    return JSON.stringify({ width: this.#width, names: [...names.keys()], numbers });
+    // A field of its own, which versions up to 0.4.0 ignore.
+    const traffic = encodeVarints(
+      this.#series.flatMap(({ stats }) => [stats.arrived, stats.departed]),
+    );
+    return JSON.stringify({ width: this.#width, names: [...names.keys()], numbers, traffic });
   }
 
   /** The quietest quarter loses a name: the handler's, unless there are about as many queues as series. */

@@ -85,6 +85,7 @@ interface Ending {
   readonly running: RunningAttempt;
   /** The time of the end: never before the start, whatever the clock did. */
   readonly nowMs: number;
+  readonly runMs?: number | undefined;
   readonly chance: number;
   readonly beginTrace?: BeginTrace | undefined;
   /** The attempt has ended with a mismatch that holds the job. */
@@ -107,8 +108,10 @@ export function ended(
   const isPastHold = hasHold(job) && !holds && outcome.kind !== "unknown-handler" &&
     hasRunToItsEnd(outcome);
   const judged = isPastHold ? released(cleared) : cleared;
+  const { id, chance } = context;
+  const runMs = "runMs" in outcome ? outcome.runMs : undefined;
   const concluded = conclude(
-    { id: context.id, job: judged, running, nowMs, chance: context.chance, beginTrace, holds },
+    { id, job: judged, running, nowMs, runMs, chance, beginTrace, holds },
     outcome,
   );
   if (running.worker === undefined && message.log === undefined) return concluded;

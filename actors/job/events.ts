@@ -22,6 +22,8 @@ export interface JobEvent {
   readonly atMs: number;
   readonly before: JobState;
   readonly after: JobState;
+  /** The change ends an attempt whose handler ran for this long, as measured beside it. */
+  readonly runMs?: number | undefined;
 }
 
 /** Messages for others that are committed with a change. */

@@ -260,8 +260,13 @@ export type JobEffect =
     readonly key: AttemptKey;
     readonly worker?: AssignedWorker;
   }
-  /** Tell whoever listens what the job was, and what it has become. */
-  | { readonly kind: "changed"; readonly before: JobState; readonly after: JobState };
+  /** Tell whoever listens what the job was, and what it has become. `runMs`: as in `JobEvent`. */
+  | {
+    readonly kind: "changed";
+    readonly before: JobState;
+    readonly after: JobState;
+    readonly runMs?: number | undefined;
+  };
 
 /** The effect of a start. */
 export type RunEffect = Extract<JobEffect, { kind: "run" }>;

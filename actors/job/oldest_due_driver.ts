@@ -149,7 +149,8 @@ function dueTimeOf(snapshot: Snapshot): number {
   }
 }
 
-async function inGroups<Item>(
+/** Calls `read` for all items, for so many at once as the store should get. */
+export async function inGroups<Item>(
   items: readonly Item[],
   read: (item: Item) => Promise<void>,
 ): Promise<void> {

@@ -26,12 +26,16 @@ export function transitionTo(
   patch: JobPatch,
   options: {
     readonly nowMs: number;
+    readonly runMs?: number | undefined;
     readonly reply?: JobReply;
     readonly effects?: readonly JobEffect[];
   },
 ): JobStep {
   const next = withBreaches({ ...state, ...patch }, options.nowMs);
-  const changed = { kind: "changed", before: state, after: next } as const;
+  const { runMs } = options;
+  const changed: JobEffect = runMs === undefined
+    ? { kind: "changed", before: state, after: next }
+    : { kind: "changed", before: state, after: next, runMs };
   return {
     state: next,
     reply: options.reply ?? DONE,

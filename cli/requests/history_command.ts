@@ -2,12 +2,21 @@
  * HistoryCommand: the last hour, day or week in a terminal.
  * @module
  */
-import type { JobHistory, JobStats } from "../../sdk/typescript/client/api_types.ts";
+import type { HistoryGroup, JobHistory, JobStats } from "../../sdk/typescript/client/api_types.ts";
 import { queryText, type RequestCommand } from "../command.ts";
-import { spanText, table } from "../table.ts";
+import { paragraph, spanText, table } from "../table.ts";
 
 const BARS = "·▁▂▃▄▅▆▇█";
-const COLUMNS = ["COMPLETED", "FAILED", "RETRIED", "RUN P50", "RUN P95", "LAG P95"];
+const COLUMNS = [
+  "COMPLETED",
+  "FAILED",
+  "RETRIED",
+  "RUN P50",
+  "RUN P95",
+  "LAG P95",
+  "P50 BEFORE",
+  "P50 NOW",
+];
 
 /** `orrery history`. */
 export const HISTORY_COMMAND: RequestCommand = {
@@ -29,8 +38,8 @@ function historyText(
   if (groups.length === 0) return `no job has started or ended in the last ${range}`;
   const line = (label: string, of: (point: JobStats) => number) =>
     label.padEnd(11) + sparkline(points.map(of));
-  const rows = groups.map(({ key, total }) => [key ?? "(others)", ...cells(total)]);
-  if (rows.length > 1) rows.push(["(all)", ...cells(total)]);
+  const rows = groups.map((group) => [group.key ?? "(others)", ...cells(group)]);
+  if (rows.length > 1) rows.push(["(all)", ...cells({ total })]);
   return [
     `since ${from}, in steps of ${spanText(step)}`,
     line("completed", ({ completed }) => completed),
@@ -39,11 +48,24 @@ function historyText(
     line("lag p95", ({ lag }) => lag?.p95 ?? 0),
     "",
     table(rows, [by.toUpperCase(), ...COLUMNS]),
+    ...groups.flatMap(slowerLines),
   ].join("\n");
 }
 
-function cells({ completed, failed, retried, runTime, lag }: JobStats): string[] {
-  const spans = [runTime?.p50, runTime?.p95, lag?.p95].map(spanText);
+function slowerLines({ key, runTimeChange }: HistoryGroup): string[] {
+  if (!runTimeChange?.slower) return [];
+  const { since, recent, before } = runTimeChange;
+  const medians = `${spanText(recent.p50)} instead of ${spanText(before.p50)}`;
+  return [paragraph(`${key} is slower since ${since}: ${medians}`, 2)];
+}
+
+function cells(
+  { total, runTimeChange: change }: Pick<HistoryGroup, "total" | "runTimeChange">,
+): string[] {
+  const { completed, failed, retried, runTime, lag } = total;
+  const spans = [runTime?.p50, runTime?.p95, lag?.p95, change?.before.p50, change?.recent.p50].map(
+    spanText,
+  );
   return [...[completed, failed, retried].map(String), ...spans];
 }
 

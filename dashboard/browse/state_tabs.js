@@ -30,7 +30,7 @@ export function filterOfState(state) {
 
 /**
  * @param {ShownState} state
- * @param {api.JobMatches} found
+ * @param {Pick<api.JobMatches, "states" | "waiting">} found
  */
 export function countOfState(state, { states, waiting }) {
   return state === "waiting" ? waiting : states[state] - (state === "scheduled" ? waiting : 0);

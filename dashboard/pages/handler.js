@@ -62,7 +62,7 @@ const WAITING_COLUMNS = [
   { label: "Job", kind: "lead mono" },
   { label: "State", kind: "bare" },
   { label: "Queue" },
-  { label: "Waiting reason", kind: "wrap bare" },
+  { label: "Reason", kind: "wrap bare" },
   { label: "Due" },
 ];
 
@@ -84,7 +84,7 @@ export function handlerPage(page) {
       if (!ran) show(drawn, empty(`No run has ended in the last ${range}`));
       else if (!charts.node.isConnected) show(drawn, charts.node);
       const rows = statsTable("Queue", groups, (queue) => handlerPath(name, queue));
-      refresh(queues, groups.length > 1 && card("By queue", {}, rows));
+      refresh(queues, groups.length > 0 && card("By queue", {}, rows));
     },
   });
   const load = async () => {
@@ -105,7 +105,7 @@ export function handlerPage(page) {
   const create = editorLink(`/new/job?${new URLSearchParams(filter)}`, "New job", "primary");
   const head = page.head(name, reloadButton(load), queueSelect(page), picker, create);
   head.prepend(crumb("/handlers", "Handlers"));
-  show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, drawn, jobs, queues));
+  show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, queues, drawn, jobs));
   const loadAtPace = paced(load);
   page.every(EVERY_MS, () => isSelecting() || loadAtPace());
 }
@@ -234,9 +234,9 @@ async function waitingCard(page, filter) {
     const state = WAITING[at];
     return link(jobsPath({ ...filter, state }), `${count(total)}${cursor ? "+" : ""} ${state}`);
   });
-  const none = empty(more ? "None among the oldest waiting jobs" : "No waiting jobs");
-  const list = rows.length === 0 ? none : table("Waiting jobs", WAITING_COLUMNS, rows);
-  return card("Waiting", { aside: el("span", { class: "links" }, links) }, list);
+  const none = empty(more ? "None among the oldest jobs" : "No jobs to run");
+  const list = rows.length === 0 ? none : table("Still to run", WAITING_COLUMNS, rows);
+  return card("Still to run", { aside: el("span", { class: "links" }, links) }, list);
 }
 
 /**

@@ -5,7 +5,7 @@
 import { get, part, post } from "../api.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
-import { statsTable } from "../history/stats_table.js";
+import { failureRate, slowdown, statsTable } from "../history/stats_table.js";
 import { act, badge, button, el, empty, loading, refresh, select, show } from "../parts/dom.js";
 import { code } from "../browse/code.js";
 
@@ -13,8 +13,11 @@ import { code } from "../browse/code.js";
 
 /** @type {Record<string, [label: string, weight: (stats: api.JobStats) => number]>} */
 const ORDERS = {
-  jobs: ["Most jobs first", ({ completed, failed }) => completed + failed],
-  rate: ["Highest failure rate", ({ completed, failed }) => failed / (completed + failed || 1)],
+  jobs: [
+    "Got slower, then busiest",
+    ({ completed, failed, retried }) => completed + failed + retried,
+  ],
+  rate: ["Highest failure rate", failureRate],
   slow: ["Slowest first", ({ runTime }) => runTime?.p95 ?? 0],
   time: [
     "Most total run time",
@@ -32,9 +35,14 @@ export function handlersPage(page) {
   const drawList = () => {
     /** @param {typeof rows[number]} row */
     const weight = ({ total }) => total === undefined ? -1 : ORDERS[order.value][1](total);
+    /** @param {typeof rows[number]} row */
+    const urgency = ({ runTimeChange }) => order.value === "jobs" ? slowdown(runTimeChange) : 0;
     const found = rows
       .filter(({ key }) => (key ?? "").toLowerCase().includes(search.value.trim().toLowerCase()))
-      .sort((a, b) => weight(b) - weight(a) || String(a.key).localeCompare(String(b.key)));
+      .sort((a, b) =>
+        urgency(b) - urgency(a) || weight(b) - weight(a) ||
+        String(a.key).localeCompare(String(b.key))
+      );
     refresh(
       list,
       found.length === 0

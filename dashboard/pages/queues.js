@@ -21,23 +21,30 @@ import {
 import { count } from "../parts/format.js";
 import { pauseAllButton, pauseNotes } from "../parts/queue_pauses.js";
 import { Tenants } from "../parts/tenants.js";
+import { countOfState, filterOfState } from "../browse/state_tabs.js";
+import { backlogsCard } from "../history/backlogs.js";
 import { queueActivity } from "../history/queue_activity.js";
 
 /** @import * as api from "../api_types.ts" */
 
 const EVERY_MS = 3_000;
-const NO_JOBS = { running: 0, pending: 0, retrying: 0, scheduled: 0, failed: 0 };
+const NO_JOBS = {
+  running: 0,
+  pending: 0,
+  retrying: 0,
+  scheduled: 0,
+  completed: 0,
+  failed: 0,
+  cancelled: 0,
+};
+const STATES =
+  /** @type {const} */ (["running", "pending", "retrying", "scheduled", "waiting", "failed"]);
 const COLUMNS = [
   { label: "Queue", kind: "lead" },
   { label: "State", kind: "bare" },
   { label: "Last hour", kind: "full bare" },
-  { label: "Running", kind: "num" },
-  { label: "Waiting", kind: "num" },
-  { label: "Scheduled", kind: "num" },
-  { label: "Failed", kind: "num" },
-  { label: "Concurrency", kind: "full" },
-  { label: "Rate limit", kind: "full phrase" },
-  { label: "Per tenant", kind: "phrase" },
+  ...STATES.map((state) => ({ label: state[0].toUpperCase() + state.slice(1), kind: "num" })),
+  { label: "Limits", kind: "full phrase" },
   { label: "Change", kind: "full bare" },
 ];
 
@@ -47,16 +54,22 @@ export function queuesPage(page) {
   /** @type {string[]} */
   let names = [];
   const activity = queueActivity(page, () => load());
+  const backlogs = backlogsCard(page);
   const tenants = new Tenants(page.signal, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
-  show(page.view, page.head("Queues", [pauseAllButton(() => load()), add]), list);
-  /** @type {api.Queues & {counts: api.JobCounts}} the latest answers */
+  show(
+    page.view,
+    page.head("Queues", [pauseAllButton(() => load()), add]),
+    el("div", { class: "stack queues" }, backlogs.node, list),
+  );
+  /** @type {api.Queues & {counts: api.JobCounts, waiting: api.JobCounts}} the latest answers */
   let shown;
   const draw = () => {
-    const { queues, paused, counts } = shown;
+    const { queues, paused, counts, waiting } = shown;
     const rows = queues.map((settings) =>
       row(settings.name, {
         states: { ...NO_JOBS, ...counts.queues[settings.name] },
+        waiting: waiting.queues[settings.name]?.scheduled ?? 0,
         settings,
         activity,
         tenants,
@@ -74,12 +87,14 @@ export function queuesPage(page) {
   };
   const load = async () => {
     try {
-      const [{ queues, paused }, counts] = await Promise.all([
+      const [{ queues, paused }, counts, waiting] = await Promise.all([
         get("/queues", {}, page.signal),
         get("/jobs/counts", {}, page.signal),
+        get("/jobs/counts", { waitingFor: "any" }, page.signal),
       ]);
       names = queues.map(({ name }) => name);
-      shown = { queues, paused, counts };
+      shown = { queues, paused, counts, waiting };
+      backlogs.follow(queues);
       draw();
       // Counting may take a moment, and the queues don't wait for it.
       if (await tenants.update() && document.querySelector("dialog[open]") === null) draw();
@@ -92,22 +107,24 @@ export function queuesPage(page) {
 
 /**
  * @param {string} name
- * @param {{states: typeof NO_JOBS, settings: api.Queue, activity: (queue: string) => HTMLElement, tenants: Tenants, load: () => unknown}} options
+ * @param {{states: typeof NO_JOBS, waiting: number, settings: api.Queue, activity: (queue: string) => HTMLElement, tenants: Tenants, load: () => unknown}} options
  */
-function row(name, { states, settings, activity, tenants, load }) {
-  /** @param {api.JobStateName} state @param {number} value */
-  const at = (state, value) => link(`/jobs?queue=${part(name)}&state=${state}`, count(value));
+function row(name, { states, waiting, settings, activity, tenants, load }) {
+  const counts = STATES.map((state) =>
+    link(
+      `/jobs?${new URLSearchParams({ queue: name, ...filterOfState(state) })}`,
+      // The two counts are not of the same instant.
+      count(Math.max(0, countOfState(state, { states, waiting }))),
+    )
+  );
   return {
     key: name,
     cells: [
       link(`/jobs?queue=${part(name)}`, name, { class: "queue-name" }),
       badge(settings.paused || settings.pausedBy ? "paused" : "active"),
       activity(name),
-      at("running", states.running),
-      at("pending", states.pending + states.retrying),
-      at("scheduled", states.scheduled),
-      at("failed", states.failed),
-      ...limits(settings),
+      ...counts,
+      limits(settings),
       el("div", { class: "row commands" }, changes(settings, tenants, load)),
     ],
   };
@@ -119,25 +136,25 @@ function row(name, { states, settings, activity, tenants, load }) {
  */
 function limits(settings) {
   const { concurrency, rate, perKey, inUse } = settings;
-  const none = () => el("span", { class: "muted" }, "no limit");
   const each = [
     perKey.ordered ? "in order" : null,
     perKey.concurrency === null ? null : `${count(perKey.concurrency)} at once`,
     perKey.rate === null ? null : rateText(perKey.rate),
   ].filter((one) => one !== null);
-  return [
-    concurrency === null ? none() : use(inUse.running, concurrency),
-    rate === null ? none() : use(inUse.starts ?? 0, rate.limit, ` ${paceText(rate)}`),
-    each.length === 0 ? none() : each.join(", "),
+  const all = [
+    concurrency !== null && use(inUse.running, concurrency, " at once"),
+    rate !== null && use(inUse.starts ?? 0, rate.limit, ` ${paceText(rate)}`),
+    each.length > 0 && el("div", {}, `Per tenant: ${each.join(", ")}`),
   ];
+  return all.some(Boolean) ? all : el("span", { class: "muted" }, "no limit");
 }
 
 /**
  * @param {number} used
  * @param {number} limit
- * @param {string} [more]
+ * @param {string} more
  */
-function use(used, limit, more = "") {
+function use(used, limit, more) {
   const bar = el("i", {});
   bar.style.width = `${Math.min(100, used / limit * 100)}%`;
   const meter = el("div", { class: used >= limit ? "meter full" : "meter" }, bar);

@@ -143,6 +143,12 @@ export class WorkerRegistry {
     return this.#entries.get(id)?.heartbeat ?? NO_HEARTBEAT;
   }
 
+  /** How many workers take such jobs. */
+  countFor(kind: JobKind): number {
+    return this.all().filter(({ state, worker }) => state === "working" && takes(worker, kind))
+      .length;
+  }
+
   noteHeartbeat(id: string, heartbeat: Heartbeat): void {
     const entry = this.#entries.get(id);
     if (entry && heartbeat.finishedPoll >= entry.heartbeat.finishedPoll) {

@@ -309,7 +309,7 @@ function isStepUse(value: unknown, length: number): boolean {
 
 /** Sandboxes only report success, error, postponement and suspension; the host decides all other outcomes. */
 function isOutcome(value: unknown): value is AttemptOutcome {
-  if (!isRecord(value)) return false;
+  if (!isRecord(value) || !isCount(value.runMs ?? 0)) return false;
   if (value.kind === "ok") {
     return isText(value.result, RESULT_CHARS_MAX) && value.submissions === undefined &&
       (value.continues === undefined ||

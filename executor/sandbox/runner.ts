@@ -22,6 +22,7 @@ import type { AttemptFacts } from "../../handler/attempt/parts.ts";
 import { AbortController, Error, List, Map, Promise } from "../../handler/attempt/primordials.ts";
 import { type BigIntChoice, parseForeignJson } from "../../handler/attempt/bigint_json.ts";
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
+import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
 import { decodedUrl } from "../stack_url.ts";
 import type { HandlerContext } from "../../handler/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
@@ -43,6 +44,9 @@ export type LoadedHandler =
 
 /** The error for code that goes on after its attempt's end. */
 const OVER = "the attempt is over";
+
+/** Bound before a handler can replace it. */
+const monotonicMs = performance.now.bind(performance);
 
 /** The `reason` of an aborted signal. */
 class AttemptStopped extends Error {
@@ -90,6 +94,7 @@ export interface RunnerParts {
 
 /** Runs the attempts of one sandbox. */
 export class Runner {
+  readonly #stopwatch = new Stopwatch(monotonicMs);
   readonly #table: ClaimTable;
   readonly #handlers: ReadonlyMap<string, LoadedHandler>;
   readonly #reports: ReportBuffer;
@@ -181,14 +186,15 @@ export class Runner {
     this.#load++;
     this.#begun++;
     this.#table.enter(slot);
-    const call = () => this.#context.run(attempt, () => void this.#call(attempt));
+    const call = () =>
+      this.#context.run(attempt, () => this.#stopwatch.start((lap) => this.#call(attempt, lap)));
     if (this.#spans === undefined) call();
     else this.#spans.within(order.traceparent, call);
     this.#table.leave();
   }
 
   /** Never rejects. Synchronous up to the handler's first pause. */
-  async #call(attempt: LiveAttempt): Promise<void> {
+  async #call(attempt: LiveAttempt, lap: Lap): Promise<void> {
     let outcome: AttemptOutcome;
     try {
       const handler = this.#handlers.get(attempt.order.name);
@@ -206,7 +212,7 @@ export class Runner {
       const failure = failed(error, { log: ctx?.log });
       outcome = ctx === null ? failure : await courseOf(ctx).threw(error, failure);
     }
-    this.#end(attempt, outcome);
+    this.#end(attempt, this.#stopwatch.stop(lap, outcome));
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */

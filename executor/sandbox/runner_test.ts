@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { untimed } from "../testing/untimed.ts";
 import { ORDER as WIRE_ORDER } from "../host/testing/host_world.ts";
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { ClaimTable } from "../pool/claims.ts";
@@ -48,7 +49,7 @@ function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
 function outcomeOf(reports: AttemptReport[]) {
   const [report] = reports;
   assert.equal(report?.kind, "ended");
-  return report?.kind === "ended" ? report.outcome : assert.fail();
+  return report?.kind === "ended" ? untimed(report.outcome) : assert.fail();
 }
 
 Deno.test("Runner calls the handler with its payload and reports the result", async () => {

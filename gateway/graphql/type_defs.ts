@@ -46,6 +46,7 @@ const NAMES: TypeHints["names"] = {
   JobStats: "JobStats",
   HistoryPoint: "HistoryPoint",
   HistoryGroup: "HistoryGroup",
+  RunTimeChange: "RunTimeChange",
   FailureGroup: "FailureGroup",
   "Job.submittedBy": "ID",
   "Job.submitted": "ID",

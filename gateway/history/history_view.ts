@@ -7,6 +7,7 @@ import type { JobStats } from "../../actors/history/job_stats.ts";
 import { OTHER } from "../../actors/history/series_table.ts";
 import { z } from "../../deps.ts";
 import { GROUPS_MAX, type History } from "../../services/history/history_service.ts";
+import { runTimeChange } from "../../services/history/run_time_change.ts";
 
 const durationsSchema = z.object({
   count: z.number(),
@@ -27,7 +28,7 @@ const statsShape = {
   retried: z.number().describe("Attempts that failed or were lost, and are retried."),
   lag: durationsSchema.nullable().describe("Time from due to started; null if nothing started."),
   runTime: durationsSchema.nullable().describe(
-    "Run time of attempts that returned, threw or timed out.",
+    "The handler's own run time, in attempts that returned, threw or timed out.",
   ),
 };
 const statsSchema = z.object(statsShape).meta({ id: "JobStats" });
@@ -37,6 +38,13 @@ const pointSchema = z.object({
   ...statsShape,
 }).meta({ id: "HistoryPoint" });
 
+const changeSchema = z.object({
+  since: z.iso.datetime().describe("When the median last changed; if it hasn't, about halfway."),
+  recent: durationsSchema,
+  before: durationsSchema,
+  slower: z.boolean().describe("The median has grown by half or more, and by at least 5 ms."),
+}).meta({ id: "RunTimeChange" });
+
 const groupSchema = z.object({
   key: z.string().nullable().describe(
     "The handler or queue; null for all others combined.",
@@ -44,6 +52,9 @@ const groupSchema = z.object({
   total: statsSchema,
   completed: z.array(z.number()).describe("One value per point."),
   failed: z.array(z.number()).describe("One value per point."),
+  runTimeChange: changeSchema.optional().describe(
+    "The latest run times and those before; absent if too few points have attempts.",
+  ),
 }).meta({ id: "HistoryGroup" });
 
 /** The answer of `GET /history`. */
@@ -67,8 +78,24 @@ export function historyView(history: History): z.output<typeof historyResponseSc
     total: statsView(total),
     points: steps.map((stats, at) => ({ at: iso(fromMs + at * stepMs), ...statsView(stats) })),
     groups: [...groups].sort(([, a], [, b]) => b.total.events - a.total.events).map((
-      [key, group],
-    ) => ({ key: key === OTHER ? null : key, ...group, total: statsView(group.total) })),
+      [key, { total, completed, failed, runTimes }],
+    ) => {
+      const change = key === OTHER ? null : runTimeChange(runTimes);
+      return {
+        key: key === OTHER ? null : key,
+        total: statsView(total),
+        completed,
+        failed,
+        ...(change && {
+          runTimeChange: {
+            since: iso(fromMs + change.step * stepMs),
+            recent: durationsView(change.recent)!,
+            before: durationsView(change.before)!,
+            slower: change.isSlower,
+          },
+        }),
+      };
+    }),
   };
 }
 

@@ -135,7 +135,12 @@ export const stepsQuery = z.object({
 });
 
 /** The query of `GET /jobs/counts`. Other parameters are passed over, as they have always been. */
-export const countsQuery = z.object({ queue: simpleName.optional() });
+export const countsQuery = z.object({
+  queue: simpleName.optional(),
+  waitingFor: z.string().optional().describe(
+    "`any`: only jobs that wait for a signal, a child or a sleep.",
+  ),
+});
 
 type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape>;
 

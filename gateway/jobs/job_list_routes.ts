@@ -93,9 +93,9 @@ function countsRoute(): Route {
     responses: {
       200: { description: "The number of jobs by state and queue", schema: countsResponseSchema },
     },
-    handle: ({ query: { queue } }, { jobs, principal }) => {
+    handle: ({ query: { queue, waitingFor } }, { jobs, principal }) => {
       assertQueueAccess(principal, queue);
-      return counts(jobs, queue);
+      return counts(jobs, { only: queue, waits: waitingFor === "any" });
     },
   });
 }
@@ -153,12 +153,12 @@ function matchesRoute(clock: Clock): Route {
 /** Every state is told, the zeros too, so that clients need no defaults. */
 async function counts(
   jobs: JobService,
-  only: string | undefined,
+  { only, waits }: { readonly only: string | undefined; readonly waits: boolean },
 ): Promise<z.output<typeof countsResponseSchema>> {
   const states = zeros();
   const queues: [string, Record<JobStateName, number>][] = [];
   let total = 0;
-  for (const [queue, byState] of await jobs.counts()) {
+  for (const [queue, byState] of await jobs.counts(waits ? "waiting" : undefined)) {
     if (only !== undefined && queue !== only) continue;
     const counted = zeros();
     for (const [state, count] of byState) {

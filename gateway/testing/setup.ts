@@ -11,6 +11,10 @@ import { IdMaker } from "../../runtime/ids.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { Alerts } from "../../services/alerts/alert_service.ts";
 import { createFlowService } from "../../services/flows/flow_service.ts";
+import { MemoryStore } from "../../runtime/store/memory.ts";
+import { BacklogService } from "../../services/backlogs/backlog_service.ts";
+import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
+import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import { HistoryService } from "../../services/history/history_service.ts";
 import { createGateway, type Gateway } from "../gateway.ts";
 import type { GatewayOptions } from "../options.ts";
@@ -97,7 +101,27 @@ export function fakeServices(
   const webhooks = webhookServiceOn(webhookSystem, clock);
   const keys = keyServiceFor(security, clock);
   const history = new HistoryService({ system: flowSystem, clock, unstored: () => [] });
-  const services = { jobs, history, node, schedules, calendars, flows, alerts, webhooks, keys };
+  const backlogs = new BacklogService({
+    clock,
+    store: new MemoryStore(clock, { shards: 1 }),
+    history,
+    jobs,
+    queues: new QueueSettingsCache([]),
+    versions: OPEN_GATE,
+    workersFor: () => 0,
+  });
+  const services = {
+    jobs,
+    history,
+    backlogs,
+    node,
+    schedules,
+    calendars,
+    flows,
+    alerts,
+    webhooks,
+    keys,
+  };
   return { services, flowSystem, alertSystem, webhookSystem };
 }
 

@@ -225,6 +225,8 @@ const submittedSchema = z.array(callSchema)
   .refine(isNumberedInOrder, "must have the calls outside of steps in order, from number 1 on")
   .optional();
 
+const runMs = whole(0, DURATION_MS_MAX).optional();
+
 function report<Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) {
   return z.strictObject({ token, kind: z.literal(kind), seq: counter(0).optional(), ...shape });
 }
@@ -269,7 +271,7 @@ const reportSchema = z.discriminatedUnion(
     }),
     report("waiting", waitsShape),
     report("submit", { call: callSchema }),
-    report("completed", { result: result.optional(), submitted: submittedSchema }),
+    report("completed", { result: result.optional(), submitted: submittedSchema, runMs }),
     report("continued", {
       payload: childShape.payload,
       submitted: submittedSchema,
@@ -283,6 +285,7 @@ const reportSchema = z.discriminatedUnion(
       retryable: z.boolean().optional(),
       retryAfterMs: whole(0, DURATION_MS_MAX).optional(),
       rerun: rerunSchema,
+      runMs,
     }),
     report("postponed", { ...timeShape, rerun: rerunSchema }).refine(
       ({ delayMs, untilMs }) => (delayMs === undefined) !== (untilMs === undefined),
@@ -492,7 +495,8 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
     case "submit":
       return { kind: "submit", token, call: callOf(report.call) };
     case "completed": {
-      const outcome = { kind: "ok", result: inOneLine(report.result ?? "null") } as const;
+      const { result = "null", runMs } = report;
+      const outcome = { kind: "ok", result: inOneLine(result), runMs } as const;
       return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
     }
     case "continued": {
@@ -529,12 +533,12 @@ type Unsuccessful = Extract<
 function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
   switch (end.kind) {
     case "failed": {
-      const { error, retryable = true, retryAfterMs, rerun } = end;
+      const { error, retryable = true, retryAfterMs, rerun, runMs } = end;
       return {
         kind: "error",
         error: boundedError(error),
         retryable,
-        ...given({ retryAfterMs, rerun }),
+        ...given({ retryAfterMs, rerun, runMs }),
       };
     }
     case "postponed": {

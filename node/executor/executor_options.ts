@@ -16,8 +16,10 @@ export function executorOptionsOf(
 ): ExecutorOptions {
   const { handlers, executors, node, secrets } = config;
   const sandboxes = hasRole(config, "worker") ? executors.workers : 0;
+  const dir = handlers.dir ?? USUAL_DIRS.find(isFolder);
   return {
-    handlersDir: handlers.dir ?? USUAL_DIRS.find(isFolder) ?? USUAL_DIRS[0],
+    handlersDir: dir ?? USUAL_DIRS[0],
+    handlersDirOptional: dir === undefined,
     permissionsCap: handlers.permissionsCap,
     inlineAllowed: handlers.inline,
     sandboxes,

@@ -17,7 +17,7 @@ import type { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import { type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
+import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
 import { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
@@ -83,6 +83,7 @@ export class NodeSystem implements ActorSystem {
   readonly #directory: Directory;
   readonly #wakeups: WakeupsDriver;
   readonly #inserter: Inserter;
+  #onInserted: ((drafts: readonly Draft[]) => void) | undefined;
   readonly #sweeper: Sweeper;
   readonly #health: StoreHealth;
   readonly #adopter: Adopter;
@@ -365,6 +366,11 @@ export class NodeSystem implements ActorSystem {
     this.#adopter.adopt(this.#ownership.owned());
   }
 
+  /** Sets who hears of this node's inserts. Those that a transition has carried may have existed. */
+  onInserted(listener: (drafts: readonly Draft[]) => void): void {
+    this.#onInserted = listener;
+  }
+
   /** Another node inserted these actors, in shards that it takes for this one's. */
   scheduled(entries: readonly DueEntry[]): void {
     this.#notices += entries.length;
@@ -403,6 +409,7 @@ export class NodeSystem implements ActorSystem {
 
   #makeInserter(): Inserter {
     return new Inserter({
+      onInserted: (drafts) => this.#onInserted?.(drafts),
       clock: this.#options.clock,
       shards: this.#options.shards,
       unreadable: this.#unreadable,
@@ -439,6 +446,7 @@ export class NodeSystem implements ActorSystem {
       if (wakeAtMs !== null) scheduled.push({ id, wakeAtMs, lane, rank });
       else if (before.index.wakeAtMs !== null) unscheduled.push(id);
       if (drafts === undefined) continue;
+      this.#onInserted?.(drafts);
       for (const draft of drafts) {
         const { wakeAtMs } = draft.index;
         if (wakeAtMs !== null) inserted.push(insertedEntry(draft, wakeAtMs));

@@ -94,12 +94,17 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	var result string
 	var isPostponed, continues bool
 	err := errors.New("the handler called runtime.Goexit")
+	began := time.Now()
 	defer func() {
+		ran := time.Since(began).Round(time.Millisecond)
 		if value := recover(); value != nil {
 			err = panicError(value)
 		}
 		a.settle(err, isPostponed, continues)
 		end := a.end(result, err)
+		if a.hasLatestRevision() && (end.Kind == "completed" || end.Kind == "failed") {
+			end.RunMs = pointer(ran.Milliseconds())
+		}
 		unwatch()
 		a.stop(ErrAttemptEnded)
 		a.worker.queueEnd(a, end)

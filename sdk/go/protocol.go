@@ -201,6 +201,7 @@ type reportBody struct {
 	Error        *ErrorReport  `json:"error,omitempty"`
 	Retryable    *bool         `json:"retryable,omitempty"`
 	RetryAfterMs *int64        `json:"retryAfterMs,omitempty"`
+	RunMs        *int64        `json:"runMs,omitempty"`
 	DelayMs      *int64        `json:"delayMs,omitempty"`
 	UntilMs      *int64        `json:"untilMs,omitempty"`
 	Begun        *bool         `json:"begun,omitempty"`

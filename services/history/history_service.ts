@@ -14,6 +14,7 @@ import {
   lacks,
   recordId,
 } from "../../actors/history/behaviour.ts";
+import { Histogram } from "../../actors/history/histogram.ts";
 import { JobStats } from "../../actors/history/job_stats.ts";
 import { type RangeName, RANGES, stepStartMs } from "../../actors/history/ranges.ts";
 import { OTHER, readSeries, type Series } from "../../actors/history/series_table.ts";
@@ -44,6 +45,7 @@ export interface HistoryGroup {
   readonly total: JobStats;
   readonly completed: number[];
   readonly failed: number[];
+  readonly runTimes: (Histogram | undefined)[];
 }
 
 /** The answer. The last of the steps is under way. */
@@ -71,22 +73,32 @@ export class HistoryService {
   /** Rejects with `Refused` for a queue of others, and with the faults of the store. */
   async read(query: HistoryQuery): Promise<History> {
     assertQueueAccess(query, query.queue);
-    const { range } = query;
-    const history = emptyHistory(range, this.deps.clock.wallMs());
+    const history = emptyHistory(query.range, this.deps.clock.wallMs());
+    await this.visit(query.range, history, (step) => counterOf(history, { query, step }));
+    for (const step of history.steps) history.total.add(step);
+    return history;
+  }
+
+  /** Shows the series of all namespaces to the visitor of their step, the latest step first. Step 0 begins at `fromMs`. */
+  async visit(
+    range: RangeName,
+    { fromMs, toMs }: Pick<History, "fromMs" | "toMs">,
+    visitorOf: (step: number) => (series: Series) => void,
+  ): Promise<void> {
+    const { stepMs } = RANGES[range];
     const deltas = groupBy(await this.#deltas(), ({ minuteMs }) => recordId(range, minuteMs));
-    const unread = [...history.steps.keys()].reverse();
+    const last = Math.floor((toMs - fromMs) / stepMs);
+    const unread = Array.from({ length: last + 1 }, (_, at) => last - at);
     while (unread.length > 0) {
       const steps = unread.splice(0, RECORDS_PER_READ);
-      const ids = steps.map((step) => recordId(range, history.fromMs + step * history.stepMs));
+      const ids = steps.map((step) => recordId(range, fromMs + step * stepMs));
       for (const [at, snapshot] of (await this.deps.system.readAll(ids)).entries()) {
         const record = snapshot && ifReadable(() => decodeRecord(snapshot));
         const more = deltas.get(ids[at]!)?.filter((delta) => lacks(record, delta)) ?? [];
-        const count = counterOf(history, { query, step: steps[at]! });
-        for (const { table } of record ? [record, ...more] : more) readSeries(table, count);
+        const visitor = visitorOf(steps[at]!);
+        for (const { table } of record ? [record, ...more] : more) readSeries(table, visitor);
       }
     }
-    for (const step of history.steps) history.total.add(step);
-    return history;
   }
 
   async #deltas(): Promise<Iterable<Delta>> {
@@ -122,11 +134,12 @@ function counterOf(
     const isAsked = (query.queue ?? queue) === queue && (query.name ?? name) === name;
     if (!isAsked || !covers(query.namespaces, queue)) return;
     history.steps[step]!.add(stats);
-    if (query.by === undefined) return;
+    if (query.by === undefined || stats.events === 0) return;
     const group = groupOf(history, series[query.by]);
     group.total.add(stats);
     group.completed[step]! += stats.completed;
     group.failed[step]! += stats.failed;
+    (group.runTimes[step] ??= new Histogram()).add(stats.runTime);
   };
 }
 
@@ -134,7 +147,8 @@ function groupOf({ groups, steps }: History, name: string): HistoryGroup {
   const key = groups.size < GROUPS_MAX || groups.has(name) ? name : OTHER;
   let group = groups.get(key);
   if (group === undefined) {
-    group = { total: new JobStats(), completed: steps.map(() => 0), failed: steps.map(() => 0) };
+    const zeros = () => steps.map(() => 0);
+    group = { total: new JobStats(), completed: zeros(), failed: zeros(), runTimes: [] };
     groups.set(key, group);
   }
   return group;

@@ -162,11 +162,11 @@ class Jobs implements JobService {
     return this.#failures.list(query);
   }
 
-  async counts(): Promise<ReadonlyMap<string, ReadonlyMap<JobStateName, number>>> {
+  async counts(only?: "waiting"): ReturnType<JobService["counts"]> {
     const counts = new Map<string, Map<JobStateName, number>>();
     for (const [tally, count] of await this.#system.tallies(JOB_KIND)) {
       const parsed = parseTally(tally);
-      if (parsed === undefined) continue;
+      if (parsed === undefined || only && !parsed.waits) continue;
       const states = counts.get(parsed.queue) ?? new Map<JobStateName, number>();
       counts.set(parsed.queue, states.set(parsed.state, (states.get(parsed.state) ?? 0) + count));
     }

@@ -212,8 +212,8 @@ export interface JobService {
   submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void;
   get(id: string): Promise<JobRecord | undefined>;
   list(query: JobListQuery): Promise<JobPage>;
-  /** Jobs by queue and state: `{default: {pending: 3}}`. */
-  counts(): Promise<ReadonlyMap<string, ReadonlyMap<JobStateName, number>>>;
+  /** Jobs by queue and state: `{default: {pending: 3}}`. `only`: those that wait for a signal, a child or a sleep. */
+  counts(only?: "waiting"): Promise<ReadonlyMap<string, ReadonlyMap<JobStateName, number>>>;
   /** Counts the jobs of a filter, a bounded number at a time. */
   matches(query: MatchQuery): Promise<MatchCounts>;
   /** Failed jobs, grouped by error. */

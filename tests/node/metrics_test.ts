@@ -194,6 +194,11 @@ Deno.test({
       async () => await one("sum(orrery_shard_takeovers_total)") === ofWorker || undefined,
       { what: `a takeover of ${ofWorker} shards`, everyMs: 250 },
     );
+    await gateway.process.end("SIGKILL");
+    for (const { title, type, expression } of await dashboardQueries()) {
+      if (type !== "stat" || title === "Failed jobs, last hour") continue;
+      await comesTo(expression, title === "Nodes ready" ? 0 : undefined);
+    }
   },
 });
 
@@ -214,16 +219,28 @@ async function assertRulesLoaded(prometheus: PrometheusProcess): Promise<void> {
   }
 }
 
-/** Every query of the dashboard is valid, and those of the first row have results. */
-async function assertDashboardAnswered(prometheus: PrometheusProcess): Promise<void> {
+async function dashboardQueries() {
   const { panels } = JSON.parse(await Deno.readTextFile(DASHBOARD)) as {
-    panels: { type: string; title: string; targets?: { expr: string }[] }[];
+    panels: {
+      type: string;
+      title: string;
+      targets?: { expr: string; instant?: boolean; range?: boolean }[];
+    }[];
   };
-  for (const { type, title, targets = [] } of panels) {
-    for (const { expr } of targets) {
-      const expression = expr.replaceAll("$__rate_interval", "30s").replace(/\$\w+/g, ".*");
-      const samples = await prometheus.query(expression);
-      if (type === "stat") assert.ok(samples.length === 1, `${title}: ${expression}`);
-    }
+  return panels.flatMap(({ type, title, targets = [] }) =>
+    targets.map(({ expr, instant, range }) => ({
+      type,
+      title,
+      isInstant: instant && !range,
+      expression: expr.replaceAll("$__rate_interval", "30s").replace(/\$\w+/g, ".*"),
+    }))
+  );
+}
+
+/** Every query of the dashboard is valid, and those of the first row have results, of this instant. */
+async function assertDashboardAnswered(prometheus: PrometheusProcess): Promise<void> {
+  for (const { type, title, isInstant, expression } of await dashboardQueries()) {
+    const samples = await prometheus.query(expression);
+    if (type === "stat") assert.ok(isInstant && samples.length === 1, `${title}: ${expression}`);
   }
 }

@@ -2,6 +2,7 @@
  * Harness: a real executor over a folder of handlers, with outcomes as promises, for the tests in this folder.
  * @module
  */
+import { untimed } from "../../executor/testing/untimed.ts";
 import { fileURLToPath } from "node:url";
 import type { Executor, HandlerProblem, HandlersStatus } from "../../dispatch/executor.ts";
 import { orderOf } from "../../executor/testing/orders.ts";
@@ -89,7 +90,7 @@ export async function withExecutor(
       const resolve = waiting.get(key.token);
       if (!resolve) seen.strays.push(key.token);
       waiting.delete(key.token);
-      resolve?.(outcome);
+      resolve?.(untimed(outcome));
     },
   };
   const executor = createExecutor(

@@ -131,7 +131,7 @@ export interface AttemptTrace {
   readonly queue: string;
 }
 
-/** How an attempt ended. */
+/** How an attempt ended. `runMs`: how long its handler ran, as measured beside it; absent: unknown. */
 export type AttemptOutcome =
   /**
    * The handler returned; `result` is JSON text (`null` when it returned nothing). `submissions`: jobs to create with
@@ -139,6 +139,7 @@ export type AttemptOutcome =
    */
   | {
     readonly kind: "ok";
+    readonly runMs?: number | undefined;
     readonly result: string;
     readonly continues?: { readonly unread: readonly TakenSignal[] };
     readonly submissions?: readonly Submission[];
@@ -149,6 +150,7 @@ export type AttemptOutcome =
    */
   | {
     readonly kind: "error";
+    readonly runMs?: number | undefined;
     readonly error: ErrorReport;
     readonly retryable: boolean;
     readonly retryAfterMs?: number;

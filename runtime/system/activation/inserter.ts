@@ -27,6 +27,7 @@ export interface InserterOptions {
   readonly ownership: Pick<ShardOwnership, "epochOf">;
   readonly wakeups: Pick<WakeupsDriver, "scheduled">;
   readonly remoteNodes: Pick<RemoteNodes, "scheduled"> | undefined;
+  readonly onInserted?: (snapshots: readonly Snapshot[]) => void;
 }
 
 /** An actor on its way to the store, and its place in its batch. */
@@ -88,5 +89,6 @@ export class Inserter {
       else remoteNodes.scheduled(insertedEntry(snapshot, wakeAtMs), shard);
     }
     wakeups.scheduled(own);
+    this.options.onInserted?.(snapshots);
   }
 }

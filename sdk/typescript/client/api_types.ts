@@ -1193,6 +1193,23 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/backlogs": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** Tell whether each queue keeps up, and when its backlog will be gone */
+        readonly get: operations["listBacklogs"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/files/jobs": {
         readonly parameters: {
             readonly query?: never;
@@ -3681,7 +3698,7 @@ export interface components {
             readonly retried: number;
             /** @description Time from due to started; null if nothing started. */
             readonly lag: components["schemas"]["Durations"] | null;
-            /** @description Run time of attempts that returned, threw or timed out. */
+            /** @description The handler's own run time, in attempts that returned, threw or timed out. */
             readonly runTime: components["schemas"]["Durations"] | null;
         };
         /** @description Durations of `count` attempts, in ms. Percentiles are estimates. */
@@ -3707,7 +3724,7 @@ export interface components {
             readonly retried: number;
             /** @description Time from due to started; null if nothing started. */
             readonly lag: components["schemas"]["Durations"] | null;
-            /** @description Run time of attempts that returned, threw or timed out. */
+            /** @description The handler's own run time, in attempts that returned, threw or timed out. */
             readonly runTime: components["schemas"]["Durations"] | null;
         };
         readonly HistoryGroup: {
@@ -3718,6 +3735,51 @@ export interface components {
             readonly completed: readonly number[];
             /** @description One value per point. */
             readonly failed: readonly number[];
+            /** @description The latest run times and those before; absent if too few points have attempts. */
+            readonly runTimeChange?: components["schemas"]["RunTimeChange"];
+        };
+        readonly RunTimeChange: {
+            /**
+             * Format: date-time
+             * @description When the median last changed; if it hasn't, about halfway.
+             */
+            readonly since: string;
+            readonly recent: components["schemas"]["Durations"];
+            readonly before: components["schemas"]["Durations"];
+            /** @description The median has grown by half or more, and by at least 5 ms. */
+            readonly slower: boolean;
+        };
+        readonly Backlogs: {
+            readonly queues: readonly components["schemas"]["Backlog"][];
+        };
+        readonly Backlog: {
+            readonly queue: string;
+            /** @enum {string} */
+            readonly trend: "stalled" | "growing" | "steady" | "paused" | "unknown" | "shrinking" | "keeping-up";
+            /** @description Jobs whose time has come, and that have not started. */
+            readonly due: number;
+            /** @description Not all were counted: `due` and the estimates are lower bounds. */
+            readonly partial: boolean;
+            /** @description How long the oldest of them has been due. */
+            readonly oldestAgeMs: number | null;
+            /** @description Null if unknown, as during an upgrade from 0.4.0. */
+            readonly perMinute: {
+                /** Format: date-time */
+                readonly since: string;
+                /** @description Jobs that became due, also for a retry or after a wait. */
+                readonly arrived: number;
+                /** @description Due or running jobs that ended, or went into a backoff or wait. */
+                readonly departed: number;
+                readonly completed: number;
+            } | null;
+            /** @description When the backlog will be gone at these rates. */
+            readonly goneInMs: number | null;
+            /** @description If it lacks slots: how many times the present ones would end it in the time `within`. */
+            readonly capacityFactor: number | null;
+            /** @description The same as a number of remote workers. */
+            readonly workersNeeded: number | null;
+            /** @description What to expect and to do, for people. */
+            readonly outlook: string;
         };
         readonly JobFileRead: {
             readonly columns: readonly {
@@ -4134,6 +4196,7 @@ export interface components {
             readonly seq?: number;
             readonly result?: string;
             readonly submitted?: readonly components["schemas"]["WorkerCall"][];
+            readonly runMs?: number;
         } | {
             readonly token: string;
             /** @constant */
@@ -4158,6 +4221,7 @@ export interface components {
                 number,
                 number
             ] | string)[];
+            readonly runMs?: number;
         } | {
             readonly token: string;
             /** @constant */
@@ -4696,6 +4760,9 @@ export type JobStats = components['schemas']['JobStats'];
 export type Durations = components['schemas']['Durations'];
 export type HistoryPoint = components['schemas']['HistoryPoint'];
 export type HistoryGroup = components['schemas']['HistoryGroup'];
+export type RunTimeChange = components['schemas']['RunTimeChange'];
+export type Backlogs = components['schemas']['Backlogs'];
+export type Backlog = components['schemas']['Backlog'];
 export type JobFileRead = components['schemas']['JobFileRead'];
 export type JobFile = components['schemas']['JobFile'];
 export type CalendarFileRead = components['schemas']['CalendarFileRead'];
@@ -4972,6 +5039,7 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 readonly queue?: string;
+                readonly waitingFor?: string;
             };
             readonly header?: never;
             readonly path?: never;
@@ -7509,6 +7577,38 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["JobHistory"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly listBacklogs: {
+        readonly parameters: {
+            readonly query?: {
+                readonly queue?: string;
+                readonly within?: number | string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The queues that have jobs, most urgent first */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Backlogs"];
                 };
             };
             /** @description Refused */

@@ -14,7 +14,11 @@ import {
   SubmissionRefused,
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
-import type { WaitAnswer, WaitRequest } from "../../../actors/job/attempt/waits.ts";
+import {
+  LATEST_REVISION,
+  type WaitAnswer,
+  type WaitRequest,
+} from "../../../actors/job/attempt/waits.ts";
 import type { AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
@@ -232,6 +236,9 @@ export class Attempts {
     if (end.kind === "failed" && !attempt.hasRevision) {
       end = { ...end, error: withoutBases(end.error) };
     }
+    if ("runMs" in end && (attempt.call.attempt.revision ?? 1) < LATEST_REVISION) {
+      end = { ...end, runMs: undefined };
+    }
     this.#parts.outbox.add(attempt, end, (answer) => {
       const { verdict, message = "" } = answer;
       if (verdict !== "refused" || isReplacement) {
@@ -303,12 +310,12 @@ function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {
   switch (outcome.kind) {
     case "ok":
       return outcome.continues === undefined
-        ? { kind: "completed", result: outcome.result, submitted }
+        ? { kind: "completed", result: outcome.result, submitted, runMs: outcome.runMs }
         : { kind: "continued", payload: outcome.result, submitted, ...outcome.continues };
     case "error": {
-      const { error, retryable, retryAfterMs, rerun } = outcome;
+      const { error, retryable, retryAfterMs, rerun, runMs } = outcome;
       const wholeMs = retryAfterMs === undefined ? undefined : Math.ceil(retryAfterMs);
-      return { kind: "failed", error, retryable, retryAfterMs: wholeMs, rerun };
+      return { kind: "failed", error, retryable, retryAfterMs: wholeMs, rerun, runMs };
     }
     case "timeout":
     case "cancelled":

@@ -75,6 +75,7 @@ export interface Attempt {
 export type End =
   | {
     readonly kind: "completed";
+    readonly runMs?: number | undefined;
     readonly result: string;
     readonly submitted?: readonly Call[] | undefined;
   }
@@ -86,6 +87,7 @@ export type End =
   }
   | {
     readonly kind: "failed";
+    readonly runMs?: number | undefined;
     readonly error: ErrorReport;
     readonly retryable: boolean;
     readonly retryAfterMs?: number | undefined;

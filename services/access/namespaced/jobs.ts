@@ -105,8 +105,8 @@ export class NamespacedJobs implements JobService {
     });
   }
 
-  async counts(): ReturnType<JobService["counts"]> {
-    const counts = await this.jobs.counts();
+  async counts(only?: "waiting"): ReturnType<JobService["counts"]> {
+    const counts = await this.jobs.counts(only);
     return new Map([...counts].filter(([queue]) => covers(this.namespaces, queue)));
   }
 

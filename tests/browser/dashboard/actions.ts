@@ -42,9 +42,9 @@ async function acts({ page, complaints, url, client }: Visit): Promise<void> {
   await page.getByLabel("Rate limit", { exact: true }).fill("90 per minute");
   await page.getByLabel("Keep order").check();
   await page.getByRole("button", { name: "Set" }).click();
-  await page.getByText("in order", { exact: true }).waitFor();
+  await page.getByText("Per tenant: in order", { exact: true }).waitFor();
   await page.getByText("of 90 per minute").waitFor();
-  await page.getByText("0 of 7", { exact: true }).waitFor();
+  await page.getByText("0 of 7 at once", { exact: true }).waitFor();
   await page.goto(`${url}/#/jobs?state=scheduled&queue=default`);
   await page.getByRole("button", { name: "Cancel matching…" }).click();
   await page.getByRole("button", { name: "Cancel them" }).click();

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { hashOfKey } from "../../../services/keys/key_ring.ts";
 import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
@@ -44,12 +45,19 @@ async function checkLanguage(
   const newScene = (on = stage) => new Scene(on, `${language.name}-${++scenes}`);
   {
     await using scene = newScene();
-    const worker = await scene.worker({ url: (await scene.balancer()).url });
+    const { url, seen } = await scene.balancer();
+    const worker = await scene.worker({ url });
     // A worker logs only the first warnings of a handler.
     for (const cases of [GUESS_CASES, HANDLER_CASES, WAIT_CASES, REPLAY_CASES]) {
       await Promise.all(
         Object.entries(cases).map(([title, run]) => check(title, () => run(scene, worker))),
       );
+    }
+    for (const kind of ["completed", "failed"]) {
+      const reports = seen.flatMap(({ path, body }) =>
+        path === "/work" && JSON.parse(body).reports || []
+      );
+      assert.ok(reports.some((one) => one.kind === kind && one.runMs >= 0), `${kind} has runMs`);
     }
     const balancer = await scene.balancer();
     const client = scene.client({ url: balancer.url });

@@ -127,6 +127,7 @@ class Attempt:
         self._session = session
         self.lock = session.lock
         self.has_begun = False
+        self._called_at = 0.0
         self._ended = False
         self._is_judged = False
         self._stop_event: threading.Event | None = None
@@ -217,6 +218,7 @@ class Attempt:
         with self.lock:
             self.raise_if_stopped()
             self.has_begun = True
+        self._called_at = time.monotonic()
         if not self.is_revised or self.is_before("emptyBelow"):
             keep_hash_order()
         try:
@@ -254,6 +256,8 @@ class Attempt:
                 self._refuse_to_continue("the handler then returned a result: return only the call")
             elif not self.is_revised:
                 self.postpone_until_upgrade("ctx.continue_as_new", "0.4.0")
+        else:
+            self._add_run_time(report)
         self.warn_of_unreached(is_complete=True)
         if self._waits is None:
             return self._end_after_calls(report)
@@ -268,6 +272,7 @@ class Attempt:
             return self._end({})
         listed = self.handler.listed_names(error)
         report = failure_report(error, self.is_revised, listed)
+        self._add_run_time(report)
         with self.lock:
             self.has_failed = True
             self.warn_of_unreached(is_complete=False)
@@ -501,6 +506,10 @@ class Attempt:
 
     def refuse_wait(self, message: str, retryable: bool = False) -> Exception:
         return self.refuse(WaitRefusedError(message, retryable=retryable))
+
+    def _add_run_time(self, report: dict[str, Any]) -> None:
+        if self.has_begun and self.has_revision_3:
+            report["runMs"] = round((time.monotonic() - self._called_at) * 1000)
 
     def _judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
         if self.is_revised and not self._is_judged and self._steps is not None:

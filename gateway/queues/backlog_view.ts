@@ -1,0 +1,111 @@
+/**
+ * BacklogView: a queue's backlog as the API shows it, in figures and in words.
+ * @module
+ */
+import { MINUTE_MS } from "../../actors/history/ranges.ts";
+import { z } from "../../deps.ts";
+import type { Backlog } from "../../services/backlogs/backlog_service.ts";
+import { outlookOf, TRENDS } from "../../services/backlogs/outlook.ts";
+
+export const backlogSchema = z.strictObject({
+  queue: z.string(),
+  trend: z.enum(TRENDS),
+  due: z.int().describe("Jobs whose time has come, and that have not started."),
+  partial: z.boolean().describe("Not all were counted: `due` and the estimates are lower bounds."),
+  oldestAgeMs: z.number().nullable().describe("How long the oldest of them has been due."),
+  perMinute: z.strictObject({
+    since: z.iso.datetime(),
+    arrived: z.number().describe("Jobs that became due, also for a retry or after a wait."),
+    departed: z.number().describe(
+      "Due or running jobs that ended, or went into a backoff or wait.",
+    ),
+    completed: z.number(),
+  }).nullable().describe("Null if unknown, as during an upgrade from 0.4.0."),
+  goneInMs: z.number().nullable().describe("When the backlog will be gone at these rates."),
+  capacityFactor: z.number().nullable().describe(
+    "If it lacks slots: how many times the present ones would end it in the time `within`.",
+  ),
+  workersNeeded: z.int().nullable().describe("The same as a number of remote workers."),
+  outlook: z.string().describe("What to expect and to do, for people."),
+}).meta({ id: "Backlog" });
+
+type View = z.output<typeof backlogSchema>;
+type Figures = Omit<View, "outlook">;
+
+/** `withinMs`: the time in which it should be gone. */
+export function backlogView(backlog: Backlog, withinMs: number): View {
+  const { queue, due, nowMs, oldestMs, workers } = backlog;
+  const { trend, goneInMs, capacityFactor: factor } = outlookOf(backlog, withinMs);
+  const figures = {
+    queue,
+    trend,
+    due,
+    partial: backlog.isPartial,
+    oldestAgeMs: due === 0 ? null : nowMs - oldestMs,
+    perMinute: ratesOf(backlog),
+    goneInMs,
+    capacityFactor: factor && Math.ceil(factor * 10) / 10,
+    workersNeeded: factor === null || workers === 0 ? null : Math.ceil(factor * workers),
+  };
+  const { retrying = 0 } = backlog.states;
+  const sentences = [
+    forecast(figures, backlog),
+    remedy(figures, { ...backlog, withinMs }),
+    retrying > 0 &&
+    `${retrying.toLocaleString("en")} ${retrying === 1 ? "job is" : "jobs are"} retrying.`,
+  ];
+  return { ...figures, outlook: sentences.filter(Boolean).join(" ") };
+}
+
+function ratesOf({ traffic, nowMs }: Backlog): View["perMinute"] {
+  if (traffic === null) return null;
+  const rate = (jobs: number) =>
+    Number((jobs * MINUTE_MS / (nowMs - traffic.fromMs)).toPrecision(3));
+  return {
+    since: new Date(traffic.fromMs).toISOString(),
+    arrived: rate(traffic.arrived),
+    departed: rate(traffic.departed),
+    completed: rate(traffic.completed),
+  };
+}
+
+function forecast({ trend, goneInMs, partial }: Figures, { nowMs, traffic }: Backlog): string {
+  const lately = `in the last ${roughly(nowMs - (traffic?.fromMs ?? nowMs))}`;
+  switch (trend) {
+    case "keeping-up":
+      return "Jobs start on time.";
+    case "paused":
+      return "No job starts until it is resumed.";
+    case "unknown":
+      return "The history lacks its rates, as during an upgrade.";
+    case "stalled":
+      return `No job has finished ${lately}.`;
+    case "growing":
+      return `More jobs came than left ${lately}.`;
+    case "steady":
+      return "Jobs come as fast as they leave.";
+    case "shrinking":
+      if (goneInMs === null) return "Some jobs can't start.";
+      return `Gone in ${partial ? "no less than" : "about"} ${roughly(goneInMs)}.`;
+  }
+}
+
+function remedy(
+  { trend, capacityFactor, workersNeeded, partial }: Figures,
+  { waiting, workers, withinMs }: Backlog & { readonly withinMs: number },
+): string | null {
+  if (waiting === null || trend === "paused") return null;
+  if (capacityFactor === null) return `The first job waits: ${waiting.detail.replace(/\.$/, "")}.`;
+  if (capacityFactor <= 1) return null;
+  const needed = workersNeeded === null
+    ? `${capacityFactor} times the slots`
+    : `${workersNeeded} workers instead of ${workers}`;
+  return `Ending it within ${roughly(withinMs)} takes ${partial ? "at least" : "about"} ${needed}.`;
+}
+
+function roughly(ms: number): string {
+  const units = [[86_400_000, "days"], [3_600_000, "h"], [MINUTE_MS, "min"]] as const;
+  const [size, unit] = units.find(([size]) => ms >= 2 * size) ?? [1_000, "s"];
+  const amount = ms / size;
+  return `${Number(amount.toFixed(amount < 10 ? 1 : 0))} ${unit}`;
+}
