@@ -32,3 +32,15 @@ Deno.test("Loader puts nothing into use once it is closed", async () => {
   await loader.reload();
   assert.deepEqual(logged, ["retain", "loaded"]);
 });
+
+Deno.test("a missing handlers folder is a problem only if somebody has named it", async () => {
+  const pool = { prepare: () => Promise.resolve(), retain() {} } as unknown as Pools;
+  const clock = { wallMs: () => 0, monotonicMs: () => 0, after: () => ({ cancel() {} }) };
+  const env = { clock, log() {}, loaded() {} };
+  for (const [handlersDirOptional, problems] of [[false, 1], [true, 0]] as const) {
+    const options = { ...OPTIONS, handlersDirOptional };
+    const loader = new Loader({ options, env, pool, builtin: [] });
+    await loader.reload();
+    assert.equal(loader.problems.length, problems);
+  }
+});

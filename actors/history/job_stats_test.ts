@@ -10,7 +10,7 @@ Deno.test("the time of a lost attempt is neither run time nor the lag of its rep
     { state: "running", running: { startedAtMs: 90_007 }, attempts },
   ].map((job) => ({ ...job, runAtMs: 0 }) as unknown as JobState);
   const stats = new JobStats();
-  stats.observe({ before: first!, after: lost! });
-  stats.observe({ before: lost!, after: second! });
+  stats.observe({ atMs: 0, before: first!, after: lost! });
+  stats.observe({ atMs: 0, before: lost!, after: second! });
   assert.deepEqual([stats.retried, stats.runTime.count, stats.lag.maxMs], [1, 0, 7]);
 });
