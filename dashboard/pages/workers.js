@@ -36,7 +36,7 @@ const WORKER_COLUMNS = [
 const UNSERVED_COLUMNS = [
   { label: "Handler", kind: "lead" },
   { label: "Queue" },
-  { label: "Waiting jobs", kind: "num" },
+  { label: "Pending jobs", kind: "num" },
 ];
 const JOB_COLUMNS = [
   { label: "Job", kind: "lead mono" },
