@@ -41,11 +41,19 @@ export function backlogsCard(page) {
       show(list, failure(error, load));
     }
   };
-  const within = select(TARGETS.map(([value, text]) => [value, `End within ${text}`]), "15m", {
-    "aria-label": "Time to end a backlog",
-    onchange: load,
-  });
-  const node = el("div", { hidden: true }, card("Backlogs", { aside: within }, list));
+  const within = select(
+    TARGETS.map(([value, text]) => [value, `Workers to end it in ${text}`]),
+    "15m",
+    {
+      "aria-label": "Time to end a backlog",
+      onchange: load,
+    },
+  );
+  const node = el(
+    "div",
+    { hidden: true },
+    card("Backlogs", { aside: el("span", {}, within) }, list),
+  );
   page.live(EVERY_MS, paced(load));
   let paused = "";
   /** @param {readonly api.Queue[]} queues */

@@ -14,7 +14,7 @@ import { code } from "../browse/code.js";
 /** @type {Record<string, [label: string, weight: (stats: api.JobStats) => number]>} */
 const ORDERS = {
   jobs: [
-    "Got slower, then busiest",
+    "Slowed down first",
     ({ completed, failed, retried }) => completed + failed + retried,
   ],
   rate: ["Highest failure rate", failureRate],

@@ -24,11 +24,9 @@ export function backlogRoute(backlogs: BacklogService): Route {
     summary: "Tell whether each queue keeps up, and when its backlog will be gone",
     query: z.strictObject({
       queue: simpleName.optional(),
-      within: duration({
-        minMs: WITHIN_MS.min,
-        maxMs: WITHIN_MS.max,
-        about: "The time in which a backlog should be gone, by default 15m",
-      }).optional(),
+      within: z.string().transform((text) => /^\d+$/.test(text) ? Number(text) : text)
+        .pipe(duration({ minMs: WITHIN_MS.min, maxMs: WITHIN_MS.max })).optional()
+        .describe("The time in which a backlog should be gone; default: 15m."),
     }),
     responses: {
       200: { description: "The queues that have jobs, most urgent first", schema: backlogsSchema },

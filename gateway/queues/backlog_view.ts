@@ -100,7 +100,9 @@ function remedy(
   const needed = workersNeeded === null
     ? `${capacityFactor} times the slots`
     : `${workersNeeded} workers instead of ${workers}`;
-  return `Ending it within ${roughly(withinMs)} takes ${partial ? "at least" : "about"} ${needed}.`;
+  const about = partial ? "at least" : "about";
+  const condition = trend === "shrinking" ? "" : ", if jobs keep coming so fast";
+  return `Ending it within ${roughly(withinMs)} takes ${about} ${needed}${condition}.`;
 }
 
 function roughly(ms: number): string {

@@ -96,15 +96,15 @@ export class BacklogService {
       this.#overdueIn(known, "scheduled"),
       this.#overdueIn(known, "retrying"),
     ]);
-    const dueTimes = overdue.flatMap((one) => one.dueTimes);
+    const agesMs = overdue.flatMap((one) => one.agesMs);
     return {
       ...backlog,
-      due: backlog.due + dueTimes.length,
+      due: backlog.due + agesMs.length,
       isPartial: overdue.some((one) => one.isPartial),
       traffic: traffic &&
         {
           ...traffic,
-          arrived: traffic.arrived + dueTimes.filter((ms) => ms >= traffic.fromMs).length,
+          arrived: traffic.arrived + agesMs.filter((ms) => ms <= nowMs - traffic.fromMs).length,
         },
       waiting: first?.waiting ?? null,
       workers: first === undefined ? 0 : workersFor(first.job.spec),
@@ -116,10 +116,10 @@ export class BacklogService {
     state: JobStateName,
   ): Promise<Overdue> {
     const stored = states[state];
-    if (stored === undefined) return { dueTimes: [], isPartial: false };
-    const { dueTimes, isPartial } = await this.#overdue.count(queue, state);
+    if (stored === undefined) return { agesMs: [], isPartial: false };
+    const { agesMs, isPartial } = await this.#overdue.count(queue, state);
     // The count may be older than the tally.
-    return { dueTimes: dueTimes.slice(-stored), isPartial };
+    return { agesMs: agesMs.slice(-stored), isPartial };
   }
 }
 

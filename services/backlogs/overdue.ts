@@ -17,8 +17,8 @@ const COUNT_MS_MAX = 4_000;
 const KEPT_FACTOR = 10;
 
 export interface Overdue {
-  /** Their due times, ms. */
-  readonly dueTimes: readonly number[];
+  /** For how long each had been due when it was counted. */
+  readonly agesMs: readonly number[];
   /** There may be more. */
   readonly isPartial: boolean;
 }
@@ -48,7 +48,7 @@ export class OverdueCounter {
 
   async #read(labels: readonly string[], untilMs: number): Promise<Overdue> {
     const nowMs = this.clock.wallMs();
-    const dueTimes: number[] = [];
+    const agesMs: number[] = [];
     let query: FindQuery = {
       kind: JOB_KIND,
       labels,
@@ -59,11 +59,11 @@ export class OverdueCounter {
     do {
       const { snapshots, cursor } = await this.store.find(query);
       for (const { index: { wakeAtMs } } of snapshots) {
-        if (wakeAtMs !== null && wakeAtMs <= nowMs) dueTimes.push(wakeAtMs);
+        if (wakeAtMs !== null && wakeAtMs <= nowMs) agesMs.push(nowMs - wakeAtMs);
       }
-      if (cursor === null) return { dueTimes, isPartial: false };
+      if (cursor === null) return { agesMs, isPartial: false };
       query = { ...query, cursor };
     } while (this.clock.monotonicMs() < untilMs);
-    return { dueTimes, isPartial: true };
+    return { agesMs, isPartial: true };
   }
 }

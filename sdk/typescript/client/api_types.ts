@@ -7594,7 +7594,7 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 readonly queue?: string;
-                readonly within?: number | string;
+                readonly within?: string;
             };
             readonly header?: never;
             readonly path?: never;

@@ -5,7 +5,7 @@ import { picture, setLook } from "../../support/browser.ts";
 import { USUAL_LOOK, type Visit } from "../../support/dashboard_look.ts";
 import { send } from "../../support/dashboard_node.ts";
 
-const QUEUE = "partner.notifications";
+const QUEUE = "partner.notifications.europe-west.priority";
 
 export async function showsOutage({ page, url, client }: Visit): Promise<void> {
   const job = { name: "fail", queue: QUEUE, payload: { message: "503", times: 9 } };
