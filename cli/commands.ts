@@ -81,7 +81,7 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   { title: "Failures and search", commands: FAILURE_COMMANDS },
   {
     title: "Queues",
-    commands: { queues: QUEUES_COMMAND, queue: QUEUE_COMMAND, backlog: BACKLOG_COMMAND },
+    commands: { queues: QUEUES_COMMAND, backlog: BACKLOG_COMMAND, queue: QUEUE_COMMAND },
   },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },
   { title: "Flows", commands: FLOW_COMMANDS },
