@@ -16,6 +16,7 @@ import { fakeWorld } from "./testing/fake_world.ts";
 type ArgumentsOf = (id: string, queue: string) => readonly string[];
 
 const inQueue: ArgumentsOf = (_, queue) => ["--queue", queue];
+const inNamespace: ArgumentsOf = (_, queue) => ["mail", "--namespace", queue];
 const FILE = "things.json";
 
 /** What commands take that need more than a name, or another one than those of jobs, schedules and flows. */
@@ -30,6 +31,10 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "history": inQueue,
   "import": () => [FILE],
   "queue": (_, queue) => [queue, "--pause"],
+  "handler pause": inNamespace,
+  "handler resume": inNamespace,
+  "tenant pause": inNamespace,
+  "tenant resume": inNamespace,
   "schedule create": (id, queue) => ["mail", "--id", id, "--queue", queue, "--every", "1h"],
   "schedule preview": () => ["--every", "1h"],
   "schedule backfill": (id) => [id, "2025-12-31T00:00:00Z", "2025-12-31T02:00:00Z"],
@@ -125,7 +130,7 @@ Deno.test("every command that is open to teams works for a team's own things", a
     await both.furnish("blue");
     const { code, said } = await run(both, name, ["blue-one", "blue"]);
     if (said.includes("a key that is not restricted to namespaces")) forAll.push(name);
-    else if (!said.startsWith("409") && !/^(calendar|failure |dismiss)/.test(name)) {
+    else if (!said.startsWith("409") && !/^(calendar|failure |dismiss|worker )/.test(name)) {
       assert.equal(code, EXIT.done, `${name}: ${said} (does it need arguments in ARGUMENTS?)`);
     }
   }

@@ -6,7 +6,9 @@
  * jobs of their pools (runtime/wakeups/matcher.ts). The runner that has reserved room for a job gets its attempt once the
  * start is committed.
  *
- * Invariant: dispatch.D1. A job is woken only with a reservation, which ends once: in an attempt, or with the wake-up.
+ * Invariants: dispatch.D1. A job is woken only with a reservation, which ends once: in an attempt, or with the wake-up.
+ * dispatch.D2. The lanes of paused handlers and tenants are left to the store (wakeups.L9). A paused handler's job in a
+ * lane for any handler moves to that of its own when it is woken.
  * @module
  */
 import { unreachable } from "../runtime/fault.ts";
@@ -14,9 +16,10 @@ import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import { baseLane, type DueEntry, type Snapshot } from "../runtime/snapshot.ts";
 import type { DueActors, WakeAdmission, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
-import { handlerOfLane, isAtMostOnceLane } from "../actors/job/codec.ts";
+import { handlerOfLane, isAtMostOnceLane, keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { JobEvent, JobEvents } from "../actors/job/events.ts";
 import type { ExecutorPlace, JobEffect, RunEffect, StartMessage } from "../actors/job/messages.ts";
+import type { NamedPauses } from "../actors/queue/named_pauses.ts";
 import type { RemoteWorkers } from "./workers/remote_workers_driver.ts";
 import { Contests } from "./contests_driver.ts";
 import { NodeRunner, type NodeRunnerOptions } from "./node_runner_driver.ts";
@@ -35,6 +38,8 @@ export interface DispatcherOptions
   readonly boot: InstanceId;
   /** Who hears of jobs' changes. */
   readonly events: Pick<JobEvents, "publish">;
+  /** Absent: nothing is paused. After a change, the system must be told that limits have changed. */
+  readonly pauses?: Pick<NamedPauses, "holdsJobs" | "over"> | undefined;
   /** Absent: there are none. */
   readonly remoteWorkers?:
     | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "takes">
@@ -93,11 +98,17 @@ export class Dispatcher implements WakeAdmission {
   /** What keeps this node's due jobs of that lane from starting, by the same tests that refuse them. */
   causeOf(lane: string): WaitCause {
     const { slots, histories, remoteWorkers } = this.#options;
+    const name = handlerOfLane(lane);
+    const hasPausedWorker = name !== undefined &&
+      remoteWorkers?.registry.hasPaused({ name, queue: queueOfLane(lane) ?? "" });
+    if (hasPausedWorker && this.poolOf(lane) === NOBODY) return { kind: "paused-workers" };
     const limit = slots.refusalOf(baseLane(lane));
     if (limit !== null) return { kind: limit };
-    const name = handlerOfLane(lane);
     if (name === undefined) return { kind: "slot" };
-    if (!this.here.knows(name)) return remoteWorkers?.takes.causeOf(lane, name) ?? { kind: "slot" };
+    if (!this.here.knows(name)) {
+      const cause = remoteWorkers?.takes.causeOf(lane, name) ?? { kind: "slot" };
+      return hasPausedWorker && cause.kind === "worker" ? { kind: "other-workers" } : cause;
+    }
     const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) ??
       histories?.shortageOf(lane);
     return shortage ? { kind: "shortage", shortage } : { kind: "slot" };
@@ -107,6 +118,14 @@ export class Dispatcher implements WakeAdmission {
     const handler = handlerOfLane(lane);
     return this.here.poolOf(lane, handler) ?? this.#options.remoteWorkers?.poolOf(lane, handler) ??
       this.#peers?.poolOf(lane, handler) ?? NOBODY;
+  }
+
+  /** (dispatch.D2) */
+  isPaused(lane: string): boolean {
+    const { pauses } = this.#options;
+    if (!pauses?.holdsJobs) return false;
+    const [queue, name] = [queueOfLane(lane) ?? "", handlerOfLane(lane)];
+    return pauses.over({ queue, name, concurrencyKey: keyOfLane(lane) }) !== undefined;
   }
 
   match(due: DueActors): void {

@@ -15,6 +15,8 @@ const OWNER_WAIT = { deadlineMs: 250 } as const;
 export type WaitCause =
   /** A limit is reached, or all slots of the nodes, or of the workers, are busy. */
   | { readonly kind: Refusal | "slot" | "worker" }
+  /** All of its workers are paused; or some are, and the others are busy. */
+  | { readonly kind: "paused-workers" | "other-workers" }
   | { readonly kind: "shortage"; readonly shortage: string }
   /** It is a suspect, of which one worker runs only so many at once. */
   | { readonly kind: "suspect"; readonly groupSize: number };

@@ -24,7 +24,7 @@ export interface ActorsOptions
     Omit<FeatureNode, "partsOf" | "isForWorkers">,
     Pick<AttemptsOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasLatestRevision">,
     Pick<JobOptions, "failsOnMismatch">,
-    Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch"> {
+    Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
   readonly interceptSignals?: (signal: AttemptsOptions["signal"]) => AttemptsOptions["signal"];
@@ -51,9 +51,10 @@ interface ClaimCall {
 
 /** Before the runtime's start. */
 export function hostActors(options: ActorsOptions): NodeActors {
-  const { host, slots, claimant, beginTrace, isOrdered } = options;
+  const { host, slots, claimant, beginTrace, isOrdered, pauses } = options;
   const { clock, log, nodes, system, events } = host;
-  const isForWorkers: IsForWorkers = (job) => dispatcher.isForWorkers(job);
+  const isForWorkers: IsForWorkers = (job) =>
+    dispatcher.isForWorkers(job) || pauses?.over(job)?.kind === "handler";
   const features = installFeatures({ ...options, isForWorkers });
   const toJob: AttemptsOptions["signal"] = (id, message, settle) =>
     system.signal({ kind: JOB_KIND, id }, message, settle as never);
@@ -94,6 +95,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
+    isPaused: (spec) => pauses?.over(spec) !== undefined,
     isForWorkers,
     events,
     beginTrace,

@@ -112,6 +112,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     slots,
     quotas,
     beginTrace,
+    pauses: queues.pauses,
     chance: Math.random,
     report: alerts.report,
     failsOnMismatch: options.failsOnMismatch,
@@ -124,13 +125,14 @@ export function assemble(options: AssemblyOptions): Assembly {
     hasLatestRevision: () => versions.allows("workflows-3"),
   });
   const { features, workers, permits, isForWorkers } = actors;
-  applyQueues(queues, config, { slots, permits, system, alone: nodes.isAlone });
+  const { registry } = workers;
+  applyQueues(queues, config, { slots, permits, system, registry, alone: nodes.isAlone });
 
   const declarations = new NodeDeclarations({
     config,
     host,
     versions,
-    registry: workers.registry,
+    registry,
     calendars: features.calendars.cache,
   });
   const retries = new Map<string, RetryPolicy>();

@@ -7,6 +7,7 @@
  */
 import { covers, OWN_PREFIX } from "../actors/queue/namespaces.ts";
 import { type GroupsOf, Slots } from "../dispatch/slots.ts";
+import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import { JOB_KIND, laneOf, queueOfLane } from "../actors/job/codec.ts";
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
@@ -63,7 +64,7 @@ export function quotasOf(
 export function applyQueues(
   queues: QueueSettingsCache,
   config: Config,
-  parts: QueueSettingsTargets,
+  parts: QueueSettingsTargets & { readonly registry: Pick<WorkerRegistry, "setPaused"> },
 ): void {
   for (const settings of configuredQueues(config)) applyQueueSettings(parts, settings, 0);
   for (const { name, slots } of slottedNamespaces(config)) {
@@ -72,6 +73,7 @@ export function applyQueues(
   queues.onChange((settings, version) => {
     if (!isQueuePattern(settings.name)) return applyQueueSettings(parts, settings, version);
     parts.slots.pauseWhere((line) => queues.pausedBy(queueOfLane(line) ?? "") !== undefined);
+    parts.registry.setPaused(new Set(queues.pauses.workers.keys()));
     parts.system.limitsChanged();
   });
 }

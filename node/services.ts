@@ -11,6 +11,7 @@ import { createFlowService } from "../services/flows/flow_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
+import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { createRecordService } from "../services/records/record_service.ts";
 import { ReplayService } from "../services/replays/replay_service.ts";
@@ -29,6 +30,7 @@ type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerSe
 export function servicesOf(options: ServicesOptions): NodeServices {
   const gate = { versions: options.versions, clock: options.clock };
   const services = withGatedMethods(ungatedServices(options), gate);
+  endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: services.jobs });
   return options.cluster === undefined
     ? services
     : { ...services, ...withVersionGate(services, gate) };

@@ -60,6 +60,8 @@ export interface JobOptions {
   readonly startOf?: (id: ActorId) => StartMessage | undefined;
   /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
+  /** Tells whether the job's handler or tenant is paused; absent: none is. */
+  readonly isPaused?: (spec: JobState["spec"]) => boolean;
   /** Absent: none is. */
   readonly isForWorkers?: IsForWorkers;
   /** Asks this node for a sandbox for a job that is about to start; absent: there always is one. */
@@ -78,6 +80,7 @@ export function jobBehaviour(
     armAheadMs = ARM_AHEAD_MS,
     startOf,
     hasHandler = () => true,
+    isPaused = () => false,
     isForWorkers,
     claimSandbox,
     events,
@@ -85,7 +88,7 @@ export function jobBehaviour(
     failsOnMismatch,
   }: JobOptions = {},
 ): Behaviour<JobState, JobMessage, JobReply, JobEffect> {
-  const terms = { armAheadMs, hasHandler, claimSandbox, beginTrace };
+  const terms = { armAheadMs, hasHandler, isPaused, claimSandbox, beginTrace };
   return {
     kind: JOB_KIND,
     decode: decodeJob,
@@ -164,8 +167,8 @@ function receive(
   job: JobState,
   message: JobMessage,
   context: ReducerContext,
-  { armAheadMs, hasHandler, claimSandbox, beginTrace }: Required<
-    Pick<JobOptions, "armAheadMs" | "hasHandler" | "claimSandbox" | "beginTrace">
+  { armAheadMs, hasHandler, isPaused, claimSandbox, beginTrace }: Required<
+    Pick<JobOptions, "armAheadMs" | "hasHandler" | "isPaused" | "claimSandbox" | "beginTrace">
   >,
 ): JobStep {
   const { onBehalfOf } = message;
@@ -186,6 +189,7 @@ function receive(
         worker,
         armAheadMs,
         hasHandler: worker !== undefined || hasHandler(job.spec.name, executor),
+        isPaused: isPaused(job.spec),
         claimSandbox,
         beginByMs: beginDeadlineOf(job, Math.max(context.nowMs, job.runAtMs)),
       };

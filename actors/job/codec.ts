@@ -21,6 +21,7 @@ export {
   HANDLER_LANE_LABELS,
   handlerOfLane,
   isAtMostOnceLane,
+  keyOfLane,
   label,
   LABEL_WAITS_FOR_HANDLER,
   laneOf,

@@ -43,7 +43,8 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
  * `start`: a slot is reserved for the job at `executor`, by default this instance, in `lane`, by default its own.
  * `armAheadMs`: how far ahead of its time it may be committed. `hasHandler`: false if the executor lacks the job's.
  * `claimSandbox` is asked last, and only for this instance. `beginByMs`: as in {@link AttemptOrder}.
- * `worker`: the remote worker that gets the attempt; then the node needs no handler.
+ * `worker`: the remote worker that gets the attempt; then the node needs no handler. `isPaused`: its handler or
+ * its tenant is.
  */
 export function start(
   job: JobState,
@@ -53,6 +54,7 @@ export function start(
     executor = context,
     lane,
     hasHandler = true,
+    isPaused = false,
     claimSandbox,
     beginByMs,
     worker: remote,
@@ -61,6 +63,7 @@ export function start(
     readonly executor?: ExecutorPlace | undefined;
     readonly lane?: string | undefined;
     readonly hasHandler?: boolean;
+    readonly isPaused?: boolean;
     readonly worker?: AssignedWorker | undefined;
     readonly beginByMs?: number | undefined;
     readonly claimSandbox?: ((job: StartingJob) => SandboxAnswer) | undefined;
@@ -74,7 +77,7 @@ export function start(
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
-  if (!hasHandler && remote === undefined) return inHandlerLane(job, context.nowMs);
+  if (isPaused || !hasHandler && remote === undefined) return inHandlerLane(job, context.nowMs);
   const sandbox = executor === context && remote === undefined
     ? claimSandbox?.({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })
     : undefined;

@@ -2,6 +2,7 @@
  * WorkerLanes: puts the jobs of remote workers straight into their handlers' lanes.
  *
  * Intuition: in any other lane a job is woken only when its node has a free slot, which a worker's job doesn't need.
+ * Neither does the job of a paused handler, so it goes the same way.
  * @module
  */
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
@@ -11,7 +12,7 @@ import type { JobSpec } from "./spec.ts";
 import { isWaiting } from "./start.ts";
 import type { JobState } from "./state.ts";
 
-/** Tells whether only a remote worker can run such a job. */
+/** Tells whether only a remote worker can run such a job, or its handler is paused. */
 export type IsForWorkers = (job: Pick<JobSpec, "name" | "queue">) => boolean;
 
 const NAME = label.name("");

@@ -20,6 +20,7 @@ import {
   sameLimits,
   UNLIMITED,
 } from "../limiter/limits.ts";
+import { type NamedPause, PAUSE_KINDS } from "./named_pauses.ts";
 import { type QueueMessage, type QueueReply, type QueueState, updatedQueue } from "./state.ts";
 
 /** `Snapshot.kind` of a queue's settings. */
@@ -69,14 +70,15 @@ export function draftOfQueue(state: QueueState, nowMs: number): Omit<Draft, "sha
 export function decodeQueue({ id, head, body }: Snapshot): QueueState {
   return decoded(id, "a queue's settings", () => {
     const { name } = withFields(JSON.parse(body), { name: "string" });
-    const { paused, concurrency, rate, perKey, keys } = withFields(JSON.parse(head), {
+    const { paused, concurrency, rate, perKey, keys, pauses } = withFields(JSON.parse(head), {
       paused: "boolean",
     });
     const limits = { concurrency, rate };
     if (!areLimits(limits) || !areLimits(perKey) || !areKeyLimits(keys)) {
       throw new TypeError("its limits are not valid");
     }
-    return { name, paused, ...limits, perKey, ...(keys && { keys }) };
+    if (!arePauses(pauses)) throw new TypeError("its pauses are not valid");
+    return { name, paused, ...limits, perKey, ...(keys && { keys }), ...(pauses && { pauses }) };
   });
 }
 
@@ -88,8 +90,8 @@ export function pausedQueue(id: ActorId): QueueState {
 }
 
 function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueReply, never> {
-  const { kind, ...settings } = message;
-  const next = updatedQueue({ ...state, ...settings });
+  const { kind, pauseChange, ...settings } = message;
+  const next = updatedQueue({ ...state, ...(pauseChange ? { pauseChange } : settings) });
   return { state: sameSettings(state, next) ? state : next, reply: { kind }, effects: [] };
 }
 
@@ -97,11 +99,19 @@ function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueRe
 export function sameSettings(left: QueueState, right: QueueState): boolean {
   return left.paused === right.paused && sameLimits(left, right) &&
     !left.perKey.ordered === !right.perKey.ordered &&
-    sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys);
+    sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys) &&
+    JSON.stringify(left.pauses) === JSON.stringify(right.pauses);
 }
 
-function encodeHead({ paused, concurrency, rate, perKey, keys }: QueueState): string {
-  return JSON.stringify({ paused, concurrency, rate, perKey, keys });
+function encodeHead({ paused, concurrency, rate, perKey, keys, pauses }: QueueState): string {
+  return JSON.stringify({ paused, concurrency, rate, perKey, keys, pauses });
+}
+
+function arePauses(value: unknown): value is readonly NamedPause[] | undefined {
+  const isPause = (one: unknown) =>
+    isObject(one) && PAUSE_KINDS.some((kind) => kind === one.kind) &&
+    typeof one.name === "string" && typeof one.sinceMs === "number";
+  return value === undefined || (Array.isArray(value) && value.every(isPause));
 }
 
 function areKeyLimits(value: unknown): value is KeyLimits | undefined {

@@ -12,6 +12,7 @@ import {
   type RunLimits,
   UNLIMITED,
 } from "../limiter/limits.ts";
+import { changedPauses, type NamedPause, type PauseChange } from "./named_pauses.ts";
 
 /** A queue's settings; they are all of its state. Its limits are cluster-wide. */
 export interface QueueState extends QueueLimits {
@@ -20,6 +21,8 @@ export interface QueueState extends QueueLimits {
   readonly paused: boolean;
   /** `ordered`: the jobs of each key run one at a time, in the order of their acceptance (actors/order/). */
   readonly perKey: RunLimits & { readonly ordered?: boolean };
+  /** Only patterns have any; never empty. */
+  readonly pauses?: readonly NamedPause[];
 }
 
 /** Changes of the limits of single keys: what is left out stays, null is removed. */
@@ -28,12 +31,23 @@ export type KeyChanges = Readonly<
 >;
 
 /** New settings. Stored `keys` change only by `keyChanges`, so that changes of different keys at once all count. */
-export type QueueUpdate = QueueState & { readonly keyChanges?: KeyChanges };
+export type QueueUpdate = QueueState & {
+  readonly keyChanges?: KeyChanges;
+  /** The only way in which stored `pauses` change. With it, all other stored settings stay. */
+  readonly pauseChange?: PauseChange;
+};
 
 /** The settings after an update. */
-export function updatedQueue({ keys, keyChanges = {}, ...settings }: QueueUpdate): QueueState {
+export function updatedQueue(
+  { keys, keyChanges = {}, pauses: before = [], pauseChange, ...settings }: QueueUpdate,
+): QueueState {
   const { ordered, ...perKey } = settings.perKey;
-  const rest = { ...settings, perKey: ordered ? { ...perKey, ordered } : perKey };
+  const pauses = pauseChange ? changedPauses(before, pauseChange) : before;
+  const rest = {
+    ...settings,
+    perKey: ordered ? { ...perKey, ordered } : perKey,
+    ...(pauses.length > 0 && { pauses }),
+  };
   const next = new Map(Object.entries(keys ?? {}));
   for (const [key, change] of Object.entries(keyChanges)) {
     const now = ownLimits(keys, key);
@@ -45,7 +59,7 @@ export function updatedQueue({ keys, keyChanges = {}, ...settings }: QueueUpdate
 }
 
 /** A queue's messages. */
-export type QueueMessage = { readonly kind: "set" } & Omit<QueueUpdate, "name" | "keys">;
+export type QueueMessage = { readonly kind: "set" } & Omit<QueueUpdate, "name" | "keys" | "pauses">;
 
 /** A queue's replies. */
 export type QueueReply = { readonly kind: "set" };

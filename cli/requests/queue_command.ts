@@ -96,7 +96,11 @@ function settingsOf(values: Values): Record<string, unknown> {
     throw new Error("--ordered applies to all keys of the queue: remove --for-key");
   }
   if (key !== undefined && paused !== undefined) {
-    throw new Error("--pause and --resume apply to the whole queue: remove --for-key");
+    throw new Error(
+      `--pause and --resume apply to the whole queue: remove --for-key, or use orrery tenant ${
+        paused ? "pause" : "resume"
+      }`,
+    );
   }
   return {
     ...(paused !== undefined && { paused }),

@@ -22,7 +22,7 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
     ),
   ];
   const running = workers.flatMap((worker) =>
-    worker.jobs.map((job) => [job.id, job.name, job.queue, job.startedAt, nameOf(worker)])
+    worker.jobs.map((job) => [job.id, job.name, job.queue, job.startedAt, workerName(worker)])
   );
   if (running.length > 0) {
     parts.push(table(running, ["RUNNING JOB", "NAME", "QUEUE", "STARTED", "WORKER"]));
@@ -40,8 +40,8 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
 function workerRow(worker: Worker): string[] {
   const { state, host, sdk, running, concurrency, handlers, queues } = worker;
   return [
-    nameOf(worker),
-    state,
+    workerName(worker),
+    worker.paused && state === "working" ? "paused" : state,
     host ?? "-",
     sdk ?? "-",
     concurrency === null ? String(running) : `${running}/${concurrency}`,
@@ -51,6 +51,6 @@ function workerRow(worker: Worker): string[] {
 }
 
 /** Many workers have one name, so the start of the id tells them apart. */
-function nameOf({ id, name }: Worker): string {
+export function workerName({ id, name }: Pick<Worker, "id" | "name">): string {
   return name === null ? id : `${name} (${id.slice(0, 8)})`;
 }

@@ -2,9 +2,12 @@
  * Workers: the applications that are connected to run jobs, what they run, and the jobs that wait without one.
  * @module
  */
-import { get, part } from "../api.js";
+import { get, part, post } from "../api.js";
+import { ask } from "../parts/dialogs.js";
 import {
+  act,
   badge,
+  button,
   card,
   el,
   empty,
@@ -15,7 +18,7 @@ import {
   show,
   table,
 } from "../parts/dom.js";
-import { count, moment } from "../parts/format.js";
+import { count, moment, workerName } from "../parts/format.js";
 import { handlerPath } from "./handlers.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -32,6 +35,7 @@ const WORKER_COLUMNS = [
   { label: "Queues" },
   { label: "Running", kind: "num" },
   { label: "Connected" },
+  { label: "Change", kind: "full bare" },
 ];
 const UNSERVED_COLUMNS = [
   { label: "Handler", kind: "lead" },
@@ -66,7 +70,11 @@ export function workersPage(page) {
             "A worker runs jobs inside your own Node.js, Python or Go application. Handlers in a " +
               "node's handlers folder don't need one.",
           )
-          : card("Connected", {}, table("Workers", WORKER_COLUMNS, workers.map(workerRow))),
+          : card(
+            "Connected",
+            {},
+            table("Workers", WORKER_COLUMNS, workers.map((one) => workerRow(one, load))),
+          ),
         runningCard(workers),
       );
     } catch (error) {
@@ -88,14 +96,19 @@ function unservedCard(unserved) {
   return card(title, { aside }, table(title, UNSERVED_COLUMNS, rows));
 }
 
-/** @param {api.Worker} worker */
-function workerRow(worker) {
+/**
+ * @param {api.Worker} worker
+ * @param {() => unknown} load
+ */
+function workerRow(worker, load) {
   const { id, state, host, sdk, handlers, queues, running, concurrency, connectedAt } = worker;
   return {
     key: id,
     cells: [
       nameOf(worker),
-      badge(state, state === "working" ? "alive" : "draining"),
+      worker.paused && state === "working"
+        ? badge("paused")
+        : badge(state, state === "working" ? "alive" : "draining"),
       host ?? "–",
       sdk ?? "–",
       el(
@@ -106,8 +119,30 @@ function workerRow(worker) {
       queues?.join(", ") ?? "all",
       concurrency === null ? count(running) : `${count(running)} of ${count(concurrency)}`,
       moment(connectedAt),
+      el("div", { class: "row commands" }, pauseOrResume(worker, load)),
     ],
   };
+}
+
+/**
+ * @param {api.Worker} worker
+ * @param {() => unknown} load
+ */
+function pauseOrResume(worker, load) {
+  const { id, paused } = worker;
+  const name = workerName(worker);
+  const pause = async () => {
+    const agreed = await ask(`Pause ${name}?`, {
+      text: "It finishes its running jobs, and gets no new ones until it is resumed or restarted.",
+      confirm: "Pause the worker",
+    });
+    if (agreed !== null) await act(() => post("/workers/pause", { id }), `${name} is paused`, load);
+  };
+  const resume = () => act(() => post("/workers/resume", { id }), `${name} is resumed`, load);
+  const needs = "admin";
+  return paused
+    ? button("Resume", resume, { needs, "aria-label": `Resume worker ${name}` })
+    : button("Pause…", pause, { needs, "aria-label": `Pause worker ${name}` });
 }
 
 /** @param {readonly api.Worker[]} workers */
@@ -130,10 +165,7 @@ function runningCard(workers) {
   return rows.length > 0 && card(title, {}, table(title, JOB_COLUMNS, rows));
 }
 
-/**
- * Many workers have one name, so the start of the id tells them apart.
- * @param {api.Worker} worker
- */
-function nameOf({ id, name }) {
-  return el("bdi", {}, name === null ? id : `${name} (${id.slice(0, 8)})`);
+/** @param {api.Worker} worker */
+function nameOf(worker) {
+  return el("bdi", {}, workerName(worker));
 }

@@ -152,3 +152,11 @@ export function refreshMoments(root = document) {
     if (node.textContent !== text) node.textContent = text;
   }
 }
+
+/**
+ * Many workers have one name, so the start of the id tells them apart.
+ * @param {{id: string, name: string | null}} worker
+ */
+export function workerName({ id, name }) {
+  return name === null ? id : `${name} (${id.slice(0, 8)})`;
+}

@@ -8,8 +8,9 @@
 import { call, get, part } from "../api.js";
 import { editTenantLimits, rateText } from "../forms/queue_limits.js";
 import { paced } from "../history/pace.js";
-import { act, button, card, el, link, table } from "./dom.js";
+import { act, badge, button, card, el, link, table } from "./dom.js";
 import { count, many } from "./format.js";
+import { pauseButton, resumeButton } from "./pauses.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -114,8 +115,9 @@ export class Tenants {
   /**
    * False when there is nothing to show.
    * @param {readonly api.Queue[]} queues their settings
+   * @param {readonly api.Pause[]} pauses
    */
-  card(queues) {
+  card(queues, pauses) {
     const all = queues.flatMap((queue) => this.#of(queue))
       .sort((one, other) => other.total - one.total || one.key.localeCompare(other.key));
     const shown = all.filter(({ own }, at) => at < SHOWN_MAX || own !== undefined);
@@ -131,16 +133,21 @@ export class Tenants {
     return card(
       "Tenants",
       { aside: el("span", {}, notes.length > 0 ? notes : "by the concurrency key of their jobs") },
-      shown.length > 0 && table("Tenants", COLUMNS, shown.map((one) => row(one, this.#reload))),
+      shown.length > 0 &&
+        table("Tenants", COLUMNS, shown.map((one) => row(one, { pauses, reload: this.#reload }))),
     );
   }
 }
 
 /**
  * @param {Tenant} tenant
- * @param {() => unknown} reload
+ * @param {{pauses: readonly api.Pause[], reload: () => unknown}} options
  */
-function row({ queue, key, own, running, pending, retrying, scheduled }, reload) {
+function row({ queue, key, own, running, pending, retrying, scheduled }, { pauses, reload }) {
+  const pause = pauses.find(({ kind, name, namespace }) =>
+    kind === "tenant" && name === key &&
+    (namespace === null || `${queue.name}.`.startsWith(`${namespace}.`))
+  );
   const jobs = `/jobs?queue=${part(queue.name)}&concurrencyKey=${part(key)}`;
   /** @param {api.JobStateName} state @param {number} value */
   const at = (state, value) => link(`${jobs}&state=${state}`, count(value));
@@ -161,6 +168,9 @@ function row({ queue, key, own, running, pending, retrying, scheduled }, reload)
   const buttons = el(
     "div",
     { class: "row commands", "data-needs": "admin" },
+    pause
+      ? resumeButton(pause, reload)
+      : pauseButton({ kind: "tenant", name: key, namespace: queue.name }, reload),
     button("Limits…", () => editTenantLimits(queue, { key }).then(reload), named("Limits")),
     own !== undefined &&
       button(
@@ -171,7 +181,7 @@ function row({ queue, key, own, running, pending, retrying, scheduled }, reload)
   );
   return {
     cells: [
-      link(jobs, key),
+      el("span", {}, link(jobs, key), pause !== undefined && [" ", badge("paused")]),
       queue.name,
       at("running", running),
       at("pending", pending + retrying),

@@ -41,6 +41,8 @@ export interface PollsOptions {
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
   readonly reservations: Pick<Reservations, "holderOf" | "withholds">;
+  /** The polls of a paused worker wait, and follow no announcement. */
+  readonly isPaused: (workerId: string) => boolean;
 }
 
 export interface PollRequest {
@@ -179,7 +181,7 @@ export class Polls {
   }
 
   #isFor({ worker }: Poll, { jobs, from }: Call): boolean {
-    if (!takes(worker, jobs)) return false;
+    if (!takes(worker, jobs) || this.#options.isPaused(worker.id)) return false;
     const { reservations } = this.#options;
     const { level = 0, process } = jobs;
     if (process !== undefined && process !== processOf(worker.id)) return false;

@@ -85,6 +85,7 @@ export class WorkerRegistry {
   readonly #shortSightings: Channel<readonly ShortSighting[], string[]>;
   readonly #workers = new KeyShares(WORKERS_MAX);
   readonly #chars = new KeyShares(DECLARATIONS_CHARS_MAX);
+  #paused: ReadonlySet<string> = new Set();
   #isLooking = false;
   /** Some of the informed nodes can't read digests. */
   #hasOlderNodes = false;
@@ -124,7 +125,7 @@ export class WorkerRegistry {
     return worker !== undefined && summaryOf(worker).digest === digest ? worker : undefined;
   }
 
-  /** `listener` is called when a worker connects, changes its declaration or state, or is gone (`stopped`). */
+  /** `listener` is called when a worker connects, changes its declaration or state, is paused or resumed, or is gone (`stopped`). */
   onChange(listener: (changed: ConnectedWorker) => void): void {
     this.#listeners.push(listener);
   }
@@ -135,6 +136,28 @@ export class WorkerRegistry {
     if (entries === undefined || queue === undefined) return entries !== undefined;
     const kind: JobKind = { queue, name };
     for (const { worker } of entries) if (takes(worker, kind)) return true;
+    return false;
+  }
+
+  /** The workers with these ids are paused now, whether or not they are connected. */
+  setPaused(ids: ReadonlySet<string>): void {
+    const before = this.#paused;
+    this.#paused = ids;
+    for (const [id, entry] of this.#entries) {
+      if (before.has(id) !== ids.has(id)) this.#changed(entry);
+    }
+  }
+
+  isPaused(id: string): boolean {
+    return this.#paused.has(id);
+  }
+
+  /** Tells whether a worker would take such jobs if it weren't paused. */
+  hasPaused(kind: JobKind): boolean {
+    for (const id of this.#paused) {
+      const entry = this.#entries.get(id);
+      if (entry?.state === "working" && takes(entry.worker, kind)) return true;
+    }
     return false;
   }
 

@@ -144,6 +144,7 @@ export class RemoteWorkers implements Runner {
       take: take.ask,
       abandon: abandon.deliver,
       reservations,
+      isPaused: (id) => registry.isPaused(id),
     });
     this.reports = nodes.channel("workers/report", ({ sender, reports }) => {
       const verdicts = leases.report(sender, reports);

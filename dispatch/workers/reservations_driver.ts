@@ -48,7 +48,7 @@ export function earliest(times: readonly (number | null)[]): number | null {
 }
 
 export interface ReservationsOptions extends ExemptionsOptions {
-  readonly registry: Pick<WorkerRegistry, "all">;
+  readonly registry: Pick<WorkerRegistry, "all" | "isPaused">;
   readonly occupancyOf: (process: string) => Occupancy;
   /** The worker's process may be able to take a job that must run alone. */
   readonly ready: (worker: WorkerInfo) => void;
@@ -177,7 +177,9 @@ export class Reservations {
 
   /** (worker.RS1) */
   #hasRoom(jobs: DueJobs): boolean {
-    const workers = this.#options.registry.all().filter(({ worker }) => takes(worker, jobs));
+    const { registry } = this.#options;
+    const workers = registry.all()
+      .filter(({ worker }) => takes(worker, jobs) && !registry.isPaused(worker.id));
     const able = new Set(workers.map(({ worker }) => processOf(worker.id)));
     return able.intersection(this.#held).size < Math.max(1, Math.floor(able.size / 2));
   }

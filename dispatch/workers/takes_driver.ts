@@ -51,7 +51,7 @@ export interface TakesOptions {
   readonly nodes: Pick<Nodes, "self" | "others">;
   /** With the queues' limits, but without the node's (worker.T1). */
   readonly slots: Slots;
-  readonly registry: Pick<WorkerRegistry, "get" | "onChange">;
+  readonly registry: Pick<WorkerRegistry, "get" | "onChange" | "isPaused">;
   readonly trials: Pick<Trials, "treatmentOf" | "isAwaited" | "allows" | "admit">;
   readonly leases: Pick<Leases, "start" | "giveBack" | "giveBackUnready">;
   /** Both lead to a match, soon, if `mayWork`. */
@@ -89,7 +89,8 @@ export class Takes {
     options.registry.onChange(({ worker, state }) => {
       // A take that came before its worker was known here has used up an announcement.
       this.#announcer.keepOnly([], options.clock.monotonicMs());
-      if (!this.#pools.update(worker, state)) return options.system.capacityFreed();
+      const takesJobs = state === "working" && !options.registry.isPaused(worker.id);
+      if (!this.#pools.update(worker, { takesJobs })) return options.system.capacityFreed();
       this.#suspects.clear();
       options.system.regroup();
     });

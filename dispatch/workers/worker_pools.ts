@@ -9,7 +9,7 @@
 import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
 import { laneWithoutKey } from "../../runtime/snapshot.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
-import { type DueJobs, takes, type WorkerInfo, type WorkerState } from "./protocol.ts";
+import { type DueJobs, takes, type WorkerInfo } from "./protocol.ts";
 
 /** Pairs of queue and handler whose pools are remembered; beyond it they are found anew. */
 const KINDS_KEPT_MAX = 32_768;
@@ -42,10 +42,10 @@ export class WorkerPools {
   #made = 0;
 
   /** A worker has connected, changed or gone. True: all pools are void, and lanes must be sorted anew. */
-  update(worker: WorkerInfo, state: WorkerState): boolean {
+  update(worker: WorkerInfo, { takesJobs }: { readonly takesJobs: boolean }): boolean {
     const before = this.#members.get(worker.id);
     this.#members.delete(worker.id);
-    const isNew = state === "working" && this.#join(worker);
+    const isNew = takesJobs && this.#join(worker);
     const isGone = before !== undefined && (before.fleet.slots -= before.slots) === 0;
     if (isGone) this.#fleets.delete(before.fleet.signature);
     if (!isNew && !isGone) return false;

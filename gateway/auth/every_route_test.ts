@@ -18,6 +18,7 @@ type BodyOf = (id: string, queue: string) => unknown;
 
 const RANGE = { from: "2025-12-31T00:00:00Z", to: "2025-12-31T02:00:00Z" };
 const ofQueue: BodyOf = (_, queue) => ({ queue });
+const inNamespace: BodyOf = (_, namespace) => ({ name: "mail", namespace });
 const asked = (fields: string) => `{ id ${fields} }`;
 
 /** The bodies of the operations that teams may use and that need one. */
@@ -37,6 +38,12 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   setQueue: () => ({ paused: true }),
   pauseQueues: (_, namespace) => ({ namespace }),
   resumeQueues: (_, namespace) => ({ namespace }),
+  pauseHandler: inNamespace,
+  resumeHandler: inNamespace,
+  pauseTenant: inNamespace,
+  resumeTenant: inNamespace,
+  pauseWorker: (id) => ({ id }),
+  resumeWorker: (id) => ({ id }),
   createSchedule: (id, queue) => ({ id, every: "1h", job: job(queue) }),
   putSchedule: (_, queue) => ({ every: "2h", job: job(queue) }),
   previewSchedule: (_, queue) => ({ every: "1h", job: job(queue) }),
@@ -112,7 +119,9 @@ Deno.test("every operation that is open to teams works for a team's own things",
     const { status, text } = await ask("blue", ...request("blue-one", "blue"));
     if (status === 403 && text.includes("a key that is not restricted to namespaces")) {
       forAll.push(operationId);
-    } else if (!/(Calendar|Failure)$/.test(operationId) && !FOR_BROWSERS.includes(operationId)) {
+    } else if (
+      !/(Calendar|Failure|Worker)$/.test(operationId) && !FOR_BROWSERS.includes(operationId)
+    ) {
       const isAnswered = status < 400 || status === 409;
       assert.ok(isAnswered, `${operationId}: ${status} ${text} (does it need a body in BODIES?)`);
     }

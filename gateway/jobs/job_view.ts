@@ -177,6 +177,9 @@ export const jobResponseSchema = z.strictObject({
       "no-free-slot",
       "key-order",
       "kept-apart",
+      "handler-paused",
+      "tenant-paused",
+      "worker-paused",
     ]),
     detail: z.string(),
     blockedBy: z.string().optional().meta({

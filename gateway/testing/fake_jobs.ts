@@ -249,7 +249,8 @@ export class FakeJobService implements JobService {
   }
 
   setQueue(update: QueueUpdate): Promise<QueueSettings> {
-    const settings = updatedQueue(update);
+    const { pauses = [] } = this.queues.get(update.name) ?? {};
+    const settings = updatedQueue({ ...update, pauses });
     return this.#reach(() => {
       this.queues.set(settings.name, settings);
       return settings;

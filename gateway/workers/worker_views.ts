@@ -118,6 +118,7 @@ const workerSchema = z.object({
   pid: z.int().nullable(),
   sdk: z.string().nullable(),
   state: z.enum(["working", "stopping"]),
+  paused: z.boolean().meta({ description: "It gets no new jobs." }),
   key: z.string().meta({ description: "The name of its key." }),
   queues: z.array(z.string()).nullable().meta({ description: "Null: all that its key allows." }),
   concurrency: z.int().nullable(),
@@ -153,11 +154,14 @@ export const workerListSchema = z.object({
 export function workerListView({ workers, unserved, unreachable }: WorkerList) {
   const iso = (ms: number) => new Date(ms).toISOString();
   return {
-    workers: workers.map(({ worker, state, connectedAtMs, lastSeenAtMs, running, jobs }) => ({
+    workers: workers.map((
+      { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs },
+    ) => ({
       ...worker,
       handlers: worker.handlers.map(({ schedulePayload: _, ...handler }) => handler),
       key: worker.key.name,
       state: state === "working" ? state : "stopping" as const,
+      paused,
       connectedAt: iso(connectedAtMs),
       lastSeenAt: iso(lastSeenAtMs),
       running,

@@ -27,7 +27,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   [JOB_KIND]: "delete these jobs, or wait for their retention",
   [FLOW_KIND]: "let these flows end, or cancel them",
   [SCHEDULE_KIND]: "replace or delete these schedules",
-  [QUEUE_KIND]: "remove that setting from these queues",
+  [QUEUE_KIND]: "remove that setting from these queues, or end the pauses that orrery pauses lists",
   [SETTINGS_KIND]: "change or delete those alert rules and channels",
   ...Object.fromEntries(
     INTRODUCED.flatMap(({ kinds, rollbackAdvice }) => kinds.map((kind) => [kind, rollbackAdvice])),

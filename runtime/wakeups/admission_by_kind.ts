@@ -43,6 +43,10 @@ export class AdmissionByKind implements WakeAdmission {
     return this.#withPools.get(kind)?.poolOf(lane) ?? kind;
   }
 
+  isPaused(lane: string): boolean {
+    return this.#withPools.get(kindOfLane(lane))?.isPaused?.(lane) === true;
+  }
+
   match(due: DueActors): void {
     for (const kind of due.pools()) {
       if (kind.includes("/")) continue;

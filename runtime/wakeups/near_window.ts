@@ -27,7 +27,7 @@ import type { LanesPage } from "../store/port.ts";
 import type { DueActors } from "./wake_admission.ts";
 import { LanePace } from "./lane_pace.ts";
 import { LanePager } from "./lane_pager.ts";
-import { ReadyQueues } from "./ready_queues.ts";
+import { ReadyQueues, type ReadyQueuesOptions } from "./ready_queues.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import { ReadsUnderWay } from "./reads_under_way.ts";
 import {
@@ -83,10 +83,10 @@ export class NearWindow {
   constructor(
     nowMs: number,
     private readonly bounds: WindowBounds = WINDOW_BOUNDS,
-    poolOf = kindOfLane,
+    lanes: Pick<ReadyQueuesOptions<Held>, "poolOf" | "isPaused"> = { poolOf: kindOfLane },
   ) {
     this.#horizonMs = this.#unwatchedUntilMs = nowMs;
-    this.#queues = new ReadyQueues({ bounds, poolOf, isLive, left: ({ id }) => this.#drop(id) });
+    this.#queues = new ReadyQueues({ bounds, ...lanes, isLive, left: ({ id }) => this.#drop(id) });
   }
 
   /** Entries held: future and ready. */
@@ -129,6 +129,7 @@ export class NearWindow {
         this.#queues.capacityFreed(event.lane);
         return NO_READS;
       case "limits-changed":
+        if (this.#queues.reviewPauses()) this.#rounds.wantAll();
         this.#queues.retryAll();
         this.#queues.regroup();
         return NO_READS;

@@ -10,6 +10,8 @@
  *     memory get their turn, too: those of blocked keys make room, and are read again when they are unblocked. If that
  *     is not enough, the queues with the most lanes give way: to other queues, after each turn, and at each rescan.
  *   wakeups.L4. At most `LANE_READS_MAX` lanes are being read at once.
+ *   wakeups.L9. A paused lane is neither held nor read, so it takes no memory from the others. When limits change,
+ *     the store's lanes are listed again.
  * Not here: whose turn it is (matcher.ts).
  * @module
  */
@@ -23,6 +25,8 @@ import type { LaneRead, WindowBounds } from "./window_events.ts";
 export interface ReadyQueuesOptions<Entry> {
   readonly bounds: WindowBounds;
   readonly poolOf: (lane: string) => string;
+  /** Absent: no lane is. */
+  readonly isPaused?: (lane: string) => boolean;
   /** Whether an entry is still valid. */
   readonly isLive: (entry: Entry) => boolean;
   /** Called with every entry that is left to the store (wakeups.R4). */
@@ -102,6 +106,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   #mustRegroup = false;
   #crowded = false;
   #madePlace = false;
+  /** A paused lane was left to the store since limits last changed. */
+  #hasLeftPaused = false;
 
   constructor(options: ReadyQueuesOptions<Entry>) {
     this.#options = options;
@@ -147,7 +153,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   offer(entry: Entry, options: { scanned: boolean }): void {
     const lane = this.#lane(entry.lane);
     if (lane === undefined) {
-      this.#crowded = true;
+      this.#crowded ||= !this.#staysInStore(entry.lane);
       return this.#options.left(entry);
     }
     for (const left of lane.offer(entry, options)) this.#options.left(left);
@@ -211,6 +217,14 @@ export class ReadyQueues<Entry extends DueEntry> {
   retryAll(): void {
     this.#matcher.unblockOldest(Infinity);
     for (const base of this.#evicted.keys()) this.#recall(base);
+  }
+
+  /** Drops the lanes that are paused now. True: others may no longer be, and must be listed again (wakeups.L9). */
+  reviewPauses(): boolean {
+    const hadLeft = this.#hasLeftPaused;
+    this.#hasLeftPaused = false;
+    for (const lane of this.#lanes.values()) if (this.#staysInStore(lane.name)) this.#letGo(lane);
+    return hadLeft;
   }
 
   /** Lanes may belong to other pools now. */
@@ -326,17 +340,26 @@ export class ReadyQueues<Entry extends DueEntry> {
   #lookAtNamed(): void {
     for (const [name, isExpected] of this.#named) {
       const lane = this.#lane(name);
-      if (lane === undefined) return;
+      if (lane === undefined && !this.#staysInStore(name)) return;
       this.#named.delete(name);
+      if (lane === undefined) continue;
       lane.markStale({ isExpected });
       this.#touch(lane);
     }
   }
 
-  /** The lane of this name; undefined when there is no room for it (wakeups.L3). */
+  /** Tells whether the lane is paused, and notes that (wakeups.L9). */
+  #staysInStore(name: string): boolean {
+    const isPaused = this.#options.isPaused?.(name) === true;
+    this.#hasLeftPaused ||= isPaused;
+    return isPaused;
+  }
+
+  /** The lane of this name; undefined when it is paused, or there is no room for it (wakeups.L3). */
   #lane(name: string): QueueLane<Entry> | undefined {
     const known = this.#lanes.get(name);
     if (known) return known;
+    if (this.#staysInStore(name)) return undefined;
     if (!this.#hasPlace && hasKey(name) && !this.#evict()) {
       if (this.#givesWay(name)) return undefined;
       const [oldest] = this.#largestQueue()?.keyed ?? [];

@@ -10,9 +10,11 @@ const BOUNDS = { futureMax: 9, laneReadyMax: 4, queueReadyMax: 8, lanesMax: 6 };
 
 function setup(bounds = BOUNDS) {
   const left: string[] = [];
+  const paused = new Set<string>();
   const lines = new ReadyQueues<DueEntry>({
     bounds,
     poolOf: () => "all",
+    isPaused: (lane) => paused.has(lane),
     isLive: () => true,
     left: ({ id }) => void left.push(id),
   });
@@ -32,7 +34,7 @@ function setup(bounds = BOUNDS) {
   };
   const take = (count: number, room: (lane: string) => AdmissionResult = () => "held") =>
     takeRuns(count, firstOnly(({ lane }) => room(lane)));
-  return { lines, left, announce, take, takeRuns };
+  return { lines, left, paused, announce, take, takeRuns };
 }
 
 Deno.test("take() gives queues turns, and the lanes within each queue (wakeups.L1)", () => {
@@ -70,6 +72,20 @@ Deno.test("a key without capacity is blocked until its capacity is freed (wakeup
   take(1, () => "no-lane");
   lines.retryAll();
   assert.deepEqual(take(1), ["job/a/full"], "its limit has changed");
+});
+
+Deno.test("paused lanes are neither held nor read, and leave the others their share (wakeups.L9)", () => {
+  const { lines, left, paused, announce, take } = setup();
+  const names = Array.from({ length: 20 }, (_, at) => `job/a/${at}`);
+  announce("job/a/0");
+  for (const name of names) paused.add(name);
+  assert.equal(lines.reviewPauses(), false);
+  for (const name of names) announce(name);
+  assert.deepEqual([left.length, take(9)], [21, []]);
+  lines.lanesFound([...names, "job/a/free"], { first: true });
+  assert.deepEqual(lines.reads(), [{ lane: "job/a/free", most: BOUNDS.laneReadyMax }]);
+  paused.clear();
+  assert.deepEqual([lines.reviewPauses(), lines.reviewPauses()], [true, false]);
 });
 
 Deno.test("a queue without capacity delays no other, and keeps its turn", () => {

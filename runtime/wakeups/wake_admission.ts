@@ -70,6 +70,8 @@ export interface WakeObserver {
 export interface WakeAdmission extends WakeObserver {
   /** Names the pool of a lane: the lanes of one pool can be taken by the same runners. */
   poolOf(lane: string): string;
+  /** Tells whether nobody takes the lane's actors until limits change (wakeups.L9); absent: no lane is paused. */
+  isPaused?(lane: string): boolean;
   /** Called whenever due actors or capacity may have changed: takes those for which there is capacity. */
   match(due: DueActors): void;
 }

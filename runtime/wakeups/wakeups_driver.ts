@@ -86,11 +86,10 @@ export class WakeupsDriver {
 
   constructor(options: WakeupsOptions) {
     this.#options = options;
-    this.#window = new NearWindow(
-      options.clock.wallMs(),
-      options.bounds,
-      (lane) => options.admission.poolOf(lane),
-    );
+    this.#window = new NearWindow(options.clock.wallMs(), options.bounds, {
+      poolOf: (lane) => options.admission.poolOf(lane),
+      isPaused: (lane) => options.admission.isPaused?.(lane) === true,
+    });
     this.#readMax = options.bounds?.laneReadyMax ?? WINDOW_READ_MAX;
   }
 

@@ -301,7 +301,7 @@ class Jobs implements JobService {
   }
 
   async setQueue(settings: QueueUpdate): Promise<QueueSettings> {
-    const { name, keys: _, ...rest } = settings;
+    const { name, keys: _, pauses: _pauses, ...rest } = settings;
     const set: QueueMessage = { kind: "set", ...rest };
     const ref = this.#system.ref<QueueMessage, QueueReply>(QUEUE_KIND, queueId(name));
     let outcome = await ref.ask(set);
@@ -314,7 +314,9 @@ class Jobs implements JobService {
     }
     if (outcome.kind !== "replied") throw queueFault(outcome.kind);
     const committed = decodeQueue(outcome.snapshot);
-    this.#deps.queues.stored.publish({ settings: committed, version: outcome.snapshot.version });
+    const { version } = outcome.snapshot;
+    const { everywhere } = this.#deps.queues.stored.publish({ settings: committed, version });
+    if (settings.pauseChange !== undefined) await everywhere();
     return committed;
   }
 

@@ -17,6 +17,7 @@ import {
   queueId,
   sameSettings,
 } from "../../actors/queue/behaviour.ts";
+import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
@@ -59,6 +60,7 @@ export class QueueSettingsCache {
     // The queue may have been paused or limited, so none of its jobs start.
     unreadable: ({ id, version }) => ({ settings: pausedQueue(id), version }),
   });
+  readonly pauses: NamedPauses = new NamedPauses();
   readonly #settings = new Map<string, QueueSettings>();
   readonly #pausedPatterns = new Set<string>();
   readonly #listeners = new Set<Listener>();
@@ -120,6 +122,7 @@ export class QueueSettingsCache {
     if (sameSettings(known, settings)) return;
     if (isQueuePattern(name) && settings.paused) this.#pausedPatterns.add(name);
     else this.#pausedPatterns.delete(name);
+    if (isQueuePattern(name)) this.pauses.set(name, settings.pauses ?? []);
     for (const listener of this.#listeners) listener(settings, version);
   }
 }

@@ -6,6 +6,7 @@ import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { limitsOfKey, ownLimits } from "../../actors/limiter/limits.ts";
+import type { PlacedPause } from "../../actors/queue/named_pauses.ts";
 import { namespaceOfPattern } from "../../actors/queue/pauses.ts";
 import type { WaitCause, WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -75,8 +76,11 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   if (queues.isPaused(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
+  const pause = queues.pauses.over(job.spec);
+  if (pause !== undefined) return pauseReason(pause);
   const cause = context.causeOf?.(laneOfJob(job));
-  const isShown = cause?.kind === "shortage" || nowMs - job.runAtMs > SLOT_WAIT_SHOWN_MS;
+  const isShown = cause?.kind === "shortage" || cause?.kind === "paused-workers" ||
+    nowMs - job.runAtMs > SLOT_WAIT_SHOWN_MS;
   return cause !== undefined && isShown ? reasonOf(cause, job, queues) : null;
 }
 
@@ -105,6 +109,12 @@ function pauseDetail(queue: string, pattern: string | undefined): string {
     : `all queues of namespace "${namespace}" are paused`;
 }
 
+function pauseReason({ kind, name, pattern }: PlacedPause): JobWaitReason {
+  const namespace = namespaceOfPattern(pattern);
+  const where = namespace === undefined ? "" : ` in namespace "${namespace}"`;
+  return { reason: `${kind}-paused`, detail: `${kind} "${name}" is paused${where}` };
+}
+
 function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): JobWaitReason {
   switch (cause.kind) {
     case "rate":
@@ -115,6 +125,13 @@ function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): 
       return { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" };
     case "worker":
       return { reason: "no-free-slot", detail: "every worker that has its handler is busy" };
+    case "other-workers":
+      return {
+        reason: "no-free-slot",
+        detail: "every worker that has its handler is busy or paused",
+      };
+    case "paused-workers":
+      return { reason: "worker-paused", detail: "every worker that can run it is paused" };
     case "shortage":
       return { reason: "no-free-slot", detail: cause.shortage };
     case "suspect": {

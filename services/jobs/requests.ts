@@ -30,6 +30,9 @@ export interface JobWaitReason {
   readonly reason:
     | "handler-unknown"
     | "queue-paused"
+    | "handler-paused"
+    | "tenant-paused"
+    | "worker-paused"
     | "concurrency-limit"
     | "rate-limit"
     | "no-free-slot"

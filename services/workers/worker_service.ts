@@ -82,6 +82,7 @@ export interface WorkAnswer {
 
 /** A worker, and what it runs. */
 export interface WorkerRecord extends ConnectedWorker {
+  readonly paused: boolean;
   readonly running: number;
   /** Those that have run longest. */
   readonly jobs: readonly LeasedJob[];
@@ -159,10 +160,17 @@ export class WorkerService {
         const jobs = own.flatMap((load) => load.jobs)
           .sort((one, other) => one.startedAtMs - other.startedAtMs)
           .slice(0, JOBS_LISTED_MAX.worker);
-        return { worker, state, connectedAtMs, lastSeenAtMs, running, jobs };
+        const paused = registry.isPaused(worker.id);
+        return { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs };
       })
       .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
     return { workers, unserved, unreachable: unreachable.sort() };
+  }
+
+  /** The declarations of those workers. It asks no other node. */
+  connected(namespaces: readonly string[] | null): WorkerInfo[] {
+    return this.#deps.workers.registry.all().map(({ worker }) => worker)
+      .filter((worker) => isVisible(worker, namespaces));
   }
 
   async #unserved(namespaces: readonly string[] | null): Promise<WorkerList["unserved"]> {

@@ -5,6 +5,7 @@ import { runBehindBacklog } from "./steps/fairness.ts";
 import { allCount } from "./steps/history.ts";
 import { DEBOUNCE, UNIQUE } from "./steps/unique.ts";
 import { FAILURES } from "./steps/failures.ts";
+import { pausesHold, pausesLast } from "./steps/pauses.ts";
 import { WEBHOOKS } from "./steps/webhooks.ts";
 import { eventually } from "../support/eventually.ts";
 import { NODE_NAMES } from "../support/test_length.ts";
@@ -79,11 +80,13 @@ clusterSuite("three nodes form one cluster", {
   ...DEBOUNCE,
   ...FAILURES,
   "each has the history of all": (rig) => allCount(rig, "long", NODE_NAMES.length * SLOTS - 1),
+  "a handler, a tenant and a worker are paused on all": pausesHold,
   ...WEBHOOKS,
   "the node that was killed comes back": async (rig) => {
     await rig.restart(rig.nodes[2] as RigNode);
     await rig.untilAgreed();
   },
+  "the pauses have outlasted it, and end on all": pausesLast,
   ...UNIQUE,
 });
 

@@ -150,6 +150,9 @@ testPage("queues.md", async (page) => {
   const [paused = "", resumed = ""] = await sh(page.block("--pause"));
   assert.match(paused, /^mail +paused/);
   assert.match(resumed, /^mail +open/);
+  const [, , listed = "", , none = ""] = await sh(page.block("orrery pauses"));
+  assert.match(listed, /handler +send-invoice +- .*\ntenant +acme +reports /);
+  assert.match(none, /^No queue, handler, tenant or worker is paused/);
   await sh(page.block("--priority"));
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ priority }) => priority), [9]);
 });

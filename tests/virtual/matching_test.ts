@@ -87,3 +87,21 @@ Deno.test("a job names a limit only while that is reached", async () => {
   };
   assert.deepEqual([await reasonOf("a"), await reasonOf("b")], ["rate-limit", "no-free-slot"]);
 });
+
+Deno.test("with busy workers or slots, a job names none of the limits that have room", async () => {
+  const roomy = { concurrency: 5_000, rate: { limit: 100_000, per: "minute" } };
+  const { submit, job, pass, workerOf } = await protocolNode({
+    node: { slots: 1 },
+    queues: { default: { ...roomy, perKey: roomy } },
+    namespaces: { default: { slots: 5_000 } },
+  });
+  for (const name of ["greet", "endless"]) {
+    for (const id of [`first-${name}`, name]) await submit({ id, name, concurrencyKey: "a" });
+  }
+  only(await workerOf("w").poll());
+  await pass(1_100);
+  assert.deepEqual([(await job("greet")).waiting, (await job("endless")).waiting], [
+    { reason: "no-free-slot", detail: "every worker that has its handler is busy" },
+    { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" },
+  ]);
+});

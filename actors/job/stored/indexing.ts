@@ -92,6 +92,11 @@ export function handlerOfLane(lane: string): string | undefined {
   return unescaped(mark < 0 ? name : name.slice(0, mark));
 }
 
+/** The concurrency key of the jobs in `lane`; null: they have none. */
+export function keyOfLane(lane: string): string | null {
+  return lane.slice(laneWithoutKey(lane).length + 1) || null;
+}
+
 function escaped(name: string): string {
   return name.replaceAll("%", "%25").replaceAll("/", "%2F");
 }

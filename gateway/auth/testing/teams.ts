@@ -88,6 +88,7 @@ export async function teams() {
           .map((record) => ({ ...record, version: 0, job: { ...record.job, progress: null } })),
         [...schedules.records.values()].filter(({ schedule }) => schedule.spec.job.queue === "red"),
         ...[await flowSystem.read(flowActorId("red-one")), jobs.queues.get("red")],
+        ["red.*", "*"].map((pattern) => jobs.queues.get(pattern)),
       ]),
   };
 }

@@ -1383,6 +1383,143 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/pauses": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** List the paused queues, handlers, tenants and workers */
+        readonly get: operations["listPauses"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/handlers/pause": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Pause the jobs of one handler
+         * @description During the pause, running jobs continue, and new jobs are accepted and wait.
+         */
+        readonly post: operations["pauseHandler"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/tenants/pause": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Pause the jobs of one tenant
+         * @description During the pause, running jobs continue, and new jobs are accepted and wait.
+         */
+        readonly post: operations["pauseTenant"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/workers/pause": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Pause one worker
+         * @description A paused worker stays connected and finishes its jobs, but gets no new ones.
+         */
+        readonly post: operations["pauseWorker"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/handlers/resume": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Resume the jobs of one handler
+         * @description During the pause, running jobs continue, and new jobs are accepted and wait.
+         */
+        readonly post: operations["resumeHandler"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/tenants/resume": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Resume the jobs of one tenant
+         * @description During the pause, running jobs continue, and new jobs are accepted and wait.
+         */
+        readonly post: operations["resumeTenant"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/workers/resume": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Resume one worker
+         * @description A paused worker stays connected and finishes its jobs, but gets no new ones.
+         */
+        readonly post: operations["resumeWorker"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/replays": {
         readonly parameters: {
             readonly query?: never;
@@ -1773,7 +1910,7 @@ export interface components {
             /** @description Why a due job has not started yet. */
             readonly waiting: {
                 /** @enum {string} */
-                readonly reason: "handler-unknown" | "queue-paused" | "concurrency-limit" | "rate-limit" | "no-free-slot" | "key-order" | "kept-apart";
+                readonly reason: "handler-unknown" | "queue-paused" | "concurrency-limit" | "rate-limit" | "no-free-slot" | "key-order" | "kept-apart" | "handler-paused" | "tenant-paused" | "worker-paused";
                 readonly detail: string;
                 /** @description With `key-order`: the id of the job that must finish before the key moves on. */
                 readonly blockedBy?: string;
@@ -4267,6 +4404,8 @@ export interface components {
             readonly sdk: string | null;
             /** @enum {string} */
             readonly state: "working" | "stopping";
+            /** @description It gets no new jobs. */
+            readonly paused: boolean;
             /** @description The name of its key. */
             readonly key: string;
             /** @description Null: all that its key allows. */
@@ -4296,6 +4435,43 @@ export interface components {
                 /** Format: date-time */
                 readonly startedAt: string;
             }[];
+        };
+        readonly Pauses: {
+            readonly pauses: readonly components["schemas"]["Pause"][];
+            readonly warnings?: readonly string[];
+        };
+        readonly Pause: {
+            /**
+             * @description `queues`: all, or all of `namespace`.
+             * @enum {string}
+             */
+            readonly kind: "queues" | "queue" | "handler" | "tenant" | "worker";
+            /** @description The queue, handler, concurrency key or worker's id; null for `queues`. */
+            readonly name: string | null;
+            /** @description The namespace to which the pause is limited, or to which the worker belongs. */
+            readonly namespace: string | null;
+            /** @description Null for `queue` and `queues`. */
+            readonly since: string | null;
+            /** @description Present while the paused worker is connected. */
+            readonly worker?: {
+                readonly name: string | null;
+                readonly host: string | null;
+            };
+        };
+        readonly HandlerPauseRequest: {
+            readonly name: string;
+            /** @description Only in the queue NAME and all queues NAME.*. Default: all queues of the API key. */
+            readonly namespace?: string;
+        };
+        readonly TenantPauseRequest: {
+            /** @description The concurrency key. */
+            readonly name: string;
+            /** @description Only in the queue NAME and all queues NAME.*. Default: all queues of the API key. */
+            readonly namespace?: string;
+        };
+        readonly WorkerPauseRequest: {
+            /** @description The worker's id, or at least its first 8 characters. */
+            readonly id: string;
         };
         readonly ReplayPage: {
             readonly attempts: readonly {
@@ -4715,6 +4891,11 @@ export type WorkerError = components['schemas']['WorkerError'];
 export type WorkerWait = components['schemas']['WorkerWait'];
 export type WorkerList = components['schemas']['WorkerList'];
 export type Worker = components['schemas']['Worker'];
+export type Pauses = components['schemas']['Pauses'];
+export type Pause = components['schemas']['Pause'];
+export type HandlerPauseRequest = components['schemas']['HandlerPauseRequest'];
+export type TenantPauseRequest = components['schemas']['TenantPauseRequest'];
+export type WorkerPauseRequest = components['schemas']['WorkerPauseRequest'];
 export type ReplayPage = components['schemas']['ReplayPage'];
 export type ReplayReport = components['schemas']['ReplayReport'];
 export type ConnectionList = components['schemas']['ConnectionList'];
@@ -7860,6 +8041,305 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["WorkerList"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly listPauses: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly pauseHandler: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["HandlerPauseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description The cluster has older nodes, or there are too many pauses */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly pauseTenant: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["TenantPauseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description The cluster has older nodes, or there are too many pauses */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly pauseWorker: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["WorkerPauseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description No such worker is connected */
+            readonly 404: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Several ids begin like this, or the cluster has older nodes */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly resumeHandler: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["HandlerPauseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description It was paused with another namespace */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly resumeTenant: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["TenantPauseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description It was paused with another namespace */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly resumeWorker: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["WorkerPauseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description No such worker is connected */
+            readonly 404: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Several ids begin like this, or the cluster has older nodes */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */

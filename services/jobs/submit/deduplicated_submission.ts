@@ -129,8 +129,11 @@ async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
       return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
     case "wait":
-      // Nothing starts in a paused queue.
-      if (job !== null && found.holder !== null && deps.queues.isPaused(job.spec.queue)) {
+      // A paused job is not about to start.
+      if (
+        job !== null && found.holder !== null &&
+        (deps.queues.isPaused(job.spec.queue) || deps.queues.pauses.over(job.spec))
+      ) {
         return await merge(deps, gated, { found, dueAtMs: found.holder.dueAtMs });
       }
       return "starting";

@@ -209,8 +209,42 @@ async function pausesAll(user: User): Promise<void> {
   await user.page.waitForSelector('tr[data-key="mail"] .badge.paused');
   assert.equal((await user.stored("/queue/mail"))["pausedBy"], "*");
   await picture(user.page, "task-pause");
+  await user.follow("Overview");
+  await user.sees("Latest failures");
+  await user.sees("All queues are paused.");
   await user.press("Resume all");
+  await user.follow("Queues");
   await user.page.waitForSelector('tr[data-key="mail"] .badge.active');
+}
+
+async function pausesEach(user: User): Promise<void> {
+  const worker = { id: "3f9c01ab77", name: "<b>app", leaseMs: 600_000, handlers: [{ name: "x" }] };
+  await user.client.send("/work", { json: { worker } });
+  const places = {
+    "tenant acme in mail": ["Queues"],
+    "handler bill": ["Handlers", "bill"],
+    "worker <b>app (3f9c01ab)": ["Workers"],
+  };
+  const resume = (what: string) => user.page.getByRole("button", { name: `Resume ${what}` }).last();
+  for (const [what, links] of Object.entries(places)) {
+    const [kind] = what.split(" ");
+    await user.follow(...links);
+    await user.press(`Pause ${what}`);
+    await user.press(`Pause the ${kind}`);
+    await resume(what).waitFor();
+    await picture(user.page, `task-pause-${kind}`);
+  }
+  await user.follow("Overview");
+  for (const what of Object.keys(places)) await user.sees(`${what} is paused.`);
+  await picture(user.page, "task-pause-overview");
+  await user.follow("Pauses");
+  await user.page.getByRole("table", { name: "Pauses" }).waitFor();
+  await picture(user.page, "task-pause-list");
+  for (const what of Object.keys(places)) {
+    await resume(what).click();
+    await resume(what).waitFor({ state: "detached" });
+  }
+  await user.sees("No queue, handler, tenant or worker is paused");
 }
 
 async function choosesEvents(user: User): Promise<void> {
@@ -367,6 +401,7 @@ const TASKS = {
   "one tenant is held to two at once": limitsTenant,
   "rates get a burst, and keep it through other changes": spacesStarts,
   "all queues are paused and resumed": pausesAll,
+  "a tenant, a handler and a worker are paused and resumed": pausesEach,
   "Slack is told of a failure": tellsSlack,
   "a channel that can't be reached shows its error": seesBrokenChannel,
   ...(LONG && {

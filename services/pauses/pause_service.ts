@@ -1,0 +1,182 @@
+/**
+ * PauseService: lists everything that is paused, and pauses and resumes handlers, tenants and workers, for one caller.
+ *
+ * Not here: how pauses are kept (actors/queue/named_pauses.ts), and obeyed (dispatch/).
+ * @module
+ */
+import {
+  isSameTarget,
+  type PauseKind,
+  PAUSES_MAX,
+  type PauseTarget,
+  type PlacedPause,
+} from "../../actors/queue/named_pauses.ts";
+import { covers } from "../../actors/queue/namespaces.ts";
+import { isQueuePattern, namespaceOfPattern, queuePattern } from "../../actors/queue/pauses.ts";
+import type { WorkerInfo } from "../../dispatch/workers/protocol.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { assertQueueAccess } from "../access/permissions.ts";
+import { defaultQueueSettings } from "../jobs/queue_settings_cache.ts";
+import type { JobService, QueueSettings } from "../jobs/service.ts";
+import { Refused } from "../refused.ts";
+
+/** In the order of the list: the widest first. */
+export const LISTED_KINDS = ["queues", "queue", "handler", "tenant", "worker"] as const;
+/** So much of a worker's id is enough to name it, and lists show as much. */
+const ID_START_CHARS_MIN = 8;
+const IDS_SHOWN_MAX = 5;
+
+export interface ListedPause {
+  readonly kind: typeof LISTED_KINDS[number];
+  /** Null for `queues`. */
+  readonly name: string | null;
+  readonly namespace: string | null;
+  /** Queues don't record it. */
+  readonly sinceMs: number | null;
+  /** Present: the paused worker is connected. */
+  readonly worker?: WorkerInfo | undefined;
+}
+
+export type PauseOutcome =
+  | { readonly kind: "done"; readonly warning?: string | undefined }
+  | { readonly kind: "refused"; readonly why: string }
+  | { readonly kind: "missing" };
+
+/** Without a `namespace`: in all queues that the caller has. */
+export interface JobsTarget extends PauseTarget {
+  readonly kind: Exclude<PauseKind, "worker">;
+  readonly namespace?: string | undefined;
+}
+
+/** `jobs` and `workers` have only what the caller may see. */
+export interface PauseServiceDeps {
+  readonly clock: Pick<Clock, "wallMs">;
+  readonly namespaces: readonly string[] | null;
+  readonly jobs: Pick<JobService, "queueSettings" | "setQueue" | "list">;
+  readonly workers: readonly WorkerInfo[];
+}
+
+/** Methods reject with `Refused`, or with `Fault` when the store is out of reach. */
+export class PauseService {
+  constructor(private readonly deps: PauseServiceDeps) {}
+
+  async list(): Promise<ListedPause[]> {
+    const { jobs, namespaces, workers } = this.deps;
+    const byId = new Map(workers.map((worker) => [worker.id, worker]));
+    return (await jobs.queueSettings()).flatMap(pausesIn)
+      .filter(({ kind, namespace }) => kind !== "worker" || namespace !== null || !namespaces)
+      .map((one) => one.kind === "worker" ? { ...one, worker: byId.get(one.name!) } : one)
+      .sort(inListOrder);
+  }
+
+  async pause(target: JobsTarget): Promise<PauseOutcome> {
+    const { kind, name } = target;
+    const pauses = this.#placed(target);
+    const filter = kind === "handler" ? { name } : { concurrencyKey: name };
+    const { records, cursor } = await this.deps.jobs.list({ filter, order: "newest", limit: 1 });
+    const outcome = await this.#store(pauses, true);
+    if (outcome.kind !== "done" || records.length > 0 || cursor !== null) return outcome;
+    const field = kind === "handler" ? "name" : "concurrency key";
+    return { ...outcome, warning: `no job has the ${field} "${name}" yet: check the spelling` };
+  }
+
+  /** Refused if it would end no pause, although the target has some. */
+  async resume(target: JobsTarget): Promise<PauseOutcome> {
+    const meant = this.#placed(target).map(({ pattern }) => pattern);
+    const all = (await this.#stored(target.kind)).filter((one) => isSameTarget(one, target));
+    const ended = all.filter(({ pattern }) => meant.includes(pattern));
+    const other = all.find((one) => !ended.includes(one));
+    const warning = other && this.#stillPaused(other);
+    if (warning !== undefined && ended.length === 0) return { kind: "refused", why: warning };
+    const outcome = await this.#store(ended, false);
+    return outcome.kind === "done" ? { ...outcome, warning } : outcome;
+  }
+
+  /** `given`: the worker's id, or its start. One that has gone can still be resumed. */
+  async setWorker(given: string, paused: boolean): Promise<PauseOutcome> {
+    const { workers, namespaces } = this.deps;
+    const stored = paused ? [] : await this.#stored("worker");
+    const known = new Set([...workers.map(({ id }) => id), ...stored.map(({ name }) => name)]);
+    const ids = known.has(given)
+      ? [given]
+      : [...known].filter((id) => given.length >= ID_START_CHARS_MIN && id.startsWith(given));
+    const [name] = ids;
+    if (name === undefined) return { kind: "missing" };
+    if (ids.length > 1) {
+      const why = `the ids of ${ids.length} workers begin with ${given}: give a whole id, such as `;
+      return { kind: "refused", why: why + ids.slice(0, IDS_SHOWN_MAX).join(", ") };
+    }
+    const served = workers.find(({ id }) => id === name)?.key.namespaces ?? [];
+    if (!served.every((one) => covers(namespaces, one))) {
+      const why =
+        `worker ${name} also has queues outside the key's namespaces: use a key that has all of them`;
+      throw new Refused("not-permitted", why);
+    }
+    if (!paused) return await this.#store(stored.filter((one) => one.name === name), false);
+    return await this.#store([{ kind: "worker", name, pattern: queuePattern(served[0]) }], true);
+  }
+
+  #placed({ kind, name, namespace }: JobsTarget): PlacedPause[] {
+    assertQueueAccess(this.deps, namespace);
+    const places = namespace === undefined ? this.deps.namespaces ?? [undefined] : [namespace];
+    return places.map((one) => ({ kind, name, pattern: queuePattern(one) }));
+  }
+
+  async #stored(kind: PauseKind): Promise<PlacedPause[]> {
+    return (await this.list()).filter((one) => one.kind === kind)
+      .map((one) => ({ kind, name: one.name!, pattern: queuePattern(one.namespace ?? undefined) }));
+  }
+
+  #stillPaused({ kind, name, pattern }: PlacedPause): string {
+    const namespace = namespaceOfPattern(pattern);
+    const [where, how] = namespace === undefined
+      ? ["all queues", "without a namespace"]
+      : [`namespace "${namespace}"`, "with that namespace"];
+    const advice = covers(this.deps.namespaces, pattern) ? how : "with a key that has those queues";
+    return `${kind} "${name}" is still paused in ${where}: resume it ${advice}`;
+  }
+
+  async #store(pauses: readonly PlacedPause[], paused: boolean): Promise<PauseOutcome> {
+    const { jobs, clock } = this.deps;
+    const known = await jobs.queueSettings();
+    const settingsOf = ({ pattern }: PlacedPause) =>
+      known.find(({ name }) => name === pattern) ?? defaultQueueSettings(pattern);
+    const tooMany = paused && pauses.find((pause) => !hasRoom(settingsOf(pause), pause));
+    if (tooMany) {
+      const why =
+        `${PAUSES_MAX} ${tooMany.kind}s are paused already: resume some, or pause their queues`;
+      return { kind: "refused", why };
+    }
+    const sinceMs = paused ? clock.wallMs() : null;
+    const areStored = await Promise.all(pauses.map(async (pause) => {
+      // With the other pauses, the version gate would refuse to end this one during a rollback.
+      const { pauses: _, ...settings } = settingsOf(pause);
+      const pauseChange = { kind: pause.kind, name: pause.name, sinceMs };
+      const { pauses: after = [] } = await jobs.setQueue({ ...settings, pauseChange });
+      return after.some((one) => isSameTarget(one, pause)) === paused;
+    }));
+    if (areStored.every(Boolean)) return { kind: "done" };
+    const why = "the pause was changed by someone else at the same time, or a node with an older " +
+      "version manages it: try again, and upgrade all nodes";
+    return { kind: "refused", why };
+  }
+}
+
+function hasRoom({ pauses = [] }: QueueSettings, { kind, name }: PauseTarget): boolean {
+  return pauses.filter((one) => one.kind === kind && one.name !== name).length < PAUSES_MAX;
+}
+
+function pausesIn({ name, paused, pauses = [] }: QueueSettings): ListedPause[] {
+  if (!isQueuePattern(name)) {
+    return paused ? [{ kind: "queue", name, namespace: null, sinceMs: null }] : [];
+  }
+  const namespace = namespaceOfPattern(name) ?? null;
+  const named = pauses.map((pause) => ({ ...pause, namespace }));
+  return paused ? [{ kind: "queues", name: null, namespace, sinceMs: null }, ...named] : named;
+}
+
+function inListOrder(one: ListedPause, other: ListedPause): number {
+  return LISTED_KINDS.indexOf(one.kind) - LISTED_KINDS.indexOf(other.kind) ||
+    (one.name ?? "").localeCompare(other.name ?? "") ||
+    (one.namespace ?? "").localeCompare(other.namespace ?? "");
+}
