@@ -38,6 +38,7 @@ import { FLOW_COMMANDS } from "./requests/flow_commands.ts";
 import { JOB_COMMANDS } from "./requests/job_commands.ts";
 import { KEY_COMMANDS } from "./requests/key_commands.ts";
 import { NODE_COMMANDS } from "./requests/node_commands.ts";
+import { PAUSE_COMMANDS } from "./requests/pause_commands.ts";
 import { QUEUE_COMMAND, QUEUES_COMMAND } from "./requests/queue_command.ts";
 import { SCHEDULE_COMMANDS } from "./requests/schedule_commands.ts";
 import { WEBHOOK_COMMANDS } from "./requests/webhook_commands.ts";
@@ -79,6 +80,7 @@ const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   },
   { title: "Failures and search", commands: FAILURE_COMMANDS },
   { title: "Queues", commands: { queues: QUEUES_COMMAND, queue: QUEUE_COMMAND } },
+  { title: "Pauses", commands: PAUSE_COMMANDS },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },
   { title: "Flows", commands: FLOW_COMMANDS },
   { title: "Alerts", commands: { ...ALERT_COMMANDS, ...ALERT_SETTINGS_COMMANDS } },

@@ -26,6 +26,7 @@ import { jobPage } from "./pages/job.js";
 import { jobsPage } from "./pages/jobs.js";
 import { keysPage } from "./pages/keys.js";
 import { overviewPage } from "./pages/overview.js";
+import { pausesPage } from "./pages/pauses.js";
 import { queuesPage } from "./pages/queues.js";
 import { schedulePage, schedulesPage } from "./pages/schedules.js";
 import { webhooksPage } from "./pages/webhooks.js";
@@ -63,6 +64,7 @@ const NAV = [
   ["/handlers", "Handlers", "M5 4.500 1.500 8 5 11.500M11 4.500 14.500 8 11 11.500M9 3 7 13"],
   ["/workers", "Workers", "M2 3h12v7H2zM5.500 13.500h5M8 10v3.500"],
   ["/queues", "Queues", "M2 3h12v3H2zM2 10h12v3H2z"],
+  ["/pauses", "Pauses", "M5.500 3v10M10.500 3v10"],
   ["/flows", "Flows", "M2 2h4v4H2zM10 10h4v4h-4zM4 6v6h6"],
   [
     "/cluster",
@@ -110,6 +112,7 @@ const ROUTES = [
   [/^\/handlers\/([^/]+)$/, handlerPage, "/handlers"],
   [/^\/workers$/, workersPage, "/workers"],
   [/^\/queues$/, queuesPage, "/queues"],
+  [/^\/pauses$/, pausesPage, "/pauses"],
   [/^\/flows$/, flowsPage, "/flows"],
   [/^\/flows\/([^/]+)$/, flowPage, "/flows"],
   [/^\/cluster$/, clusterPage, "/cluster"],

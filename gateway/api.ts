@@ -34,6 +34,7 @@ import { jobRoutes } from "./jobs/job_routes.ts";
 import { waitRoutes } from "./jobs/wait_routes.ts";
 import { jobListRoutes } from "./jobs/job_list_routes.ts";
 import { operationRoutes } from "./routes/operations.ts";
+import { pauseRoutes } from "./queues/pause_routes.ts";
 import { queueRoutes } from "./queues/queue_routes.ts";
 import { scheduleRoutes } from "./schedules/schedule_routes.ts";
 import { scheduleFiresRoutes } from "./schedules/schedule_fires_routes.ts";
@@ -81,6 +82,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...fileRoutes(clock),
     ...operationRoutes(services),
     ...workerRoutes({ workers: services.workers, clock, lifecycle: parts.lifecycle }),
+    ...pauseRoutes(services.workers, clock),
     ...replayRoutes(services.replays),
     connectionsRoute(services),
     backupRoute(services.node),

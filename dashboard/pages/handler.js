@@ -26,6 +26,8 @@ import {
 } from "../parts/dom.js";
 import { count, many, moment, span } from "../parts/format.js";
 import { dueAt, stateBadge, waitSummary } from "../parts/job_waits.js";
+import { livePauseNotes } from "../parts/pause_notes.js";
+import { pauseButton } from "../parts/pauses.js";
 import {
   handlerPath,
   problemNote,
@@ -103,9 +105,16 @@ export function handlerPage(page) {
     }
   };
   const create = editorLink(`/new/job?${new URLSearchParams(filter)}`, "New job", "primary");
-  const head = page.head(name, reloadButton(load), queueSelect(page), picker, create);
+  const pauses = livePauseNotes(page, (one) => one.kind === "handler" && one.name === name);
+  const pause = !name.startsWith("orrery.") &&
+    pauseButton({ kind: "handler", name, namespace: queue }, pauses.load);
+  const head = page.head(name, pause, reloadButton(load), queueSelect(page), picker, create);
   head.prepend(crumb("/handlers", "Handlers"));
-  show(page.view, head, el("div", { class: "stack" }, problem, about, tiles, drawn, jobs, queues));
+  show(
+    page.view,
+    head,
+    el("div", { class: "stack" }, problem, pauses.node, about, tiles, drawn, jobs, queues),
+  );
   const loadAtPace = paced(load);
   page.every(EVERY_MS, () => isSelecting() || loadAtPace());
 }

@@ -25,6 +25,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment } from "../parts/format.js";
+import { livePauseNotes } from "../parts/pause_notes.js";
 import { unservedNote } from "../parts/unserved_note.js";
 import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";
@@ -77,6 +78,7 @@ export function overviewPage(page) {
     el(
       "div",
       { class: "stack overview" },
+      livePauseNotes(page).node,
       [problem, past.problem, firing, failuresNote(page), unservedNote(page), tiles, waits.node],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
       [past.charts, past.handlers],

@@ -19,7 +19,8 @@ import {
   table,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
-import { pauseAllButton, pauseNotes } from "../parts/queue_pauses.js";
+import { pauseNotes } from "../parts/pause_notes.js";
+import { pauseAllButton } from "../parts/pauses.js";
 import { Tenants } from "../parts/tenants.js";
 import { queueActivity } from "../history/queue_activity.js";
 
@@ -50,10 +51,10 @@ export function queuesPage(page) {
   const tenants = new Tenants(page.signal, () => load());
   const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
   show(page.view, page.head("Queues", [pauseAllButton(() => load()), add]), list);
-  /** @type {api.Queues & {counts: api.JobCounts}} the latest answers */
+  /** @type {Pick<api.Queues, "queues"> & api.Pauses & {counts: api.JobCounts}} the latest answers */
   let shown;
   const draw = () => {
-    const { queues, paused, counts } = shown;
+    const { queues, pauses, counts } = shown;
     const rows = queues.map((settings) =>
       row(settings.name, {
         states: { ...NO_JOBS, ...counts.queues[settings.name] },
@@ -65,21 +66,22 @@ export function queuesPage(page) {
     );
     refresh(
       list,
-      pauseNotes(paused, load),
+      pauseNotes(pauses.filter(({ kind }) => kind !== "queue" && kind !== "worker"), load),
       rows.length === 0
         ? empty("No queues yet", "A queue appears with its first job or limit.")
         : table("Queues", COLUMNS, rows),
-      tenants.card(queues),
+      tenants.card(queues, pauses),
     );
   };
   const load = async () => {
     try {
-      const [{ queues, paused }, counts] = await Promise.all([
+      const [{ queues }, { pauses }, counts] = await Promise.all([
         get("/queues", {}, page.signal),
+        get("/pauses", {}, page.signal),
         get("/jobs/counts", {}, page.signal),
       ]);
       names = queues.map(({ name }) => name);
-      shown = { queues, paused, counts };
+      shown = { queues, pauses, counts };
       draw();
       // Counting may take a moment, and the queues don't wait for it.
       if (await tenants.update() && document.querySelector("dialog[open]") === null) draw();

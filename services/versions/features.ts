@@ -217,6 +217,11 @@ const TABLE = {
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
     stored: { [JOB_KIND]: usesThirdRevision },
   },
+  "named-pauses": {
+    since: "0.5.0",
+    title: "a pause of a handler, a tenant or a worker",
+    queue: ({ pauses }) => pauses !== undefined,
+  },
   "rate-burst": {
     since: "0.5.0",
     title: "a rate limit with a burst",
