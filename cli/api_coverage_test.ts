@@ -36,7 +36,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],
   "another way to do what a command does": [
     ...["POST /graphql", "GET /healthz", "POST /job schedule"],
-    ...["POST /schedule flow", "POST /schedule reading"],
+    ...["POST /schedule flow", "POST /schedule reading", "GET /jobs/counts waitingFor"],
   ],
 };
 

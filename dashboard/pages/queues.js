@@ -19,7 +19,8 @@ import {
   table,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
-import { pauseAllButton, pauseNotes } from "../parts/queue_pauses.js";
+import { pauseNotes } from "../parts/pause_notes.js";
+import { pauseAllButton } from "../parts/pauses.js";
 import { Tenants } from "../parts/tenants.js";
 import { countOfState, filterOfState } from "../browse/state_tabs.js";
 import { backlogsCard } from "../history/backlogs.js";
@@ -62,10 +63,10 @@ export function queuesPage(page) {
     page.head("Queues", [pauseAllButton(() => load()), add]),
     el("div", { class: "stack queues" }, backlogs.node, list),
   );
-  /** @type {api.Queues & {counts: api.JobCounts, waiting: api.JobCounts}} the latest answers */
+  /** @type {Pick<api.Queues, "queues"> & api.Pauses & {counts: api.JobCounts, waiting: api.JobCounts}} the latest answers */
   let shown;
   const draw = () => {
-    const { queues, paused, counts, waiting } = shown;
+    const { queues, pauses, counts, waiting } = shown;
     const rows = queues.map((settings) =>
       row(settings.name, {
         states: { ...NO_JOBS, ...counts.queues[settings.name] },
@@ -78,22 +79,23 @@ export function queuesPage(page) {
     );
     refresh(
       list,
-      pauseNotes(paused, load),
+      pauseNotes(pauses.filter(({ kind }) => kind !== "queue" && kind !== "worker"), load),
       rows.length === 0
         ? empty("No queues yet", "A queue appears with its first job or limit.")
         : table("Queues", COLUMNS, rows),
-      tenants.card(queues),
+      tenants.card(queues, pauses),
     );
   };
   const load = async () => {
     try {
-      const [{ queues, paused }, counts, waiting] = await Promise.all([
+      const [{ queues }, { pauses }, counts, waiting] = await Promise.all([
         get("/queues", {}, page.signal),
+        get("/pauses", {}, page.signal),
         get("/jobs/counts", {}, page.signal),
         get("/jobs/counts", { waitingFor: "any" }, page.signal),
       ]);
       names = queues.map(({ name }) => name);
-      shown = { queues, paused, counts, waiting };
+      shown = { queues, pauses, counts, waiting };
       backlogs.follow(queues);
       draw();
       // Counting may take a moment, and the queues don't wait for it.

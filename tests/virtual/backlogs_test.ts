@@ -34,7 +34,8 @@ async function setup() {
 }
 
 Deno.test("a backlog grows, stays, shrinks as foretold, stalls and is paused", async () => {
-  const { add, ask, backlog, minute, pass, shown } = await setup();
+  const { add, ask, backlog, minute, pass, shown, workerOf } = await setup();
+  await workerOf("elsewhere", { leaseMs: 600_000, queues: ["other"] }).work({});
   await add(50, { delay: "1d" });
   assert.partialDeepStrictEqual(await backlog(), {
     trend: "keeping-up",
