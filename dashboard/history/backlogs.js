@@ -3,7 +3,7 @@
  * @module
  */
 import { get } from "../api.js";
-import { badge, card, el, failure, refresh, select, show, table } from "../parts/dom.js";
+import { badge, card, el, empty, refresh, select, show, table } from "../parts/dom.js";
 import { count, span } from "../parts/format.js";
 import { paced } from "./pace.js";
 
@@ -38,7 +38,8 @@ export function backlogsCard(page) {
     } catch (error) {
       if (page.signal.aborted) return;
       node.hidden = false;
-      show(list, failure(error, load));
+      // The page itself says why a node does not answer, and offers to sign in.
+      show(list, empty("The backlogs could not be read", "They are read again shortly."));
     }
   };
   const within = select(

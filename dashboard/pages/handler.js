@@ -129,6 +129,7 @@ function tilesOf(total) {
     [spanOrDash(total.runTime?.p50), "median run"],
     [spanOrDash(total.runTime?.p95), "p95 run"],
     [spanOrDash(total.runTime?.max), "longest run"],
+    [spanOrDash(total.lag?.p95), "p95 start lag"],
   ].map(([value, label]) =>
     el("div", { class: "tile" }, el("b", {}, value), el("span", {}, label))
   );

@@ -1,6 +1,5 @@
 /** The dashboard in a real browser. Steps share a node and a tab, whose starts cost more than most steps do. */
 import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
-import { showsOutage } from "./dashboard/health.ts";
 import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
 import { placeholdersFit } from "./dashboard/placeholders.ts";
@@ -22,7 +21,6 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
     "the filters' placeholders fit their fields": placeholdersFit,
     ...UNSERVED,
     ...ACTIONS,
-    "queues and handlers show an outage, and counts open their jobs": showsOutage,
   });
 });
 

@@ -1,5 +1,6 @@
 /** Users' actions in the dashboard, in a real browser. */
 import assert from "node:assert/strict";
+import { showsOutage } from "./health.ts";
 import { decidesOnHeldJobs } from "./held.ts";
 import { followsReplayWarning } from "./replay_warnings.ts";
 import { picture, setLook, violations } from "../../support/browser.ts";
@@ -401,5 +402,6 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "an undo that has failed is named, and leads to its job": undoes,
   "held jobs are accepted and cancelled, alone and by group": decidesOnHeldJobs,
   "a replay warning leads from the list of handlers to its job": followsReplayWarning,
+  "queues and handlers show an outage, and counts open their jobs": showsOutage,
   "the first key is made, and used": makesFirstKey,
 };

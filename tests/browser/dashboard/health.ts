@@ -46,4 +46,5 @@ export async function showsOutage({ page, url, client }: Visit): Promise<void> {
   );
   await picture(page, "handlers-outage");
   await page.unroute("**/history?*");
+  await setLook(page, USUAL_LOOK);
 }
