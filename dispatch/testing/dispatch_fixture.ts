@@ -113,7 +113,7 @@ export function setup(
   const perform = (effect: JobEffect) => dispatcher.perform(effect, snapshot);
   /** How many of these due jobs the dispatcher takes. */
   const match = (entries: readonly DueEntry[]) => {
-    const window = new NearWindow(0, undefined, (lane) => dispatcher.poolOf(lane));
+    const window = new NearWindow(0, undefined, { poolOf: (lane) => dispatcher.poolOf(lane) });
     for (const entry of entries) window.step({ kind: "scheduled", entry }, 0);
     return window.take(0, (due) => dispatcher.match(due)).length;
   };
