@@ -153,6 +153,8 @@ type JobOrder =
     readonly acceptChange?: boolean;
     /** If it has never started, it doesn't start before its time. */
     readonly keepsTime?: boolean;
+    /** A finished job is only retried if it has this version (unique.Q7). */
+    readonly ifVersion?: number;
   }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }

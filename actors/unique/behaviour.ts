@@ -11,6 +11,8 @@
  * Invariants: unique.Q4. A job is admitted only in place of the holder that its submission has read. unique.Q5. The job
  * and its holding are one commit (docs/adr/atomic-inserts.md): after any crash both exist or neither. unique.Q6. A job that follows
  * another is released after that one's end, whichever nodes die.
+ * unique.Q7. A finished job gets the key back before it is retried, for one of its versions, and that retry applies to no
+ * other version. So the key is only given away once the job has a later one, even if the retry is slow or lost.
  * Not here: the decision (dedup_rule.ts).
  * @module
  */
@@ -43,15 +45,20 @@ export interface UniqueKeyState {
   readonly lastJoin?: string;
 }
 
+/** The holder that the sender of a message has read. */
+export interface ReadHolder {
+  /** Its job; null: there was none. */
+  readonly instead: string | null;
+  /** Its `retriedVersion`; null: none. Absent from versions before 0.5.0. */
+  readonly insteadRetried?: number | null;
+}
+
 /** A unique key's messages. */
 export type UniqueKeyMessage =
-  /** Makes the job the holder, if `instead` is the present one; null: none. */
-  | {
-    readonly kind: "admit";
-    readonly instead: string | null;
-    readonly holder: KeyHolder;
-    readonly spec: JobSpec;
-  }
+  /** Makes the job the holder, if the one that was read is the present one. */
+  | ReadHolder & { readonly kind: "admit"; readonly holder: KeyHolder; readonly spec: JobSpec }
+  /** The same for a job that exists, and is about to be retried. */
+  | ReadHolder & { readonly kind: "readmit"; readonly holder: KeyHolder }
   | { readonly kind: "wake" }
   /** The answer to `look`; `startedAtMs`: the job's first start, if it is known. */
   | {
@@ -136,6 +143,7 @@ function receive(
 ): UniqueKeyStep {
   switch (message.kind) {
     case "admit":
+    case "readmit":
       return admit(state, message, nowMs);
     case "wake":
       return wake(state, nowMs);
@@ -153,20 +161,24 @@ function receive(
 /** (unique.Q4, unique.Q5) */
 function admit(
   state: UniqueKeyState,
-  { instead, holder, spec }: Extract<UniqueKeyMessage, { readonly kind: "admit" }>,
+  message: Extract<UniqueKeyMessage, ReadHolder>,
   nowMs: number,
 ): UniqueKeyStep {
-  if ((state.holder?.jobId ?? null) !== instead) {
+  const { jobId = null, retriedVersion = null } = state.holder ?? {};
+  const { instead, insteadRetried = retriedVersion, holder } = message;
+  if (jobId !== instead || retriedVersion !== insteadRetried) {
     return { state, reply: { kind: "outrun" }, effects: [] };
   }
   const { after } = holder;
-  const waiting = after === undefined ? null : "key";
-  return {
+  const step: UniqueKeyStep = {
     state: { holder, lookAtMs: nextLookMs(holder, nowMs), forgottenAtMs: null },
     reply: { kind: "admitted", atMs: nowMs },
     effects: after === undefined ? [] : [{ kind: "watch", jobId: after }],
-    carries: { inserts: draftsOfJob(spec, { id: actorId(holder.jobId), nowMs, waiting }) },
   };
+  if (message.kind === "readmit") return step;
+  const waiting = after === undefined ? null : "key";
+  const inserts = draftsOfJob(message.spec, { id: actorId(holder.jobId), nowMs, waiting });
+  return { ...step, carries: { inserts } };
 }
 
 function nextLookMs({ dueAtMs, keptToMs, after }: KeyHolder, nowMs: number): number {
@@ -214,7 +226,10 @@ function looked(
   nowMs: number,
 ): UniqueKeyStep {
   const { holder } = state;
-  const isFree = over && holder?.jobId === jobId &&
+  // The job may have been read before its retry.
+  const isEarly = holder?.retriedVersion !== undefined &&
+    nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
+  const isFree = over && !isEarly && holder?.jobId === jobId &&
     (holder.everyMs === undefined || nowMs >= startedAtMs + holder.everyMs);
   return {
     state: isFree ? { holder, lookAtMs: null, forgottenAtMs: nowMs } : state,

@@ -39,6 +39,8 @@ export interface KeyHolder {
   readonly after?: string;
   /** A throttle's period, ms: the key is remembered for so long after its job's start. */
   readonly everyMs?: number;
+  /** Its job had ended, with this version, and got the key back for a manual retry (unique.Q7). */
+  readonly retriedVersion?: number;
 }
 
 /** The relevant fields of the holder's job. */
@@ -117,7 +119,7 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
 }
 
 /** A job that failed or was cancelled releases its key at once (unique.Q1). */
-function holds({ holder, job }: KeyLookup, nowMs: number): boolean {
+export function holds({ holder, job }: KeyLookup, nowMs: number): boolean {
   if (holder === null || job === null) return false;
   const { untilMs } = holder;
   if (untilMs !== null && nowMs >= untilMs) return false;

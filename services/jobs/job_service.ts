@@ -66,6 +66,7 @@ import type {
   SubmitOutcome,
 } from "./service.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
+import { retakeUniqueKey } from "./unique_retry.ts";
 
 /** What the service needs of the node. */
 export interface JobServiceDeps extends OrderedSubmissionDeps {
@@ -183,11 +184,11 @@ class Jobs implements JobService {
       const refusal = await refusalOfUndoneChild(this.#system, id, asked);
       if (refusal !== undefined) return refusal;
       await this.#reserveChange(id, terms);
+      const cleared = await retakeUniqueKey(this.#deps, id, terms);
+      if ("kind" in cleared) return cleared;
+      return await this.#ask(id, { kind: command, ...terms, ...cleared });
     }
-    return await this.#ask(
-      id,
-      command === "retry" ? { kind: command, ...terms } : { kind: command, ...asked },
-    );
+    return await this.#ask(id, { kind: command, ...asked });
   }
 
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {

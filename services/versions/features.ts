@@ -217,6 +217,7 @@ const TABLE = {
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
     stored: { [JOB_KIND]: usesThirdRevision },
   },
+  "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",
     title: "a rate limit with a burst",

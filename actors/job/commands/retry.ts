@@ -27,18 +27,10 @@ import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 export function retry(job: JobState, context: ReducerContext, wish: RetryWish = {}): JobStep {
   if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
   const { parents, payload = job.spec.payload, fromStart = false } = wish;
-  const isOver = job.state === "failed" || job.state === "cancelled";
-  if (!isOver && !(fromStart && job.state === "completed")) {
-    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
-    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
-    return refused(job, why);
-  }
-  if (isUndoing(job)) {
-    return refused(job, "its steps are being undone: retry it when that has ended");
-  }
-  const why = fromStart ? null : whyNoRetry(job.waits);
-  if (why !== null) {
-    return unchanged(job, { kind: "refused", state: job.state, why, isUndone: true });
+  const refusal = refusalOfRetry(job, wish);
+  if (refusal !== undefined) return refusal;
+  if (wish.ifVersion !== undefined && wish.ifVersion + 1 !== context.nextVersion) {
+    return refused(job, "the job has changed while its unique key was checked: retry it again");
   }
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
@@ -61,6 +53,22 @@ export function retry(job: JobState, context: ReducerContext, wish: RetryWish = 
   if (!fromStart && !isOther) return step;
   const carried = fromStart ? withTimes(step, context) : withBody(step);
   return withFormerPayload(carried, { job, why: "payload edited for a retry", nowMs });
+}
+
+/** Undefined: the job has finished, and can run again. */
+export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep | undefined {
+  const isOver = job.state === "failed" || job.state === "cancelled";
+  if (!isOver && !(fromStart && job.state === "completed")) {
+    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
+    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
+    return refused(job, why);
+  }
+  if (isUndoing(job)) {
+    return refused(job, "its steps are being undone: retry it when that has ended");
+  }
+  const why = fromStart ? null : whyNoRetry(job.waits);
+  if (why === null) return undefined;
+  return unchanged(job, { kind: "refused", state: job.state, why, isUndone: true });
 }
 
 /** The state of a new run from scratch. */

@@ -19,7 +19,7 @@ export function undismissed({ dismissed: _, ...job }: JobState): JobState {
   return job;
 }
 
-/** Commits a failed or scheduled job as it is, which gives it the labels of its group or its waits. */
+/** Commits a job as it is, which gives it a new version, and the labels of its group or its waits. */
 export function reindex(job: JobState): JobStep {
-  return unchanged(job.state === "failed" || job.state === "scheduled" ? { ...job } : job);
+  return unchanged(job.state === "pending" || job.state === "running" ? job : { ...job });
 }

@@ -14,13 +14,11 @@
 import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { delay } from "../../../runtime/async.ts";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
-import { decodeJob, isOver, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
+import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
-import { isOwn } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import { decide, type DedupDecision, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts";
 import {
-  decodeUniqueKey,
   draftOfUniqueKey,
   UNIQUE_KEY_KIND,
   uniqueKeyId,
@@ -30,19 +28,16 @@ import {
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
-import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import type { JobRecord } from "../requests.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
+import { BUSY_MS_MAX, BUSY_PAUSE_MS, readSharedKey, type SharedKeyState } from "./shared_key.ts";
 
 /** Looks at a key before the submission is given up: each time another one of the key was faster. */
 const TRIES_MAX = 50;
-/** How long a submission waits, in pauses, for the owner of a shard that moves, or whose node died, ms. */
-const BUSY_MS_MAX = 5_000;
-const BUSY_PAUSE_MS = 100;
 /** How often a submission looks whether the first job of its throttle has started, ms. */
 const STARTING_PAUSE_MS = 20;
 
@@ -56,16 +51,6 @@ interface DedupSubmission {
   /** Stands before the `@` of the gatekeeper's id and of its jobs'. */
   readonly hash: string;
   readonly onBehalfOf: OnBehalfOf;
-}
-
-/** Who holds the key, as read. */
-interface SharedKeyState {
-  readonly exists: boolean;
-  /** In whose place a job is admitted; null: in nobody's. */
-  readonly instead: string | null;
-  /** The job that has the key: the latest, or the one that this was to follow, if only that one is not over. */
-  readonly holder: KeyHolder | null;
-  readonly job: Snapshot | null;
 }
 
 /** Submits `spec` by the rule of `gate` (submit.U3). Rejects with `Fault`. */
@@ -115,7 +100,8 @@ type SubmitAttempt = SubmitOutcome | "outrun" | "busy" | "starting";
 /** One look and what follows from it. */
 async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<SubmitAttempt> {
   const { gate, spec } = gated;
-  const found = await find(deps, gated);
+  const found = await readSharedKey(deps, gated);
+  if (found === "busy") return found;
   const nowMs = deps.clock.wallMs();
   const job = found.job === null ? null : decodeJob(found.job);
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
@@ -145,30 +131,6 @@ async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<
   }
 }
 
-async function find(
-  { system }: SubmissionDeps,
-  { hash, onBehalfOf }: DedupSubmission,
-): Promise<SharedKeyState> {
-  const nobody = { instead: null, holder: null, job: null };
-  const snapshot = await system.read(uniqueKeyId(hash));
-  if (snapshot === undefined) return { exists: false, ...nobody };
-  const { holder } = decodeUniqueKey(snapshot);
-  if (holder === null) return { exists: true, ...nobody };
-  const instead = holder.jobId;
-  const read = async (id: string) => {
-    const job = await system.read(actorId(id));
-    return job !== undefined && isOwn(decodeJob(job), onBehalfOf) ? job : undefined; // (submit.U4)
-  };
-  const job = await read(instead);
-  if (holder.after !== undefined && isOver(job)) {
-    const before = await read(holder.after);
-    if (before !== undefined && !isOver(before)) {
-      return { exists: true, instead, holder: { ...holder, jobId: holder.after }, job: before };
-    }
-  }
-  return { exists: true, instead, holder, job: job ?? null };
-}
-
 /** A job of its own, in the place of the holder that was read. */
 async function admit(
   deps: SubmissionDeps,
@@ -187,7 +149,7 @@ async function admit(
   const outcome = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keeper)
     .ask({
       kind: "admit",
-      instead: found.instead,
+      ...found.read,
       holder: { jobId: id, ...verdict.holder },
       spec: due,
     });

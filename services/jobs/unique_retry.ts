@@ -1,0 +1,109 @@
+/**
+ * UniqueRetry: a finished job takes its unique key back before it is retried by hand (unique.Q1, unique.Q7).
+ * @module
+ */
+import { decodeJob } from "../../actors/job/codec.ts";
+import { refusalOfRetry } from "../../actors/job/commands/retry.ts";
+import type { OnBehalfOf } from "../../actors/job/messages.ts";
+import { isOwn, ownJob } from "../../actors/job/ownership.ts";
+import {
+  draftOfUniqueKey,
+  UNIQUE_KEY_KIND,
+  uniqueKeyId,
+  type UniqueKeyMessage,
+  type UniqueKeyReply,
+} from "../../actors/unique/behaviour.ts";
+import { holds } from "../../actors/unique/dedup_rule.ts";
+import { delay } from "../../runtime/async.ts";
+import { actorId } from "../../runtime/ids.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import type { CommandOutcome, RetryOptions } from "./requests.ts";
+import type { OrderedSubmissionDeps } from "./submit/ordered_submissions.ts";
+import {
+  BUSY_MS_MAX,
+  BUSY_PAUSE_MS,
+  readSharedKey,
+  type SharedKeyState,
+} from "./submit/shared_key.ts";
+
+/** The id of a unique job: the hash of its key, and a name that a node has generated, or SQL. */
+const UNIQUE_JOB_ID = /^(u[\w-]{43})@(?:[0-9A-Za-z]{20}|s[0-9a-f]{27})$/;
+
+type Deps = Pick<OrderedSubmissionDeps, "system" | "clock" | "versions">;
+
+/** The condition to send the retry with, or why it must not be sent. */
+type Clearance = { readonly ifVersion?: number } | CommandOutcome;
+
+/** Does nothing for a job without a unique key. Rejects with `Fault`. */
+export async function retakeUniqueKey(
+  deps: Deps,
+  id: string,
+  terms: RetryOptions,
+): Promise<Clearance> {
+  const hash = UNIQUE_JOB_ID.exec(id)?.[1];
+  if (hash === undefined || terms.acceptChange) return {};
+  const endMs = deps.clock.wallMs() + BUSY_MS_MAX;
+  do {
+    const clearance = await tryRetake(deps, { id, hash }, terms);
+    if (clearance !== undefined) return clearance;
+    await delay(BUSY_PAUSE_MS, { clock: deps.clock });
+  } while (deps.clock.wallMs() < endMs);
+  return { kind: "busy" };
+}
+
+/** Undefined: another request was faster, or the key didn't answer. */
+async function tryRetake(
+  deps: Deps,
+  { id, hash }: { readonly id: string; readonly hash: string },
+  { onBehalfOf = {}, ...wish }: RetryOptions,
+): Promise<Clearance | undefined> {
+  const key = await readSharedKey(deps, { hash, onBehalfOf: {} });
+  if (key === "busy") return undefined;
+  const snapshot = await deps.system.read(actorId(id));
+  if (snapshot === undefined) return { kind: "missing" };
+  const job = ownJob(snapshot, onBehalfOf);
+  const cleared = { ifVersion: snapshot.version };
+  // The job gives its own reason, unless it is held: then it has kept its key.
+  if (job === undefined || refusalOfRetry(job, wish) !== undefined) return cleared;
+  const why = key.holder?.jobId === id
+    ? null
+    : whyTaken(key, { onBehalfOf, nowMs: deps.clock.wallMs() });
+  if (why !== null) return { kind: "refused", state: job.state, why };
+  if (deps.versions?.allows("unique-retry") === false) return cleared;
+  return await readmit(deps, snapshot, { hash, key }) ? cleared : undefined;
+}
+
+/** A job that has outlasted its window no longer holds the key, but a retry doesn't run beside it either. */
+function whyTaken(
+  { holder, job: snapshot }: SharedKeyState,
+  { onBehalfOf, nowMs }: { readonly onBehalfOf: OnBehalfOf; readonly nowMs: number },
+): string | null {
+  if (snapshot === null) return null;
+  const job = decodeJob(snapshot);
+  const who = isOwn(job, onBehalfOf) ? `job ${snapshot.id}` : "a job in another namespace";
+  if (job.finishedAtMs === null) {
+    return `its unique key is held by ${who}: wait for that job to finish, or cancel it`;
+  }
+  return holds({ holder, job }, nowMs)
+    ? `its unique key is held by ${who}, which has completed: wait for the end of its window`
+    : null;
+}
+
+/** The job keeps its window while that lasts; otherwise it holds the key until it has finished. */
+async function readmit(
+  { system, clock }: Deps,
+  { id: jobId, version: retriedVersion }: Snapshot,
+  { hash, key: { exists, read, holder: last } }: {
+    readonly hash: string;
+    readonly key: SharedKeyState;
+  },
+): Promise<boolean> {
+  const nowMs = clock.wallMs();
+  const keeper = uniqueKeyId(hash);
+  if (!exists) await system.create(draftOfUniqueKey(keeper, nowMs));
+  const untilMs = last?.jobId === jobId && (last.untilMs ?? 0) > nowMs ? last.untilMs : null;
+  const holder = { jobId, dueAtMs: nowMs, untilMs, keptToMs: untilMs ?? nowMs, retriedVersion };
+  const outcome = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keeper)
+    .ask({ kind: "readmit", ...read, holder });
+  return outcome.kind === "replied" && outcome.reply.kind === "admitted";
+}
