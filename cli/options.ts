@@ -91,6 +91,7 @@ export const OPTIONS = {
   ),
   "search": text("TEXT", "only jobs with this text in their payload, error, name or tags"),
   "dismissed": flag("show dismissed failures instead of open ones"),
+  "retrying": flag("show the errors of jobs that wait for a retry instead"),
   "undo": flag("restore dismissed jobs to the failure inbox"),
   "ids": text("ID,…", "only these jobs"),
   "all": flag("apply to all jobs, without a filter"),

@@ -41,7 +41,7 @@ import { keyFree, observe } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
 import { type JobStep, refused, unchanged, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
-import { lacksWaitLabels } from "./stored/indexing.ts";
+import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
@@ -123,6 +123,11 @@ export function jobBehaviour(
     }, {
       among: ["state=scheduled"],
       isOld: lacksWaitLabels,
+      message: { kind: "adopted", reindex: true },
+    }, {
+      among: ["state=retrying"],
+      isOld: (tally) => parseTally(tally)?.state === "retrying",
+      isOldIndex: lacksGroup,
       message: { kind: "adopted", reindex: true },
     }],
   };

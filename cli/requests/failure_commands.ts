@@ -18,9 +18,10 @@ import {
   type RunProgram,
 } from "../command.ts";
 import { connect } from "../connection.ts";
-import { errorBlock, errorLine } from "../error_text.ts";
-import { card, table } from "../table.ts";
+import { errorLine } from "../error_text.ts";
+import { table } from "../table.ts";
 import type { World } from "../world.ts";
+import { groupCard, groupTable, mentionRetrying } from "./failure_groups.ts";
 
 const GROUP = "billing~0k3f9a2c1x";
 /** Jobs of a search unless more are asked for, and of one of its requests. */
@@ -56,13 +57,22 @@ const search: RunProgram = async (plan, world) => {
 /** The commands by their names. */
 export const FAILURE_COMMANDS: Commands = {
   "failures": {
-    summary: "list failed and held jobs grouped by error",
-    options: ["queue", "dismissed", "limit"],
+    summary: "list failed and held jobs, or retrying ones, grouped by error",
+    options: ["queue", "dismissed", "retrying", "limit"],
     meanings: { queue: FILTER_MEANINGS.queue },
-    examples: ["failures --queue billing"],
-    request: (_, { queue, dismissed, limit }) => ({
-      path: `/failures${queryText({ queue, limit, dismissed: dismissed?.toString() })}`,
+    examples: ["failures --queue billing", "failures --retrying"],
+    request: (_, { queue, dismissed, retrying, limit }) => ({
+      path: `/failures${
+        queryText({
+          queue,
+          limit,
+          dismissed: dismissed?.toString(),
+          retrying: retrying?.toString(),
+        })
+      }`,
       show: groupTable,
+      ...(!dismissed && !retrying &&
+        { next: () => ({ operands: [], run: mentionRetrying(queue) }) }),
     }),
   },
   "failure get": {
@@ -71,7 +81,7 @@ export const FAILURE_COMMANDS: Commands = {
     examples: [`failure get ${GROUP}`],
     request: ([id = ""]) => ({
       path: `/failures/${encodeURIComponent(id)}`,
-      show: ({ error, ...fields }) => `${card(fields)}\n\n${errorBlock(error)}`,
+      show: groupCard,
     }),
   },
   "failure retry": onGroup("retry", "retry all jobs in a failure group"),
@@ -174,24 +184,4 @@ function onGroup(
 
 function countsText({ matched, done, refused }: Answer): string {
   return `${matched} matched  ${done} done  ${refused} refused`;
-}
-
-function groupTable({ failures, unlisted }: Answer): string {
-  const rows = (failures as Answer[]).map((
-    { id, count, name, location, lastAt, error, silence, held },
-  ) =>
-    [
-      id,
-      count,
-      location ?? name,
-      lastAt,
-      `${held ? "(held) " : ""}${silence ? "(silenced) " : ""}${errorLine(error)}`,
-    ].map(
-      String,
-    )
-  );
-  const more = unlisted !== 0 && `${unlisted} more in other groups, or still being grouped`;
-  return [table(rows, ["GROUP", "JOBS", "WHERE", "LAST", "ERROR"]), more].filter(Boolean).join(
-    "\n",
-  );
 }

@@ -77,7 +77,7 @@ export const JOB_COMMANDS: Commands = {
     ],
     request: (_, values) =>
       listed(
-        values.failure?.endsWith("~held") ? values : { ...values, state: "failed" },
+        /~(held|retrying)$/.test(values.failure ?? "") ? values : { ...values, state: "failed" },
         failureTable,
       ),
   },
@@ -245,12 +245,17 @@ function idempotent(values: Values): Readonly<Record<string, string>> {
 }
 
 function jobCard({ attempts, error, waitingFor, undos, ...fields }: Answer): string {
-  const rows = ((attempts ?? []) as Answer[]).map((
-    { number, node, outcome, startedAt, error },
-  ) => [String(number), String(outcome), String(startedAt), String(node), errorLine(error)]);
-  const made = table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", "ERROR"]);
+  const made = attemptTable((attempts ?? []) as Answer[]);
   const parts = [card(fields), waitsTable(waitingFor), made, errorBlock(error), undosTable(undos)];
   return parts.filter((part) => part !== "").join("\n\n");
+}
+
+function attemptTable(attempts: readonly Answer[]): string {
+  const ifWorkers = <Cell>(cell: Cell) => attempts.some(({ worker }) => worker) ? [cell] : [];
+  const rows = attempts.map(({ number, node, worker, outcome, startedAt, error }) =>
+    [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), errorLine(error)].map(String)
+  );
+  return table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", ...ifWorkers("WORKER"), "ERROR"]);
 }
 
 function jobTable({ jobs, cursor }: Answer): string {
@@ -276,11 +281,12 @@ function listed(values: Values, show: Request["show"]): Request {
 }
 
 function failureTable({ jobs, cursor }: Answer): string {
-  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, heldSince, error }) => {
+  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, heldSince, attempts, error }) => {
+    const triedAt = (attempts as Answer[] | undefined)?.at(-1)?.["finishedAt"] ?? "-";
     return [
       id,
       name,
-      finishedAt ?? (heldSince ? `held since ${heldSince}` : "-"),
+      finishedAt ?? (heldSince ? `held since ${heldSince}` : triedAt),
       errorLine(error) || "-",
     ].map(String);
   });

@@ -1,11 +1,12 @@
 /**
- * Failures: the inbox of failed and held jobs, grouped by error, and the jobs of one group.
+ * Failures: the inbox of failed, held and retrying jobs, grouped by error, and the jobs of one group.
  * @module
  */
 import { get, part, post } from "../api.js";
 import { askSilence } from "../forms/alert_forms.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import {
+  badge,
   button,
   card,
   crumb,
@@ -24,6 +25,7 @@ import { searchInput } from "../parts/job_filter.js";
 import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { heldBadge, heldNote } from "../parts/job_waits.js";
 import { Ticks } from "../parts/ticks.js";
+import { workerLinks, workersText } from "../parts/worker_failures.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -33,12 +35,14 @@ import { code } from "../browse/code.js";
 
 const EVERY_MS = 5_000;
 const NOTE_EVERY_MS = 30_000;
+/** @type {api.FailureGroups} */
+const NO_GROUPS = { failures: [], unlisted: 0 };
 /** @type {Record<string, [label: string, emptyTitle: string, emptyHint: string]>} */
 const VIEWS = {
   open: [
     "Open",
     "No open failures",
-    "Jobs that have used up their attempts, or are held, appear here, grouped by error.",
+    "Jobs that have failed, are held, or wait for a retry appear here, grouped by error.",
   ],
   silenced: [
     "Silenced",
@@ -82,10 +86,13 @@ export function failuresPage(page) {
   );
   const load = async () => {
     try {
-      /** @type {api.Query<"GET", "/failures">} */
-      const query = { dismissed: view === "dismissed", queue: page.query.queue };
-      const { failures, unlisted } = await get("/failures", query, page.signal);
-      groups = failures.filter((one) => viewOf(one) === view);
+      const [dismissed, { queue }] = [view === "dismissed", page.query];
+      const [{ failures, unlisted }, retrying] = await Promise.all([
+        get("/failures", { dismissed, queue }, page.signal),
+        dismissed ? NO_GROUPS : retryingGroups(page),
+      ]);
+      groups = [...failures, ...retrying.failures].filter((one) => viewOf(one) === view)
+        .sort((one, other) => other.lastAt.localeCompare(one.lastAt));
       const rows = groups.map((one) => groupRow(one, after));
       const nothing = unlisted > 0 && failures.length === 0
         ? loading()
@@ -100,6 +107,8 @@ export function failuresPage(page) {
             "/jobs?state=failed",
             `${count(unlisted)} more in other groups, or still being grouped`,
           ),
+        retrying.unlisted > 0 &&
+          link("/jobs?state=retrying", `${count(retrying.unlisted)} more retrying in other groups`),
       );
     } catch (error) {
       if (!page.signal.aborted) show(list, failure(error, load));
@@ -129,6 +138,13 @@ export function failuresPage(page) {
   page.every(EVERY_MS, () => groups.length > 0 && isInUse(list) || load());
 }
 
+/** @param {Page} page */
+function retryingGroups({ query: { queue }, signal }) {
+  // During an upgrade, the request may reach a node that doesn't know the parameter.
+  return get("/failures", { retrying: true, queue }, signal)
+    .catch((error) => error.status === 400 ? NO_GROUPS : Promise.reject(error));
+}
+
 /**
  * A note for the top of another page, while open failures wait for someone.
  * @param {import("../app.js").Page} page
@@ -139,7 +155,7 @@ export function failuresNote(page) {
   page.every(NOTE_EVERY_MS, async () => {
     // That page says it when the node does not answer.
     const { failures, unlisted } = await get("/failures", { queue }, page.signal).catch(
-      () => ({ failures: [], unlisted: 0 }),
+      () => NO_GROUPS,
     );
     const jobs = failures.reduce((sum, one) => sum + (one.silence ? 0 : one.count), unlisted);
     const there = link(queue ? `/failures?queue=${part(queue)}` : "/failures", "Open the inbox");
@@ -181,6 +197,7 @@ function groupRow(group, after) {
   const href = `/failures/${part(id)}`;
   const title = [
     group.held && [heldBadge(), " "],
+    group.retrying && [badge("retrying"), " "],
     el("b", {}, error?.name ?? "Failed"),
     " ",
     el("bdi", {}, error?.message.slice(0, 400)),
@@ -189,6 +206,7 @@ function groupRow(group, after) {
     name,
     `queue ${queue}`,
     location,
+    workersText(group),
     silence && `silenced until ${clock(silence.until)}`,
     silence?.note,
   ];
@@ -212,6 +230,7 @@ function groupRow(group, after) {
  */
 function takes(group, command) {
   if (group.held) return heldTakes(group, command);
+  if (group.retrying) return command === "cancel";
   return command === "retry" || command === (group.dismissed ? "restore" : "dismiss");
 }
 
@@ -233,9 +252,9 @@ function actions(groups, after, { suffix = "", search = "" } = {}) {
         ? `Jobs from ${able.length} failure groups.`
         : errorText(able[0].error).slice(0, 300);
       /** @type {import("../parts/job_actions.js").Filter[]} */
-      const filters = able.map(({ id, held }) => ({
+      const filters = able.map(({ id, held, retrying }) => ({
         failure: id,
-        ...(!held && { state: "failed" }),
+        ...(!held && !retrying && { state: "failed" }),
         ...(search && { search }),
       }));
       const verb = command === "accept" && suffix === "" ? "Accept" : COMMANDS[command].verb;
@@ -282,8 +301,8 @@ export function failurePage(page) {
         excerpt(errorText(job.error), { search }),
       ],
       job.attempt,
-      moment(job.finishedAt ?? job.heldSince),
-      !job.heldSince &&
+      moment(job.finishedAt ?? job.heldSince ?? job.attempts.at(-1)?.finishedAt ?? null),
+      job.state === "failed" &&
       button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), { needs: "write" }),
     ],
     none: () =>
@@ -315,12 +334,14 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
       "div",
       { class: "stack" },
       group.held && heldNote(),
+      group.retrying && el("p", { class: "note" }, "These jobs wait for their next attempt."),
       el("p", { class: "note bad error-text" }, el("bdi", {}, error?.message || errorText(error))),
       facts([
         ["Jobs", count(group.count)],
         ["Handler", link(`/handlers/${part(name)}`, name)],
         ["Thrown at", location && el("code", {}, location)],
         ["Queue", link(`/jobs?queue=${part(queue)}`, queue)],
+        ["Workers", workerLinks(group)],
         ["First", fullMoment(group.firstAt)],
         ["Last", fullMoment(group.lastAt)],
         ["Silenced until", silence && [clock(silence.until), el("small", {}, silence.note)]],

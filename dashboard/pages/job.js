@@ -26,6 +26,7 @@ import { errorOf } from "../parts/job_error.js";
 import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
 import { TimelineCard } from "../timeline/timeline_card.js";
+import { workerLink } from "../parts/worker_failures.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
@@ -42,7 +43,7 @@ const PLACED = [
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
-  ...["waitingFor", "undos", "run", "heldSince"],
+  ...["waitingFor", "undos", "run", "heldSince", "worker"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -154,6 +155,7 @@ function details(job) {
     ],
     ["Run", job.run > 1 ? job.run : null],
     ["Attempt", `${job.attempt} of ${job.maxAttempts}`],
+    ["Worker", job.worker && workerLink(job.worker)],
     ["Retries", `${backoff}, ${span(base)} to ${span(max)}`],
     ["Time-out", job.timeout && span(job.timeout)],
     ["Schedule", by("/schedules", job.scheduleId)],

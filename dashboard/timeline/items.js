@@ -7,6 +7,7 @@ import { code } from "../browse/code.js";
 import { button, el, facts, link, show } from "../parts/dom.js";
 import { fullMoment } from "../parts/format.js";
 import { progressText, waitText } from "../parts/job_waits.js";
+import { shortWorkerId } from "../parts/worker_failures.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Child } from "../parts/dom.js" */
@@ -69,12 +70,20 @@ export function itemsOf(job, { entries, signals }, signal) {
  * @param {boolean} hasWaits
  * @returns {Item[]}
  */
-function attemptItems({ attempts, state, attempt, node, startedAt }, hasWaits) {
+function attemptItems({ attempts, state, attempt, node, worker, startedAt }, hasWaits) {
   const running = state === "running" && startedAt !== null
-    ? [{ number: attempt, node, outcome: "running", error: null, startedAt, finishedAt: null }]
+    ? [{
+      number: attempt,
+      node,
+      worker,
+      outcome: "running",
+      error: null,
+      startedAt,
+      finishedAt: null,
+    }]
     : [];
   return [...attempts, ...running].map((one) => {
-    const { number, outcome, node, error, startedAt, finishedAt } = one;
+    const { number, outcome, node, worker, error, startedAt, finishedAt } = one;
     const pause = outcome === "interrupted" && PAUSES.get(error?.name);
     return {
       id: `attempt ${number} ${startedAt}`,
@@ -82,7 +91,7 @@ function attemptItems({ attempts, state, attempt, node, startedAt }, hasWaits) {
       kind: "Attempt",
       name: hasWaits ? `${number}, last replay` : String(number),
       state: pause || outcome,
-      brief: `on node ${node ?? "–"}`,
+      brief: worker ? `on worker ${shortWorkerId(worker)}` : `on node ${node ?? "–"}`,
       fromMs: msOf(startedAt),
       toMs: msOf(finishedAt),
       isOpen: finishedAt === null,

@@ -14,6 +14,7 @@ import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
 import type { AbortEffect, ConfirmEffect, Matching, Runner } from "../runner.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
+import type { JobEvents } from "../../actors/job/events.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply } from "../../actors/limiter/messages.ts";
 import type { LimiterState } from "../../actors/limiter/state.ts";
@@ -32,6 +33,7 @@ import {
   type StopOrder,
   type WorkerInfo,
 } from "./protocol.ts";
+import { type AttemptCounts, RecentAttempts } from "./recent_attempts.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
 import { Reservations } from "./reservations_driver.ts";
 import type { TakeRequest } from "./take_driver.ts";
@@ -51,6 +53,7 @@ export interface RemoteWorkersOptions
     regroup(): void;
   };
   readonly nodes: Nodes;
+  readonly events: Pick<JobEvents, "subscribe">;
 }
 
 /** What one node supervises for one worker. */
@@ -58,6 +61,8 @@ export interface WorkerLoad {
   readonly workerId: string;
   readonly running: number;
   readonly jobs: readonly LeasedJob[];
+  /** The attempts whose ends the node has committed. Absent from versions before 0.5.0. */
+  readonly recent?: AttemptCounts;
 }
 
 type LimiterBehaviour = Behaviour<LimiterState, LimiterMessage, LimiterReply, LimiterEffect>;
@@ -80,6 +85,7 @@ export class RemoteWorkers implements Runner {
   readonly returns: Channel<{ workerId: string; token: string }, void>;
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
+  readonly #recent = new RecentAttempts();
   readonly #announcements: Channel<Announcement, void>;
   readonly #cancels: Channel<AttemptKey, void>;
   readonly #confirms: Channel<AttemptKey, void>;
@@ -87,6 +93,7 @@ export class RemoteWorkers implements Runner {
   constructor(options: RemoteWorkersOptions) {
     const { clock, slots, self, system, attempts } = options;
     this.#options = options;
+    options.events.subscribe(this.#recent);
     const nodes = this.nodes = options.nodes.since("0.3.0");
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
@@ -249,11 +256,15 @@ export class RemoteWorkers implements Runner {
 
   #loads(namespaces: readonly string[] | null): WorkerLoad[] {
     let room: number = JOBS_LISTED_MAX.node;
-    return Array.from(this.leases.jobs(), ([workerId, all]) => {
-      const visible = all.filter(({ queue }) => covers(namespaces, queue));
+    const nowMs = this.#options.clock.wallMs();
+    const leased = this.leases.jobs();
+    const ids = new Set([...leased.keys(), ...this.registry.all().map(({ worker }) => worker.id)]);
+    return Array.from(ids, (workerId) => {
+      const visible = leased.get(workerId)?.filter(({ queue }) => covers(namespaces, queue)) ?? [];
       const jobs = visible.slice(0, Math.min(room, JOBS_LISTED_MAX.worker));
       room -= jobs.length;
-      return { workerId, running: visible.length, jobs };
-    });
+      const recent = this.#recent.of(workerId, { namespaces, nowMs });
+      return { workerId, running: visible.length, jobs, recent };
+    }).filter(({ running, recent }) => running + recent.attempts > 0);
   }
 }

@@ -184,7 +184,7 @@ const ROOTS = /* GraphQL */ `
     history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
     counts(queue: String): Counts
     jobMatches(filter: JobFilter, by: MatchGrouping, cursor: String): JobMatches
-    failures(queue: String, dismissed: Boolean, limit: Int): FailureGroups
+    failures(queue: String, dismissed: Boolean, retrying: Boolean, limit: Int): FailureGroups
     queue(name: ID!): Queue
     queues: [Queue!]
     schedule(id: ID!): Schedule

@@ -7,13 +7,14 @@
 import {
   isDismissed,
   isHeldGroup,
+  isRetryingGroup,
   locationOf,
   queueOfFailure,
 } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { AlertSettingsService } from "../../services/alerts/settings_service.ts";
-import type { FailureGroup } from "../../services/jobs/find/failures.ts";
+import { type FailureGroup, WORKERS_NAMED_MAX } from "../../services/jobs/find/failures.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { alertResponseSchema, silenceSchema } from "../alerts/alert_schemas.ts";
 import { Problem } from "../http/problem.ts";
@@ -25,7 +26,7 @@ import { moment } from "../schemas/responses.ts";
 import { failureId } from "./job_filter.ts";
 import { errorReport } from "./job_view.ts";
 
-/** Groups of one answer: each costs four reads. */
+/** Groups of one answer: each costs five reads. */
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 500;
 
@@ -45,22 +46,36 @@ const groupSchema = z.strictObject({
   held: z.boolean().meta({
     description: "Its jobs have not failed: they are held until their code fits their history.",
   }),
+  retrying: z.boolean().meta({
+    description: "Its jobs have not failed for good: they wait for their next attempt.",
+  }),
+  workers: z.array(z.strictObject({ id: z.string(), count: z.int() }).meta({ id: "FailureWorker" }))
+    .meta({
+      description:
+        `The workers of its jobs' last attempts: the ${WORKERS_NAMED_MAX} with the most jobs.`,
+    }),
+  workerCount: z.int().meta({ description: "How many such workers there are in all." }),
   silence: alertResponseSchema.shape.silence,
 }).meta({ id: "FailureGroup" });
 
 /** The inbox. */
 export const failuresResponseSchema = z.strictObject({
   failures: z.array(groupSchema),
-  unlisted: z.int().meta({ description: "Failed jobs in other groups, or not grouped yet." }),
+  unlisted: z.int().meta({ description: "Jobs in other groups, or not grouped yet." }),
 }).meta({ id: "FailureGroups" });
 
 const listQuery = z.strictObject({
   queue: simpleName.optional(),
   dismissed: booleanText.optional()
     .meta({ description: "If true, list groups of dismissed jobs instead of open ones." }),
+  retrying: booleanText.optional()
+    .meta({ description: "If true, list groups of jobs that wait for a retry instead." }),
   limit: wholeText(1, GROUPS_MAX).optional().meta({
     description: "If there are more groups, the largest are listed.",
   }),
+}).refine(({ dismissed, retrying }) => !(dismissed && retrying), {
+  path: ["retrying"],
+  message: "dismissed and retrying can't be used together",
 });
 
 const params = z.strictObject({ id: failureId });
@@ -78,12 +93,9 @@ export function failureRoutes(settings: AlertSettingsService, clock: Clock): Rou
       summary: "List failed and held jobs grouped by error, the latest first",
       query: listQuery,
       responses: { 200: { description: "The groups", schema: failuresResponseSchema } },
-      handle: async ({ query: { queue, dismissed = false, limit = GROUPS_DEFAULT } }, { jobs }) => {
-        const { groups, unlisted } = await jobs.failures({
-          queue,
-          dismissed,
-          limit,
-        });
+      handle: async ({ query }, { jobs }) => {
+        const { queue, dismissed = false, retrying, limit = GROUPS_DEFAULT } = query;
+        const { groups, unlisted } = await jobs.failures({ queue, dismissed, retrying, limit });
         return { failures: groups.map((group) => groupView(group, settings)), unlisted };
       },
     }),
@@ -148,6 +160,7 @@ function groupView(
     location: locationOf(group.error),
     dismissed: isDismissed(group.id),
     held: isHeldGroup(group.id),
+    retrying: isRetryingGroup(group.id),
     silence: silence === undefined ? null : { until: iso(silence.untilMs), note: silence.note },
   };
 }

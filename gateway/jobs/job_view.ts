@@ -57,6 +57,10 @@ export const errorReport: z.ZodType<unknown> = z.strictObject({
 const attempt = z.strictObject({
   number: z.int(),
   node: z.string(),
+  worker: z.string().nullable().meta({
+    description:
+      "The id of the worker that ran it. Null if the node did, or if that wasn't recorded.",
+  }),
   startedAt: moment,
   finishedAt: moment,
   outcome: z.enum(["ok", "error", "timeout", "lost", "cancelled", "interrupted"]).meta({
@@ -122,7 +126,7 @@ export const jobResponseSchema = z.strictObject({
   checkpoint: z.unknown(),
   error: errorReport.nullable(),
   failure: z.string().nullable().meta({
-    description: "The failure group of a failed or held job.",
+    description: "The failure group of a job that has failed, is held, or waits for a retry.",
   }),
   heldSince: moment.nullable().meta({
     description: "Set while the job is held, because its code doesn't fit its history.",
@@ -167,6 +171,7 @@ export const jobResponseSchema = z.strictObject({
   }),
   shard: z.int(),
   node: z.string().nullable(),
+  worker: z.string().nullable().meta({ description: "The worker of its running or last attempt." }),
   traceId: z.string().nullable(),
   waiting: z.strictObject({
     reason: z.enum([
@@ -270,6 +275,7 @@ function remainder(record: JobRecord) {
     cancelledBy: job.cancelledBy ?? null,
     shard: record.shard,
     node: job.running?.node ?? attempts.at(-1)?.node ?? null,
+    worker: (job.running ? job.running.worker?.id : attempts.at(-1)?.worker) ?? null,
     traceId: spec.traceId,
     waiting: record.waiting,
     waitingFor: waitingFor(job).slice(0, WAITS_SHOWN_MAX).map(openWaitView),
@@ -289,6 +295,7 @@ function attemptView(attempt: AttemptRecord) {
   return {
     number: attempt.number,
     node: attempt.node,
+    worker: attempt.worker ?? null,
     startedAt: iso(attempt.startedAtMs),
     finishedAt: iso(attempt.finishedAtMs),
     outcome: attempt.outcome,

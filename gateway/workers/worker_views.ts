@@ -140,6 +140,16 @@ const workerSchema = z.object({
     attempt: z.int(),
     startedAt: time,
   })).meta({ description: "The 100 that have run longest." }),
+  recent: z.object({
+    attempts: z.int(),
+    failed: z.int().meta({ description: "Those that threw, timed out or were lost." }),
+    failing: z.boolean().meta({
+      description:
+        "At least 5 have failed, and they are half of its attempts, or at least a tenth " +
+        "and three times the share of the other workers.",
+    }),
+    lastFailedJobId: z.string().nullable(),
+  }).meta({ description: "Its attempts that have ended in the last 10 minutes." }),
 }).meta({ id: "Worker" });
 
 export const workerListSchema = z.object({
@@ -153,7 +163,9 @@ export const workerListSchema = z.object({
 export function workerListView({ workers, unserved, unreachable }: WorkerList) {
   const iso = (ms: number) => new Date(ms).toISOString();
   return {
-    workers: workers.map(({ worker, state, connectedAtMs, lastSeenAtMs, running, jobs }) => ({
+    workers: workers.map((
+      { worker, state, connectedAtMs, lastSeenAtMs, running, jobs, recent },
+    ) => ({
       ...worker,
       handlers: worker.handlers.map(({ schedulePayload: _, ...handler }) => handler),
       key: worker.key.name,
@@ -162,8 +174,13 @@ export function workerListView({ workers, unserved, unreachable }: WorkerList) {
       lastSeenAt: iso(lastSeenAtMs),
       running,
       jobs: jobs.map(({ startedAtMs, ...job }) => ({ ...job, startedAt: iso(startedAtMs) })),
+      recent: recentView(recent),
     })),
     unserved,
     unreachable,
   };
+}
+
+function recentView({ lastFailed, ...counts }: WorkerList["workers"][number]["recent"]) {
+  return { ...counts, lastFailedJobId: lastFailed?.jobId ?? null };
 }

@@ -26,6 +26,7 @@ import {
   wasStartedOn,
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
+import { type AttemptCounts, isFailing, sumOf } from "../../dispatch/workers/recent_attempts.ts";
 import type { ConnectedWorker, WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
 import {
   JOBS_LISTED_MAX,
@@ -85,6 +86,7 @@ export interface WorkerRecord extends ConnectedWorker {
   readonly running: number;
   /** Those that have run longest. */
   readonly jobs: readonly LeasedJob[];
+  readonly recent: AttemptCounts & { readonly failing: boolean };
 }
 
 export interface WorkerList {
@@ -152,6 +154,7 @@ export class WorkerService {
       ),
     ]);
     const loadsOf = Map.groupBy(answers.flat(), ({ workerId }) => workerId);
+    const all = sumOf(answers.flat().flatMap(({ recent }) => recent ?? []));
     const workers = registry.all().filter(({ worker }) => isVisible(worker, namespaces))
       .map(({ worker, state, connectedAtMs, lastSeenAtMs }): WorkerRecord => {
         const own = loadsOf.get(worker.id) ?? [];
@@ -159,7 +162,9 @@ export class WorkerService {
         const jobs = own.flatMap((load) => load.jobs)
           .sort((one, other) => one.startedAtMs - other.startedAtMs)
           .slice(0, JOBS_LISTED_MAX.worker);
-        return { worker, state, connectedAtMs, lastSeenAtMs, running, jobs };
+        const counts = sumOf(own.flatMap(({ recent }) => recent ?? []));
+        const recent = { ...counts, failing: isFailing(counts, { all }) };
+        return { worker, state, connectedAtMs, lastSeenAtMs, running, jobs, recent };
       })
       .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
     return { workers, unserved, unreachable: unreachable.sort() };

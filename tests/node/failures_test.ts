@@ -119,6 +119,38 @@ Deno.test("jobs that an earlier version put into another group move to their own
   assert.deepEqual(await ids(), [(await client.job("old").get()).failure]);
 });
 
+Deno.test("retrying jobs of an earlier version get their group, which only their team sees", async () => {
+  const behaviour = jobBehaviour();
+  const system = new FakeSystem(START_MS).host(behaviour);
+  const error = { name: "Error", message: "no" };
+  const attempts = [{
+    number: 1,
+    node: "a",
+    startedAtMs: START_MS,
+    finishedAtMs: START_MS,
+    outcome: "error",
+    error,
+  }] as const;
+  for (const queue of ["red", "blue"]) {
+    const job = newJob({ ...SPEC_DEFAULTS, name: "bill", queue, runAtMs: START_MS }, START_MS);
+    const { index, ...draft } = draftOfState(
+      { ...job, state: "retrying", error, attempts },
+      actorId(queue),
+    );
+    const old = { ...index, labels: index.labels.slice(0, 3) };
+    system.insert({ ...draft, index: old });
+    const { isOldIndex, message } = behaviour.reindexes!.find(({ isOld }) => isOld(index.tally))!;
+    assert.deepEqual([old, index].map(isOldIndex!), [true, false]);
+    await system.ref("job", draft.id).ask(message);
+  }
+  const all = createJobService({ system, clock: system.clock } as unknown as JobServiceDeps);
+  const blue = new NamespacedJobs(all, ["blue"]);
+  const query = { dismissed: false, retrying: true, limit: 9 };
+  const { id } = (await all.failures({ ...query, queue: "red" })).groups[0]!;
+  assert.deepEqual((await blue.failures(query)).groups.map(({ jobId }) => jobId), ["blue"]);
+  assert.deepEqual(await blue.failures({ ...query, id }), { groups: [], unlisted: 0 });
+});
+
 Deno.test("a team sees, counts and dismisses only its own failures", async () => {
   const system = new FakeSystem(START_MS).host(jobBehaviour());
   for (const team of ["red", "blue"]) system.insert(failedDraft(team, team));

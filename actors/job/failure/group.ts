@@ -1,21 +1,23 @@
 /**
- * Failure groups: which failed or held jobs have the same error.
+ * Failure groups: which failed, held or retrying jobs have the same error.
  *
  * Intuition: those of one queue and handler whose errors read the same, once ids, numbers and quoted values are left
  * out; HTTP statuses and exit codes count. The stack doesn't count, because its lines move with every release. A group is a label of its jobs and nothing
- * else, so it always agrees with them (store.S6). Dismissed jobs form a group of their own, and so do held ones,
+ * else, so it always agrees with them (store.S6). Dismissed jobs form a group of their own, and so do those that
+ * wait for a retry, and held ones,
  * for each change: whoever accepts a group's change accepts no other.
  * @module
  */
 import { fingerprint } from "../../alert/ids.ts";
 import type { ErrorReport } from "../attempt/error.ts";
-import type { JobState } from "../state.ts";
+import type { AttemptRecord, JobState } from "../state.ts";
 import { changeOf, heldSinceMs, isHeld } from "./hold.ts";
 
-/** The form of a group's id: `QUEUE~HASH`, `QUEUE~HASH~dismissed` or `QUEUE~HASH~held`. */
-export const FAILURE_ID = /^[^~]{1,200}~[a-z0-9]{10}(~dismissed|~held)?$/;
+/** The form of a group's id: `QUEUE~HASH`, alone or followed by `~dismissed`, `~held` or `~retrying`. */
+export const FAILURE_ID = /^[^~]{1,200}~[a-z0-9]{10}(~dismissed|~held|~retrying)?$/;
 const DISMISSED = "~dismissed";
 const HELD = "~held";
+const RETRYING = "~retrying";
 /** Characters at the start of a message that count. */
 const MESSAGE_CHARS = 300;
 
@@ -26,11 +28,24 @@ const TELLING =
 const VALUE = /"[^"]*"|(?<!\w)'[^']*'|\{.*|[\w.:+-]*[\d@/][\w.:+@/?&=%~-]*/;
 const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi");
 
-/** The id of the job's group; null unless it is failed or held. */
+/** The id of the job's group; null unless it is failed, held, or waits for a retry. */
 export function failureOf(job: JobState): string | null {
   if (isHeld(job)) return groupId(job, changeOf(job)) + HELD;
+  if (awaitsRetry(job)) return groupId(job, essenceOf(job.error?.cause)) + RETRYING;
   if (job.state !== "failed") return null;
   return groupId(job, essenceOf(job.error?.cause)) + (job.dismissed ? DISMISSED : "");
+}
+
+/** Also once its backoff is over, and it is pending. A job that was postponed since keeps its error, but is past it. */
+function awaitsRetry({ state, error, attempts }: JobState): boolean {
+  return error !== null && (state === "retrying" || state === "pending") &&
+    hasFailed(attempts.at(-1));
+}
+
+/** Tells whether an attempt has thrown, timed out, or was lost. */
+export function hasFailed(attempt: AttemptRecord | undefined): boolean {
+  const outcome = attempt?.outcome;
+  return outcome === "error" || outcome === "timeout" || outcome === "lost";
 }
 
 function groupId({ spec, error }: JobState, reason: unknown): string {
@@ -38,14 +53,20 @@ function groupId({ spec, error }: JobState, reason: unknown): string {
   return `${spec.queue}~${hash.slice(-10)}`;
 }
 
-/** When a job of a group failed, or was first held. */
+/** When a job of a group last failed, or was first held. */
 export function failedAtMs(job: JobState): number {
-  return job.finishedAtMs ?? heldSinceMs(job) ?? job.createdAtMs;
+  return job.finishedAtMs ?? heldSinceMs(job) ?? job.attempts.at(-1)?.finishedAtMs ??
+    job.createdAtMs;
 }
 
 /** Tells whether a group is one of held jobs. */
 export function isHeldGroup(id: string): boolean {
   return id.endsWith(HELD);
+}
+
+/** Tells whether a group is one of jobs that wait for a retry. */
+export function isRetryingGroup(id: string): boolean {
+  return id.endsWith(RETRYING);
 }
 
 /** The queue of a group's jobs. */
@@ -60,7 +81,7 @@ export function isDismissed(id: string): boolean {
 
 /** The group that new failures with the same error go to. */
 export function openGroupOf(id: string): string {
-  return isDismissed(id) ? id.slice(0, -DISMISSED.length) : id;
+  return isDismissed(id) || isRetryingGroup(id) ? id.slice(0, id.lastIndexOf("~")) : id;
 }
 
 function essenceOf(error: ErrorReport | null | undefined): unknown {

@@ -10,7 +10,7 @@ import {
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
-import { failedAtMs, failureOf, isHeldGroup } from "../failure/group.ts";
+import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
@@ -29,8 +29,10 @@ export const HANDLER_LANE_LABELS = "#handler=";
 /** The prefix of {@link label.supervisor}. */
 export const SUPERVISOR_LABELS = "#supervisor=";
 
-/** The prefix of {@link label.failure} for held jobs. The other groups must add up to the tallies of failed jobs. */
+/** The prefix of {@link label.failure} for held jobs. Those of `#failure=` must add up to the tallies of failed jobs. */
 export const HELD_LABELS = "#held=";
+/** The same for jobs that wait for a retry. */
+export const RETRYING_LABELS = "#retrying=";
 
 /** The labels of jobs; values may be any text. */
 export const label = {
@@ -44,10 +46,22 @@ export const label = {
   handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
   /** Counts the attempts of remote workers for which a node holds permits. */
   supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
-  failure: (id: string) => `${isHeldGroup(id) ? HELD_LABELS : "#failure="}${id}` as const,
+  failure: (id: string) => `${groupLabelsOf(id)}${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
   failedAt: (id: string) => `#failed=${id}@` as const,
+  /** Followed by the worker of the job's last attempt. */
+  failedOn: (id: string) => `#failed-on=${id}@` as const,
 } as const;
+
+function groupLabelsOf(id: string): `#${string}` {
+  if (isHeldGroup(id)) return HELD_LABELS;
+  return isRetryingGroup(id) ? RETRYING_LABELS : "#failure=";
+}
+
+/** Tells whether a retrying job is stored without its group, as versions up to 0.4.0 do. */
+export function lacksGroup({ labels }: Indexing): boolean {
+  return !labels.some((one) => one.startsWith(RETRYING_LABELS) || one.startsWith(HELD_LABELS));
+}
 
 /**
  * The lane of a queue's due jobs: each concurrency key has its own, jobs without one share one. No two pairs of queue
@@ -276,6 +290,8 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   if (failure !== null) {
     const second = String(Math.floor(failedAtMs(job) / 1_000)).padStart(10, "0");
     labels.push(label.failure(failure), label.failedAt(failure) + second);
+    const worker = job.attempts.at(-1)?.worker;
+    if (worker !== undefined) labels.push(label.failedOn(failure) + worker);
   }
   return labels;
 }

@@ -1729,7 +1729,7 @@ export interface components {
             readonly result: unknown;
             readonly checkpoint: unknown;
             readonly error: components["schemas"]["ErrorReport"] | null;
-            /** @description The failure group of a failed or held job. */
+            /** @description The failure group of a job that has failed, is held, or waits for a retry. */
             readonly failure: string | null;
             /** @description Set while the job is held, because its code doesn't fit its history. */
             readonly heldSince: string | null;
@@ -1769,6 +1769,8 @@ export interface components {
             readonly cancelledBy: string | null;
             readonly shard: number;
             readonly node: string | null;
+            /** @description The worker of its running or last attempt. */
+            readonly worker: string | null;
             readonly traceId: string | null;
             /** @description Why a due job has not started yet. */
             readonly waiting: {
@@ -1844,6 +1846,8 @@ export interface components {
         readonly Attempt: {
             readonly number: number;
             readonly node: string;
+            /** @description The id of the worker that ran it. Null if the node did, or if that wasn't recorded. */
+            readonly worker: string | null;
             /** Format: date-time */
             readonly startedAt: string;
             /** Format: date-time */
@@ -3207,7 +3211,7 @@ export interface components {
         };
         readonly FailureGroups: {
             readonly failures: readonly components["schemas"]["FailureGroup"][];
-            /** @description Failed jobs in other groups, or not grouped yet. */
+            /** @description Jobs in other groups, or not grouped yet. */
             readonly unlisted: number;
         };
         readonly FailureGroup: {
@@ -3228,11 +3232,21 @@ export interface components {
             readonly dismissed: boolean;
             /** @description Its jobs have not failed: they are held until their code fits their history. */
             readonly held: boolean;
+            /** @description Its jobs have not failed for good: they wait for their next attempt. */
+            readonly retrying: boolean;
+            /** @description The workers of its jobs' last attempts: the 10 with the most jobs. */
+            readonly workers: readonly components["schemas"]["FailureWorker"][];
+            /** @description How many such workers there are in all. */
+            readonly workerCount: number;
             readonly silence: {
                 /** Format: date-time */
                 readonly until: string;
                 readonly note: string | null;
             } | null;
+        };
+        readonly FailureWorker: {
+            readonly id: string;
+            readonly count: number;
         };
         readonly AlertSilence: {
             /** @description 0 ends the silence. */
@@ -4296,6 +4310,15 @@ export interface components {
                 /** Format: date-time */
                 readonly startedAt: string;
             }[];
+            /** @description Its attempts that have ended in the last 10 minutes. */
+            readonly recent: {
+                readonly attempts: number;
+                /** @description Those that threw, timed out or were lost. */
+                readonly failed: number;
+                /** @description At least 5 have failed, and they are half of its attempts, or at least a tenth and three times the share of the other workers. */
+                readonly failing: boolean;
+                readonly lastFailedJobId: string | null;
+            };
         };
         readonly ReplayPage: {
             readonly attempts: readonly {
@@ -4672,6 +4695,7 @@ export type FlowPage = components['schemas']['FlowPage'];
 export type FlowSummary = components['schemas']['FlowSummary'];
 export type FailureGroups = components['schemas']['FailureGroups'];
 export type FailureGroup = components['schemas']['FailureGroup'];
+export type FailureWorker = components['schemas']['FailureWorker'];
 export type AlertSilence = components['schemas']['AlertSilence'];
 export type AlertRule = components['schemas']['AlertRule'];
 export type AlertRuleRequest = components['schemas']['AlertRuleRequest'];
@@ -6704,6 +6728,7 @@ export interface operations {
             readonly query?: {
                 readonly queue?: string;
                 readonly dismissed?: boolean;
+                readonly retrying?: boolean;
                 readonly limit?: number;
             };
             readonly header?: never;

@@ -1,5 +1,5 @@
 /**
- * Failures: the inbox, which is the failed and the held jobs grouped by error.
+ * Failures: the inbox, which is the failed and the held jobs grouped by error, and likewise those that wait for a retry.
  *
  * Intuition: the store counts the labels of the groups, and two jobs of each say the rest. Jobs that failed on an
  * earlier version have no such label: they show as a difference to the tallies, and are then indexed in the background.
@@ -13,11 +13,12 @@ import {
   failureOf,
   isDismissed,
   isHeldGroup,
+  isRetryingGroup,
   queueOfFailure,
 } from "../../../actors/job/failure/group.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobState, JobStateName } from "../../../actors/job/state.ts";
-import { HELD_LABELS } from "../../../actors/job/stored/indexing.ts";
+import { HELD_LABELS, RETRYING_LABELS } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { FoundPage } from "../../../runtime/store/port.ts";
@@ -27,6 +28,9 @@ import { findJobs } from "./find_jobs.ts";
 
 /** Groups of one queue that are counted. */
 const QUEUE_GROUPS_MAX = 2_000;
+/** Workers of one group that are counted, and that are named. */
+const WORKERS_COUNTED_MAX = 2_000;
+export const WORKERS_NAMED_MAX = 10;
 /** Jobs that are indexed at once, and the pause before a queue is gone through again, ms. */
 const REINDEX_STEP = 100;
 const REINDEX_PAUSE_MS = 60_000;
@@ -38,6 +42,8 @@ export interface FailureQuery extends Within {
   readonly id?: string;
   /** Those of dismissed jobs, instead of the others. */
   readonly dismissed: boolean;
+  /** Those of jobs that wait for a retry, instead of the others. */
+  readonly retrying?: boolean | undefined;
   /** If there are more, the largest are returned. */
   readonly limit: number;
 }
@@ -53,6 +59,9 @@ export interface FailureGroup {
   readonly jobId: string;
   readonly name: string;
   readonly error: JobState["error"];
+  /** The workers of its jobs' last attempts: those with the most jobs, and how many there are in all. */
+  readonly workers: readonly { readonly id: string; readonly count: number }[];
+  readonly workerCount: number;
 }
 
 type GroupCount = Pick<FailureGroup, "id" | "count">;
@@ -60,7 +69,7 @@ type GroupCount = Pick<FailureGroup, "id" | "count">;
 /** The groups, the latest failure first. */
 export interface FailureGroups {
   readonly groups: readonly FailureGroup[];
-  /** Failed jobs that belong here and are in none of them: beyond the limits, or not indexed yet. */
+  /** Jobs that belong here and are in none of them: beyond the limits, or not indexed yet. */
   readonly unlisted: number;
 }
 
@@ -79,8 +88,12 @@ export class Failures {
 
   /** Rejects with `Fault`. Reads follow one another, so that commits get their turn in between. */
   async list(query: FailureQuery): Promise<FailureGroups> {
-    const isHeld = query.id === undefined ? undefined : isHeldGroup(query.id);
-    const counted = query.dismissed || isHeld === false ? [] : await this.#heldGroups(query);
+    const { id, retrying = isRetryingGroup(id ?? "") } = query;
+    if (retrying) return await this.#largest(await this.#unfinished(RETRYING_LABELS, query), query);
+    const isHeld = id === undefined ? undefined : isHeldGroup(id);
+    const counted = query.dismissed || isHeld === false
+      ? []
+      : await this.#unfinished(HELD_LABELS, query);
     const missing = new Map<string, number>();
     for (const [queue, failed] of isHeld ? [] : await this.#byQueue(["failed"], query)) {
       const prefix = label.failure(query.id ?? `${queue}~`);
@@ -99,24 +112,38 @@ export class Failures {
         missing.set(queue, grouped);
       }
     }
+    const ungrouped = await this.#ungrouped(missing);
+    const { groups, unlisted } = await this.#largest(counted, query);
+    return { groups, unlisted: unlisted + ungrouped };
+  }
+
+  async #largest(counted: GroupCount[], { limit }: FailureQuery): Promise<FailureGroups> {
     counted.sort((one, other) => other.count - one.count);
-    const beyond = counted.splice(query.limit).reduce((sum, { count }) => sum + count, 0);
-    const unlisted = beyond + await this.#ungrouped(missing);
+    const unlisted = counted.splice(limit).reduce((sum, { count }) => sum + count, 0);
     const groups: FailureGroup[] = [];
     for (const one of counted) groups.push(...await this.#described(one));
     return { groups: groups.sort((one, other) => other.lastAtMs - one.lastAtMs), unlisted };
   }
 
-  async #heldGroups(query: FailureQuery): Promise<GroupCount[]> {
-    const count = (start: string, limit: number) =>
-      this.system.labelCounts({ kind: JOB_KIND, prefix: `${HELD_LABELS}${start}`, limit });
-    // Usually there is none, and this spares a read for each busy queue.
-    if ((await count("", 1)).size === 0) return [];
+  /** The groups of held or of retrying jobs, by the prefix of their labels. */
+  async #unfinished(labels: `#${string}`, query: FailureQuery): Promise<GroupCount[]> {
+    const count = async (start: string) => {
+      const prefix = `${labels}${start}` as const;
+      const counts = await this.system.labelCounts({
+        kind: JOB_KIND,
+        prefix,
+        limit: QUEUE_GROUPS_MAX,
+      });
+      return Array.from(counts, ([name, count]) => ({ id: name.slice(labels.length), count }));
+    };
+    // Usually there are few, and this spares a read for each busy queue.
+    const all = await count(query.id ?? (query.queue === undefined ? "" : `${query.queue}~`));
+    if (all.length < QUEUE_GROUPS_MAX) {
+      return all.filter(({ id }) => covers(query.within ?? null, queueOfFailure(id)));
+    }
     const groups: GroupCount[] = [];
     for (const queue of (await this.#byQueue(["retrying", "pending"], query)).keys()) {
-      for (const [name, jobs] of await count(query.id ?? `${queue}~`, QUEUE_GROUPS_MAX)) {
-        groups.push({ id: name.slice(HELD_LABELS.length), count: jobs });
-      }
+      groups.push(...await count(`${queue}~`));
     }
     return groups;
   }
@@ -153,7 +180,23 @@ export class Failures {
       }
       return { jobId: snapshot.id, name, error, lastAtMs: failedAtMs(job) };
     }).sort((one, other) => one.lastAtMs - other.lastAtMs);
-    return first && last ? [{ id, count, firstAtMs: first.lastAtMs, ...last }] : [];
+    if (!first || !last) return [];
+    return [{ id, count, firstAtMs: first.lastAtMs, ...last, ...await this.#workersOf(id) }];
+  }
+
+  async #workersOf(id: string): Promise<Pick<FailureGroup, "workers" | "workerCount">> {
+    const prefix = label.failedOn(id);
+    const counts = await this.system.labelCounts({
+      kind: JOB_KIND,
+      prefix,
+      limit: WORKERS_COUNTED_MAX,
+    });
+    const workers = Array.from(
+      counts,
+      ([name, count]) => ({ id: name.slice(prefix.length), count }),
+    )
+      .sort((one, other) => other.count - one.count);
+    return { workers: workers.slice(0, WORKERS_NAMED_MAX), workerCount: workers.length };
   }
 
   /** The job of a group that failed first or last. */

@@ -6,7 +6,7 @@
  * @module
  */
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
-import { isHeldGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
+import { isHeldGroup, isRetryingGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/state.ts";
 import type { JobTally } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
@@ -76,8 +76,8 @@ export async function countMatches(system: System, asked: MatchQuery): Promise<M
 function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolean {
   const { state = "scheduled", queue, failure, waitingFor = NOTHING, ...others } = filter;
   if (Object.keys(others).length > 0 || byKey) return false;
-  // Held jobs are in several states.
-  if (failure !== undefined && isHeldGroup(failure)) return false;
+  // Held jobs, and those that wait for a retry, are in several states.
+  if (failure !== undefined && (isHeldGroup(failure) || isRetryingGroup(failure))) return false;
   if (!byWait) return waitingFor === "any" || waitingFor === NOTHING;
   // The labels of waits are counted over all queues.
   return waitingFor === "any" && state === "scheduled" &&

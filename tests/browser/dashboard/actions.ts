@@ -1,6 +1,7 @@
 /** Users' actions in the dashboard, in a real browser. */
 import assert from "node:assert/strict";
 import { decidesOnHeldJobs } from "./held.ts";
+import { findsSickWorker } from "./sick_worker.ts";
 import { followsReplayWarning } from "./replay_warnings.ts";
 import { picture, setLook, violations } from "../../support/browser.ts";
 import type { Step, Visit } from "../../support/dashboard_look.ts";
@@ -401,5 +402,6 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "an undo that has failed is named, and leads to its job": undoes,
   "held jobs are accepted and cancelled, alone and by group": decidesOnHeldJobs,
   "a replay warning leads from the list of handlers to its job": followsReplayWarning,
+  "a failing worker leads to its jobs, which are grouped while they retry": findsSickWorker,
   "the first key is made, and used": makesFirstKey,
 };

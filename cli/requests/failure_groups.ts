@@ -1,0 +1,54 @@
+/**
+ * FailureGroups: how the command line shows them. Nodes before 0.5.0 name no workers, and group no retrying jobs.
+ * @module
+ */
+import type { FailureGroup, FailureGroups } from "../../sdk/typescript/client/api_types.ts";
+import { type Answer, EXIT, type RunProgram } from "../command.ts";
+import { connect } from "../connection.ts";
+import { errorBlock, errorLine } from "../error_text.ts";
+import { card, table } from "../table.ts";
+
+export function groupTable(answer: Answer): string {
+  const { failures, unlisted } = answer as FailureGroups;
+  const rows = failures.map((group) => {
+    const { id, count, name, location, lastAt, error, silence, held } = group;
+    const notes = [held && "held", silence && "silenced", workersText(group)].filter(Boolean);
+    const text = [...notes.map((note) => `(${note})`), errorLine(error)].join(" ");
+    return [id, String(count), location ?? name, lastAt, text];
+  });
+  const more = unlisted !== 0 && `${unlisted} more in other groups, or still being grouped`;
+  return [table(rows, ["GROUP", "JOBS", "WHERE", "LAST", "ERROR"]), more].filter(Boolean).join(
+    "\n",
+  );
+}
+
+export function groupCard(answer: Answer): string {
+  const { error, workers = [], workerCount, ...fields } = answer as FailureGroup;
+  const rows = workers.map(({ id, count }) => [id, String(count)]);
+  if (workerCount > rows.length) rows.push([`and ${workerCount - rows.length} more`, ""]);
+  return [card(fields), table(rows, ["WORKER", "JOBS"]), errorBlock(error)].filter(Boolean).join(
+    "\n\n",
+  );
+}
+
+/** An empty inbox must not hide an outage whose jobs have attempts left. */
+export function mentionRetrying(queue: string | undefined): RunProgram {
+  return async (plan, world) => {
+    if (plan.json) return EXIT.done;
+    const { failures: [largest], unlisted } = await connect(plan, world).failures
+      .list({ ...(queue && { queue }), retrying: true, limit: 1 })
+      .catch((): FailureGroups => ({ failures: [], unlisted: 0 }));
+    if (largest !== undefined) {
+      const jobs = largest.count + unlisted;
+      const wait = jobs === 1 ? "job waits" : "jobs wait";
+      world.complain(`${jobs} ${wait} for a retry: add --retrying to see why`);
+    }
+    return EXIT.done;
+  };
+}
+
+function workersText({ workers: [first] = [], workerCount, count }: FailureGroup): string {
+  if (first === undefined) return "";
+  if (workerCount > 1 && first.count <= count / 2) return `on ${workerCount} workers`;
+  return `${first.count < count ? first.count : "all"} on worker ${first.id}`;
+}

@@ -1,0 +1,25 @@
+/**
+ * WorkerFailures: the failed attempts of workers, for `orrery workers`. Nodes before 0.5.0 don't count them.
+ * @module
+ */
+import type { Worker } from "../../sdk/typescript/client/api_types.ts";
+import { table } from "../table.ts";
+
+export function failedAttempts({ recent }: Partial<Worker>): string {
+  return recent === undefined ? "-" : `${recent.failed}/${recent.attempts}`;
+}
+
+/** The failing workers, the worst first, and how to go on; nothing if there are none. */
+export function failingWorkers(workers: readonly Worker[]): string[] {
+  const shareOf = ({ recent }: Worker) => recent.failed / recent.attempts;
+  const failing = workers.filter(({ recent }: Partial<Worker>) => recent?.failing)
+    .sort((one, other) => shareOf(other) - shareOf(one));
+  if (failing[0] === undefined) return [];
+  const rows = failing.map((
+    one,
+  ) => [one.id, one.host ?? "-", failedAttempts(one), one.recent.lastFailedJobId ?? "-"]);
+  return [
+    table(rows, ["FAILING WORKER", "HOST", "FAILED IN 10 MIN", "LATEST FAILURE"]),
+    `To see a worker's jobs: orrery list --worker ${failing[0].id}`,
+  ];
+}

@@ -1,0 +1,78 @@
+/** One worker fails every attempt: six jobs wait for a retry, and one has failed for good. */
+import assert from "node:assert/strict";
+import { execute } from "../../cli/execute.ts";
+import { PROCESS_WORLD } from "../../cli/process_world.ts";
+import type { FailureGroup, FailureGroups, Job } from "../../sdk/typescript/client/api_types.ts";
+import { type Json, only, protocolNode, type Workers } from "../support/protocol_node.ts";
+import { twoWorkers, WORKERS } from "../support/sick_worker.ts";
+
+const RETRYING = ["a", "b", "c", "d", "e", "f"];
+
+async function setup() {
+  const node = await protocolNode();
+  const { submit, run } = twoWorkers(node.ask);
+  await submit(RETRYING, 2);
+  await run("sick", 6);
+  await submit(["last"], 1);
+  await run("sick", 1);
+  const groups = async (query = "") =>
+    (await node.ask<FailureGroups>(`GET /failures?${query}`)).failures;
+  const cli = async (line: string) => {
+    const lines: string[] = [];
+    const code = await node.until(execute(line.split(" "), {
+      ...PROCESS_WORLD,
+      fetch: async (url, init) => await node.world.gateway.fetch(new Request(url, init)),
+      status: null,
+      print: (text) => void lines.push(text),
+      complain: (text) => void lines.push(`stderr: ${text}`),
+    }, { version: "1" }));
+    assert.equal(code, 0, lines.join("\n"));
+    return lines.join("\n").replaceAll(WORKERS.sick, "SICK");
+  };
+  return { ...node, run, groups, cli };
+}
+
+Deno.test("a sick worker stands out, also when the retries succeed elsewhere", async () => {
+  const { ask, run, groups, cli } = await setup();
+  for (const id of RETRYING) await ask(`POST /job/${id}/run`);
+  await run("sound", 6);
+  const { worker, attempts } = await ask<Job>("GET /job/a");
+  assert.deepEqual([worker, ...attempts.map((one) => one.worker)], [
+    WORKERS.sound,
+    WORKERS.sick,
+    WORKERS.sound,
+  ]);
+  assert.deepEqual((await ask<Workers>("GET /workers")).workers.map(({ recent }) => recent), [
+    { attempts: 7, failed: 7, failing: true, lastFailedJobId: "last" },
+    { attempts: 6, failed: 0, failing: false, lastFailedJobId: null },
+  ]);
+  assert.deepEqual(await groups("retrying=true"), []);
+  assert.match(await cli("workers"), /0\/6[^]*FAILING WORKER.*\nSICK +sick-host +7\/7 +last\n\n/);
+  assert.match(await cli("get a"), /WORKER +ERROR\n1 +error .* SICK +DiskError/);
+  assert.match(await cli("failures"), /\(all on worker SICK\) DiskError: no space left$/);
+  assert.match(await cli(`failure get ${only(await groups()).id}`), /WORKER +JOBS\nSICK +1\n/);
+});
+
+Deno.test("jobs that wait for a retry are a group of their own, also once they are due", async () => {
+  const { ask, until, send, groups, cli } = await setup();
+  await ask("POST /job/a/run");
+  const failed = only(await groups());
+  const { id, count, retrying, workers } = only(await groups("retrying=true&queue=images"));
+  assert.deepEqual([failed.count, failed.retrying], [1, false]);
+  assert.deepEqual([id, count, retrying, workers], [`${failed.id}~retrying`, 6, true, [{
+    id: WORKERS.sick,
+    count: 6,
+  }]]);
+  assert.deepEqual(await groups("retrying=true&queue=image"), []);
+  assert.equal((await until(send("GET /failures?retrying=true&dismissed=true"))).status, 400);
+  assert.equal((await ask<Json>(`GET /jobs/matches?failure=${id}&state=retrying`)).total, 5);
+  assert.match(await cli("failures"), /\nstderr: 6 jobs wait for a retry: add --retrying/);
+  assert.match(await cli("failures --retrying"), /~retrying +6 /);
+  assert.equal((await cli(`failed --failure ${id}`)).match(/2027.*DiskError/g)?.length, 6);
+
+  await ask(`POST /failures/${id}/silence`, { for: "1h" });
+  assert.notEqual((await ask<FailureGroup>(`GET /failures/${failed.id}`)).silence, null);
+  assert.equal((await ask<Json>("POST /jobs/retry", { failure: failed.id })).matched, 1);
+  assert.equal((await ask<Json>("POST /jobs/cancel", { failure: id })).done, 6);
+  assert.deepEqual(await groups("retrying=true"), []);
+});
