@@ -5,6 +5,7 @@
 import type { Worker, WorkerList } from "../../sdk/typescript/client/api_types.ts";
 import type { Commands } from "../command.ts";
 import { table } from "../table.ts";
+import { failedAttempts, failingWorkers } from "./worker_failures.ts";
 
 export const WORKER_COMMANDS: Commands = {
   "workers": {
@@ -18,7 +19,7 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
   const parts = [
     workers.length === 0 ? "No worker is connected." : table(
       workers.map(workerRow),
-      ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES"],
+      ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES", "FAILED"],
     ),
   ];
   const running = workers.flatMap((worker) =>
@@ -34,7 +35,7 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
   if (unreachable.length > 0) {
     parts.push(`Some running jobs are missing: no answer from node ${unreachable.join(", ")}.`);
   }
-  return parts.join("\n\n");
+  return [...parts, ...failingWorkers(workers)].join("\n\n");
 }
 
 function workerRow(worker: Worker): string[] {
@@ -47,6 +48,7 @@ function workerRow(worker: Worker): string[] {
     concurrency === null ? String(running) : `${running}/${concurrency}`,
     handlers.map(({ name }) => name).join(","),
     queues?.join(",") ?? "all",
+    failedAttempts(worker),
   ];
 }
 

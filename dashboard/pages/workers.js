@@ -16,6 +16,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, moment } from "../parts/format.js";
+import { failedAttempts, failingFirst } from "../parts/worker_failures.js";
 import { handlerPath } from "./handlers.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -27,6 +28,7 @@ const WORKER_COLUMNS = [
   { label: "Worker", kind: "lead" },
   { label: "State", kind: "bare" },
   { label: "Host" },
+  { label: "Failed in 10 min" },
   { label: "Library" },
   { label: "Handlers", kind: "wrap" },
   { label: "Queues" },
@@ -66,7 +68,11 @@ export function workersPage(page) {
             "A worker runs jobs inside your own Node.js, Python or Go application. Handlers in a " +
               "node's handlers folder don't need one.",
           )
-          : card("Connected", {}, table("Workers", WORKER_COLUMNS, workers.map(workerRow))),
+          : card(
+            "Connected",
+            {},
+            table("Workers", WORKER_COLUMNS, failingFirst(workers).map(workerRow)),
+          ),
         runningCard(workers),
       );
     } catch (error) {
@@ -97,6 +103,7 @@ function workerRow(worker) {
       nameOf(worker),
       badge(state, state === "working" ? "alive" : "draining"),
       host ?? "–",
+      failedAttempts(worker),
       sdk ?? "–",
       el(
         "span",
