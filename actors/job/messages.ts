@@ -129,7 +129,10 @@ type JobOrder =
   /** A new owner found it running, or an instance has ended: its attempt is lost if it ran there. */
   | {
     readonly kind: "adopted";
-    /** Instead: an earlier version has left out the labels of its group or its waits. An owner of such a version does nothing. */
+    /**
+     * Instead: an earlier version has left out the labels of its group or its waits (an owner of such a version
+     * does nothing), or a retry is called off (unique.Q7).
+     */
     readonly reindex?: true;
   }
   /** One of its deadlines has passed, ms. */

@@ -43,7 +43,7 @@ const PLACED = [
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
-  ...["waitingFor", "undos", "run", "heldSince", "worker"],
+  ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -93,7 +93,8 @@ function draw(page, { job, body, timeline, log, code, load }) {
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
   show(page.view, head, body);
   const { waiting, error, checkpoint, submitted } = job;
-  const group = job.failure && link(`/failures/${part(job.failure)}`, "All jobs with this error");
+  const groupId = job.failure ?? job.retryingGroup;
+  const group = groupId && link(`/failures/${part(groupId)}`, "All jobs with this error");
   const blocker = waiting?.blockedBy === undefined
     ? []
     : [". ", link(`/jobs/${part(waiting.blockedBy)}`, "Open the blocking job")];

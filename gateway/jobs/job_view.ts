@@ -9,7 +9,7 @@
  * @module
  */
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
-import { failureOf } from "../../actors/job/failure/group.ts";
+import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
@@ -126,7 +126,10 @@ export const jobResponseSchema = z.strictObject({
   checkpoint: z.unknown(),
   error: errorReport.nullable(),
   failure: z.string().nullable().meta({
-    description: "The failure group of a job that has failed, is held, or waits for a retry.",
+    description: "The failure group of a failed or held job.",
+  }),
+  retryingGroup: z.string().nullable().meta({
+    description: "The failure group of a job that waits for a retry.",
   }),
   heldSince: moment.nullable().meta({
     description: "Set while the job is held, because its code doesn't fit its history.",
@@ -251,9 +254,12 @@ function remainder(record: JobRecord) {
   const { job } = record;
   const { spec } = job;
   const attempts = job.attempts.map(attemptView);
+  const group = failureOf(job);
+  const isRetrying = group !== null && isRetryingGroup(group);
   return {
     error: job.error,
-    failure: failureOf(job),
+    failure: isRetrying ? null : group,
+    retryingGroup: isRetrying ? group : null,
     heldSince: isoOrNull(heldSinceMs(job)),
     progress: job.progress,
     createdAt: iso(job.createdAtMs),

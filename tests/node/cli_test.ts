@@ -146,7 +146,7 @@ nodeSuite("the command line", {
       const text = await done(context, "workers");
       return /^absent +default +1$/m.test(text) ? text : undefined;
     }, { what: "the job without a worker" });
-    assert.match(shown, /^billing \(w1\) +working .* 1\/5 +remote +all$/m);
+    assert.match(shown, /^billing \(w1\) +working .* 1\/5 +remote +all +0\/0$/m);
     assert.match(shown, /^remote +remote +default +\S+ +billing \(w1\)$/m);
     await work({ reports: [{ token: attempts[0].token, kind: "completed", result: "1" }] });
     await done(context, "cancel", "absent");

@@ -63,6 +63,8 @@ Deno.test("jobs that wait for a retry are a group of their own, also once they a
     id: WORKERS.sick,
     count: 6,
   }]]);
+  const { failure, retryingGroup } = await ask<Job>("GET /job/b");
+  assert.deepEqual([failure, retryingGroup], [null, id]);
   assert.deepEqual(await groups("retrying=true&queue=image"), []);
   assert.equal((await until(send("GET /failures?retrying=true&dismissed=true"))).status, 400);
   assert.equal((await ask<Json>(`GET /jobs/matches?failure=${id}&state=retrying`)).total, 5);

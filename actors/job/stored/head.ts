@@ -47,10 +47,9 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
- * Annotations: e details of the error · a those of each attempt's · w each attempt's worker ·
- * j ticket of the latest jobs that it has created
- * with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed it · d who cancelled it. The last two
- * are also read as fields.
+ * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
+ * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
+ * it · d who cancelled it. The last two are also read as fields.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */

@@ -1729,8 +1729,10 @@ export interface components {
             readonly result: unknown;
             readonly checkpoint: unknown;
             readonly error: components["schemas"]["ErrorReport"] | null;
-            /** @description The failure group of a job that has failed, is held, or waits for a retry. */
+            /** @description The failure group of a failed or held job. */
             readonly failure: string | null;
+            /** @description The failure group of a job that waits for a retry. */
+            readonly retryingGroup: string | null;
             /** @description Set while the job is held, because its code doesn't fit its history. */
             readonly heldSince: string | null;
             readonly progress: number | null;
