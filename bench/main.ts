@@ -31,6 +31,7 @@ import { measureDashboard } from "./standalone/dashboard.ts";
 import { measureHistory } from "./standalone/history.ts";
 import { measureInbox } from "./standalone/inbox.ts";
 import { measureBackup, measureUpgrade } from "./standalone/operations.ts";
+import { measurePurge } from "./standalone/purge.ts";
 import { measureRecovery, measureSettings, measureStalls } from "./standalone/recovery.ts";
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
@@ -100,6 +101,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "dashboard": measureDashboard,
   "inbox": measureInbox,
   "teams": measureTeams,
+  /** Deleting one customer's jobs among many. */
+  "purge": measurePurge,
   /** What tracing, 100,000 schedules and a week of history cost a node. */
   "traces": measureTraces,
   "schedules": measureSchedules,

@@ -6,6 +6,7 @@
 import { parseArgs } from "node:util";
 
 import { parseAsWritten } from "../runtime/json/numbers.ts";
+import { withQuery } from "../sdk/typescript/client/address.ts";
 import type { KeyChoice } from "./credentials.ts";
 import { type OptionForm, type OptionName, OPTIONS } from "./options.ts";
 import type { ReadText, World } from "./world.ts";
@@ -40,6 +41,8 @@ export interface RequestPlan extends GlobalArguments {
   readonly show: (answer: Answer) => string;
   /** Tells whether the answer says that what was asked for did not happen. */
   readonly failed?: (answer: Answer) => boolean;
+  /** For a request that is repeated: sends it and shows the answers itself. */
+  readonly send?: (plan: RequestPlan, world: World) => Promise<ExitCode>;
   /** What goes on after the answer was shown; null: nothing. */
   readonly next: ((answer: Answer) => ProgramPlan) | null;
 }
@@ -61,7 +64,7 @@ const FORMS: typeof OPTIONS & Readonly<Record<string, OptionForm>> = OPTIONS;
 export type Values = ReturnType<typeof parseCommand>["values"];
 /** What a command adds to a plan. */
 export type Request =
-  & Partial<Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "failed">>
+  & Partial<Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "failed" | "send">>
   & Pick<RequestPlan, "path" | "show">
   & { readonly next?: (answer: Answer) => Pick<ProgramPlan, "operands" | "run"> };
 
@@ -199,12 +202,8 @@ export function readCount(
 }
 
 /** Options that were not given are left out, so that the defaults of the API hold. */
-export function queryText(values: Readonly<Record<string, string | undefined>>): string {
-  const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(values)) {
-    if (value !== undefined) query.set(name, value);
-  }
-  return query.size === 0 ? "" : `?${query}`;
+export function queryText(values: Readonly<Record<string, string | string[] | undefined>>): string {
+  return withQuery("", values);
 }
 
 /** The part of a request that sends `value` as JSON. */

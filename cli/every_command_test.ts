@@ -25,6 +25,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "signal": (id) => [id, "approval"],
   "cancel-all": inQueue,
   "retry-all": inQueue,
+  "run-all": inQueue,
   "dismiss-all": inQueue,
   "purge-all": inQueue,
   "history": inQueue,

@@ -30,7 +30,7 @@ export async function execute(
   if ("notes" in plan) tell(plan.notes, plan, world);
   switch (plan.kind) {
     case "plan":
-      return await guarded(() => send(plan, world), plan, world);
+      return await guarded(() => (plan.send ?? send)(plan, world), plan, world);
     case "program":
       return await guarded(() => plan.run(plan, world), plan, world);
     case "version":

@@ -89,7 +89,21 @@ export const OPTIONS = {
     "only jobs that wait for this: any, signal, child, sleep, a name as in signal:approval, " +
       "or nothing",
   ),
-  "search": text("TEXT", "only jobs with this text in their payload, error, name or tags"),
+  "search": text("TEXT", "only jobs with this text in their id, payload, error, name or tags"),
+  "where": list(
+    "FIELD=VALUE",
+    "only jobs with exactly this in their payload, as in customer.id=17",
+  ),
+  "worker": text("ID", "only jobs with an attempt on this worker"),
+  "finished-during": text("SPAN", "like --during, for the time at which a job ended"),
+  "finished-from": text("TIME", "ended at or after this time"),
+  "finished-to": text("TIME", "ended before this time"),
+  "as-of": text("TIME", "leave jobs alone that were submitted or have ended since this time"),
+  "spread": text(
+    "10m",
+    "spread the starts over this period, so that new jobs don't wait behind them",
+  ),
+  "yes": flag("don't ask for confirmation"),
   "dismissed": flag("show dismissed failures instead of open ones"),
   "undo": flag("restore dismissed jobs to the failure inbox"),
   "ids": text("ID,…", "only these jobs"),

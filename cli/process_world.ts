@@ -93,11 +93,23 @@ function showStatus(text: string): void {
   Deno.stderr.writeSync(new TextEncoder().encode(CLEAR_LINE + text));
 }
 
+function interrupted(until: AbortSignal): Promise<void> {
+  const signals: Deno.Signal[] = Deno.build.os === "windows" ? ["SIGINT"] : ["SIGINT", "SIGTERM"];
+  return new Promise((resolve) => {
+    for (const signal of signals) {
+      Deno.addSignalListener(signal, resolve);
+      until.addEventListener("abort", () => Deno.removeSignalListener(signal, resolve));
+    }
+  });
+}
+
 /** This process, as the world of a command. */
 export const PROCESS_WORLD: World = {
   print: console.log,
   complain: console.error,
   status: Deno.stderr.isTerminal() ? showStatus : null,
+  confirm: null,
+  interrupted,
   // Files of variables that Windows saved leave a `\r` at the end.
   env: (name) => Deno.env.get(name)?.trim(),
   fetch,

@@ -20,6 +20,10 @@ export interface World {
   readonly complain: (line: string) => void;
   /** Shows `text` in place of what it showed before, and `""` takes it away; null where nobody looks on. */
   readonly status: ((text: string) => void) | null;
+  /** Asks a question, and waits for yes or no; null where nobody can answer. */
+  readonly confirm: ((question: string) => boolean) | null;
+  /** Resolves at Ctrl-C or SIGTERM, which don't end the process until `until` aborts. */
+  readonly interrupted: (until: AbortSignal) => Promise<void>;
   readonly env: (name: string) => string | undefined;
   readonly fetch: typeof fetch;
   readonly readText: ReadText;

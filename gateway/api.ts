@@ -32,6 +32,7 @@ import { dashboardFileRoutes, dashboardRoute, dashboardSettingsRoute } from "./r
 import { documentationRoutes } from "./routes/documentation.ts";
 import { jobRoutes } from "./jobs/job_routes.ts";
 import { waitRoutes } from "./jobs/wait_routes.ts";
+import { jobActionRoutes } from "./jobs/job_action_routes.ts";
 import { jobListRoutes } from "./jobs/job_list_routes.ts";
 import { operationRoutes } from "./routes/operations.ts";
 import { queueRoutes } from "./queues/queue_routes.ts";
@@ -114,6 +115,7 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
     batchRoute({ clock, bodies, submissions, bodyBytesMax, unexpected, audit }),
     waitRoute({ clock, streams, audit, unexpected }),
     ...jobListRoutes(clock),
+    ...jobActionRoutes(clock),
     ...jobRoutes(clock),
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),

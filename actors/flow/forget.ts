@@ -23,10 +23,8 @@ export function forget(
   { id }: { readonly id: ActorId },
 ): FlowStep {
   const { spec, state } = flow;
-  if (!hasEnded(state)) {
-    const why = `the flow needs its jobs until it has ended, and it is ${state}: cancel it first`;
-    return { state: flow, reply: { kind: "refused", state, why }, effects: [] };
-  }
+  const why = whyNeeded(flow);
+  if (why !== null) return { state: flow, reply: { kind: "refused", state, why }, effects: [] };
   const flowId = flowIdOf(id);
   const keys = new Set(jobIds.map((jobId) => jobId.slice(flowId.length + 1)));
   const first = callbackId(flowId, 1);
@@ -43,6 +41,12 @@ export function forget(
     effects: [],
     carries: { body: encodeFlowBody(left) },
   };
+}
+
+/** Why the jobs of a flow can't be purged; null: they can. */
+export function whyNeeded({ state }: FlowState): string | null {
+  if (hasEnded(state)) return null;
+  return `the flow needs its jobs until it has ended, and it is ${state}: cancel it first`;
 }
 
 /** The key of a job that a retry would have to create or run without its payload; undefined: there is none. */

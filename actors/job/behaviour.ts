@@ -24,7 +24,7 @@ import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { StartingJob } from "./attempt/attempt.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
-import { cancel, runNow, supersede } from "./commands/commands.ts";
+import { cancel, hurry, runNow, supersede } from "./commands/commands.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
@@ -240,6 +240,8 @@ function receive(
       return job.waits?.suspended && job.runAtMs > context.nowMs
         ? endSleep(job, context)
         : runNow(job, context);
+    case "hurry":
+      return hurry(job, context, message.delayMs);
     case "supersede":
       return supersede(job, message.spec, context);
     case "update":

@@ -153,6 +153,8 @@ type JobOrder =
     readonly acceptChange?: boolean;
     /** If it has never started, it doesn't start before its time. */
     readonly keepsTime?: boolean;
+    /** It starts after this time instead of now. */
+    readonly delayMs?: number;
   }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }
@@ -168,6 +170,8 @@ type JobOrder =
   | { readonly kind: "your-turn"; readonly ticket: string }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
+  /** The same for one of many, after `delayMs` at the latest. It ends no sleep. */
+  | Signed & { readonly kind: "hurry"; readonly delayMs?: number }
   /** A later submission with the same key replaces the spec. */
   | { readonly kind: "supersede"; readonly spec: JobSpec };
 
@@ -213,6 +217,8 @@ export type JobReply =
     readonly kind: "refused";
     readonly state: JobStateName;
     readonly why: string;
+    /** The reason without the ids and names in `why`; absent: it has none. */
+    readonly general?: string;
     readonly reason?: SignalRefusal;
     /** To `retry`: it would build on an undone step. */
     readonly isUndone?: true;

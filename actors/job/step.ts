@@ -5,7 +5,7 @@
  * listeners. job.J2. What changes nothing returns the very same state object, so that nothing is committed.
  * @module
  */
-import type { Step } from "../../runtime/actor/behaviour.ts";
+import type { ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { JobEffect, JobReply } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
@@ -13,6 +13,9 @@ import type { JobState } from "./state.ts";
 
 /** What a reducer of the job returns. */
 export type JobStep = Step<JobState, JobReply, JobEffect>;
+
+/** What the reducers of commands need. A dry run has it too. */
+export type CommandContext = Pick<ReducerContext, "id" | "nowMs">;
 
 /** The reply to a request that was carried out. */
 export const DONE: JobReply = { kind: "done" };

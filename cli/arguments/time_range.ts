@@ -18,11 +18,13 @@ export const RANGE_OPTIONS = ["during", "from", "to", "timezone"] as const;
 /** A moment has no end. */
 type Span = readonly [start: Temporal.ZonedDateTime, end?: Temporal.ZonedDateTime];
 
-/** The times as the API takes them, and how they were understood. Throws when one cannot be read. */
+/** The times as the API takes them, and how they were understood. Throws when one cannot be read; `prefix` is how its options begin. */
 export function timeRange(
-  { during, from, to, timezone }: {
-    readonly [Name in (typeof RANGE_OPTIONS)[number]]?: Values[Name] | undefined;
-  },
+  { during, from, to, timezone, prefix = "--" }:
+    & { readonly prefix?: string }
+    & {
+      readonly [Name in (typeof RANGE_OPTIONS)[number]]?: Values[Name] | undefined;
+    },
   nowMs = Date.now(),
 ): {
   readonly from: string | undefined;
@@ -30,7 +32,7 @@ export function timeRange(
   readonly notes: string[];
 } {
   if (during !== undefined && (from ?? to) !== undefined) {
-    throw new Error("--during can't be combined with --from or --to");
+    throw new Error(`${prefix}during can't be combined with ${prefix}from or ${prefix}to`);
   }
   if (timezone !== undefined) namedZone(timezone);
   const read = (text: string | undefined, side: 0 | 1): string | undefined => {
@@ -39,7 +41,7 @@ export function timeRange(
       .toZonedDateTimeISO(timezone ?? Temporal.Now.timeZoneId());
     const time = spanOf(text, now)[side];
     if (time === undefined) {
-      throw new Error(`${text} is a point in time, not a period: use --from or --to`);
+      throw new Error(`${text} is a point in time, not a period: use ${prefix}from or ${prefix}to`);
     }
     return time.toString({ timeZoneName: "never" });
   };
@@ -47,7 +49,7 @@ export function timeRange(
   const said = Object.entries(range).flatMap(([name, time]) => time ? [name, time] : []).join(" ");
   if (range.from === from && range.to === to) return { ...range, notes: [] };
   if (Date.parse(range.from ?? "") >= Date.parse(range.to ?? "")) {
-    throw new Error(`the range ${said} is empty: --from must be before --to`);
+    throw new Error(`the range ${said} is empty: ${prefix}from must be before ${prefix}to`);
   }
   return { ...range, notes: [said] };
 }

@@ -11,12 +11,12 @@ import {
   EXIT,
   given,
   jsonBody,
-  type ProgramCommand,
   type ProgramPlan,
   queryText,
   readCount,
   type RunProgram,
 } from "../command.ts";
+import { bulkRequest, onGroup } from "../bulk/bulk_commands.ts";
 import { connect } from "../connection.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
 import { card, table } from "../table.ts";
@@ -74,10 +74,18 @@ export const FAILURE_COMMANDS: Commands = {
       show: ({ error, ...fields }) => `${card(fields)}\n\n${errorBlock(error)}`,
     }),
   },
-  "failure retry": onGroup("retry", "retry all jobs in a failure group"),
-  "failure cancel": onGroup("cancel", "cancel a group of held jobs, which undoes their steps"),
-  "failure dismiss": onGroup("dismiss", "dismiss a failure group from the inbox"),
-  "failure restore": onGroup("restore", "restore a dismissed failure group to the inbox"),
+  "failure retry": onGroup("retry", "retry all jobs in a failure group", GROUP),
+  "failure cancel": onGroup(
+    "cancel",
+    "cancel a group of held jobs, which undoes their steps",
+    `${GROUP}~held`,
+  ),
+  "failure dismiss": onGroup("dismiss", "dismiss a failure group from the inbox", GROUP),
+  "failure restore": onGroup(
+    "restore",
+    "restore a dismissed failure group to the inbox",
+    `${GROUP}~dismissed`,
+  ),
   "failure silence": {
     takes: "GROUP",
     summary: "mute alerts for a failure group; --for 0s unmutes it",
@@ -97,17 +105,17 @@ export const FAILURE_COMMANDS: Commands = {
     summary: "dismiss failed jobs from the failure inbox",
     options: ["undo"],
     examples: ["dismiss order-7 order-8"],
-    request: (ids, { undo }) => ({
-      method: "POST",
-      path: undo ? "/jobs/restore" : "/jobs/dismiss",
-      ...jsonBody({ ids }),
-      show: countsText,
-      failed: ({ done }) => done !== new Set(ids).size,
-    }),
+    request: (ids, { undo }) =>
+      bulkRequest({
+        command: undo ? "restore" : "dismiss",
+        body: { ids },
+        yes: true,
+        expectsAll: true,
+      }),
   },
   "search": {
     takes: "TEXT",
-    summary: "search job payloads and errors; Ctrl-C stops the search",
+    summary: "search job ids, payloads and errors; Ctrl-C stops the search",
     options: ["state", ...FILTER.filter((name) => name !== "search"), "limit"],
     meanings: FILTER_MEANINGS,
     examples: ["search c-17 --state failed"],
@@ -144,36 +152,6 @@ function filterOf({ values, json }: ProgramPlan, world: World): Query {
   const { filter, notes } = jobFilter(values);
   for (const note of json ? [] : notes) world.complain(note);
   return given(filter) as Query;
-}
-
-function onGroup(
-  command: "retry" | "cancel" | "dismiss" | "restore",
-  summary: string,
-): ProgramCommand {
-  const suffix = { retry: "", cancel: "~held", dismiss: "", restore: "~dismissed" }[command];
-  return {
-    takes: "GROUP",
-    summary,
-    options: command === "retry" ? ["dry-run", "accept-change"] : ["dry-run"],
-    examples: [`failure ${command} ${GROUP}${suffix}`],
-    run: async (plan, world) => {
-      const client = connect(plan, world);
-      const { id, count } = await client.failures.get(plan.operands[0] ?? "");
-      world.status?.(`${count} to ${command}`);
-      const counts = plan.values["dry-run"]
-        ? { matched: count, done: 0, refused: 0 }
-        : await client.matching({ failure: id, acceptChange: plan.values["accept-change"] }).apply(
-          command,
-        );
-      world.status?.("");
-      world.print(plan.json ? JSON.stringify(counts) : countsText({ ...counts }));
-      return counts.refused === 0 ? EXIT.done : EXIT.refused;
-    },
-  };
-}
-
-function countsText({ matched, done, refused }: Answer): string {
-  return `${matched} matched  ${done} done  ${refused} refused`;
 }
 
 function groupTable({ failures, unlisted }: Answer): string {

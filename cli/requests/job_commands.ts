@@ -9,13 +9,13 @@ import {
   givenAny,
   jsonBody,
   lastCounts,
-  optionalNumber,
   queryText,
   readJson,
   type Request,
   type RequestCommand,
   type Values,
 } from "../command.ts";
+import { BULK_COMMANDS } from "../bulk/bulk_commands.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
@@ -174,10 +174,7 @@ export const JOB_COMMANDS: Commands = {
       show: ({ id }) => `${id}  deleted`,
     }),
   },
-  "cancel-all": onMany("cancel", "cancel all jobs that match a filter"),
-  "retry-all": onMany("retry", "retry all failed, cancelled or held jobs that match a filter"),
-  "dismiss-all": onMany("dismiss", "dismiss all failed jobs that match a filter"),
-  "purge-all": onMany("purge", "permanently delete all finished jobs that match a filter"),
+  ...BULK_COMMANDS,
 };
 
 function onOne(
@@ -193,49 +190,6 @@ function onOne(
     summary,
     examples: [example],
     request: ([id]) => ({ method, path: job(id) + suffix, show: jobLine }),
-  };
-}
-
-function onMany(
-  command: "cancel" | "retry" | "purge" | "dismiss",
-  summary: string,
-): RequestCommand {
-  return {
-    options: [
-      ...["state", ...FILTER, "ids", "all"] as const,
-      ...(command === "dismiss" ? ["undo"] as const : []),
-      ...(command === "retry" ? ["from-start", "accept-change"] as const : []),
-      ...["limit", "cursor"] as const,
-    ],
-    meanings: FILTER_MEANINGS,
-    summary: `${summary}, in batches`,
-    examples: [`${command}-all --queue mail --tag batch-7`],
-    request: (_, values) => {
-      const { all, "from-start": fromStart, cursor, limit, state, tag } = values;
-      const ids = values.ids?.split(",");
-      // Jobs of one tag may not have the others.
-      if (new Set(tag).size > 1) throw new Error("only one --tag can be given at a time");
-      const { filter, notes } = jobFilter(values);
-      return {
-        method: "POST",
-        path: `/jobs/${values.undo ? "restore" : command}`,
-        notes,
-        ...jsonBody({
-          ...filter,
-          ids,
-          all,
-          fromStart,
-          acceptChange: values["accept-change"],
-          cursor,
-          limit: optionalNumber("limit", limit),
-        }),
-        show: ({ matched, done, refused, cursor }) =>
-          pageText(`${matched} matched  ${done} done  ${refused} refused`, cursor),
-        // Without a state, jobs match that the command is not for.
-        failed: ({ done, refused }) =>
-          ids ? done !== new Set(ids).size : state !== undefined && refused !== 0,
-      };
-    },
   };
 }
 
@@ -265,7 +219,7 @@ function jobTable({ jobs, cursor }: Answer): string {
 }
 
 /** A list that is looked at: of several tags the last one counts. */
-function listed(values: Values, show: Request["show"]): Request {
+function listed(values: Values, show: (answer: Answer) => string): Request {
   const { tag, order, limit, cursor } = values;
   const { filter, notes } = jobFilter(values);
   return {

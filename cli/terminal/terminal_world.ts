@@ -24,5 +24,9 @@ export async function terminalWorld(world: World): Promise<World> {
   const hasColour = !world.env("NO_COLOR") && world.env("TERM") !== "dumb";
   const print = (text: string) =>
     world.print(hasColour ? coloured(printable(text)) : printable(text));
-  return { ...world, complain, print };
+  return { ...world, complain, print, confirm: Deno.stdin.isTerminal() ? confirm : null };
+}
+
+function confirm(question: string): boolean {
+  return /^y(es)?$/i.test(prompt(`${question} [y/N]`)?.trim() ?? "");
 }

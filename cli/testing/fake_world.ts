@@ -29,6 +29,8 @@ export function fakeWorld({ files = {}, ...parts }: WorldParts = {}): WorldUnder
     print: (line) => void printed.push(line),
     complain: (line) => void complaints.push(line),
     status: (text) => void statuses.push(text),
+    confirm: null,
+    interrupted: () => new Promise(() => {}),
     env: () => undefined,
     fetch: () => Promise.reject(new TypeError("connection refused")),
     readText,

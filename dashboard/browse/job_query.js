@@ -21,7 +21,7 @@ export const STATES = [
   "cancelled",
 ];
 const TERM =
-  /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|waiting|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
+  /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|waiting|worker|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
 /**
  * Terms that have another name in the address.
  * @type {Record<string, string>}

@@ -35,8 +35,11 @@ export function jobsPage(page) {
     return list.after(actOn(command, { filters: [filter()], which }));
   };
   const actions = [
-    button("Retry matching…", act("retry"), { needs: "write" }),
+    page.query.state === "retrying"
+      ? button("Start matching…", act("run"), { needs: "write" })
+      : button("Retry matching…", act("retry"), { needs: "write" }),
     button("Cancel matching…", act("cancel"), { kind: "danger", needs: "write" }),
+    button("Delete matching…", act("purge"), { kind: "danger", needs: "write" }),
   ];
   const columns = button("Columns…", async () => {
     await chooseColumns();
@@ -80,25 +83,25 @@ function none({ query }) {
  * @param {Record<string, string>} query
  * @returns {Pick<import("../parts/job_list.js").Options, "columns" | "cells">}
  */
-function layout({ search }) {
+function layout({ search, where }) {
   const chosen = chosenColumns();
   return {
     columns: [{ label: "Job", kind: "lead full fill" }, ...chosen],
-    cells: (job) => [leadOf(job, search), ...chosen.map(({ of }) => of(job) ?? "–")],
+    cells: (job) => [leadOf(job, { search, where }), ...chosen.map(({ of }) => of(job) ?? "–")],
   };
 }
 
 /**
  * @param {api.Job} job
- * @param {string | undefined} search
+ * @param {{search?: string, where?: string}} filter
  */
-function leadOf(job, search) {
+function leadOf(job, { search, where }) {
   const summary = waitSummary(job);
   return [
     link(`/jobs/${part(job.id)}`, job.name),
     summary !== null && excerpt(summary, { kind: job.finishedAt === null ? "" : "error" }),
     job.error && excerpt(errorText(job.error), { search, kind: "error" }),
-    (search || job.error === null) && job.payload !== null &&
+    (search || where || job.error === null) && job.payload !== null &&
     excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),
   ];
 }

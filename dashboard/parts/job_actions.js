@@ -1,22 +1,28 @@
 /**
- * JobActions: a command on many jobs: says how many first, shows how far it is, and tells what came of it.
+ * JobActions: a command on many jobs: shows a dry run first, shows how far it is, and tells what came of it.
  *
- * Counting and acting are bounded calls that are repeated; closing the dialog stops both. Jobs that are submitted after
- * the count are spared, and no filter is applied to more jobs than it had.
+ * Counting and acting are bounded calls that are repeated; closing the dialog stops both. Jobs that are submitted or
+ * end after the count has begun are left alone.
  * @module
  */
-import { get, post } from "../api.js";
+import { post } from "../api.js";
+import { ActionReport } from "./action_report.js";
 import { modal } from "./dialogs.js";
-import { button, el, show, toast } from "./dom.js";
+import { button, el, field, select, show, toast } from "./dom.js";
 import { count, many } from "./format.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/** @typedef {"retry" | "accept" | "dismiss" | "restore" | "cancel" | "purge"} Command */
+/** @typedef {"retry" | "run" | "accept" | "dismiss" | "restore" | "cancel" | "purge"} Command */
 /** @typedef {Omit<api.JobAction, "cursor" | "limit" | "all">} Filter */
 
-/** Jobs of one request. */
-const STEP = 500;
+const SPREADS = [
+  ["", "All at once"],
+  ["1m", "Spread over 1 minute"],
+  ["10m", "Spread over 10 minutes"],
+  ["1h", "Spread over 1 hour"],
+  ["6h", "Spread over 6 hours"],
+];
 
 /**
  * The commands, and the states of the jobs that take them.
@@ -28,6 +34,14 @@ export const COMMANDS = {
     done: "Retried",
     states: ["failed", "cancelled"],
     means: "Each runs again, with new attempts.",
+    kind: "primary",
+  },
+  run: {
+    verb: "Start",
+    done: "Started",
+    states: ["retrying"],
+    means:
+      "Their next attempts don't wait for the end of their backoff. Pauses and limits still apply.",
     kind: "primary",
   },
   accept: {
@@ -99,60 +113,65 @@ export async function actOn(command, { filters, which, held = filters.every(isOf
   const means = held && FOR_HELD[command] || COMMANDS[command].means;
   const { promise: agreed, resolve } = Promise.withResolvers();
   const status = el("p", { role: "status" }, "Counting…");
+  const details = el("div", { class: "action-report" });
+  const spread = select(SPREADS, "");
   const away = button("Close", () => dialog.close(), { autofocus: true });
   const go = button(`${verb} them`, () => resolve(true), { kind, disabled: true });
   const dialog = modal(
     `${verb} jobs?`,
     which && el("p", { dir: "auto" }, which),
     status,
+    details,
     el("div", { class: "row end" }, away, go),
   );
   dialog.addEventListener("close", () => resolve(false));
-  const parts = filters.flatMap((filter) =>
-    isOfHeld(filter) && command in FOR_HELD ? [filter] : byState(filter, states)
-  )
-    .map((filter) => ({ filter, left: 0 }));
-  /** @type {string | undefined} */
-  let at;
-  let total = 0;
+  /** @param {string} text */
+  const entitle = (text) => dialog.children[0].textContent = dialog.ariaLabel = text;
+  /** @type {Pass} */
+  const pass = { command, filters: filters.flatMap((filter) => partsOf(filter, command)), dialog };
+  const foreseen = new ActionReport();
   try {
-    /**
-     * @param {Filter & {cursor?: string}} query
-     * @returns {Promise<{total: number, cursor: string | null, at?: string}>}
-     */
-    const counts = async (query) =>
-      query.ids ? { total: query.ids.length, cursor: null } : await get("/jobs/matches", query);
-    for (const part of parts) {
-      for await (const answer of pages(part.filter, counts, dialog)) {
-        at ??= answer.at;
-        part.left += answer.total;
-        show(status, `Counting… ${count(total += answer.total)} so far`);
-      }
+    for await (const answer of answers(pass, { dryRun: true })) {
+      foreseen.add(answer);
+      show(status, `Counting… ${count(foreseen.changed)} so far`);
     }
-    dialog.children[0].textContent = dialog.ariaLabel = total === 0
-      ? `Nothing to ${verb.toLowerCase()}`
-      : `${verb} ${many(total, "job")}?`;
-    show(
-      status,
-      total === 0
-        ? `None of these jobs is ${held && command in FOR_HELD ? "held" : states.join(" or ")}.`
-        : means,
-    );
+    const total = foreseen.changed;
+    entitle(total === 0 ? `Nothing to ${verb.toLowerCase()}` : `${verb} ${many(total, "job")}?`);
+    const none = `None of these jobs is ${
+      held && command in FOR_HELD ? "held" : states.join(" or ")
+    }.`;
+    show(status, total > 0 ? means : foreseen.matched === 0 && none);
+    const maySpread = total > 1 && (command === "retry" || command === "run");
+    show(details, foreseen.preview(), maySpread && field("Start", spread));
     if (total === 1) show(go, `${verb} it`);
     go.disabled = total === 0;
-    if (kind !== "danger") go.focus();
+    if (kind !== "danger" && !foreseen.hasCancelled) go.focus();
   } catch (error) {
     show(status, `They could not be counted: ${error.message}`);
   }
   if (!await agreed) return false;
   go.remove();
+  show(details);
   away.textContent = "Stop";
   away.focus();
-  // Jobs that are not over change their states, and could slip from one part to another.
-  const agreedTo = command === "cancel" && !held
-    ? filters.map((filter) => ({ filter, left: total }))
-    : parts;
-  await apply(command, { parts: agreedTo, total, at, status, dialog });
+  const { report, trouble } = await apply(pass, { foreseen, status, spread: spread.value });
+  const said = spread.value
+    ? `Spread the starts of ${many(report.changed, "job")} over ${spread.value}`
+    : `${COMMANDS[command].done} ${many(report.changed, "job")}`;
+  const spared = report.spared > 0
+    ? `; left alone ${count(report.spared)} that were submitted or ended meanwhile`
+    : "";
+  const hasNewRefusals = report.matched - report.changed > foreseen.matched - foreseen.changed;
+  if (dialog.open && (trouble || hasNewRefusals)) {
+    entitle(said + spared);
+    show(status, trouble && `Stopped before the end. ${trouble}`);
+    show(details, report.refusals("were refused or didn't answer"));
+    away.textContent = "Close";
+  } else {
+    const end = dialog.open ? spared : `, then stopped. ${trouble}`;
+    toast(said + end, dialog.open ? "good" : "bad");
+    dialog.close();
+  }
   return true;
 }
 
@@ -162,87 +181,68 @@ function isOfHeld({ failure }) {
 }
 
 /**
- * A filter for each state, so that the store passes over all other jobs.
+ * A filter for each state that takes the command, so that the store passes over all other jobs.
  * @param {Filter} filter
- * @param {api.JobStateName[]} states
+ * @param {Command} command
+ * @returns {api.JobAction[]}
  */
-function byState(filter, states) {
-  if (filter.ids) return [filter];
-  return states.filter((state) => (filter.state ?? state) === state).map((state) => ({
-    ...filter,
-    state,
-  }));
+function partsOf(filter, command) {
+  // Jobs that are not over change their states, and could slip from one part to another.
+  if (filter.ids || isOfHeld(filter) || command === "cancel") {
+    return [Object.keys(filter).length === 0 ? { all: true } : filter];
+  }
+  return COMMANDS[command].states.filter((state) => (filter.state ?? state) === state)
+    .map((state) => ({ ...filter, state }));
 }
 
+/** @typedef {{command: Command, filters: api.JobAction[], dialog: HTMLDialogElement, asOf?: string}} Pass */
+
 /**
- * @template {{cursor: string | null}} Answer
- * @param {Filter} filter
- * @param {(query: Filter & {cursor?: string}) => Promise<Answer>} ask
- * @param {HTMLDialogElement} dialog
+ * Goes through the jobs while the dialog is open. The first answer sets `asOf` for all later requests.
+ * @param {Pass} pass
+ * @param {api.JobRetryAction} terms
  */
-async function* pages(filter, ask, dialog) {
-  /** @type {string | null | undefined} */
-  let cursor;
-  while (cursor !== null && dialog.open) {
-    const answer = await ask({ ...filter, cursor });
-    cursor = answer.cursor;
-    yield answer;
+async function* answers(pass, terms) {
+  const { command, filters, dialog } = pass;
+  for (const filter of filters) {
+    /** @type {string | null | undefined} */
+    let cursor;
+    while (cursor !== null && dialog.open) {
+      /** @type {api.JobRetryAction} */
+      const body = { ...filter, ...terms, asOf: pass.asOf, cursor };
+      const answer = await (command === "accept"
+        ? post("/jobs/retry", { ...body, acceptChange: true })
+        : post(`/jobs/${command}`, body));
+      pass.asOf ??= answer.asOf;
+      cursor = answer.cursor;
+      yield answer;
+    }
   }
 }
 
 /**
- * Applies the command to the `left` jobs that `filter` had at the time `at`; yields how many each request changed.
- * @param {Command} command
- * @param {{filter: Filter, left: number, at: string | undefined}} part
- * @param {HTMLDialogElement} dialog
+ * @param {Pass} pass
+ * @param {{foreseen: ActionReport, status: HTMLElement, spread: string}} options
  */
-async function* steps(command, { filter, left, at }, dialog) {
-  // Without a state, jobs that are over match too, and would use up the limit.
-  const bounds = () =>
-    filter.ids
-      ? {}
-      : { to: at, limit: filter.state || isOfHeld(filter) ? Math.min(left, STEP) : STEP };
-  /** @param {api.JobAction} body */
-  const ask = (body) =>
-    command === "accept"
-      ? post("/jobs/retry", { ...body, ...bounds(), acceptChange: true })
-      : post(`/jobs/${command}`, { ...body, ...bounds() });
-  for await (const { done } of pages(filter, ask, dialog)) {
-    yield done;
-    if ((left -= done) <= 0) return;
-  }
-}
-
-/**
- * @param {Command} command
- * @param {{parts: {filter: Filter, left: number}[], total: number, at: string | undefined, status: HTMLElement, dialog: HTMLDialogElement}} options
- */
-async function apply(command, { parts, total, at, status, dialog }) {
-  let [done, trouble] = [0, ""];
+async function apply(pass, { foreseen, status, spread }) {
+  const report = new ActionReport();
   const tell = () =>
     show(
       status,
-      el("progress", { max: total, value: done, "aria-label": "Done" }),
-      `${count(done)} of ${count(total)}`,
+      el("progress", { max: foreseen.matched, value: report.matched, "aria-label": "Done" }),
+      `${count(report.changed)} of ${count(foreseen.changed)}`,
     );
   tell();
   try {
-    for (const part of parts.filter(({ left }) => left > 0)) {
-      for await (const more of steps(command, { ...part, at }, dialog)) {
-        done += more;
-        tell();
-      }
+    for await (const answer of answers(pass, spread ? { spread } : {})) {
+      report.add(answer);
+      tell();
     }
-    if (!dialog.open) trouble = ", then stopped";
-    else if (done < total) {
-      trouble = `; ${count(total - done)} had changed in the meantime or did not respond`;
-    }
+    return { report, trouble: "" };
   } catch (error) {
-    trouble = `, then: ${error.message}`;
+    return {
+      report,
+      trouble: `The last request may have changed up to 500 more: ${error.message}`,
+    };
   }
-  dialog.close();
-  toast(
-    `${COMMANDS[command].done} ${many(done, "job")}${trouble}`,
-    trouble === "" ? "good" : "bad",
-  );
 }

@@ -8,8 +8,9 @@ import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { payloadField } from "../forms/payload_field.js";
+import { ActionReport } from "./action_report.js";
 import { ask } from "./dialogs.js";
-import { act, button, editorLink, toast } from "./dom.js";
+import { act, button, editorLink, el, toast } from "./dom.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
 import { sendSignal } from "./job_waits.js";
 
@@ -52,7 +53,8 @@ export function jobCommands(job, load) {
   const command = job.failure?.endsWith("~dismissed") ? "restore" : "dismiss";
   const { verb, done } = COMMANDS[command];
   /** @param {api.JobActionAnswer} answer */
-  const said = (answer) => answer.done === 1 ? done : "The job has changed in the meantime";
+  const said = (answer) =>
+    answer.done === 1 ? done : `Not done: ${answer.refusals?.[0].reason ?? "the job is gone"}`;
   /** @param {api.OpenWait["kind"]} kind */
   const awaits = (kind) => job.waitingFor.some((wait) => wait.kind === kind);
   const signal = () => sendSignal(job, load);
@@ -111,15 +113,17 @@ export function jobCommands(job, load) {
  * @param {api.Job} job
  * @param {() => unknown} load
  */
-async function cancel({ id, name, state, heldSince }, load) {
+async function cancel({ id, name, state }, load) {
+  const report = new ActionReport();
+  const consequences = await post("/jobs/cancel", { ids: [id], dryRun: true }).then((answer) => {
+    report.add(answer);
+    return report.consequences();
+  }, () => el("p", {}, "Its children are cancelled too, and its steps' undos run."));
   const agreed = await ask("Cancel this job?", {
     text: `${name} ${id} ${
       state === "running" ? "is running: its attempt is stopped." : "will not run."
-    } ${
-      heldSince
-        ? "Its children are cancelled too, and its steps' undos run."
-        : "It can be retried later."
     }`,
+    fields: [el("div", { class: "action-report" }, consequences)],
     confirm: "Cancel the job",
     kind: "danger",
   });

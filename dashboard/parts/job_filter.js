@@ -19,6 +19,7 @@ const SPANS = {
   "86400": "Last day",
   "604800": "Last week",
   own: "From … to …",
+  ended: "By end time …",
 };
 const ORDERS = [["newest", "Newest first"], ["oldest", "Oldest first"]];
 const FILTERS = [
@@ -33,6 +34,10 @@ const FILTERS = [
   "from",
   "to",
   "search",
+  "where",
+  "worker",
+  "finishedFrom",
+  "finishedTo",
 ];
 /** @type {Record<string, [name: string, shown: (value: string) => string]>} */
 const CHIPS = {
@@ -41,6 +46,9 @@ const CHIPS = {
   waitingFor: ["waiting for", termLabel],
   from: ["created from", clock],
   to: ["before", clock],
+  worker: ["worker", String],
+  finishedFrom: ["ended from", clock],
+  finishedTo: ["ended before", clock],
 };
 
 /**
@@ -71,6 +79,7 @@ export function filterBar(page) {
   const name = text("name", { list: "job-names" });
   const queue = text("queue", { list: "queue-names" });
   const tag = text("tag");
+  const where = text("where", { placeholder: "customer.id=17" });
   const tenant = text("concurrencyKey", { placeholder: "Concurrency key" });
   const own = query.since === undefined && (query.from || query.to);
   const since = select(spansWith(query.since), query.since ?? (own ? "own" : ""));
@@ -88,18 +97,22 @@ export function filterBar(page) {
     const times = isTimed
       ? {}
       : since.value === "own"
-      ? await askTimes(query)
+      ? await askTimes("Created between", ["from", "to"], query)
+      : since.value === "ended"
+      ? await askTimes("Ended between", ["finishedFrom", "finishedTo"], query)
       : { since: since.value };
     if (times === null) return;
     const typed = {
       name: name.value.trim(),
       queue: queue.value.trim(),
       tag: tag.value.trim(),
+      where: where.value.trim(),
       concurrencyKey: tenant.value.trim(),
     };
     // A typed state or wait takes the place of the chosen tab.
     const { state, waitingFor } = "state" in terms || "waitingFor" in terms ? {} : query;
-    const kept = { scheduleId: query.scheduleId, flowId: query.flowId, state, waitingFor };
+    const { scheduleId, flowId, worker, finishedFrom, finishedTo } = query;
+    const kept = { scheduleId, flowId, worker, finishedFrom, finishedTo, state, waitingFor };
     const next = { ...kept, ...typed, ...times, order: order.value, ...terms };
     page.filter({ ...next, order: next.order === "newest" ? "" : next.order });
   };
@@ -109,6 +122,7 @@ export function filterBar(page) {
     "form",
     { class: "filters", onsubmit: apply, role: "search" },
     field("Search", search),
+    field("Payload field", where),
     field("Name", name),
     field("Queue", queue),
     field("Tenant", tenant),
@@ -206,20 +220,24 @@ function chips({ query, path }) {
   );
 }
 
-/** @param {Record<string, string>} query */
-async function askTimes(query) {
-  const values = await ask("Created between", {
+/**
+ * @param {string} title
+ * @param {[from: string, to: string]} names of the filters
+ * @param {Record<string, string>} query
+ */
+async function askTimes(title, [from, to], query) {
+  const values = await ask(title, {
     text: "In your local time. Leave a field empty for no limit.",
     fields: [
-      { label: "From", name: "from", type: "datetime-local", value: localText(query.from) },
-      { label: "Before", name: "to", type: "datetime-local", value: localText(query.to) },
+      { label: "From", name: "from", type: "datetime-local", value: localText(query[from]) },
+      { label: "Before", name: "to", type: "datetime-local", value: localText(query[to]) },
     ],
     confirm: "Filter",
   });
   if (values === null) return null;
   /** @param {string} text */
   const iso = (text) => text === "" ? "" : new Date(text).toISOString();
-  return { from: iso(values.from), to: iso(values.to) };
+  return { [from]: iso(values.from), [to]: iso(values.to) };
 }
 
 /** @param {string | undefined} iso */

@@ -11,6 +11,8 @@ import { AUDIT_IDS_MAX } from "../../services/limits.ts";
 export interface AuditNotes {
   /** Which things are meant: the conditions of the request, no payload. */
   readonly filter?: Readonly<Record<string, unknown>>;
+  /** Nothing was to be changed. */
+  readonly dryRun?: true;
   /** How many there were, and how many it was done to. */
   readonly matched?: number;
   readonly done?: number;

@@ -27,6 +27,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   submitBatch: (id, queue) => ({ submissions: [{ job: { id, ...job(queue) } }] }),
   waitForJobs: (id) => ({ ids: [id] }),
   retryJobs: ofQueue,
+  runJobs: ofQueue,
   cancelJobs: ofQueue,
   purgeJobs: ofQueue,
   dismissJobs: ofQueue,

@@ -13,7 +13,7 @@
 const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
   ...["id", "state", "jobId", "jobIds", "next", "cursor"],
   ...["accepted", "rejected", "jobs", "errors", "omitted", "incomplete", "outcomes", "early"],
-  ...["matched", "done", "refused"],
+  ...["matched", "done", "refused", "refusals", "spared", "preview", "asOf"],
 ]);
 
 /** `response` to a write, cut down to what may be told (auth.WR1). Refusals and streams of ids stay as they are. */
@@ -31,6 +31,10 @@ export async function writeOnlyResponse(response: Response): Promise<Response> {
 
 function visibleOf(name: string, value: unknown): unknown {
   if (name === "jobs") return visibleItemsOf(value);
+  if (name === "preview") return { ...value as object, examples: [] };
+  if (name === "refusals") {
+    return (value as object[]).map((one) => ({ ...one, example: undefined }));
+  }
   if (name !== "outcomes") return value;
   // Of a batch: what `POST /job` tells in its status, its headers and its refusals.
   return (value as Record<string, unknown>[]).map((

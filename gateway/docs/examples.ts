@@ -15,6 +15,7 @@ export const EXAMPLE_BODIES: Readonly<Record<string, unknown>> = {
   submitJob: JOB,
   submitJobs: [JOB, { ...JOB, delay: "5m" }],
   retryJobs: FILTER,
+  runJobs: { queue: "mail", spread: "5m" },
   cancelJobs: FILTER,
   purgeJobs: FILTER,
   dismissJobs: FILTER,

@@ -77,6 +77,7 @@ export const MUTATIONS: RestFields = {
   purgeJob: { request: ({ id }) => post(`${one("job", id)}/purge`), pick: ({ id }) => id },
   cancelJobs: { request: (args) => post("/jobs/cancel", actionOf(args)) },
   retryJobs: { request: (args) => post("/jobs/retry", actionOf(args)) },
+  runJobs: { request: (args) => post("/jobs/run", actionOf(args)) },
   purgeJobs: { request: (args) => post("/jobs/purge", actionOf(args)) },
   dismissJobs: { request: (args) => post("/jobs/dismiss", actionOf(args)) },
   restoreJobs: { request: (args) => post("/jobs/restore", actionOf(args)) },
@@ -169,7 +170,9 @@ export function streamPath(field: "jobEvents" | "job", { id }: Args): string {
 
 function get(path: string, query: Args = {}): RestRequest {
   const given = Object.entries(query).filter(([, value]) => value != null);
-  const text = new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+  const text = new URLSearchParams(
+    given.flatMap(([name, value]) => [value].flat().map((one) => [name, String(one)])),
+  );
   return { method: "GET", path: text.size === 0 ? path : `${path}?${text}` };
 }
 

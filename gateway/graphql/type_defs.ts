@@ -169,8 +169,12 @@ const LISTS = /* GraphQL */ `
   input JobFilter {
     state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
     concurrencyKey: String failure: ID waitingFor: String search: String ids: [ID!]
+    where: [String!] worker: String finishedFrom: DateTime finishedTo: DateTime
   }
 `;
+
+const ACTION =
+  "filter: JobFilter, all: Boolean, limit: Int, cursor: String, dryRun: Boolean, asOf: DateTime";
 
 const ROOTS = /* GraphQL */ `
   type Query {
@@ -179,6 +183,7 @@ const ROOTS = /* GraphQL */ `
     jobs(
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
       concurrencyKey: String failure: ID waitingFor: String search: String
+      where: [String!] worker: String finishedFrom: DateTime finishedTo: DateTime
       from: DateTime to: DateTime order: Order limit: Int cursor: String
     ): JobPage
     history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
@@ -211,13 +216,12 @@ const ROOTS = /* GraphQL */ `
     updateJob(id: ID!, changes: JobUpdateInput!): Job
     "Permanently deletes a finished job and returns its id."
     purgeJob(id: ID!): ID
-    cancelJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
-    retryJobs(
-      filter: JobFilter all: Boolean fromStart: Boolean limit: Int cursor: String acceptChange: Boolean
-    ): BulkAction
-    purgeJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
-    dismissJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
-    restoreJobs(filter: JobFilter, all: Boolean, limit: Int, cursor: String): BulkAction
+    cancelJobs(${ACTION}): BulkAction
+    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, spread: Duration): BulkAction
+    runJobs(${ACTION}, spread: Duration): BulkAction
+    purgeJobs(${ACTION}): BulkAction
+    dismissJobs(${ACTION}): BulkAction
+    restoreJobs(${ACTION}): BulkAction
     silenceFailure(id: ID!, for: Duration!, note: String): FailureGroup
     "Creates a schedule. Fails if the id is already in use."
     createSchedule(schedule: ScheduleInput!): Schedule

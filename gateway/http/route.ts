@@ -199,13 +199,19 @@ function readParams(schema: z.ZodObject, context: Context): unknown {
   return checked.ok ? checked.value : invalid(checked.errors);
 }
 
-/** Repeated parameters are refused. */
+/** The one parameter that may be repeated. */
+const LIST_PARAMETER = "where";
+
 function readQuery(schema: z.ZodObject, { url }: Request): unknown {
   const parameters = new URL(url).searchParams;
-  const names = [...parameters.keys()];
+  const names = [...parameters.keys()].filter((name) => name !== LIST_PARAMETER);
+  const list = parameters.getAll(LIST_PARAMETER);
   const repeated = names.find((name, at) => names.indexOf(name) !== at);
   const checked = repeated === undefined
-    ? check(schema, Object.fromEntries(parameters))
+    ? check(schema, {
+      ...Object.fromEntries(parameters),
+      ...(list.length > 0 && { [LIST_PARAMETER]: list }),
+    })
     : refused(repeated, "must be given once");
   return checked.ok ? checked.value : invalid(checked.errors);
 }

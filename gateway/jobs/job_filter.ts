@@ -7,9 +7,11 @@ import { z } from "../../deps.ts";
 import type { JobFilter } from "../../services/jobs/requests.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
+import { parseCondition } from "../../services/jobs/find/where.ts";
 import { given } from "../schemas/validate.ts";
 import { acceptChange, fromStart } from "./job_request.ts";
 import {
+  duration,
   instant,
   jobId,
   jobStateName,
@@ -29,6 +31,21 @@ const WAITING_FOR = new RegExp(`^(any|nothing|(${TERM_KINDS.join("|")})(:[\\s\\S
 const WAITING_FOR_RULE = "must be any, nothing, signal, child or sleep; the last three may be " +
   "followed by a colon and a name, as in signal:approval";
 
+const WHERE_RULE =
+  "must be a text such as customer.id=17 of up to 500 characters, or a list of 1 to 10";
+const condition = z.string().max(500, WHERE_RULE);
+const where = z.union(
+  [condition, z.array(condition).min(1, WHERE_RULE).max(10, WHERE_RULE)],
+  WHERE_RULE,
+)
+  .transform((written, context) =>
+    [written].flat().map(parseCondition).map((one) => {
+      if (typeof one !== "string") return one;
+      context.addIssue({ code: "custom", message: one });
+      return z.NEVER;
+    })
+  );
+
 const filterShape = {
   state: jobStateName.optional(),
   name: simpleName.optional(),
@@ -44,7 +61,17 @@ const filterShape = {
       "or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs.",
   }),
   search: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional()
-    .meta({ description: "Case-insensitive text to find in the payload, error, name or tags." }),
+    .meta({
+      description: "Case-insensitive text to find in the id, payload, error, name or tags.",
+    }),
+  where: where.optional().meta({
+    description:
+      "The exact value of a field of the payload, as in `customer.id=17`. All of several must hold.",
+  }),
+  worker: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional()
+    .meta({ description: "Only jobs with an attempt on the worker with this id." }),
+  finishedFrom: instant.optional().meta({ description: "Ended at or after." }),
+  finishedTo: instant.optional().meta({ description: "Ended before." }),
   from: instant.optional().meta({ description: "Created at or after." }),
   to: instant.optional().meta({ description: "Created before." }),
 };
@@ -89,7 +116,13 @@ const actionShape = {
     description: "The maximum number of jobs to change in one call.",
   }),
   cursor,
+  dryRun: z.boolean().optional().meta({ description: "Change nothing, and return a preview." }),
+  asOf: instant.optional().meta({
+    description: "Leave jobs alone that were submitted or have ended since this time.",
+  }),
 };
+
+const spread = duration({ minMs: 1_000, about: "Spread the starts over this period" }).optional();
 
 /** All jobs are meant only where that is said. */
 function checkAll(
@@ -118,8 +151,17 @@ export const jobActionSchema = z.strictObject(actionShape).superRefine(checkAll)
   .meta({ id: "JobAction" });
 
 /** The body of `POST /jobs/retry`. */
-export const jobRetryActionSchema = z.strictObject({ ...actionShape, fromStart, acceptChange })
+export const jobRetryActionSchema = z.strictObject({
+  ...actionShape,
+  fromStart,
+  acceptChange,
+  spread,
+})
   .superRefine(checkAll).meta({ id: "JobRetryAction" });
+
+/** The body of `POST /jobs/run`. */
+export const jobRunActionSchema = z.strictObject({ ...actionShape, spread }).superRefine(checkAll)
+  .meta({ id: "JobRunAction", description: "Without `state` or `ids`, it means retrying jobs." });
 
 /** The query of `GET /job/{id}/logs`. */
 export const logQuery = z.strictObject({
@@ -156,5 +198,9 @@ export function jobFilter(fields: FilterFields): JobFilter {
     search,
     fromMs,
     toMs,
+    where: fields.where,
+    worker: fields.worker,
+    finishedFromMs: fields.finishedFrom,
+    finishedToMs: fields.finishedTo,
   });
 }

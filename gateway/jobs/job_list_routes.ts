@@ -1,5 +1,5 @@
 /**
- * JobList: the routes over many jobs: list, counts, and commands by filter.
+ * JobList: the routes over many jobs: list and counts.
  *
  * Intuition: every answer is bounded, and says with a cursor where to go on. A cursor is sealed with
  * the filter it belongs to (cursor.ts).
@@ -10,44 +10,24 @@
 import { JOB_STATES, type JobStateName } from "../../actors/job/state.ts";
 import type { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { JobFilter } from "../../services/jobs/requests.ts";
-import { noteForAudit } from "../audit/audit_notes.ts";
-import { forbidden } from "../auth/access_requirements.ts";
 import { assertQueueAccess } from "../../services/access/permissions.ts";
 import { type Route, route } from "../http/route.ts";
-import { ACTION_LIMIT_MAX, LIST_LIMIT_DEFAULT } from "../limits.ts";
+import { LIST_LIMIT_DEFAULT } from "../limits.ts";
 import {
-  actionResponseSchema,
   countsResponseSchema,
   jobPageResponseSchema,
   matchesResponseSchema,
 } from "./job_responses.ts";
-import {
-  countsQuery,
-  jobActionSchema,
-  jobFilter,
-  jobListQuery,
-  jobRetryActionSchema,
-  matchesQuery,
-} from "./job_filter.ts";
+import { countsQuery, jobFilter, jobListQuery, matchesQuery } from "./job_filter.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { jobText } from "./job_view.ts";
 import { iso } from "../schemas/moment.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";
 import { BAD_CURSOR, pageResult } from "../routes/page.ts";
 
-/** `GET /jobs`, `GET /jobs/counts|matches`, `POST /jobs/retry|cancel|purge|dismiss|restore`. */
+/** `GET /jobs`, `GET /jobs/counts|matches`. */
 export function jobListRoutes(clock: Clock): Route[] {
-  return [
-    listRoute(clock),
-    countsRoute(),
-    matchesRoute(clock),
-    actionRoute("retry"),
-    actionRoute("cancel"),
-    actionRoute("purge"),
-    actionRoute("dismiss"),
-    actionRoute("restore"),
-  ];
+  return [listRoute(clock), countsRoute(), matchesRoute(clock)];
 }
 
 function listRoute(clock: Clock): Route {
@@ -174,67 +154,4 @@ async function counts(
 
 function zeros(): Record<JobStateName, number> {
   return Object.fromEntries(JOB_STATES.map((state) => [state, 0])) as Record<JobStateName, number>;
-}
-
-/** What can be done with all jobs of a filter. */
-const ACTIONS = {
-  retry: "Retry jobs by filter",
-  cancel: "Cancel jobs by filter",
-  purge: "Permanently delete finished jobs by filter",
-  dismiss: "Dismiss failed jobs from the failure inbox; they stay failed",
-  restore: "Restore dismissed jobs to the failure inbox",
-} as const;
-
-/** One bounded call of the service; the client decides whether to go on. */
-function actionRoute(command: keyof typeof ACTIONS): Route {
-  const schema: z.ZodType<z.output<typeof jobRetryActionSchema>> = command === "retry"
-    ? jobRetryActionSchema
-    : jobActionSchema;
-  return route({
-    method: "POST",
-    path: `/jobs/${command}`,
-    access: { scope: "write", over: "queues" },
-    id: `${command}Jobs`,
-    tag: "jobs",
-    summary: ACTIONS[command],
-    description:
-      `At most ${ACTION_LIMIT_MAX} jobs per call: repeat the request with the returned cursor ` +
-      "until it is null. Without a filter, all: true is required.",
-    body: { schema },
-    responses: {
-      200: { description: "How many jobs matched and were changed", schema: actionResponseSchema },
-    },
-    handle: async ({ body, raw }, { jobs, principal }) => {
-      // The number of matches would tell what payloads hold.
-      if (body.search !== undefined && !principal.scopes.has("read")) {
-        return forbidden("search needs the scope read, which the key does not have", {
-          scope: "read",
-        });
-      }
-      const { cursor: sealed, limit = ACTION_LIMIT_MAX, fromStart = false, acceptChange = false } =
-        body;
-      const filter: JobFilter = jobFilter(body);
-      const terms = JSON.stringify([
-        filter,
-        command,
-        ...(fromStart ? ["from start"] : []),
-        ...(acceptChange ? ["accept change"] : []),
-      ]);
-      const cursor = sealed === undefined ? null : openCursor(sealed, terms);
-      if (cursor === undefined) return BAD_CURSOR;
-      // What is searched for is a part of payloads, which stay out of the log.
-      noteForAudit(raw, { filter: { ...filter, ...(filter.search && { search: true }) } });
-      const { first, ...done } = await jobs.bulk({
-        filter,
-        command,
-        limit,
-        ...(body.ids !== undefined && { ids: body.ids }),
-        ...(fromStart && { fromStart }),
-        ...(acceptChange && { acceptChange }),
-        ...(cursor !== null && { cursor }),
-      });
-      noteForAudit(raw, { matched: done.matched, done: done.done, ids: first });
-      return { ...done, cursor: done.cursor === null ? null : sealCursor(done.cursor, terms) };
-    },
-  });
 }

@@ -5,7 +5,7 @@
 import { JOB_STATES } from "../../actors/job/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_LABELS_MAX, NAMES_COUNTED_MAX } from "../../services/jobs/find/waiting_for.ts";
-import { jobId } from "../schemas/fields.ts";
+import { jobId, jobStateName } from "../schemas/fields.ts";
 import {
   cursorResponseSchema,
   moment,
@@ -121,6 +121,33 @@ export const actionResponseSchema = z.strictObject({
   matched: z.int(),
   done: z.int(),
   refused: z.int(),
+  refusals: z.array(
+    z.strictObject({
+      reason: z.string(),
+      count: z.int(),
+      unanswered: z.boolean().meta({ description: "The jobs didn't answer: try them again." }),
+      example: z.strictObject({ id: z.string(), reason: z.string() }).optional(),
+    }).meta({ id: "RefusalGroup" }),
+  ).optional().meta({ description: "Why jobs were refused." }),
+  spared: z.int().optional().meta({ description: "Further jobs, left alone because of `asOf`." }),
+  preview: z.strictObject({
+    total: z.int().meta({ description: "The number of jobs that would be changed." }),
+    states: z.array(z.strictObject({ state: jobStateName, count: z.int() })),
+    examples: z.array(
+      z.strictObject({
+        id: z.string(),
+        name: z.string(),
+        state: jobStateName,
+        payloadStart: z.string(),
+      }),
+    ),
+    children: z.int().meta({
+      description: "Further jobs that would be cancelled with their parents.",
+    }),
+    undos: z.array(z.strictObject({ name: z.string(), step: z.string(), count: z.int() }))
+      .meta({ description: "The undos that would run, by handler and step." }),
+  }).meta({ id: "ActionPreview" }).optional(),
+  asOf: moment.optional().meta({ description: "For the next request: when the action began." }),
   cursor: cursorResponseSchema,
 }).meta({ id: "JobActionAnswer" });
 

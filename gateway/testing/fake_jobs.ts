@@ -12,7 +12,7 @@ import { contextOf } from "../../actors/job/testing/samples.ts";
 import { update } from "../../actors/job/commands/update.ts";
 import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { BulkResult } from "../../services/jobs/bulk.ts";
+import type { BulkResult } from "../../services/jobs/bulk/bulk.ts";
 import type { PurgeOutcome } from "../../services/jobs/purge.ts";
 import type {
   BulkRequest,
@@ -48,6 +48,7 @@ type Command = "cancel" | "retry" | "run-now" | BulkRequest["command"];
 const ALLOWED: Readonly<Record<Command, readonly JobStateName[]>> = {
   "cancel": ["scheduled", "pending", "retrying"],
   "retry": ["failed", "cancelled"],
+  run: ["retrying"],
   "run-now": ["scheduled", "retrying"],
   "dismiss": ["failed"],
   "restore": ["failed"],

@@ -324,7 +324,7 @@ function matches(snapshot: Snapshot, query: FindQuery): boolean {
     snapshot.createdAtMs >= (query.fromMs ?? -Infinity) &&
     snapshot.createdAtMs < (query.toMs ?? Infinity) &&
     (query.text === undefined ||
-      (snapshot.head + snapshot.body).toLowerCase().includes(query.text)) &&
+      (snapshot.id + snapshot.head + snapshot.body).toLowerCase().includes(query.text)) &&
     query.labels.every((label) => snapshot.index.labels.includes(label)) &&
     (query.anyOf?.some((label) => snapshot.index.labels.includes(label)) ?? true);
 }

@@ -122,7 +122,7 @@ export interface FindQuery extends ReadOptions {
   /** Only actors created before (ms). */
   readonly toMs?: number;
   /**
-   * A hint: only actors with this text in head or body are wanted, in any case. It is ASCII in lower case. A store may
+   * A hint: only actors with this text in id, head or body are wanted, in any case. It is ASCII in lower case. A store may
    * return others as well. Not with `indexOnly`.
    */
   readonly text?: string;

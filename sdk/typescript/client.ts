@@ -19,7 +19,8 @@ import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { RefusedError, unknownOutcome } from "./client/failures.ts";
-import { Alerts, FailureInbox, MatchingJobs } from "./client/inbox.ts";
+import { Alerts, FailureInbox } from "./client/inbox.ts";
+import { MatchingJobs } from "./client/matching.ts";
 import { follow } from "./client/event_source.ts";
 import type {
   AnyHandlers,
@@ -72,13 +73,9 @@ export type {
 export type { Backup } from "./client/backup.ts";
 export type { ItemProblem } from "./client/bulk.ts";
 export type { ProblemDocument } from "./client/failures.ts";
-export type {
-  ActionCounts,
-  Alerts,
-  AlertSettings,
-  FailureInbox,
-  MatchingJobs,
-} from "./client/inbox.ts";
+export type { ActionCounts } from "./client/action_counts.ts";
+export type { Alerts, AlertSettings, FailureInbox } from "./client/inbox.ts";
+export type { JobCommand, MatchingJobs } from "./client/matching.ts";
 export { JobHandle } from "./client/job_handle.ts";
 export type { Deduplicated } from "./client/batcher.ts";
 export type { CallOptions } from "./client/job_handle.ts";

@@ -78,7 +78,7 @@ function limitedJobs(
     },
     bulk: async (request) => {
       const { command, filter } = request;
-      if (command === "retry" && handlers !== null) {
+      if ((command === "retry" || command === "run") && handlers !== null) {
         // The jobs of a failure group have one name.
         const name = filter.name ?? (filter.failure &&
           (await jobs.list({ filter: { failure: filter.failure }, order: "newest", limit: 1 }))

@@ -8,7 +8,6 @@
  * Not here: HTTP and validation (gateway/jobs).
  * @module
  */
-import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
@@ -27,7 +26,7 @@ import type { WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
-import { actorId } from "../../runtime/ids.ts";
+import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unreadable.ts";
@@ -38,11 +37,15 @@ import type {
   JobRecord,
   RequestedBy,
   RetryOptions,
+  Unmet,
 } from "./requests.ts";
 import { sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
-import { applyToAll, type BulkResult, mapConcurrently } from "./bulk.ts";
+import { applyToAll, type BulkResult } from "./bulk/bulk.ts";
+import { delayOf } from "./bulk/choice.ts";
+import { unknownAfter } from "./bulk/refusals.ts";
+import { mapConcurrently } from "./concurrently.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
 import { readQueueUse } from "./queue_use.ts";
@@ -214,27 +217,32 @@ class Jobs implements JobService {
   }
 
   bulk(request: BulkRequest): Promise<BulkResult> {
-    const { command, fromStart = false, acceptChange = false } = request;
-    const asked = askedBy(request);
-    const terms = {
-      ...(fromStart && { fromStart }),
-      ...(acceptChange && { acceptChange }),
-      ...asked,
-    };
-    return applyToAll(
-      this.#system,
-      request,
-      (ids) =>
-        command === "purge"
-          ? purgeJobs(this.#system, ids, asked.onBehalfOf)
-          : mapConcurrently(ids, async (id) => {
-            // A search also finds the jobs that undo what it has cancelled.
-            if (command === "cancel" && !request.ids && isUndoId(id)) return { kind: "refused" };
-            // Not the whole outcome: it holds the job.
-            const { kind } = await this.command(id, command, terms);
-            return { kind };
-          }),
-    );
+    const { system, clock } = this.#deps;
+    return applyToAll({ system, clock, act: (ids) => this.#commandEach(ids, request) }, request);
+  }
+
+  /** Returns only why commands were not done: the other outcomes hold their jobs. */
+  async #commandEach(
+    ids: readonly ActorId[],
+    { command, fromStart, acceptChange, spreadMs, ...request }: BulkRequest,
+  ): Promise<readonly (Unmet | undefined)[]> {
+    if (command === "purge") {
+      const outcomes = await purgeJobs(this.#system, ids, request.onBehalfOf);
+      return outcomes.map((one) => one.kind === "purged" ? undefined : one);
+    }
+    return await mapConcurrently(ids, async (id): Promise<Unmet | undefined> => {
+      const terms = {
+        ...askedBy(request),
+        ...(fromStart && { fromStart }),
+        ...(acceptChange && { acceptChange }),
+        ...(spreadMs !== undefined && { delayMs: delayOf(id, spreadMs) }),
+      };
+      const asked = command === "run"
+        ? this.#ask(id, { kind: "hurry", ...terms })
+        : this.command(id, command, terms);
+      const outcome = await asked.catch(unknownAfter);
+      return "record" in outcome ? undefined : outcome;
+    });
   }
 
   async logs(

@@ -10,7 +10,7 @@ import { actorId, IdMaker } from "../../runtime/ids.ts";
 import { BufferedFeed, jobChangeOf } from "../events/buffered_feed.ts";
 import { AUDIT_IDS_MAX } from "../limits.ts";
 import { createJobService } from "./job_service.ts";
-import { BULK_COMMANDS_IN_FLIGHT_MAX } from "./bulk.ts";
+import { BULK_COMMANDS_IN_FLIGHT_MAX } from "./concurrently.ts";
 import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache.ts";
 import type { JobNaming, JobService, QueueSettings, StreamedEvent } from "./service.ts";
 import { submitOne } from "./submit/lists.ts";
@@ -292,7 +292,16 @@ Deno.test("bulk() applies a command to every job of the filter", async () => {
   plant("three", "pending");
   const retried = await service.bulk({ filter: {}, command: "retry", limit: 100 });
   const ids = ["one", "two", "three"];
-  assert.deepEqual(retried, { matched: 3, done: 2, refused: 1, cursor: null, first: ids });
+  const reason = "only a failed or cancelled job can be retried; this one is pending";
+  const refusals = [{ reason, count: 1, unanswered: false, example: { id: "three", reason } }];
+  assert.deepEqual(retried, {
+    matched: 3,
+    done: 2,
+    refused: 1,
+    refusals,
+    cursor: null,
+    first: ids,
+  });
   const filter = { state: "pending" } as const;
   const cancelled = await service.bulk({ filter, command: "cancel", limit: 100 });
   assert.deepEqual(cancelled, { matched: 3, done: 3, refused: 0, cursor: null, first: ids });
@@ -317,6 +326,7 @@ Deno.test("bulk() counts a job that was busy as refused", async () => {
   system.nextAskOutcomes.push("busy");
   const result = await service.bulk({ filter: {}, command: "cancel", limit: 10 });
   assert.deepEqual([result.matched, result.done, result.refused], [1, 0, 1]);
+  assert.equal(result.refusals?.[0]?.unanswered, true);
 });
 
 // Queues ------------------------------------------------------------------------------------------

@@ -9,6 +9,7 @@
  * @module
  */
 import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
+import { whyNeeded } from "../../actors/flow/forget.ts";
 import { flowActorId, flowAsMaker, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import { isOver, JOB_KIND, label, PURGED_EXPIRE_AT_MS } from "../../actors/job/codec.ts";
@@ -19,14 +20,12 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { SWEEP_ACTORS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { mapConcurrently } from "./bulk.ts";
+import { mapConcurrently } from "./concurrently.ts";
 import { readEach } from "./read_each.ts";
-import type { CommandOutcome } from "./requests.ts";
+import type { Unmet } from "./requests.ts";
 
 /** What became of the purge of one job. */
-export type PurgeOutcome =
-  | { readonly kind: "purged" }
-  | Exclude<CommandOutcome, { readonly kind: "done" | "stopping" }>;
+export type PurgeOutcome = { readonly kind: "purged" } | Unmet;
 
 type System = Pick<ActorSystem, "readAll" | "ref" | "sweep">;
 
@@ -88,9 +87,7 @@ async function forgetInFlow(
   if (outcome.kind === "missing") return null;
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
-  if (reply.kind === "refused") {
-    return { kind: "refused", state: "completed", why: `the flow ${flowId}: ${reply.why}` };
-  }
+  if (reply.kind === "refused") return refusedByFlow(flowId, reply.why);
   const { graph } = decodeFlow(outcome.snapshot);
   const onBehalfOf = flowAsMaker(outcome.snapshot);
   const purged = new Set<string>(jobIds);
@@ -109,6 +106,20 @@ async function forgetInFlow(
   });
   const failed = answers.find(({ kind }) => kind !== "replied" && kind !== "missing");
   return failed === undefined ? null : unanswered(failed);
+}
+
+/** Why the flow would keep its jobs from being purged, as it is stored. Rejects with `Fault`. */
+export async function refusalOfFlow(
+  system: Pick<ActorSystem, "read">,
+  flowId: string,
+): Promise<Unmet | undefined> {
+  const stored = await system.read(flowActorId(flowId));
+  const why = stored === undefined ? null : whyNeeded(decodeFlow(stored));
+  return why === null ? undefined : refusedByFlow(flowId, why);
+}
+
+function refusedByFlow(flowId: string, general: string): Unmet {
+  return { kind: "refused", state: "completed", why: `the flow ${flowId}: ${general}`, general };
 }
 
 async function purge(

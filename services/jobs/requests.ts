@@ -5,6 +5,7 @@
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import type { Unanswered } from "../../runtime/actor/unanswered.ts";
+import type { FieldCondition } from "./find/where.ts";
 
 /** Whose things a list is to have. */
 export interface Within {
@@ -44,7 +45,17 @@ export interface JobWaitReason {
 export type CommandOutcome =
   | { readonly kind: "done"; readonly record: JobRecord }
   | { readonly kind: "stopping"; readonly record: JobRecord }
-  | { readonly kind: "refused"; readonly state: JobStateName; readonly why: string }
+  | Unmet;
+
+/** Why a command was not, or not surely, done. */
+export type Unmet =
+  | {
+    readonly kind: "refused";
+    readonly state: JobStateName;
+    readonly why: string;
+    /** The reason without the ids and names in `why`, to group refusals; absent: it has none. */
+    readonly general?: string;
+  }
   | Unanswered;
 
 /** Who asks for a change. */
@@ -63,6 +74,8 @@ export interface RetryOptions extends RequestedBy {
   readonly fromStart?: boolean;
   /** A held job goes on despite the change that its error names. */
   readonly acceptChange?: boolean;
+  /** It starts after this time instead of now. */
+  readonly delayMs?: number;
 }
 
 /** A command on all jobs of a filter. */
@@ -70,7 +83,13 @@ export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart"
   readonly filter: JobFilter;
   /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
   readonly ids?: readonly string[];
-  readonly command: "cancel" | "retry" | "purge" | "dismiss" | "restore";
+  readonly command: "cancel" | "retry" | "run" | "purge" | "dismiss" | "restore";
+  /** Change nothing, and say what would happen. */
+  readonly dryRun?: boolean;
+  /** Jobs that were submitted or have ended at or after this time are left alone. */
+  readonly asOfMs?: number;
+  /** For `retry` and `run`: the starts are spread over this period. */
+  readonly spreadMs?: number;
   readonly limit: number;
   readonly cursor?: string;
 }
@@ -88,8 +107,15 @@ export interface JobFilter {
   readonly failure?: string;
   /** A term such as `signal:approval` (actors/job/stored/wait_labels.ts), or `nothing`. */
   readonly waitingFor?: string;
-  /** A part of its payload, error, name or tags, in any case. */
+  /** A part of its id, payload, error, name or tags, in any case. */
   readonly search?: string;
+  readonly where?: readonly FieldCondition[];
+  /** The id of a worker that has had one of its kept attempts. */
+  readonly worker?: string;
+  /** Ended at or after, ms. */
+  readonly finishedFromMs?: number;
+  /** Ended before, ms. */
+  readonly finishedToMs?: number;
   /** Created at or after, ms. */
   readonly fromMs?: number;
   /** Created before, ms. */

@@ -14,7 +14,7 @@ import type { JobStateName } from "../../actors/job/state.ts";
 import type { QueueState, QueueUpdate } from "../../actors/queue/state.ts";
 import type { FailureGroups, FailureQuery } from "./find/failures.ts";
 import type { MatchCounts, MatchQuery } from "./find/matches.ts";
-import type { BulkResult } from "./bulk.ts";
+import type { BulkResult } from "./bulk/bulk.ts";
 import type { PurgeOutcome } from "./purge.ts";
 import type {
   BulkRequest,

@@ -212,6 +212,7 @@ const TABLE = {
     title: "a job that waits to be repeated after its worker died",
     stored: { [JOB_KIND]: ({ index }) => index.wakeAtMs !== null && levelOfLane(index.lane) > 0 },
   },
+  "bulk-start": { since: "0.5.0", title: "starting many jobs early, or spreading their retries" },
   "workflows-3": {
     since: "0.5.0",
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",

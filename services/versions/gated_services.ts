@@ -107,6 +107,7 @@ export function withVersionGate(
         if (request.acceptChange) await requireFeature(deps, "workflows-3");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
+        if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");
         return await jobs.bulk(request);
       },
       update: async (id, changes, asked) => {

@@ -64,7 +64,11 @@ Deno.test("failures are grouped, dismissed, restored, and back when they fail ag
   assert.ok(group.firstAt < group.lastAt);
   assert.match(group.location ?? "", /^failures_test\.ts:\d+$/);
   const all = client.matching({ failure: group.id });
-  assert.deepEqual(await client.matching({ ids: ["a", "d", "none"] }).apply("dismiss"), {
+  const { refusals, ...sums } = await client.matching({ ids: ["a", "d", "none"] }).apply(
+    "dismiss",
+  );
+  assert.equal(refusals?.[0]?.example?.id, "d");
+  assert.deepEqual(sums, {
     matched: 2,
     done: 1,
     refused: 1,

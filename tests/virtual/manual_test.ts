@@ -214,6 +214,19 @@ Deno.test("the handlers of docs/handlers.md work", async () => {
   assert.equal(invalid.error?.name, "InvalidPayloadError");
 });
 
+testPage("bulk-actions.md", async (page) => {
+  const { client, sh, pass, jobs } = setup([{ name: "bill", run: () => assert.fail() }]);
+  await client.submit("bill", { customer: { id: 17 } }, { retry: { attempts: 1 } });
+  await pass("1s");
+  assert.match((await sh(page.block("--spread"))).join(), /failed[^]*would retry 1 job[^]*1 done/);
+  for (const [at, [where, ...payloads]] of page.table("--where").entries()) {
+    const queue = `q${at}`;
+    for (const payload of payloads) await client.submit("noop", JSON.parse(payload), { queue });
+    const found = await jobs({ queue, where });
+    assert.deepEqual(found.map(({ payload }) => JSON.stringify(payload)), [payloads[0]]);
+  }
+});
+
 testPage("api.md", async (page) => {
   const { client, sh, jobs } = setup();
   await sh(page.block('"id": "greeting"'));

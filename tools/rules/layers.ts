@@ -114,7 +114,15 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "services",
     files: ["services/**"],
-    mayImport: [...SURFACE, LOG, DEFINITIONS, "actors/**", "dispatch/**", "services/**"],
+    mayImport: [
+      ...SURFACE,
+      LOG,
+      DEFINITIONS,
+      "actors/**",
+      "dispatch/**",
+      "services/**",
+      "runtime/ring/hash.ts",
+    ],
   },
   {
     name: "dashboard",

@@ -14,16 +14,15 @@
  * Not here: retry.ts, update.ts, purge.ts.
  * @module
  */
-import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { newJob } from "../codec.ts";
 import { withTimes } from "./respec.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
-import { type JobStep, refused, transitionTo, unchanged } from "../step.ts";
+import { type CommandContext, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
 
 /** `cancel`: see the table. A second one repeats the abort, in case the first one was lost. */
-export function cancel(job: JobState, context: ReducerContext): JobStep {
+export function cancel(job: JobState, context: CommandContext): JobStep {
   const { nowMs } = context;
   if (isWaiting(job.state)) {
     return transitionTo(job, { state: "cancelled", finishedAtMs: nowMs, waiting: null }, { nowMs });
@@ -46,7 +45,7 @@ export function cancel(job: JobState, context: ReducerContext): JobStep {
 }
 
 /** `run-now`: see the table. */
-export function runNow(job: JobState, context: ReducerContext): JobStep {
+export function runNow(job: JobState, { nowMs }: CommandContext, delayMs = 0): JobStep {
   if (job.state === "pending") return unchanged(job);
   if (!isWaiting(job.state)) {
     return refused(
@@ -54,12 +53,27 @@ export function runNow(job: JobState, context: ReducerContext): JobStep {
       `only a scheduled or retrying job can be run now; this one is ${job.state}`,
     );
   }
-  const runAtMs = Math.min(job.runAtMs, context.nowMs);
-  return transitionTo(job, { state: "pending", runAtMs }, { nowMs: context.nowMs });
+  return transitionTo(job, dueWithin(job, { nowMs, delayMs }), { nowMs });
+}
+
+/** `hurry`: as `run-now`, but a handler that waits goes on waiting. */
+export function hurry(job: JobState, context: CommandContext, delayMs?: number): JobStep {
+  return job.state === "scheduled" && job.waits?.suspended
+    ? refused(job, "its handler waits for a sleep, a signal or a child job")
+    : runNow(job, context, delayMs);
+}
+
+/** The time and state of a waiting job that is due after `delayMs` at the latest. */
+export function dueWithin(
+  job: JobState,
+  { nowMs, delayMs }: { readonly nowMs: number; readonly delayMs: number },
+): Pick<JobState, "state" | "runAtMs"> {
+  const runAtMs = Math.min(job.runAtMs, nowMs + delayMs);
+  return { state: runAtMs <= nowMs ? "pending" : job.state, runAtMs };
 }
 
 /** `supersede`: the job gets another spec, and keeps its id and creation; no attempt of it was ever ordered. */
-export function supersede(job: JobState, spec: JobSpec, context: ReducerContext): JobStep {
+export function supersede(job: JobState, spec: JobSpec, context: CommandContext): JobStep {
   if (!isUntouched(job)) {
     return refused(
       job,

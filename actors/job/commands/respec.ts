@@ -3,12 +3,11 @@
  * transition that changes it.
  * @module
  */
-import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
 import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
 import { encodeSpec } from "../codec.ts";
 import type { JobSpec } from "../spec.ts";
-import { type JobStep, withInserts } from "../step.ts";
+import { type CommandContext, type JobStep, withInserts } from "../step.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 
 /** `step` with its job's spec as the new body. */
@@ -17,7 +16,7 @@ export function withBody(step: JobStep): JobStep {
 }
 
 /** The same, with a deadline actor for the new spec: the previous one reports times that no longer apply. */
-export function withTimes(step: JobStep, context: ReducerContext): JobStep {
+export function withTimes(step: JobStep, context: CommandContext): JobStep {
   const deadline = draftOfDeadline(step.state.spec, context);
   const carried = withBody(step);
   return deadline === undefined ? carried : withInserts(carried, [deadline]);

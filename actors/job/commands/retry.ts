@@ -11,22 +11,28 @@
  * Not here: held jobs (retry_held.ts).
  * @module
  */
-import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { undismissed } from "../failure/dismiss.ts";
 import { isHeld } from "../failure/hold.ts";
 import type { RetryWish } from "../messages.ts";
 import { retryHeld } from "./retry_held.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
-import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
+import {
+  type CommandContext,
+  type JobPatch,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+} from "../step.ts";
 import type { JobState } from "../state.ts";
 import { unsuspected } from "../suspicion.ts";
 import { isUndoing, NO_WAITS } from "../waits/state.ts";
 import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
-export function retry(job: JobState, context: ReducerContext, wish: RetryWish = {}): JobStep {
+export function retry(job: JobState, context: CommandContext, wish: RetryWish = {}): JobStep {
   if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
-  const { parents, payload = job.spec.payload, fromStart = false } = wish;
+  const { parents, payload = job.spec.payload, fromStart = false, delayMs = 0 } = wish;
   const isOver = job.state === "failed" || job.state === "cancelled";
   if (!isOver && !(fromStart && job.state === "completed")) {
     const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
@@ -38,17 +44,18 @@ export function retry(job: JobState, context: ReducerContext, wish: RetryWish = 
   }
   const why = fromStart ? null : whyNoRetry(job.waits);
   if (why !== null) {
-    return unchanged(job, { kind: "refused", state: job.state, why, isUndone: true });
+    const general = "it has run undos, and can't go on from where it stopped";
+    return unchanged(job, { kind: "refused", state: job.state, why, general, isUndone: true });
   }
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
   const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
-  const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
+  const spec = fromStart ? dueAt(lasting, nowMs + delayMs) : lasting;
   const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
-    state: isEarly ? "scheduled" : "pending",
-    runAtMs: isEarly ? job.runAtMs : nowMs,
+    state: isEarly || delayMs > 0 ? "scheduled" : "pending",
+    runAtMs: isEarly ? job.runAtMs : nowMs + delayMs,
     maxAttempts: job.counted + job.spec.retry.attempts,
     lost: 0,
     finishedAtMs: null,

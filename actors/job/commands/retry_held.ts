@@ -2,19 +2,18 @@
  * RetryHeld: tries a held job now, and lets it go on with changed code if an operator accepts the change.
  * @module
  */
-import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { changeOf, hasHold, isHeld } from "../failure/hold.ts";
 import type { RetryWish } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
-import { type JobStep, refused, transitionTo } from "../step.ts";
+import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
 import { NO_WAITS } from "../waits/state.ts";
-import { runNow } from "./commands.ts";
+import { dueWithin, runNow } from "./commands.ts";
 
 /** Accepted changes of one run of a job; a further one is refused. */
 export const ACCEPTED_MAX = 100;
 
 /** `retry` for a job that is held, or with `acceptChange`. The budget of attempts stays as it is. */
-export function retryHeld(job: JobState, context: ReducerContext, wish: RetryWish): JobStep {
+export function retryHeld(job: JobState, context: CommandContext, wish: RetryWish): JobStep {
   if (!isHeld(job)) {
     const hint = hasHold(job) ? ": it is being tried again, so wait for the outcome" : "";
     return refused(job, `only a held job has a change to accept; this one is ${job.state}${hint}`);
@@ -25,10 +24,10 @@ export function retryHeld(job: JobState, context: ReducerContext, wish: RetryWis
       "a held job can't be retried from the start or with another payload: cancel it first, which undoes its steps",
     );
   }
-  return wish.acceptChange ? accept(job, context) : runNow(job, context);
+  return (wish.acceptChange ? accept : runNow)(job, context, wish.delayMs);
 }
 
-function accept(job: JobState, context: ReducerContext): JobStep {
+function accept(job: JobState, context: CommandContext, delayMs = 0): JobStep {
   const change = changeOf(job);
   if (change === undefined) {
     return refused(
@@ -38,7 +37,7 @@ function accept(job: JobState, context: ReducerContext): JobStep {
   }
   const { waits = NO_WAITS } = job;
   const { accepted = [] } = waits;
-  if (accepted.includes(change)) return runNow(job, context);
+  if (accepted.includes(change)) return runNow(job, context, delayMs);
   if (accepted.length >= ACCEPTED_MAX) {
     return refused(
       job,
@@ -47,8 +46,7 @@ function accept(job: JobState, context: ReducerContext): JobStep {
   }
   const { nowMs } = context;
   const step = transitionTo(job, {
-    state: "pending",
-    runAtMs: Math.min(job.runAtMs, nowMs),
+    ...dueWithin(job, { nowMs, delayMs }),
     waits: { ...waits, accepted: [...accepted, change] },
   }, { nowMs });
   const line = `${new Date(nowMs).toISOString()} the change of ${

@@ -81,7 +81,9 @@ function conditionsOf({ fromMs, toMs, text }: FindQuery): Document[] {
   if (toMs !== undefined) conditions.push({ c: { $lt: toMs } });
   if (text !== undefined) {
     const $regex = text.replace(/[^a-z0-9]/g, (char) => `\\x{${char.charCodeAt(0).toString(16)}}`);
-    conditions.push({ $or: ["h", "b"].map((field) => ({ [field]: { $regex, $options: "i" } })) });
+    conditions.push({
+      $or: ["_id", "h", "b"].map((field) => ({ [field]: { $regex, $options: "i" } })),
+    });
   }
   return conditions;
 }

@@ -15,6 +15,7 @@ import type { Server, ServerFacts } from "./link/server.ts";
 import CREATE from "./sql/create.sql" with { type: "text" };
 import DUE from "./sql/due.sql" with { type: "text" };
 import FIND from "./sql/find.sql" with { type: "text" };
+import FIND_IDS from "./sql/find_ids.sql" with { type: "text" };
 import FOLD from "./sql/fold.sql" with { type: "text" };
 import INBOX from "./sql/inbox.sql" with { type: "text" };
 import LOCKS from "./sql/locks.sql" with { type: "text" };
@@ -43,6 +44,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [TABLES, SESSIONS, WRITE, FOLD, READ, FIND, DUE], isRequired: true },
   { parts: [INBOX, SUBMIT], isRequired: true },
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
+  { parts: [FIND_IDS], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

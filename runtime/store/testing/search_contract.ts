@@ -240,16 +240,16 @@ export function searchContract(check: Check): void {
 }
 
 function textAndCountContract(check: Check): void {
-  check("find() gives the actors with a text in head or body, short or long", async (store) => {
+  check("find() gives the actors with a text in id, head or body, short or long", async (store) => {
     await own(store);
     await fill(store);
     const long = "x".repeat(400_000);
-    const bodies = { short: "a NeEdle", long: `${long}NEEDLE`, other: long };
+    const bodies = { short: "a NeEdle", long: `${long}NEEDLE`, other: long, "a-Needle": "" };
     await store.apply([
       ...Object.entries(bodies).map(([id, body]) => insert(id, { body, labels: ["all"] })),
       ...[30, 31, 32].map((at) => move(`job-${at}`, 1, { head: "Needle", labels: ["all"] })),
     ]);
-    const wanted = ["job-30", "job-31", "job-32", "short", "long"];
+    const wanted = ["job-30", "job-31", "job-32", "short", "long", "a-Needle"];
     for (const labels of [[], ["all"]]) {
       const query = { labels, text: "needle", limit: 2 };
       assert.deepEqual(idsOf(await findAll(store, { ...OLDEST, ...query })), wanted);

@@ -7,12 +7,14 @@ import { UnsendableError } from "./failures.ts";
 /** The fields of a query. Those without a value are left out. */
 export type Query = Readonly<Record<string, string | undefined>>;
 
-/** `path` with the fields of `query` that are neither undefined nor null. */
+/** `path` with the fields of `query` that are neither undefined nor null. A list repeats its field. */
 export function withQuery(path: string, query: Readonly<Record<string, unknown>>): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value === undefined || value === null) continue;
-    parameters.set(name, value instanceof Date ? value.toISOString() : String(value));
+    for (const one of [value].flat()) {
+      parameters.append(name, one instanceof Date ? one.toISOString() : String(one));
+    }
   }
   const text = parameters.toString();
   return text === "" ? path : `${path}?${text}`;

@@ -135,9 +135,29 @@ export interface paths {
         readonly put?: never;
         /**
          * Retry jobs by filter
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["retryJobs"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/jobs/run": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Start retrying jobs by filter, without their backoff
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
+         */
+        readonly post: operations["runJobs"];
         readonly delete?: never;
         readonly options?: never;
         readonly head?: never;
@@ -155,7 +175,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Cancel jobs by filter
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["cancelJobs"];
         readonly delete?: never;
@@ -175,7 +195,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Permanently delete finished jobs by filter
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["purgeJobs"];
         readonly delete?: never;
@@ -195,7 +215,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Dismiss failed jobs from the failure inbox; they stay failed
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["dismissJobs"];
         readonly delete?: never;
@@ -215,7 +235,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Restore dismissed jobs to the failure inbox
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["restoreJobs"];
         readonly delete?: never;
@@ -2404,8 +2424,50 @@ export interface components {
             readonly matched: number;
             readonly done: number;
             readonly refused: number;
+            /** @description Why jobs were refused. */
+            readonly refusals?: readonly components["schemas"]["RefusalGroup"][];
+            /** @description Further jobs, left alone because of `asOf`. */
+            readonly spared?: number;
+            readonly preview?: components["schemas"]["ActionPreview"];
+            /**
+             * Format: date-time
+             * @description For the next request: when the action began.
+             */
+            readonly asOf?: string;
             /** @description Null on the last page. */
             readonly cursor: string | null;
+        };
+        readonly RefusalGroup: {
+            readonly reason: string;
+            readonly count: number;
+            /** @description The jobs didn't answer: try them again. */
+            readonly unanswered: boolean;
+            readonly example?: {
+                readonly id: string;
+                readonly reason: string;
+            };
+        };
+        readonly ActionPreview: {
+            /** @description The number of jobs that would be changed. */
+            readonly total: number;
+            readonly states: readonly {
+                readonly state: components["schemas"]["JobStateName"];
+                readonly count: number;
+            }[];
+            readonly examples: readonly {
+                readonly id: string;
+                readonly name: string;
+                readonly state: components["schemas"]["JobStateName"];
+                readonly payloadStart: string;
+            }[];
+            /** @description Further jobs that would be cancelled with their parents. */
+            readonly children: number;
+            /** @description The undos that would run, by handler and step. */
+            readonly undos: readonly {
+                readonly name: string;
+                readonly step: string;
+                readonly count: number;
+            }[];
         };
         readonly JobRetryAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -2419,8 +2481,16 @@ export interface components {
             readonly failure?: string;
             /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
             readonly waitingFor?: string;
-            /** @description Case-insensitive text to find in the payload, error, name or tags. */
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
             readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
             /** @description Created at or after. */
             readonly from?: components["schemas"]["Instant"];
             /** @description Created before. */
@@ -2433,10 +2503,58 @@ export interface components {
             readonly limit?: number;
             /** @description The cursor from the previous page. The last page has a null cursor. */
             readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
             /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
+            /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
+            readonly spread?: number | string;
+        };
+        /** @description Without `state` or `ids`, it means retrying jobs. */
+        readonly JobRunAction: {
+            readonly state?: components["schemas"]["JobStateName"];
+            readonly name?: string;
+            readonly queue?: string;
+            readonly tag?: string;
+            readonly concurrencyKey?: string;
+            readonly scheduleId?: components["schemas"]["JobId"];
+            readonly flowId?: components["schemas"]["JobId"];
+            /** @description Only the jobs of this failure group. */
+            readonly failure?: string;
+            /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
+            readonly waitingFor?: string;
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
+            readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
+            /** @description Created at or after. */
+            readonly from?: components["schemas"]["Instant"];
+            /** @description Created before. */
+            readonly to?: components["schemas"]["Instant"];
+            /** @description Only these jobs. */
+            readonly ids?: readonly components["schemas"]["JobId"][];
+            /** @description an empty filter matches every job: confirm with all: true */
+            readonly all?: boolean;
+            /** @description The maximum number of jobs to change in one call. */
+            readonly limit?: number;
+            /** @description The cursor from the previous page. The last page has a null cursor. */
+            readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
+            /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
+            readonly spread?: number | string;
         };
         readonly JobAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -2450,8 +2568,16 @@ export interface components {
             readonly failure?: string;
             /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
             readonly waitingFor?: string;
-            /** @description Case-insensitive text to find in the payload, error, name or tags. */
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
             readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
             /** @description Created at or after. */
             readonly from?: components["schemas"]["Instant"];
             /** @description Created before. */
@@ -2464,6 +2590,10 @@ export interface components {
             readonly limit?: number;
             /** @description The cursor from the previous page. The last page has a null cursor. */
             readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
         };
         readonly JobRetryRequest: {
             /** @description Any JSON, at most 256 KiB. */
@@ -4629,7 +4759,10 @@ export type JobCounts = components['schemas']['JobCounts'];
 export type JobMatches = components['schemas']['JobMatches'];
 export type WaitCount = components['schemas']['WaitCount'];
 export type JobActionAnswer = components['schemas']['JobActionAnswer'];
+export type RefusalGroup = components['schemas']['RefusalGroup'];
+export type ActionPreview = components['schemas']['ActionPreview'];
 export type JobRetryAction = components['schemas']['JobRetryAction'];
+export type JobRunAction = components['schemas']['JobRunAction'];
 export type JobAction = components['schemas']['JobAction'];
 export type JobRetryRequest = components['schemas']['JobRetryRequest'];
 export type JobLog = components['schemas']['JobLog'];
@@ -4815,6 +4948,10 @@ export interface operations {
                 readonly failure?: string;
                 readonly waitingFor?: string;
                 readonly search?: string;
+                readonly where?: string | readonly string[];
+                readonly worker?: string;
+                readonly finishedFrom?: components["schemas"]["Instant"];
+                readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly order?: "newest" | "oldest";
@@ -5012,6 +5149,10 @@ export interface operations {
                 readonly failure?: string;
                 readonly waitingFor?: string;
                 readonly search?: string;
+                readonly where?: string | readonly string[];
+                readonly worker?: string;
+                readonly finishedFrom?: components["schemas"]["Instant"];
+                readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
@@ -5054,6 +5195,39 @@ export interface operations {
         readonly requestBody: {
             readonly content: {
                 readonly "application/json": components["schemas"]["JobRetryAction"];
+            };
+        };
+        readonly responses: {
+            /** @description How many jobs matched and were changed */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["JobActionAnswer"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly runJobs: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["JobRunAction"];
             };
         };
         readonly responses: {

@@ -1,5 +1,5 @@
 /**
- * The failures inbox, commands on many jobs, and the rules and channels of alerts, as calls.
+ * The failures inbox, and the rules and channels of alerts, as calls.
  * @module
  */
 import type {
@@ -10,73 +10,10 @@ import type {
   AlertTestAnswer,
   FailureGroup,
   FailureGroups,
-  JobMatches,
-  WaitCount,
 } from "./api_types.ts";
 import { segment, withQuery } from "./address.ts";
 import type { Requester } from "./requester.ts";
-import type { JobFilter, QueryOf } from "./requests.ts";
-
-/** What became of a command on many jobs. */
-export interface ActionCounts {
-  readonly matched: number;
-  readonly done: number;
-  readonly refused: number;
-}
-
-/** The jobs of a filter, however many requests they take. Each call rejects as `Requester.send` does. */
-export class MatchingJobs {
-  constructor(private readonly requester: Requester, private readonly filter: JobFilter) {}
-
-  /** How many there are. */
-  async count(): Promise<number> {
-    let sum = 0;
-    for await (const { total } of this.#matches()) sum += total;
-    return sum;
-  }
-
-  /** How many of them wait for each kind of thing and for each name, largest first. */
-  async waits(): Promise<WaitCount[]> {
-    const sums = new Map<string, number>();
-    for await (const { waits = [] } of this.#matches("waitingFor")) {
-      for (const { waitingFor, count } of waits) {
-        sums.set(waitingFor, (sums.get(waitingFor) ?? 0) + count);
-      }
-    }
-    return Array.from(sums, ([waitingFor, count]) => ({ waitingFor, count }))
-      .sort((one, other) => other.count - one.count);
-  }
-
-  async *#matches(by?: "waitingFor"): AsyncGenerator<JobMatches> {
-    const { all: _all, fromStart: _fromStart, acceptChange: _acceptChange, ...filter } =
-      this.filter;
-    for (let query = filter;;) {
-      const { body } = await this.requester.send<JobMatches>({
-        path: withQuery("/jobs/matches", { ...query, by }),
-      });
-      yield body;
-      if (body.cursor === null) return;
-      query = { ...filter, cursor: body.cursor };
-    }
-  }
-
-  /** Applies a command to each of them. */
-  async apply(
-    command: "retry" | "cancel" | "purge" | "dismiss" | "restore",
-  ): Promise<ActionCounts> {
-    const sums = { matched: 0, done: 0, refused: 0 };
-    for (let json = this.filter;;) {
-      const { body } = await this.requester.send<ActionCounts & { cursor: string | null }>({
-        method: "POST",
-        path: `/jobs/${segment(command)}`,
-        json,
-      });
-      for (const name of ["matched", "done", "refused"] as const) sums[name] += body[name];
-      if (body.cursor === null) return sums;
-      json = { ...json, cursor: body.cursor };
-    }
-  }
-}
+import type { QueryOf } from "./requests.ts";
 
 /** Failed and held jobs, grouped by error. Each call rejects as `Requester.send` does. */
 export class FailureInbox {

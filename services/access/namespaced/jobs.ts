@@ -14,7 +14,7 @@
  */
 import type { JobChanges } from "../../../actors/job/spec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
-import { needsComparing } from "../../jobs/find/find_jobs.ts";
+import { needsComparing } from "../../jobs/find/compare.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../../actors/queue/pauses.ts";
 import type {
   CommandOutcome,

@@ -5,16 +5,16 @@
  * calls, so a search stops when its client stops asking.
  * @module
  */
-import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import { JOB_KIND } from "../../../actors/job/codec.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
-import { type Indexing, laneWithoutKey, type Snapshot } from "../../../runtime/snapshot.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobFilter, JobListQuery } from "../requests.ts";
 import { queuesWithin, searchOf } from "../search.ts";
-import { hasText, storedPartOf } from "./text.ts";
-import { labelsFor, NOTHING, waitsFor } from "./waiting_for.ts";
+import { comparisonOf, needsComparing, storedPartOfFilter } from "./compare.ts";
+import { labelsFor, NOTHING } from "./waiting_for.ts";
 
 /** Pages of the store for one call; those of a search for a text are shorter. */
 const PAGES_MAX = 5;
@@ -25,7 +25,7 @@ const COMPARED_MAX = 100;
 const FOUND_BYTES_MAX = 2 * PAGE_BYTES_MAX;
 
 /**
- * Up to `limit` jobs; fewer, even none, before the end. A search for a text or a concurrency key reads heads and
+ * Up to `limit` jobs; fewer, even none, before the end. A filter that needs comparing reads heads and
  * bodies even with `indexOnly`. Rejects with `Fault`.
  */
 export async function findJobs(
@@ -36,7 +36,8 @@ export async function findJobs(
   const readsJobs = needsComparing(filter) || awaited.length > 1;
   const compares = readsJobs || filter.waitingFor === NOTHING;
   const search = searchOf(filter);
-  const text = storedPartOf(filter.search ?? filter.concurrencyKey ?? "");
+  const text = storedPartOfFilter(filter);
+  const isAlike = comparisonOf(filter);
   const query = {
     kind: JOB_KIND,
     order,
@@ -58,7 +59,7 @@ export async function findJobs(
       limit: compares ? step : room,
       ...(next !== undefined && { cursor: next }),
     });
-    const found = page.snapshots.filter((one) => isAlike(one, filter));
+    const found = page.snapshots.filter(isAlike);
     const surplus = found[room];
     // A cursor stands behind a whole page: one that ends in time is read instead.
     if (surplus !== undefined) step = page.snapshots.indexOf(surplus);
@@ -78,21 +79,5 @@ export function isOfFilter(snapshot: Snapshot, filter: JobFilter): boolean {
   const { kind, createdAtMs, index } = snapshot;
   return kind === JOB_KIND && createdAtMs >= fromMs && createdAtMs < toMs &&
     labels.every((one) => index.labels.includes(one)) &&
-    isAlike(snapshot, filter);
-}
-
-/** Tells whether `filter` has conditions for which the store has no index, so that jobs are read and compared. */
-export function needsComparing({ search, concurrencyKey }: JobFilter): boolean {
-  return search !== undefined || concurrencyKey !== undefined;
-}
-
-function isAlike(snapshot: Snapshot, { search, concurrencyKey, waitingFor }: JobFilter): boolean {
-  return (concurrencyKey === undefined || concurrencyKeyOf(snapshot.index) === concurrencyKey) &&
-    (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
-    (search === undefined || hasText(decodeJob(snapshot), search));
-}
-
-/** A job's lane ends with its concurrency key, in every state. */
-export function concurrencyKeyOf({ lane }: Indexing): string | undefined {
-  return lane.slice(laneWithoutKey(lane).length + 1) || undefined;
+    comparisonOf(filter)(snapshot);
 }

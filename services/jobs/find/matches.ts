@@ -2,7 +2,7 @@
  * Matches: how many jobs a filter means, for whoever is about to act on them.
  *
  * States, queues, failure groups and whether jobs wait are counted by the store. For other conditions their index entries
- * are read, page by page; only a search for a text or a concurrency key reads the jobs themselves.
+ * are read, page by page; only those of compare.ts read the jobs themselves.
  * @module
  */
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
@@ -14,7 +14,8 @@ import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { concurrencyKeyOf, findJobs, isOfFilter } from "./find_jobs.ts";
+import { concurrencyKeyOf } from "./compare.ts";
+import { findJobs, isOfFilter } from "./find_jobs.ts";
 import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";
 
 /** Jobs of one read, and reads of one call. */

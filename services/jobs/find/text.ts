@@ -1,5 +1,5 @@
 /**
- * Text: finds jobs by a part of their payload, error, name or tags.
+ * Text: finds jobs by a part of their id, payload, error, name or tags.
  *
  * Intuition: the store compares stored texts, in which some characters are escaped. It is given a part of the search
  * that never is, and what it returns is compared exactly here.
@@ -14,19 +14,26 @@ export function storedPartOf(search: string): string | undefined {
   return parts.toSorted((one, other) => other.length - one.length)[0]?.toLowerCase();
 }
 
-/** Tells whether `job` has the text, in any case. A payload is compared as JSON, and without its escapes. */
-export function hasText({ spec, error }: JobState, search: string): boolean {
-  const wanted = search.toLowerCase();
-  const has = (text: string) => text.toLowerCase().includes(wanted);
-  return [spec.payload, spec.name, ...spec.tags, ...textsOf(error)].some(has) ||
-    has(
-      spec.payload.replace(
-        /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g,
-        (escape) => JSON.parse(`"${escape}"`),
-      ),
-    ) ||
-    // As copied from a payload that is shown with indentation.
-    spec.payload.toLowerCase().includes(wanted.replaceAll('": ', '":'));
+/** A field with a number, as in `"customer":17`. */
+const ENDS_WITH_NUMBER = /"\s*:\s*-?\d+(\.\d+)?$/;
+
+/** A test of whether a job has the text, in any case. A payload is compared as JSON, and without its escapes. */
+export function textTest(search: string): (id: string, job: JobState) => boolean {
+  const wanted = search.toLowerCase().replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const end = ENDS_WITH_NUMBER.test(search) ? String.raw`(?!\d|\.0*[1-9]|[.0]*e[+-]?\d)` : "";
+  // It may be copied from a payload that is shown with indentation.
+  const inText = new RegExp(wanted.replace(/" ?: ?/g, '" ?: ?') + end);
+  // Only whole words of an id: generated ones contain any short text by chance.
+  const inId = new RegExp(`(?<![a-z0-9])${wanted}(?![a-z0-9])`);
+  const has = (text: string) => inText.test(text.toLowerCase());
+  return (id, { spec, error }) =>
+    inId.test(id.toLowerCase()) ||
+    [spec.payload, spec.name, ...spec.tags, ...textsOf(error)].some(has) ||
+    has(unescaped(spec.payload));
+}
+
+function unescaped(json: string): string {
+  return json.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (escape) => JSON.parse(`"${escape}"`));
 }
 
 function textsOf(error: ErrorReport | null | undefined): string[] {

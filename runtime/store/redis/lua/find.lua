@@ -113,9 +113,9 @@ local function isWanted(shape)
 end
 
 -- An empty text is not asked for. Long actors count as several visits.
-local function hasText(packed, body)
+local function hasText(id, packed, body)
   if text == '' then return true end
-  local whole = packed .. (body or '')
+  local whole = id .. packed .. (body or '')
   visits = visits - 1 - math.floor(#whole / 1024)
   return string.find(string.lower(whole), text, 1, true) ~= nil
 end
@@ -155,7 +155,7 @@ local function look(chunk, here)
       local isMeant = inTime and isWanted(shape)
       local body = isMeant and not indexOnly and call('GET', G .. 'b:' .. id)
       found[2] = found[2] + #(packed or '') + #(body or '')
-      if isMeant and hasText(packed, body) then
+      if isMeant and hasText(id, packed, body) then
         got = got + 1
         found[#found + 1] = id
         found[#found + 1] = packed

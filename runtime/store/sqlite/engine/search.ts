@@ -84,7 +84,7 @@ export class Search {
        WHERE seq BETWEEN ?1 AND ?1 + ${CHUNK - 1} AND (?2 >> (seq % ${CHUNK})) & 1
        AND kind = ?3 AND created >= ?4 AND created < ?5
        AND (?6 = '' OR octet_length(head) > ${HEAD_BYTES_MAX} OR body IS NULL
-            OR body LIKE ?6 OR head LIKE ?6)`,
+            OR body LIKE ?6 OR head LIKE ?6 OR id LIKE ?6)`,
     );
     this.#index = database.prepare(`SELECT ${INDEX_COLUMNS} FROM actor WHERE seq = ?`);
     this.#snapshot = database.prepare(
@@ -122,7 +122,7 @@ export class Search {
         continue;
       }
       if (query.text !== undefined) {
-        const text = snapshot.head + snapshot.body;
+        const text = snapshot.id + snapshot.head + snapshot.body;
         read += text.length;
         if (!text.toLowerCase().includes(query.text)) continue;
       }

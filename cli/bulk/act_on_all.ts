@@ -1,0 +1,157 @@
+/**
+ * ActOnAll: runs a command on many jobs to its end. In a terminal, it asks first if something can't be taken back.
+ *
+ * Invariant: cli.B1. A command that doesn't reach its end says how far it got, and doesn't exit with 0.
+ * @module
+ */
+import { RefusedError } from "../../sdk/typescript/client.ts";
+import { NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
+import type { ActionPreview, JobActionAnswer } from "../../sdk/typescript/client/api_types.ts";
+import { wasNotSent } from "../../sdk/typescript/client/doubt.ts";
+import type { JobCommand } from "../../sdk/typescript/client/matching.ts";
+import type { JobFilter } from "../../sdk/typescript/client/requests.ts";
+import { EXIT, type ExitCode, type GlobalArguments } from "../command.ts";
+import { connect } from "../connection.ts";
+import { Progress } from "../progress.ts";
+import { pageText } from "../table.ts";
+import type { World } from "../world.ts";
+import { countsLine, countsText, many, previewText, undoCount } from "./report.ts";
+
+/** How long an interrupted command waits for the answer to its last request. */
+const LAST_ANSWER_MS = 5_000;
+
+export interface BulkAction {
+  readonly command: JobCommand;
+  /** With `limit` or `cursor`, there is only one request. */
+  readonly body: JobFilter;
+  /** Don't ask. */
+  readonly yes: boolean | undefined;
+  /** All jobs of the filter should take the command, so a refusal is a failure. */
+  readonly expectsAll: boolean;
+}
+
+/** Does it, printing included. Rejects as the client does. */
+export async function actOnAll(
+  action: BulkAction,
+  plan: GlobalArguments,
+  world: World,
+): Promise<ExitCode> {
+  const { command, body } = action;
+  const run = (more: JobFilter, total: number | null = null) =>
+    new Run({ ...action, body: { ...body, ...more } }, { plan, world, total }).toEnd();
+  const confirm = plan.json || action.yes || body.dryRun ? null : world.confirm;
+  let answer = await run(confirm ? { dryRun: true } : {});
+  if (confirm && answer !== null && answer.matched > 0) {
+    const { matched, asOf, preview } = answer;
+    const question = questionOf(command, preview!);
+    if (question !== null) {
+      world.print(textOf(command, answer));
+      if (!confirm(question)) {
+        world.complain("Nothing was changed.");
+        return EXIT.refused;
+      }
+    }
+    answer = await run({ asOf, ...(isOnePage(body) && !body.ids && { limit: matched }) }, matched);
+  }
+  if (answer === null) return EXIT.refused;
+  const text = body.dryRun ? textOf(command, answer) : countsText(answer);
+  world.print(plan.json ? JSON.stringify(answer) : pageText(text, answer.cursor));
+  return body.dryRun || isSuccess(answer, action) ? EXIT.done : EXIT.refused;
+}
+
+function isOnePage({ limit, cursor }: JobFilter): boolean {
+  return (limit ?? cursor) !== undefined;
+}
+
+function textOf(command: JobCommand, dryRun: JobActionAnswer): string {
+  const verb = command === "purge" ? "permanently delete" : command === "run" ? "start" : command;
+  return `${countsText(dryRun)}\n${previewText(verb, dryRun.preview!)}`;
+}
+
+/** Null: nothing is deleted, undone or repeated. */
+function questionOf(command: JobCommand, preview: ActionPreview): string | null {
+  const { total, states, undos } = preview;
+  const jobs = many(total, "job");
+  if (command === "purge" && total > 0) return `Permanently delete ${jobs}?`;
+  if (undos.length > 0) return `Cancel ${jobs} and run ${many(undoCount(preview), "undo")}?`;
+  const repeated = states.filter(({ state }) => state === "completed" || state === "cancelled")
+    .map(({ state, count }) => `${count} ${state}`);
+  return repeated.length === 0 ? null : `Run ${jobs} again, including ${repeated.join(" and ")}?`;
+}
+
+function isSuccess(answer: JobActionAnswer, { body: { ids }, expectsAll }: BulkAction): boolean {
+  if (ids) return answer.done === new Set(ids).size;
+  return expectsAll ? answer.refused === 0 : !answer.refusals?.some(({ unanswered }) => unanswered);
+}
+
+interface RunParts {
+  readonly plan: GlobalArguments;
+  readonly world: World;
+  /** The number of jobs that will match; null: unknown. */
+  readonly total: number | null;
+}
+
+/** The requests of one pass over the jobs. */
+class Run {
+  #sum: JobActionAnswer | undefined;
+  #asOf: string;
+  #isInterrupted = false;
+
+  constructor(private readonly action: BulkAction, private readonly parts: RunParts) {
+    this.#asOf = String(action.body.asOf ?? new Date(parts.world.wallMs()).toISOString());
+  }
+
+  /** Null: it was interrupted (cli.B1). */
+  async toEnd(): Promise<JobActionAnswer | null> {
+    const { world } = this.parts;
+    const over = new AbortController();
+    const gaveUp = world.interrupted(over.signal).then(() => {
+      this.#isInterrupted = true;
+      return world.wait(LAST_ANSWER_MS, over.signal);
+    }).then(() => "unanswered" as const);
+    try {
+      const end = await Promise.race([this.#pages(), gaveUp]).finally(() => world.status?.(""));
+      if (end !== "complete") this.#sayHowFar({ isInDoubt: end === "unanswered" });
+      else if (this.#sum!.refusals?.some(({ unanswered }) => unanswered)) this.#sayHowToGoOn();
+      return end === "complete" ? this.#sum! : null;
+    } catch (error) {
+      const isInDoubt = error instanceof RefusedError
+        ? error.status >= 500 && error.status !== 503
+        : error instanceof Error && error.cause !== undefined && !wasNotSent(error.cause);
+      if (isInDoubt || this.#sum !== undefined) this.#sayHowFar({ isInDoubt });
+      throw error;
+    } finally {
+      over.abort();
+    }
+  }
+
+  async #pages(): Promise<"complete" | "stopped"> {
+    const { command, body } = this.action;
+    const { plan, world, total } = this.parts;
+    const progress = new Progress(world);
+    for await (const sum of connect(plan, world).matching(body).progress(command)) {
+      this.#sum = sum;
+      this.#asOf = sum.asOf ?? this.#asOf;
+      if (sum.cursor === null || isOnePage(body)) break;
+      if (this.#isInterrupted) return "stopped";
+      const note = body.dryRun ? `counting: ${sum.matched} so far` : countsLine(sum);
+      progress.show({ done: sum.matched, total, note });
+    }
+    return "complete";
+  }
+
+  #sayHowFar({ isInDoubt }: { readonly isInDoubt: boolean }): void {
+    const { complain } = this.parts.world;
+    if (this.action.body.dryRun) return complain("Stopped while counting. Nothing was changed.");
+    complain(`Stopped before the end: ${countsText(this.#sum ?? NO_COUNTS)}`);
+    if (isInDoubt) complain("The last request got no answer, and may have changed up to 500 more.");
+    this.#sayHowToGoOn();
+  }
+
+  #sayHowToGoOn(): void {
+    const once = ` with --as-of ${this.#asOf}, so that no job is retried twice`;
+    this.parts.world.complain(
+      `For the rest, run the command again${this.action.command === "retry" ? once : ""}.`,
+    );
+  }
+}

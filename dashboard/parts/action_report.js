@@ -1,0 +1,123 @@
+/**
+ * ActionReport: what a command on many jobs would do, or has done: the sum of its answers, and how that is shown.
+ * @module
+ */
+import { el } from "./dom.js";
+import { count, many } from "./format.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Child } from "./dom.js" */
+
+const EXAMPLES_MAX = 3;
+const ROWS_MAX = 10;
+
+export class ActionReport {
+  matched = 0;
+  /** The jobs that were changed, or would be. */
+  changed = 0;
+  spared = 0;
+  #children = 0;
+  /** @type {api.ActionPreview["examples"]} */
+  #examples = [];
+  /** @type {Record<"states" | "undos" | "refusals", Map<string, number>>} */
+  #sums = { states: new Map(), undos: new Map(), refusals: new Map() };
+  /** @type {Map<string, string>} */
+  #cases = new Map();
+
+  /** @param {api.JobActionAnswer} answer */
+  add({ matched, done, spared = 0, refusals = [], preview }) {
+    this.matched += matched;
+    this.changed += preview?.total ?? done;
+    this.spared += spared;
+    for (const { reason, count, example } of refusals) {
+      increase(this.#sums.refusals, reason, count);
+      if (example && example.reason !== reason) {
+        this.#cases.set(reason, ` (such as ${example.id}: ${example.reason})`);
+      }
+    }
+    if (preview === undefined) return;
+    this.#children += preview.children;
+    this.#examples = [...this.#examples, ...preview.examples].slice(0, EXAMPLES_MAX);
+    for (const { state, count } of preview.states) increase(this.#sums.states, state, count);
+    for (const { name, step, count } of preview.undos) {
+      increase(this.#sums.undos, `${name}: ${step}`, count);
+    }
+  }
+
+  /** Tells whether cancelled jobs would be changed. */
+  get hasCancelled() {
+    return this.#sums.states.has("cancelled");
+  }
+
+  /** @returns {Child} */
+  preview() {
+    const { states } = this.#sums;
+    return [
+      states.size > 0 &&
+      el(
+        "p",
+        {},
+        `${[...states].map(([state, sum]) => `${count(sum)} ${state}`).join(", ")}, such as:`,
+      ),
+      this.#examples.length > 0 && el(
+        "ul",
+        { class: "examples" },
+        this.#examples.map(({ id, name, payloadStart }) =>
+          el("li", {}, `${name} ${id}`, payloadStart !== "null" && el("code", {}, payloadStart))
+        ),
+      ),
+      this.consequences(),
+      this.refusals("would be left as they are"),
+    ];
+  }
+
+  /**
+   * What a cancellation does beyond its own jobs.
+   * @returns {Child}
+   */
+  consequences() {
+    const { undos } = this.#sums;
+    const total = [...undos.values()].reduce((sum, one) => sum + one, 0);
+    return [
+      this.#children > 0 && el("p", {}, `This also cancels ${many(this.#children, "child job")}.`),
+      counted(`This runs ${many(total, "undo")}, which can't be taken back`, [...undos]),
+    ];
+  }
+
+  /** @param {string} what what became of the jobs */
+  refusals(what) {
+    return counted(
+      `Jobs that ${what}`,
+      [...this.#sums.refusals].map((
+        [reason, sum],
+      ) => [reason + (this.#cases.get(reason) ?? ""), sum]),
+    );
+  }
+}
+
+/**
+ * @param {Map<string, number>} sums
+ * @param {string} key
+ * @param {number} by
+ */
+function increase(sums, key, by) {
+  sums.set(key, (sums.get(key) ?? 0) + by);
+}
+
+/**
+ * @param {string} title
+ * @param {[text: string, sum: number][]} rows
+ * @returns {Child}
+ */
+function counted(title, rows) {
+  const largest = rows.sort((one, other) => other[1] - one[1]).slice(0, ROWS_MAX);
+  return rows.length > 0 && [
+    el("h3", {}, title),
+    el(
+      "dl",
+      {},
+      largest.map(([text, sum]) => [el("dt", {}, count(sum)), el("dd", { dir: "auto" }, text)]),
+    ),
+    rows.length > ROWS_MAX && el("p", {}, `Only the largest ${ROWS_MAX} groups are shown.`),
+  ];
+}

@@ -1,0 +1,53 @@
+/**
+ * ActionCounts: adds up the answers of a command on many jobs.
+ * @module
+ */
+import type { ActionPreview, JobActionAnswer } from "./api_types.ts";
+
+const EXAMPLES_MAX = 5;
+
+/** What became of a command on many jobs. */
+export interface ActionCounts extends Pick<JobActionAnswer, "refusals" | "spared" | "preview"> {
+  readonly matched: number;
+  readonly done: number;
+  readonly refused: number;
+}
+
+export const NO_COUNTS: ActionCounts = { matched: 0, done: 0, refused: 0 };
+
+export function sumOf(earlier: ActionCounts, next: ActionCounts): ActionCounts {
+  const refusals = merged(earlier.refusals, next.refusals, ({ reason }) => reason);
+  const spared = (earlier.spared ?? 0) + (next.spared ?? 0);
+  return {
+    matched: earlier.matched + next.matched,
+    done: earlier.done + next.done,
+    refused: earlier.refused + next.refused,
+    ...(refusals.length > 0 && { refusals }),
+    ...(spared > 0 && { spared }),
+    ...(next.preview && { preview: previewOf(earlier.preview, next.preview) }),
+  };
+}
+
+function previewOf(earlier: ActionPreview | undefined, next: ActionPreview): ActionPreview {
+  return {
+    total: (earlier?.total ?? 0) + next.total,
+    states: merged(earlier?.states, next.states, ({ state }) => state),
+    examples: [...earlier?.examples ?? [], ...next.examples].slice(0, EXAMPLES_MAX),
+    children: (earlier?.children ?? 0) + next.children,
+    undos: merged(earlier?.undos, next.undos, ({ name, step }) => `${name} ${step}`),
+  };
+}
+
+/** The largest first. */
+function merged<Group extends { readonly count: number }>(
+  earlier: readonly Group[] | undefined,
+  next: readonly Group[] | undefined,
+  keyOf: (group: Group) => string,
+): Group[] {
+  const groups = new Map<string, Group>();
+  for (const group of [...earlier ?? [], ...next ?? []]) {
+    const known = groups.get(keyOf(group));
+    groups.set(keyOf(group), known ? { ...known, count: known.count + group.count } : group);
+  }
+  return [...groups.values()].sort((one, other) => other.count - one.count);
+}

@@ -1,0 +1,79 @@
+/**
+ * Matching: counts the jobs of a filter, and applies commands to them.
+ * @module
+ */
+import { type ActionCounts, NO_COUNTS, sumOf } from "./action_counts.ts";
+import { segment, withQuery } from "./address.ts";
+import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
+import type { Requester } from "./requester.ts";
+import type { JobFilter } from "./requests.ts";
+
+/** What can be done with many jobs. */
+export type JobCommand = "retry" | "run" | "cancel" | "purge" | "dismiss" | "restore";
+
+/** The jobs of a filter, however many requests they take. Each call rejects as `Requester.send` does. */
+export class MatchingJobs {
+  constructor(private readonly requester: Requester, private readonly filter: JobFilter) {}
+
+  /** How many there are. */
+  async count(): Promise<number> {
+    let sum = 0;
+    for await (const { total } of this.#matches()) sum += total;
+    return sum;
+  }
+
+  /** How many of them wait for each kind of thing and for each name, largest first. */
+  async waits(): Promise<WaitCount[]> {
+    const sums = new Map<string, number>();
+    for await (const { waits = [] } of this.#matches("waitingFor")) {
+      for (const { waitingFor, count } of waits) {
+        sums.set(waitingFor, (sums.get(waitingFor) ?? 0) + count);
+      }
+    }
+    return Array.from(sums, ([waitingFor, count]) => ({ waitingFor, count }))
+      .sort((one, other) => other.count - one.count);
+  }
+
+  async *#matches(by?: "waitingFor"): AsyncGenerator<JobMatches> {
+    const {
+      all: _all,
+      fromStart: _fromStart,
+      acceptChange: _acceptChange,
+      spread: _spread,
+      dryRun: _dryRun,
+      ...filter
+    } = this.filter;
+    for (let query = filter;;) {
+      const { body } = await this.requester.send<JobMatches>({
+        path: withQuery("/jobs/matches", { ...query, by }),
+      });
+      yield body;
+      if (body.cursor === null) return;
+      query = { ...filter, cursor: body.cursor };
+    }
+  }
+
+  /** Applies a command to each of them, except those that are submitted or end meanwhile. */
+  async apply(command: JobCommand): Promise<ActionCounts> {
+    let counts = NO_COUNTS;
+    for await (const { cursor: _cursor, asOf: _asOf, ...sum } of this.progress(command)) {
+      counts = sum;
+    }
+    return counts;
+  }
+
+  /** As {@link apply}, with the counts so far after each request. Leaving the loop stops it. */
+  async *progress(command: JobCommand): AsyncGenerator<JobActionAnswer> {
+    for (let json = this.filter, counts = NO_COUNTS;;) {
+      const answer = await this.requester.call<JobActionAnswer>(
+        "POST",
+        `/jobs/${segment(command)}`,
+        json,
+      );
+      counts = sumOf(counts, answer);
+      yield { ...answer, ...counts };
+      if (answer.cursor === null) return;
+      json = { ...json, cursor: answer.cursor, asOf: answer.asOf };
+    }
+  }
+}

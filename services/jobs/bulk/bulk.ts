@@ -1,0 +1,154 @@
+/**
+ * Bulk: one command on every job of a filter, page by page, or a dry run of it.
+ *
+ * Bounds: as many jobs as the request says, and `PAGES_MAX` pages or `CALL_MS`; the cursor goes on from there.
+ * Invariant: services.BK1. A call that has changed a job doesn't reject: its client would repeat it.
+ * @module
+ */
+import { decodeJob } from "../../../actors/job/codec.ts";
+import { ownJob } from "../../../actors/job/ownership.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import type { Clock } from "../../../runtime/clock.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import { FIND_LIMIT_MAX } from "../../../runtime/limits.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../../runtime/unreadable.ts";
+import { AUDIT_IDS_MAX } from "../../limits.ts";
+import { findJobs, isOfFilter } from "../find/find_jobs.ts";
+import { readEach } from "../read_each.ts";
+import type { BulkRequest, Unmet } from "../requests.ts";
+import { isJobId } from "../submit/job_ids.ts";
+import { isSpared, ownRefusalOf } from "./choice.ts";
+import { DryRun, type Preview } from "./dry_run.ts";
+import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
+
+/** Pages of one call: each may be five time slices of the store (~100 ms) without a match. */
+const PAGES_MAX = 10;
+/** No further page is begun after this time, so that clients can show progress, and stop. */
+const CALL_MS = 2_000;
+/** Jobs of one page of a dry run, which also reads their children, parents or flows. */
+const DRY_PAGE = 100;
+
+/** What a bulk request came to; `refused` counts every job that was not, or not surely, changed. */
+export interface BulkResult {
+  readonly matched: number;
+  readonly done: number;
+  readonly refused: number;
+  /** Absent: none. */
+  readonly refusals?: RefusalGroup[];
+  /** Jobs that were left alone because of `asOfMs`; absent: none. */
+  readonly spared?: number;
+  /** Of a dry run. */
+  readonly preview?: Preview;
+  readonly cursor: string | null;
+  /** The first of those that matched: `AUDIT_IDS_MAX` at most. */
+  readonly first: readonly string[];
+}
+
+export interface BulkDeps {
+  readonly system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read" | "readAll">;
+  readonly clock: Pick<Clock, "wallMs">;
+  /** Does the command. Returns for each job why it was not done, if so. */
+  readonly act: (ids: readonly ActorId[]) => Promise<readonly (Unmet | undefined)[]>;
+}
+
+/** Applies the command to up to `limit` jobs. Rejects with `Fault` when the first page fails. */
+export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<BulkResult> {
+  const { system, clock } = deps;
+  const call = new BulkCall(deps, request);
+  if (request.ids !== undefined) {
+    await call.take(named(system, request));
+    return call.resultUpTo(null);
+  }
+  const endMs = clock.wallMs() + CALL_MS;
+  let { cursor } = request;
+  for (let pages = 1;; pages++) {
+    try {
+      const page = await findJobs(system, {
+        filter: request.filter,
+        order: "oldest",
+        limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.matched),
+        ...(cursor !== undefined && { cursor }),
+      });
+      await call.take(page.snapshots);
+      const isEnough = call.matched >= request.limit || pages === PAGES_MAX ||
+        clock.wallMs() >= endMs;
+      if (isEnough || page.cursor === null) return call.resultUpTo(page.cursor);
+      cursor = page.cursor;
+    } catch (error) {
+      if (pages === 1 || request.dryRun) throw error;
+      return call.resultUpTo(cursor!); // (services.BK1)
+    }
+  }
+}
+
+/** Those of `ids` that exist, are of the filter, and are the caller's. */
+async function* named(
+  system: Pick<ActorSystem, "readAll">,
+  { ids, filter, onBehalfOf }: BulkRequest,
+): AsyncGenerator<Snapshot> {
+  for await (const one of readEach(system, [...new Set(ids)].filter(isJobId))) {
+    const isOwn = onBehalfOf === undefined || ownJob(one, onBehalfOf) !== undefined;
+    if (isOwn && isOfFilter(one, filter)) yield one;
+  }
+}
+
+/** One call, and its counts. */
+class BulkCall {
+  matched = 0;
+  #spared = 0;
+  readonly #first: string[] = [];
+  readonly #refusals = new Refusals();
+  readonly #dryRun: DryRun | undefined;
+
+  constructor(private readonly deps: BulkDeps, private readonly request: BulkRequest) {
+    this.#dryRun = request.dryRun ? new DryRun(deps.system, request) : undefined;
+  }
+
+  /** Acts on a page. It is counted only if this resolves. */
+  async take(page: Iterable<Snapshot> | AsyncIterable<Snapshot>): Promise<void> {
+    const outcomes = new Map<ActorId, Unmet | undefined>();
+    let spared = 0;
+    for await (const snapshot of page) {
+      const { id } = snapshot;
+      const job = ifReadable(() => decodeJob(snapshot));
+      if (job === undefined) outcomes.set(id, { kind: "unreadable-record", actor: id });
+      else if (job.purged) continue;
+      else if (isSpared(job, this.request)) spared++;
+      else outcomes.set(id, await this.#refusalOf(id, job));
+    }
+    const ids = [...outcomes.keys()].filter((id) => outcomes.get(id) === undefined);
+    if (ids.length > 0 && this.#dryRun === undefined) {
+      const results = await this.deps.act(ids).catch((error) => ids.map(() => unknownAfter(error)));
+      ids.forEach((id, at) => outcomes.set(id, results[at]));
+    }
+    this.#spared += spared;
+    this.matched += outcomes.size;
+    for (const [id, unmet] of outcomes) {
+      if (this.#first.length < AUDIT_IDS_MAX) this.#first.push(id);
+      if (unmet !== undefined) this.#refusals.add(id, unmet);
+    }
+  }
+
+  async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
+    return ownRefusalOf(job, this.request, { id, nowMs: this.deps.clock.wallMs() }) ??
+      await this.#dryRun?.take(id, job);
+  }
+
+  resultUpTo(cursor: string | null): BulkResult {
+    const { matched } = this;
+    const refusals = this.#refusals.groups();
+    const refused = refusals.reduce((sum, { count }) => sum + count, 0);
+    return {
+      matched,
+      done: this.#dryRun ? 0 : matched - refused,
+      refused,
+      ...(refused > 0 && { refusals }),
+      ...(this.#spared > 0 && { spared: this.#spared }),
+      ...(this.#dryRun && { preview: this.#dryRun.preview() }),
+      cursor,
+      first: this.#first,
+    };
+  }
+}

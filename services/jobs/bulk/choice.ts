@@ -1,0 +1,54 @@
+/**
+ * Choice: which jobs of its filter a bulk request leaves alone, and when the others start.
+ *
+ * A stored job is tried with the reducers that its actor would use. So a dry run foresees what would happen, and a job
+ * that would refuse is never woken.
+ * @module
+ */
+import { cancel, hurry } from "../../../actors/job/commands/commands.ts";
+import { purge } from "../../../actors/job/commands/purge.ts";
+import { retry } from "../../../actors/job/commands/retry.ts";
+import { setDismissed } from "../../../actors/job/failure/dismiss.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { type CommandContext, type JobStep, refused } from "../../../actors/job/step.ts";
+import { isUndoId } from "../../../actors/job/submitting/child_ids.ts";
+import { hash32 } from "../../../runtime/ring/hash.ts";
+import type { BulkRequest, Unmet } from "../requests.ts";
+
+/** Tells whether the job was submitted, or has ended, since the request's moment. */
+export function isSpared(job: JobState, { asOfMs = Infinity }: BulkRequest): boolean {
+  return Math.max(job.createdAtMs, job.finishedAtMs ?? 0) >= asOfMs;
+}
+
+/** Undefined: the job itself has nothing against the command. */
+export function ownRefusalOf(
+  job: JobState,
+  request: BulkRequest,
+  at: CommandContext,
+): Unmet | undefined {
+  const { reply } = stepOf(job, request, at);
+  return reply?.kind === "refused" ? reply : undefined;
+}
+
+function stepOf(job: JobState, request: BulkRequest, at: CommandContext): JobStep {
+  switch (request.command) {
+    case "cancel":
+      return request.ids === undefined && isUndoId(at.id) && job.finishedAtMs === null
+        ? refused(job, "it undoes a step of another job, so it is cancelled only by its id")
+        : cancel(job, at);
+    case "retry":
+      return retry(job, at, request);
+    case "run":
+      return hurry(job, at);
+    case "purge":
+      return purge(job);
+    case "dismiss":
+    case "restore":
+      return setDismissed(job, request.command === "dismiss");
+  }
+}
+
+/** A job's place in the period. It follows from its id, so nobody needs to know how many jobs there are. */
+export function delayOf(id: string, spreadMs: number): number {
+  return Math.ceil((hash32(`spread ${id}`) >>> 0) / 2 ** 32 * spreadMs);
+}

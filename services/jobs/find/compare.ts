@@ -1,0 +1,60 @@
+/**
+ * Compare: the conditions of a filter for which the store has no index, so that jobs are read and compared.
+ * @module
+ */
+import { decodeJob } from "../../../actors/job/codec.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { type Indexing, laneWithoutKey, type Snapshot } from "../../../runtime/snapshot.ts";
+import type { JobFilter } from "../requests.ts";
+import { storedPartOf, textTest } from "./text.ts";
+import { waitsFor } from "./waiting_for.ts";
+import { meetsAll, storedPartOfValue } from "./where.ts";
+
+type JobTest = (id: string, job: JobState) => boolean;
+
+/** Tells whether `filter` has such conditions. */
+export function needsComparing(filter: JobFilter): boolean {
+  return filter.concurrencyKey !== undefined || testsOf(filter).length > 0;
+}
+
+/** `FindQuery.text`: the longest text that all jobs of `filter` have as they are stored. */
+export function storedPartOfFilter(filter: JobFilter): string | undefined {
+  const { search = "", concurrencyKey = "", worker = "", where = [] } = filter;
+  return [...[search, concurrencyKey, worker].map(storedPartOf), ...where.map(storedPartOfValue)]
+    .filter((part) => part !== undefined).sort((one, other) => other.length - one.length)[0];
+}
+
+/** A test of whether a stored job meets them, and waits for what `filter` says. */
+export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean {
+  const { concurrencyKey, waitingFor } = filter;
+  const tests = testsOf(filter);
+  return (snapshot) => {
+    let job: JobState | undefined;
+    return (concurrencyKey === undefined || concurrencyKeyOf(snapshot.index) === concurrencyKey) &&
+      (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
+      tests.every((test) => test(snapshot.id, job ??= decodeJob(snapshot)));
+  };
+}
+
+function testsOf({ search, where, worker, finishedFromMs, finishedToMs }: JobFilter): JobTest[] {
+  const tests: JobTest[] = [];
+  if (finishedFromMs !== undefined) {
+    tests.push((_, { finishedAtMs }) => finishedAtMs !== null && finishedAtMs >= finishedFromMs);
+  }
+  if (finishedToMs !== undefined) {
+    tests.push((_, { finishedAtMs }) => finishedAtMs !== null && finishedAtMs < finishedToMs);
+  }
+  if (worker !== undefined) {
+    tests.push((_, { running, attempts }) =>
+      running?.worker?.id === worker || attempts.some((one) => one.worker === worker)
+    );
+  }
+  if (where !== undefined) tests.push((_, { spec }) => meetsAll(spec.payload, where));
+  if (search !== undefined) tests.push(textTest(search));
+  return tests;
+}
+
+/** A job's lane ends with its concurrency key, in every state. */
+export function concurrencyKeyOf({ lane }: Indexing): string | undefined {
+  return lane.slice(laneWithoutKey(lane).length + 1) || undefined;
+}

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { isInstalled } from "../../tools/programs.ts";
+import { compareBulkActions } from "../scenarios/bulk_actions.ts";
+import { ROOT } from "../support/node_process.ts";
+import { RedisProcess } from "../support/redis_process.ts";
+import { nodeSuite } from "../support/suite.ts";
+import { Terminal } from "../support/terminal.ts";
+
+Deno.test("commands on many jobs match a plain filter on SQLite", () => compareBulkActions());
+
+Deno.test("commands on many jobs match a plain filter on Redis", {
+  ignore: !isInstalled("redis-server"),
+}, async () => {
+  await using redis = await RedisProcess.start();
+  await compareBulkActions(redis.url);
+});
+
+nodeSuite("in a real terminal", {}, {
+  async "a purge waits for a yes"({ client, node }) {
+    const { id } = await client.submit({ name: "noop", payload: { customer: 17, shop: "eu" } });
+    await client.finish(id);
+    const left = async () =>
+      (await client.get<{ total: number }>("/jobs/matches?where=customer=17&where=shop=eu")).body
+        .total;
+    for (const [keys, code] of [["\r", 1], ["y\r", 0]] as const) {
+      await using terminal = Terminal.run(
+        `${Deno.execPath()} task cli purge-all --where customer=17 --url ${node().url}`,
+        ROOT,
+      );
+      await terminal.shown(/Permanently delete 1 job\? \[y\/N\]/);
+      await terminal.press(keys);
+      assert.deepEqual([await terminal.exit(), await left()], [code, code]);
+    }
+  },
+});
