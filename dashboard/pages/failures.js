@@ -55,6 +55,8 @@ const VIEWS = {
     "Dismissed jobs are kept here until their retention ends.",
   ],
 };
+/** @type {import("../parts/job_actions.js").Command[]} */
+const GROUP_COMMANDS = ["retry", "run", "accept", "cancel", "dismiss", "restore"];
 const GROUP_COLUMNS = [
   { label: "Error", kind: "lead full fill" },
   { label: "Jobs", kind: "num" },
@@ -230,7 +232,7 @@ function groupRow(group, after) {
  */
 function takes(group, command) {
   if (group.held) return heldTakes(group, command);
-  if (group.retrying) return command === "cancel";
+  if (group.retrying) return command === "run" || command === "cancel";
   return command === "retry" || command === (group.dismissed ? "restore" : "dismiss");
 }
 
@@ -244,7 +246,7 @@ function actions(groups, after, { suffix = "", search = "" } = {}) {
   const [{ silence }] = groups;
   /** @param {string} label @param {() => Promise<boolean>} work */
   const offer = (label, work) => button(label, () => after(work()), { needs: "write" });
-  const commands = /** @type {const} */ (["retry", "accept", "cancel", "dismiss", "restore"]).map(
+  const commands = GROUP_COMMANDS.map(
     (command) => {
       const able = groups.filter((group) => takes(group, command));
       if (able.length === 0) return null;

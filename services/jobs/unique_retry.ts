@@ -6,6 +6,7 @@ import { decodeJob } from "../../actors/job/codec.ts";
 import { refusalOfRetry } from "../../actors/job/commands/retry.ts";
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../actors/job/ownership.ts";
+import type { JobState } from "../../actors/job/state.ts";
 import {
   draftOfUniqueKey,
   UNIQUE_KEY_KIND,
@@ -17,17 +18,20 @@ import { holds } from "../../actors/unique/dedup_rule.ts";
 import { delay } from "../../runtime/async.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { CommandOutcome, RetryOptions } from "./requests.ts";
+import type { CommandOutcome, RetryOptions, Unmet } from "./requests.ts";
 import type { OrderedSubmissionDeps } from "./submit/ordered_submissions.ts";
 import {
   BUSY_MS_MAX,
   BUSY_PAUSE_MS,
   readSharedKey,
   type SharedKeyState,
+  storedKey,
 } from "./submit/shared_key.ts";
 
 /** The id of a unique job: the hash of its key, and a name that a node has generated, or SQL. */
 const UNIQUE_JOB_ID = /^(u[\w-]{43})@(?:[0-9A-Za-z]{20}|s[0-9a-f]{27})$/;
+
+const TAKEN = "another job holds its unique key";
 
 type Deps = Pick<OrderedSubmissionDeps, "system" | "clock" | "versions">;
 
@@ -51,6 +55,24 @@ export async function retakeUniqueKey(
   return { kind: "busy" };
 }
 
+/** For a dry run: foresees the refusals of retries, including those because of a job that it has let pass. */
+export function uniqueKeyForecast(
+  system: Pick<Deps["system"], "read">,
+  { onBehalfOf = {}, nowMs }: Pick<RetryOptions, "onBehalfOf"> & { readonly nowMs: number },
+): (id: string, job: JobState) => Promise<Unmet | undefined> {
+  const retried = new Map<string, string>();
+  return async (id, { state, finishedAtMs }) => {
+    const hash = UNIQUE_JOB_ID.exec(id)?.[1];
+    if (hash === undefined || finishedAtMs === null) return undefined;
+    const why = retried.has(hash)
+      ? `its unique key would be held by job ${retried.get(hash)}`
+      : whyTaken(await storedKey(system, { hash, onBehalfOf: {} }), { id, onBehalfOf, nowMs });
+    if (why !== null) return { kind: "refused", state, why, general: TAKEN };
+    retried.set(hash, id);
+    return undefined;
+  };
+}
+
 /** Undefined: another request was faster, or the key didn't answer. */
 async function tryRetake(
   deps: Deps,
@@ -65,10 +87,8 @@ async function tryRetake(
   const cleared = { ifVersion: snapshot.version };
   // The job gives its own reason, unless it is held: then it has kept its key.
   if (job === undefined || refusalOfRetry(job, wish) !== undefined) return cleared;
-  const why = key.holder?.jobId === id
-    ? null
-    : whyTaken(key, { onBehalfOf, nowMs: deps.clock.wallMs() });
-  if (why !== null) return { kind: "refused", state: job.state, why };
+  const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
+  if (why !== null) return { kind: "refused", state: job.state, why, general: TAKEN };
   if (deps.versions?.allows("unique-retry") === false) return cleared;
   return await readmit(deps, snapshot, { hash, key }) ? cleared : undefined;
 }
@@ -76,9 +96,13 @@ async function tryRetake(
 /** A job that has outlasted its window no longer holds the key, but a retry doesn't run beside it either. */
 function whyTaken(
   { holder, job: snapshot }: SharedKeyState,
-  { onBehalfOf, nowMs }: { readonly onBehalfOf: OnBehalfOf; readonly nowMs: number },
+  { id, onBehalfOf, nowMs }: {
+    readonly id: string;
+    readonly onBehalfOf: OnBehalfOf;
+    readonly nowMs: number;
+  },
 ): string | null {
-  if (snapshot === null) return null;
+  if (snapshot === null || snapshot.id === id) return null;
   const job = decodeJob(snapshot);
   const who = isOwn(job, onBehalfOf) ? `job ${snapshot.id}` : "a job in another namespace";
   if (job.finishedAtMs === null) {

@@ -34,7 +34,7 @@ async function setup() {
 
 Deno.test("a sick worker stands out, also when the retries succeed elsewhere", async () => {
   const { ask, run, groups, cli } = await setup();
-  for (const id of RETRYING) await ask(`POST /job/${id}/run`);
+  await cli(`run-all --failure ${only(await groups("retrying=true")).id}`);
   await run("sound", 6);
   const { worker, attempts } = await ask<Job>("GET /job/a");
   assert.deepEqual([worker, ...attempts.map((one) => one.worker)], [
@@ -48,6 +48,7 @@ Deno.test("a sick worker stands out, also when the retries succeed elsewhere", a
   ]);
   assert.deepEqual(await groups("retrying=true"), []);
   assert.match(await cli("workers"), /0\/6[^]*FAILING WORKER.*\nSICK +sick-host +7\/7 +last\n\n/);
+  assert.equal((await cli(`list --worker ${WORKERS.sick}`)).match(/resize/g)?.length, 7);
   assert.match(await cli("get a"), /WORKER +ERROR\n1 +error .* SICK +DiskError/);
   assert.match(await cli("failures"), /\(all on worker SICK\) DiskError: no space left$/);
   assert.match(await cli(`failure get ${only(await groups()).id}`), /WORKER +JOBS\nSICK +1\n/);

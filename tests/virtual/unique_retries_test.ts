@@ -1,5 +1,6 @@
 /** Manual retries of jobs with a unique key. */
 import assert from "node:assert/strict";
+import type { BulkResult } from "../../services/jobs/bulk/bulk.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 
 async function setup(options: Json = {}) {
@@ -48,7 +49,14 @@ Deno.test("of simultaneous retries and submissions of a key, one succeeds", asyn
   const answers = await until(Promise.all([...ids.map((id) => retry(id)), submit()]));
   assert.equal(answers.filter(({ status }) => status === 409).length, 4);
   await complete();
-  assert.equal((await ask<Json>("POST /jobs/retry", { state: "failed" })).done, 1);
+  for (const [dryRun, passing] of [[true, 1], [false, 1], [true, 0], [false, 0]] as const) {
+    const { matched, refusals } = await ask<BulkResult>("POST /jobs/retry", {
+      state: "failed",
+      dryRun,
+    });
+    const { reason, count } = only(refusals);
+    assert.deepEqual([reason, matched - count], ["another job holds its unique key", passing]);
+  }
 });
 
 Deno.test("a retried job keeps its window, and a completed one refuses retries within it", async () => {

@@ -9,6 +9,7 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
+import type { RetryWish } from "../messages.ts";
 import { withBody } from "./respec.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
@@ -26,4 +27,16 @@ export function keyFree(job: JobState, { nowMs }: ReducerContext): JobStep {
   const isDue = job.runAtMs <= nowMs;
   const patch = isDue ? { state: "pending", runAtMs: nowMs } as const : {};
   return transitionTo(job, { waiting: null, ...patch }, { nowMs });
+}
+
+/** Refuses the retry of a finished job if its key was taken for another version (unique.Q7). */
+export function outdatedRetry(
+  job: JobState,
+  { ifVersion }: RetryWish,
+  { nextVersion }: ReducerContext,
+): JobStep | undefined {
+  if (ifVersion === undefined || job.finishedAtMs === null || ifVersion + 1 === nextVersion) {
+    return undefined;
+  }
+  return refused(job, "the job has changed while its unique key was checked: retry it again");
 }

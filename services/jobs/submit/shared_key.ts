@@ -27,11 +27,34 @@ export interface SharedKeyState {
   readonly job: Snapshot | null;
 }
 
+interface KeyQuery {
+  readonly hash: string;
+  readonly onBehalfOf: OnBehalfOf;
+}
+
 /** `busy`: a retry has taken the key, and it isn't known yet whether its job will run. Rejects with `Fault`. */
 export async function readSharedKey(
   { system, clock }: Pick<SubmissionDeps, "system" | "clock">,
-  { hash, onBehalfOf }: { readonly hash: string; readonly onBehalfOf: OnBehalfOf },
+  query: KeyQuery,
 ): Promise<SharedKeyState | "busy"> {
+  const key = await storedKey(system, query);
+  const { holder, job } = key;
+  if (job === null || job.version !== holder?.retriedVersion || !isOver(job)) return key;
+  if (Math.abs(clock.wallMs() - holder.dueAtMs) >= RETRY_WAIT_MS) {
+    // The job gets a new version, to which that retry doesn't apply (unique.Q7).
+    await system.ref<JobMessage, JobReply>(JOB_KIND, job.id).ask({
+      kind: "adopted",
+      reindex: true,
+    });
+  }
+  return "busy";
+}
+
+/** The key as it is stored, even while a retry is under way. Changes nothing. */
+export async function storedKey(
+  system: Pick<SubmissionDeps["system"], "read">,
+  { hash, onBehalfOf }: KeyQuery,
+): Promise<SharedKeyState> {
   const snapshot = await system.read(uniqueKeyId(hash));
   const exists = snapshot !== undefined;
   const holder = exists ? decodeUniqueKey(snapshot).holder : null;
@@ -42,16 +65,6 @@ export async function readSharedKey(
     return job !== undefined && isOwn(decodeJob(job), onBehalfOf) ? job : undefined; // (submit.U4)
   };
   const job = await readJob(holder.jobId);
-  if (job !== undefined && job.version === holder.retriedVersion && isOver(job)) {
-    if (Math.abs(clock.wallMs() - holder.dueAtMs) >= RETRY_WAIT_MS) {
-      // The job gets a new version, to which that retry doesn't apply (unique.Q7).
-      await system.ref<JobMessage, JobReply>(JOB_KIND, job.id).ask({
-        kind: "adopted",
-        reindex: true,
-      });
-    }
-    return "busy";
-  }
   if (holder.after !== undefined && isOver(job)) {
     const before = await readJob(holder.after);
     if (before !== undefined && !isOver(before)) {

@@ -22,11 +22,15 @@ export async function findsSickWorker({ page, complaints, url }: Visit): Promise
   await sees("job", "on worker 9f8e7d6c");
   await page.getByRole("link", { name: "All jobs with this error" }).click();
   await sees("group", "9f8e7d6c (6)");
+  await page.getByRole("link", { name: "9f8e7d6c" }).click();
+  await page.getByRole("heading", { name: "Jobs", level: 1 }).waitFor();
+  await page.getByText(/^6 jobs/).waitFor();
   await page.goto(`${url}/#/failures?queue=images`);
   await sees("inbox", "all on worker 9f8e7d6c");
-  for (const name of ["Cancel…", "Cancel them"]) {
+  for (const name of ["Start…", "Start them"]) {
     await page.getByRole("button", { name, exact: true }).click();
   }
-  await page.getByText("Cancelled 6 jobs").waitFor();
+  await page.getByText("Started 6 jobs").waitFor();
+  await run("sound", 6);
   await stop();
 }
