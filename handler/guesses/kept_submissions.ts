@@ -5,8 +5,8 @@
  * number of the kept one, so the node makes one job of both. Any other call takes a number that no kept one has.
  * @module
  */
-import { keyOf, withKey, withoutKey } from "../../actors/job/attempt/keys.ts";
-import { SUBMITTED } from "../../actors/job/attempt/waits.ts";
+import { keyOf, withKey } from "../../actors/job/attempt/keys.ts";
+import { isBatch, SUBMITTED } from "../../actors/job/attempt/waits.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import { JSON } from "../attempt/primordials.ts";
 import type { StoredTry } from "../steps/ledger.ts";
@@ -98,10 +98,6 @@ export class KeptSubmissions {
     this.batches.push(++this.#lastBatch);
     return this.#storing = this.#parts.store(withKey(SUBMITTED, this.#lastBatch), calls);
   }
-}
-
-function isBatch(step: string): boolean {
-  return step !== SUBMITTED && withoutKey(step) === SUBMITTED;
 }
 
 function lookOf({ request, payload }: JobRequestCall) {

@@ -7,11 +7,9 @@
  * Invariant: executor.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
  * @module
  */
-import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
+import { waitId } from "../../actors/job/attempt/waits.ts";
 import { Promise } from "../attempt/primordials.ts";
-import { neverReached, notInHistory, outOfOrder, type Warn } from "../guesses/warnings.ts";
-import type { StoredTry } from "../steps/ledger.ts";
-import type { Timeline } from "../waits/timeline.ts";
+import { ChangedCode, type ChangedCodeParts } from "../guesses/changed_code.ts";
 import { never } from "../waits/watched.ts";
 import { changeOf, entriesOf, type Entry, type Use } from "./entries.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
@@ -27,14 +25,10 @@ import {
 /** The time for a parallel branch that does I/O outside of steps, which strict handlers don't. */
 const PATIENCE = { looks: 20, everyMs: 100 } as const;
 
-export interface GuardParts {
-  readonly tries: readonly StoredTry[];
-  readonly waits: StoredWaits | undefined;
-  readonly timeline: Timeline;
+export interface GuardParts extends ChangedCodeParts {
   readonly signal: () => AbortSignal;
   readonly after: (ms: number, run: () => void) => unknown;
   readonly hold: (error: ReplayMismatchError) => void;
-  readonly warn: Warn;
 }
 
 /** A new step or wait, waiting for stored waits, or the handler's end with what it has thrown. */
@@ -54,26 +48,36 @@ export class ReplayGuard {
   needsKeys = false;
   /** It has read a checkpoint of an earlier attempt, and may skip anything. */
   hasResumed = false;
+  /** An entry that is passed over only gets a warning. */
+  protected readonly mayPassOver: boolean;
   readonly #parts: GuardParts;
   readonly #reached = new Set<string>();
-  #all: readonly Entry[] | undefined;
-  #byId: ReadonlyMap<string, Entry> | undefined;
-  #stored: ReadonlySet<string> | undefined;
+  readonly #changes: ChangedCode | undefined;
+  #entries: readonly Entry[] | undefined;
   #required: Entry[] | undefined;
   #forks: Fork[] = [];
   #hasEnded = false;
   #hasNewWork = false;
-  #hasWarnedOfOrder = false;
   /** An item's error may have ended its loop, before items that came earlier in another attempt. */
   #hasItemFailed = false;
 
   constructor(parts: GuardParts) {
     this.#parts = parts;
+    this.mayPassOver = !parts.timeline.isStrict;
+    if (!parts.timeline.isStrict) this.#changes = new ChangedCode(this, parts);
+  }
+
+  get entries(): readonly Entry[] {
+    return this.#entries ??= entriesOf(this.#parts.tries, this.#parts.waits);
   }
 
   /** Tells whether an earlier attempt has come further than this one so far. */
   get isBehind(): boolean {
-    return this.#entries.some((entry) => this.#lacks(entry));
+    return this.entries.some((entry) => this.#lacks(entry));
+  }
+
+  hasReached({ id }: Entry): boolean {
+    return this.#reached.has(id);
   }
 
   isAccepted(use: Use): boolean {
@@ -85,10 +89,7 @@ export class ReplayGuard {
     this.#reached.add(waitId(use));
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
-      if (!isInStep) {
-        this.#warnIfNew(use);
-        this.#warnIfLate(use);
-      }
+      if (!isInStep) this.#changes?.warnOfOrder(use);
       const isRepeated = this.#parts.timeline.isStrict && use.kind === "step" && use.turn > 1;
       return isRepeated ? repeatedName(use) : undefined;
     }
@@ -106,10 +107,10 @@ export class ReplayGuard {
 
   /** The handler gets the stored error at this position. */
   thrownAgain(position: number): void {
-    const failed = this.#entries.find((entry) => entry.position === position);
+    const failed = this.entries.find((entry) => entry.position === position);
     if (failed === undefined) return;
     const { key } = failed;
-    const later = this.#entries.filter((entry) => entry.position > position);
+    const later = this.entries.filter((entry) => entry.position > position);
     const next = later.find((entry) => key === undefined || entry.key === key) ??
       later.find((entry) => entry.key === undefined);
     if (next !== undefined) this.#forks.push({ failed, next });
@@ -130,52 +131,21 @@ export class ReplayGuard {
 
   /** The attempt ends. Warns of the first entry that a handler which isn't strict has passed over. */
   warnOfUnreached({ isComplete }: { readonly isComplete: boolean }): void {
-    const { timeline, warn } = this.#parts;
-    if (timeline.isStrict || !isComplete && !this.#hasNewWork) return;
-    // Until the job's end, an item with a key may still come, and so may what followed an error.
-    const passed = this.#entries.find((entry) =>
-      !this.#reached.has(entry.id) && !this.isAccepted(entry) &&
-      (entry.key === undefined || isComplete && !this.hasResumed) &&
-      (!entry.isOptional || isComplete && entry.isDone)
+    if (isComplete || this.#hasNewWork) this.#changes?.warnOfUnreached({ isComplete });
+  }
+
+  /** The entries that the replay has yet to reach, and that no checkpoint may skip. */
+  protected required(): readonly Entry[] {
+    return this.#required = (this.#required ?? this.entries)
+      .filter((entry) => this.#lacks(entry) && !(this.hasResumed && entry.key !== undefined));
+  }
+
+  /** The first of them that should have come before `work`. */
+  protected passedOver(work: Work): Entry | undefined {
+    const key = keyOfWork(work);
+    return this.required().find(
+      this.#hasItemFailed ? (entry) => (entry.key ?? key) === key : blockerOf(work),
     );
-    if (passed !== undefined) warn(neverReached(passed, this));
-  }
-
-  /** Unchanged code comes to an entry before it gets any later result. That matters if the result is new, or a sleep has no name. */
-  #warnIfLate(use: Use): void {
-    const { timeline, tries, waits, warn } = this.#parts;
-    const length = tries.length + (waits?.ended.length ?? 0);
-    if (length === 0 || timeline.isStrict || this.hasResumed || this.#hasWarnedOfOrder) {
-      return;
-    }
-    this.#byId ??= new Map(this.#entries.map((entry) => [entry.id, entry]));
-    const late = this.#byId.get(waitId(use));
-    if (late === undefined || late.isOptional || timeline.isBefore(late.position + 1)) return;
-    this.#hasWarnedOfOrder = !timeline.isBefore(length) ||
-      this.#entries.some(({ id, kind, name, position }) =>
-        kind === "sleep" && name === "sleep" && this.#reached.has(id) &&
-        position >= late.position && !timeline.isBefore(position)
-      );
-    if (this.#hasWarnedOfOrder) warn(outOfOrder(use));
-  }
-
-  /** Before the place where the job was suspended, unchanged code uses nothing new. */
-  #warnIfNew(use: Use): void {
-    const { timeline, tries, waits, warn } = this.#parts;
-    if (timeline.isStrict || !timeline.isReplaying || this.hasResumed) return;
-    // Older versions stored no fan-out without items.
-    if (this.#hasWarnedOfOrder || use.kind === "each" && waits?.emptyBelow !== undefined) return;
-    this.#stored ??= new Set([
-      ...tries.map((one) => waitId({ ...one, kind: "step" })),
-      ...this.#entries.map(({ id }) => id),
-    ]);
-    if (this.#stored.has(waitId(use)) || !this.isBehind) return;
-    this.#hasWarnedOfOrder = true;
-    warn(notInHistory(use));
-  }
-
-  get #entries(): readonly Entry[] {
-    return this.#all ??= entriesOf(this.#parts.tries, this.#parts.waits);
   }
 
   /** A parallel branch may yet reach the entry. */
@@ -199,32 +169,30 @@ export class ReplayGuard {
   }
 
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
-    const { isStrict } = this.#parts.timeline;
-    const key = "name" in work ? keyOf(work.name) : undefined;
+    const key = keyOfWork(work);
     this.#forks = this.#forks.filter(({ next }) => this.#lacks(next));
-    const blocks = ({ key: own }: Entry) =>
-      own === undefined || own === key ||
-      key === undefined && work.kind !== "waiting";
     const fork = this.#forks.find(({ failed, next }) =>
       this.hasResumed || failed.key !== undefined && next.key === undefined
         ? key !== undefined && key === failed.key
-        : blocks(next)
+        : blockerOf(work)(next)
     );
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
-    if (!isStrict && !this.#parts.waits?.isTrial) return undefined;
-    this.#required = (this.#required ?? this.#entries)
-      .filter((entry) => this.#lacks(entry) && !(this.hasResumed && entry.key !== undefined));
-    // On trial: a loop that isn't strict may have entries without keys between its items.
-    const isOtherItem = !isStrict && key !== undefined && "name" in work &&
-      this.#entries.some((one) => one.key !== undefined && changeOf(one) === changeOf(work));
-    const entry = this.#required.find((one) => {
-      if (isOtherItem) return one.key === key;
-      return this.#hasItemFailed ? (one.key ?? key) === key : blocks(one);
-    });
+    const entry = this.mayPassOver ? undefined : this.passedOver(work);
     return entry && unreached(entry);
   }
 
   #lacks(entry: Entry): boolean {
-    return !entry.isOptional && !this.#reached.has(entry.id);
+    return !entry.isOptional && !this.hasReached(entry);
   }
+}
+
+function keyOfWork(work: Work): string | undefined {
+  return "name" in work ? keyOf(work.name) : undefined;
+}
+
+/** Tells of an unreached entry whether `work` has to come after it. */
+function blockerOf(work: Work): (entry: Entry) => boolean {
+  const key = keyOfWork(work);
+  return ({ key: own }) =>
+    own === undefined || own === key || key === undefined && work.kind !== "waiting";
 }

@@ -9,7 +9,7 @@ import { keyOf } from "../../actors/job/attempt/keys.ts";
 import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import { never } from "../waits/watched.ts";
-import { BACKOFF } from "./entries.ts";
+import { BACKOFF, changeOf, type Entry } from "./entries.ts";
 import { type GuardParts, ReplayGuard, type Work } from "./guard.ts";
 
 /** The `code` of an error that says why a trial can't judge its job. */
@@ -34,6 +34,7 @@ export function unsafeCheckpoint(): Error {
 }
 
 export class TrialGuard extends ReplayGuard {
+  protected override readonly mayPassOver = false;
   readonly #timeline: GuardParts["timeline"];
   readonly #end: (outcome: AttemptOutcome) => void;
 
@@ -55,6 +56,15 @@ export class TrialGuard extends ReplayGuard {
     const names = keyed.length > 0 ? keyed : [""];
     if (names.every((name) => super.before({ kind: "sleep", name }) === undefined)) this.#stop();
     return false;
+  }
+
+  /** A loop that isn't strict may have entries without keys between its items. */
+  protected override passedOver(work: Work): Entry | undefined {
+    if (this.#timeline.isStrict || !("name" in work)) return super.passedOver(work);
+    const key = keyOf(work.name);
+    const isOtherItem = key !== undefined &&
+      this.entries.some((one) => one.key !== undefined && changeOf(one) === changeOf(work));
+    return isOtherItem ? this.required().find((one) => one.key === key) : super.passedOver(work);
   }
 
   async #stopAfter(fits: Promise<void> | undefined): Promise<void> {

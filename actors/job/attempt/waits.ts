@@ -48,7 +48,12 @@ export const SUBMITTED = "submitted before checkpoint";
 
 /** Tells whether a library has stored this step for itself. It stands for no work. */
 export function isMarker(step: string): boolean {
-  return step.startsWith(`${PATCH} [key `) || step.startsWith(`${SUBMITTED} [key `);
+  return step.startsWith(`${PATCH} [key `) || isBatch(step);
+}
+
+/** Tells whether this step has the jobs that were submitted before a checkpoint. */
+export function isBatch(step: string): boolean {
+  return step.startsWith(`${SUBMITTED} [key `);
 }
 
 export const WAIT_KINDS = ["sleep", "signal", "call", "each"] as const;
