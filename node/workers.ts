@@ -31,8 +31,7 @@ export function workerHooks(
       const measured = metrics?.attempts.before(reports) ?? reports;
       return spans?.reports(measured) ?? measured;
     },
-    check: ({ key: { jobId }, submitter }, { call, key }) => {
-      const { number = 0 } = call;
+    check: ({ key: { jobId }, submitter }, { call, number, key }) => {
       if (submitter === undefined) throw new SubmissionRefused("this job can submit no others");
       // The attempt's end counts them all, but this stops the handler at the line that submits too many.
       if ((call.step?.[2] ?? number) > SUBMITTED_ACTORS_MAX) {

@@ -19,7 +19,7 @@ export interface AttemptHooks {
   /** The id of the job that a call submits. Throws a `SubmissionRefused`. */
   check(
     order: AttemptOrder,
-    call: { call: JobRequestCall; key: WorkerKey },
+    call: { call: JobRequestCall; number: number; key: WorkerKey },
   ): string;
   /** The request with the children that it asks for, or its refusal. */
   checkWaits(order: AttemptOrder, request: WaitRequest, key: WorkerKey): WaitRequest | WaitAnswer;

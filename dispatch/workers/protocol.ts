@@ -116,7 +116,8 @@ export type Report =
     | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks
     | { readonly kind: "step"; readonly step: KeptStep }
     | { readonly kind: "wait"; readonly request: WaitRequest }
-    | { readonly kind: "submit"; readonly call: JobRequestCall }
+    /** `number`: that of the call, or 0 inside a step. Nodes up to 0.4.0 send and read it only here. */
+    | { readonly kind: "submit"; readonly call: JobRequestCall; readonly number: number }
     | {
       readonly kind: "end";
       readonly outcome: AttemptOutcome;

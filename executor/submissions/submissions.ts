@@ -44,7 +44,7 @@ import { cut, reportOf } from "../../handler/attempt/error_report.ts";
 interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   readonly submitter: SubmissionScope | undefined;
   readonly permissions: PermissionSet | null;
-  /** Calls outside of steps. */
+  /** Calls outside of steps. Those that come through a node up to 0.4.0 have no `number`. */
   calls: number;
   actors: number;
   chars: number;

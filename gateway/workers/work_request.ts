@@ -490,7 +490,7 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
       return { kind: "end", token, outcome: suspension({ known, begin, awaited, revision }) };
     }
     case "submit":
-      return { kind: "submit", token, call: callOf(report.call) };
+      return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
     case "completed": {
       const outcome = { kind: "ok", result: inOneLine(report.result ?? "null") } as const;
       return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };

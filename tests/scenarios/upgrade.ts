@@ -7,7 +7,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { defineJob } from "../../mod.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
+import { createWorker } from "../../sdk/typescript/worker.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import type { NodeView } from "../../services/jobs/service.ts";
 import { VERSION } from "../../runtime/version.ts";
@@ -35,6 +37,7 @@ export interface UpgradeOptions {
 export const THERE_AND_BACK = { names: [..."abc"], upgraded: [], turns: [..."abcabc"] };
 
 const [ADMIN_KEY, TEAM_KEY] = ["a".repeat(40), "t".repeat(40)];
+const hasWorkers = (version: Release) => version !== "0.1.0" && version !== "0.2.0";
 /** Events of the log that mean that a node didn't understand another. */
 const MISUNDERSTOOD =
   /^(actor\.|handlers\.unusable|request\.failed|transport\.(bug|handler)|wakeup\.untaken)|corrupt/;
@@ -66,7 +69,7 @@ export async function upgrade(
   await using receiver = Receiver.start();
   await using rig = await ClusterRig.start([], {
     handlers: ["ledger", "guessing"],
-    config: configOf(receiver),
+    config: configOf(receiver, from),
     key: ADMIN_KEY,
     sourceOf: (name) => upgraded.has(name) ? undefined : previous,
   });
@@ -129,9 +132,9 @@ export async function upgrade(
   return { ...report, seconds };
 }
 
-function configOf(receiver: Receiver): Readonly<Record<string, unknown>> {
+function configOf(receiver: Receiver, from: Release): Readonly<Record<string, unknown>> {
   const hash = (key: string) => createHash("sha256").update(key).digest("hex");
-  const scopes = ["read", "write"];
+  const scopes = ["read", "write", ...hasWorkers(from) ? ["work"] : []];
   return {
     timings: { drainTimeout: "1s" },
     security: {
@@ -190,6 +193,9 @@ async function cross(
     const api = create({ url: process.url, key: ADMIN_KEY });
     const job = await api.submit("echo", id, { id, queue: "team", delay: "500ms" });
     assert.equal(await job.result({ signal: AbortSignal.timeout(HANGS_AFTER_MS) }), id);
+    if (turn > 0 || !hasWorkers(version)) return;
+    const [parent = ""] = await rig.idsOf(pair[1 - at]!, { prefix: `parent-${name}`, count: 1 });
+    await assertWorkerSubmits(process.url, parent);
   }));
   for (const list of ["failures", "history", "queues", "keys", "handlers"]) {
     await ask(pair[0]!.client, `GET /${list}`);
@@ -200,6 +206,26 @@ async function cross(
     nodes.find(({ id, state }) => id === name && state !== "left" && state !== "dead")?.version
   );
   assert.deepEqual(versions, [VERSION, version]);
+}
+
+/** A worker gets the true ids of the jobs that it submits, although its node doesn't own the job `id`. */
+async function assertWorkerSubmits(url: string, id: string): Promise<void> {
+  const parent = defineJob({
+    name: id,
+    run: async (ctx) => [await ctx.submit("echo", 1), await ctx.submit("echo", 2)],
+  });
+  const api = createClient({ url, key: ADMIN_KEY });
+  const signal = AbortSignal.timeout(HANGS_AFTER_MS);
+  const worker = createWorker({ url, key: ADMIN_KEY, handlers: [parent] });
+  await worker.start();
+  try {
+    const job = await api.submit(id, null, { id, queue: "team" });
+    const children = await job.result({ signal }) as string[];
+    const results = children.map((child) => api.job(child).result({ signal }));
+    assert.deepEqual(await Promise.all(results), [1, 2]);
+  } finally {
+    await worker.stop();
+  }
 }
 
 /** Every node lists the replay warnings of all, each once, and a team gets only its own. */
