@@ -401,7 +401,7 @@ function postponed(
   { error: why, rerun }: End<"interrupted">,
 ): JobStep {
   const { job, nowMs } = ending;
-  // It starts over from an earlier checkpoint. That happens only once, so it needs no pause.
+  // It starts over from an earlier checkpoint, and needs no pause. Dropping the note makes that happen only once.
   const isGoingBack = job.waits?.checkpointFinal && job.checkpointNote !== undefined;
   const runAtMs = isGoingBack ? Math.max(askedMs, nowMs) : resumesAtMs(askedMs, nowMs);
   const error = why.code === AWAITS_UPGRADE ? why : postponedReport(runAtMs);

@@ -53,7 +53,7 @@ export function checkpoint(
   if (waits.checkpointFinal || value === job.checkpoint && hasSameNote && !final) {
     return unchanged(job);
   }
-  // The old note stays until the attempt has ended: see `isGoingBack`.
+  // Libraries ignore the note of a final checkpoint. It stays until the job is next postponed: see `isGoingBack`.
   const marks = final
     ? { waits: { ...waits, checkpointFinal: final } }
     : !hasSameNote && { checkpointNote: note };
