@@ -15,7 +15,8 @@ import { reportLines } from "./report_lines.ts";
 const HELP = `Usage: orrery replay [DIR] [flags]      (in a checkout: deno task replay)
 
 Replays a cluster's waiting jobs against the handlers in DIR (default: handlers), without running
-a step or changing a job. Exit code 1: a job would stray; 2: the trial could not be run.
+a step or changing a job. Exit code 1: a job would stray; 2: the trial could not be run;
+3: all jobs were skipped.
 
   --url URL            a node of the cluster  [ORRERY_URL]
   --key KEY            an API key with the scope read  [ORRERY_KEY]
@@ -23,7 +24,8 @@ a step or changing a job. Exit code 1: a job would stray; 2: the trial could not
   --config FILE        a node's configuration, for its rules about handlers (default: cluster.json)
   --timeout DURATION   skip a job whose replay takes longer (default: 10s)
   --json               print all jobs as JSON`;
-const EXIT = { fits: 0, strays: 1, failed: 2 } as const;
+const EXIT = { fits: 0, strays: 1, failed: 2, unchecked: 3 } as const;
+const ALL_SKIPPED = "all jobs were skipped, so nothing was checked: see the reasons in the report";
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean" } as const;
 const FLAGS = {
@@ -61,6 +63,10 @@ async function main(args: string[]): Promise<number> {
   const trial = new Trial(new TrialSource([{ url, key }]), { timeout: values.timeout });
   const report = await replayFolder(trial, loaded.config);
   console.log(values.json ? JSON.stringify(report) : reportLines(report).join("\n"));
+  if (report.replayed === 0 && report.skipped.length > 0) {
+    console.error(`orrery replay: ${ALL_SKIPPED}`);
+    return EXIT.unchecked;
+  }
   return report.strayed.length > 0 ? EXIT.strays : EXIT.fits;
 }
 

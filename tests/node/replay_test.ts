@@ -98,5 +98,10 @@ Deno.test("a trial replay on a real node", async (test) => {
     assert.match(await command("missing"), /^2 orrery replay: the handlers can't be loaded/);
   });
 
+  await test.step("the command fails if it has skipped all jobs", async () => {
+    await Deno.writeTextFile(workspace.path("next/order.js"), NEW_CODE.replace("order", "renamed"));
+    assert.match(await command("next"), /^3 .*no handler of that name.*nothing was checked/s);
+  });
+
   assert.deepEqual(await client.jobs({}), before);
 });

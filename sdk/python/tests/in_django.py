@@ -93,7 +93,14 @@ def test_the_replay_command_fails_if_a_job_would_stray(
     def earlier(ctx: orrery.Context, _: object) -> None:
         ctx.wait_for("go")
 
+    @orrery.handler("removed")
+    def removed(ctx: orrery.Context, _: object) -> None:
+        ctx.wait_for("go")
+
     call_command("orrery_replay")
+    orrery_node.client.submit(removed, None)
+    orrery_node.run()
+    assert exit_code() == 3
     job = orrery_node.client.submit(earlier, {"unknown": 1})
     orrery_node.run()
     assert (exit_code(), exit_code("--timeout=soon")) == (1, 2)

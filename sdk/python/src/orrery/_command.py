@@ -57,6 +57,8 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     "key_file": {"metavar": "FILE", "help": "its key"},
 }
 
+ALL_SKIPPED = "all jobs were skipped, so nothing was checked: see the reasons in the report"
+
 
 def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
     for name, settings in _OPTIONS.items():
@@ -108,8 +110,8 @@ def replay_main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         "orrery-replay",
         description="Tries the handlers of modules on their waiting jobs, without running a step."
-        " Give it the arguments of orrery-worker. The exit code is 1 if a job would stray, and 2 if"
-        " the trial couldn't be run.",
+        " Give it the arguments of orrery-worker. The exit code is 1 if a job would stray, 2 if"
+        " the trial couldn't be run, and 3 if all jobs were skipped.",
     )
     add_replay_arguments(parser)
     namespace = _parse(parser, arguments)
@@ -124,6 +126,9 @@ def replay_main(arguments: Sequence[str] | None = None) -> int:
         print(f"orrery-replay: {error}", file=sys.stderr)
         return 2
     print(report_text(report, as_json=namespace.json))
+    if report.skipped and not report.replayed:
+        print(f"orrery-replay: {ALL_SKIPPED}", file=sys.stderr)
+        return 3
     return 1 if report.strayed else 0
 
 

@@ -161,3 +161,6 @@ def test_the_command_fails_if_a_job_would_stray(
     (strayed,) = json.loads(capsys.readouterr().out)["strayed"]
     assert "stored for another handler or payload" in strayed["message"]
     assert replay_main([*arguments, "--timeout=0s"]) == 2
+    vars(module)["order"] = order.child
+    assert replay_main(arguments) == 3
+    assert "nothing was checked" in capsys.readouterr().err
