@@ -31,8 +31,8 @@ import type { JobRecord } from "../jobs/requests.ts";
 import type { JobService } from "../jobs/service.ts";
 import { rewind } from "./rewind.ts";
 
-/** In the order in which a job that wakes meanwhile passes through them. */
-const STATES = ["scheduled", "pending", "running", "retrying"] as const;
+/** In the order in which a job that wakes meanwhile passes through them. A held one ends where it began. */
+const STATES = ["retrying", "scheduled", "pending", "running", "retrying"] as const;
 const PAGE_JOBS_MAX = 100;
 /** A page ends with the job that brings it to so many characters. */
 const PAGE_CHARS = 2 * 1024 * 1024;

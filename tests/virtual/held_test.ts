@@ -45,8 +45,9 @@ async function badDeploy(count: number) {
   await Promise.all(Array.from({ length: count }, () => client.submit("checkout", null)));
   await time.pass("1s");
   shop.version = 2;
+  const source = new TrialSource([{ url, fetch: send }]);
   const replay = () =>
-    replayInline(new Trial(new TrialSource([{ url, fetch: send }]), { timeout: "5m" }), {
+    replayInline(new Trial(source, { timeout: "5m" }), {
       definitions: handlers,
       middleware: [],
       strict: false,
@@ -62,7 +63,7 @@ async function badDeploy(count: number) {
     return alerts.map(({ status, count, open }: Record<string, unknown>) => [status, count, open]);
   };
   const groups = async (query = {}) => (await client.failures.list(query)).failures;
-  return { shop, time, client, orders, jobs, incidents, groups, beforehand, replay };
+  return { shop, time, client, orders, jobs, incidents, groups, beforehand, replay, source };
 }
 
 const RESULT = ["packed", "approval", "address"];
@@ -98,6 +99,17 @@ Deno.test("a trial replay names 300 orders before a bad deploy, and none before 
   await time.pass("61s");
   assert.deepEqual((await jobs("checkout")).map(({ result }) => result), Array(300).fill(RESULT));
   assert.deepEqual([shop.charges, shop.refunds], [300, 0]);
+});
+
+Deno.test("a trial replay lists the held jobs that wake between its pages", async () => {
+  const { client, orders, source } = await badDeploy(5);
+  await client.queues.pause("default");
+  const unlisted = new Set(orders.map(({ id }) => id));
+  for await (const { attempts } of source.replaysOf("order")) {
+    for (const { jobId } of attempts) unlisted.delete(jobId);
+    await orders.pop()?.retry();
+  }
+  assert.deepEqual([...unlisted], []);
 });
 
 Deno.test("the inbox has held jobs beside failed ones, and their change is accepted", async () => {
