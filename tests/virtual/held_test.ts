@@ -103,7 +103,7 @@ Deno.test("a trial replay names 300 orders before a bad deploy, and none before 
 
 Deno.test("a trial replay lists the held jobs that wake between its pages", async () => {
   const { client, orders, source } = await badDeploy(5);
-  await client.queues.pause("default");
+  await client.queues.put("default", { paused: true });
   const unlisted = new Set(orders.map(({ id }) => id));
   for await (const { attempts } of source.replaysOf("order")) {
     for (const { jobId } of attempts) unlisted.delete(jobId);
