@@ -57,9 +57,9 @@ export const errorReport: z.ZodType<unknown> = z.strictObject({
 const attempt = z.strictObject({
   number: z.int(),
   node: z.string(),
-  worker: z.string().nullable().meta({
+  worker: z.string().optional().meta({
     description:
-      "The id of the worker that ran it. Null if the node did, or if that wasn't recorded.",
+      "The id of the worker that ran it. Absent if the node did, or if that wasn't recorded.",
   }),
   startedAt: moment,
   finishedAt: moment,
@@ -301,7 +301,7 @@ function attemptView(attempt: AttemptRecord) {
   return {
     number: attempt.number,
     node: attempt.node,
-    worker: attempt.worker ?? null,
+    worker: attempt.worker,
     startedAt: iso(attempt.startedAtMs),
     finishedAt: iso(attempt.finishedAtMs),
     outcome: attempt.outcome,

@@ -75,7 +75,6 @@ Deno.test("jobText() shows a running attempt and those before it", () => {
   assert.deepEqual(shown.attempts, [{
     number: 1,
     node: "a",
-    worker: null,
     outcome: "error",
     error,
     startedAt: "2026-01-01T00:00:00.000Z",

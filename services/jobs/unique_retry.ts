@@ -18,12 +18,13 @@ import { holds } from "../../actors/unique/dedup_rule.ts";
 import { delay } from "../../runtime/async.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
+import type { VersionGate } from "../versions/version_gate.ts";
 import type { CommandOutcome, RetryOptions, Unmet } from "./requests.ts";
-import type { OrderedSubmissionDeps } from "./submit/ordered_submissions.ts";
 import {
   BUSY_MS_MAX,
   BUSY_PAUSE_MS,
   readSharedKey,
+  type SharedKeyDeps,
   type SharedKeyState,
   storedKey,
 } from "./submit/shared_key.ts";
@@ -33,7 +34,7 @@ const UNIQUE_JOB_ID = /^(u[\w-]{43})@(?:[0-9A-Za-z]{20}|s[0-9a-f]{27})$/;
 
 const TAKEN = "another job holds its unique key";
 
-type Deps = Pick<OrderedSubmissionDeps, "system" | "clock" | "versions">;
+type Deps = SharedKeyDeps & { readonly versions?: VersionGate | undefined };
 
 /** The condition to send the retry with, or why it must not be sent. */
 type Clearance = { readonly ifVersion?: number } | CommandOutcome;

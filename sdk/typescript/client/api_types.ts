@@ -1868,8 +1868,8 @@ export interface components {
         readonly Attempt: {
             readonly number: number;
             readonly node: string;
-            /** @description The id of the worker that ran it. Null if the node did, or if that wasn't recorded. */
-            readonly worker: string | null;
+            /** @description The id of the worker that ran it. Absent if the node did, or if that wasn't recorded. */
+            readonly worker?: string;
             /** Format: date-time */
             readonly startedAt: string;
             /** Format: date-time */

@@ -7,9 +7,10 @@ import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messa
 import { isOwn } from "../../../actors/job/ownership.ts";
 import { decodeUniqueKey, type ReadHolder, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import type { KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import type { Clock } from "../../../runtime/clock.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import type { SubmissionDeps } from "./needs.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
 export const BUSY_MS_MAX = 5_000;
@@ -27,6 +28,11 @@ export interface SharedKeyState {
   readonly job: Snapshot | null;
 }
 
+export interface SharedKeyDeps {
+  readonly system: Pick<ActorSystem, "create" | "read" | "ref">;
+  readonly clock: Pick<Clock, "wallMs" | "after">;
+}
+
 interface KeyQuery {
   readonly hash: string;
   readonly onBehalfOf: OnBehalfOf;
@@ -34,7 +40,7 @@ interface KeyQuery {
 
 /** `busy`: a retry has taken the key, and it isn't known yet whether its job will run. Rejects with `Fault`. */
 export async function readSharedKey(
-  { system, clock }: Pick<SubmissionDeps, "system" | "clock">,
+  { system, clock }: SharedKeyDeps,
   query: KeyQuery,
 ): Promise<SharedKeyState | "busy"> {
   const key = await storedKey(system, query);
@@ -52,7 +58,7 @@ export async function readSharedKey(
 
 /** The key as it is stored, even while a retry is under way. Changes nothing. */
 export async function storedKey(
-  system: Pick<SubmissionDeps["system"], "read">,
+  system: Pick<ActorSystem, "read">,
   { hash, onBehalfOf }: KeyQuery,
 ): Promise<SharedKeyState> {
   const snapshot = await system.read(uniqueKeyId(hash));
