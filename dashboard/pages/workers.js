@@ -19,6 +19,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, moment, workerName } from "../parts/format.js";
+import { failedAttempts, failingFirst } from "../parts/worker_failures.js";
 import { handlerPath } from "./handlers.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -30,6 +31,7 @@ const WORKER_COLUMNS = [
   { label: "Worker", kind: "lead" },
   { label: "State", kind: "bare" },
   { label: "Host" },
+  { label: "Failed in 10 min" },
   { label: "Library" },
   { label: "Handlers", kind: "wrap" },
   { label: "Queues" },
@@ -73,7 +75,11 @@ export function workersPage(page) {
           : card(
             "Connected",
             {},
-            table("Workers", WORKER_COLUMNS, workers.map((one) => workerRow(one, load))),
+            table(
+              "Workers",
+              WORKER_COLUMNS,
+              failingFirst(workers).map((one) => workerRow(one, load)),
+            ),
           ),
         runningCard(workers),
       );
@@ -110,6 +116,7 @@ function workerRow(worker, load) {
         ? badge("paused")
         : badge(state, state === "working" ? "alive" : "draining"),
       host ?? "–",
+      failedAttempts(worker),
       sdk ?? "–",
       el(
         "span",

@@ -9,7 +9,7 @@
  * @module
  */
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
-import { failureOf } from "../../actors/job/failure/group.ts";
+import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
@@ -57,6 +57,10 @@ export const errorReport: z.ZodType<unknown> = z.strictObject({
 const attempt = z.strictObject({
   number: z.int(),
   node: z.string(),
+  worker: z.string().optional().meta({
+    description:
+      "The id of the worker that ran it. Absent if the node did, or if that wasn't recorded.",
+  }),
   startedAt: moment,
   finishedAt: moment,
   outcome: z.enum(["ok", "error", "timeout", "lost", "cancelled", "interrupted"]).meta({
@@ -124,6 +128,9 @@ export const jobResponseSchema = z.strictObject({
   failure: z.string().nullable().meta({
     description: "The failure group of a failed or held job.",
   }),
+  retryingGroup: z.string().nullable().meta({
+    description: "The failure group of a job that waits for a retry.",
+  }),
   heldSince: moment.nullable().meta({
     description: "Set while the job is held, because its code doesn't fit its history.",
   }),
@@ -167,6 +174,7 @@ export const jobResponseSchema = z.strictObject({
   }),
   shard: z.int(),
   node: z.string().nullable(),
+  worker: z.string().nullable().meta({ description: "The worker of its running or last attempt." }),
   traceId: z.string().nullable(),
   waiting: z.strictObject({
     reason: z.enum([
@@ -249,9 +257,12 @@ function remainder(record: JobRecord) {
   const { job } = record;
   const { spec } = job;
   const attempts = job.attempts.map(attemptView);
+  const group = failureOf(job);
+  const isRetrying = group !== null && isRetryingGroup(group);
   return {
     error: job.error,
-    failure: failureOf(job),
+    failure: isRetrying ? null : group,
+    retryingGroup: isRetrying ? group : null,
     heldSince: isoOrNull(heldSinceMs(job)),
     progress: job.progress,
     createdAt: iso(job.createdAtMs),
@@ -273,6 +284,7 @@ function remainder(record: JobRecord) {
     cancelledBy: job.cancelledBy ?? null,
     shard: record.shard,
     node: job.running?.node ?? attempts.at(-1)?.node ?? null,
+    worker: (job.running ? job.running.worker?.id : attempts.at(-1)?.worker) ?? null,
     traceId: spec.traceId,
     waiting: record.waiting,
     waitingFor: waitingFor(job).slice(0, WAITS_SHOWN_MAX).map(openWaitView),
@@ -292,6 +304,7 @@ function attemptView(attempt: AttemptRecord) {
   return {
     number: attempt.number,
     node: attempt.node,
+    worker: attempt.worker,
     startedAt: iso(attempt.startedAtMs),
     finishedAt: iso(attempt.finishedAtMs),
     outcome: attempt.outcome,

@@ -493,7 +493,7 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
       return { kind: "end", token, outcome: suspension({ known, begin, awaited, revision }) };
     }
     case "submit":
-      return { kind: "submit", token, call: callOf(report.call) };
+      return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
     case "completed": {
       const { result = "null", runMs } = report;
       const outcome = { kind: "ok", result: inOneLine(result), runMs } as const;

@@ -213,6 +213,7 @@ const TABLE = {
     stored: { [JOB_KIND]: ({ index }) => index.wakeAtMs !== null && levelOfLane(index.lane) > 0 },
   },
   "traffic": { since: "0.5.0", title: "counting the jobs that enter and leave queues" },
+  "bulk-start": { since: "0.5.0", title: "starting many jobs early, or spreading their retries" },
   "workflows-3": {
     since: "0.5.0",
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
@@ -223,6 +224,7 @@ const TABLE = {
     title: "a pause of a handler, a tenant or a worker",
     queue: ({ pauses }) => pauses !== undefined,
   },
+  "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",
     title: "a rate limit with a burst",

@@ -135,9 +135,29 @@ export interface paths {
         readonly put?: never;
         /**
          * Retry jobs by filter
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["retryJobs"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/jobs/run": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Start retrying jobs by filter, without their backoff
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
+         */
+        readonly post: operations["runJobs"];
         readonly delete?: never;
         readonly options?: never;
         readonly head?: never;
@@ -155,7 +175,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Cancel jobs by filter
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["cancelJobs"];
         readonly delete?: never;
@@ -175,7 +195,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Permanently delete finished jobs by filter
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["purgeJobs"];
         readonly delete?: never;
@@ -195,7 +215,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Dismiss failed jobs from the failure inbox; they stay failed
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["dismissJobs"];
         readonly delete?: never;
@@ -215,7 +235,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Restore dismissed jobs to the failure inbox
-         * @description At most 500 jobs per call: repeat the request with the returned cursor until it is null. Without a filter, all: true is required.
+         * @description At most 500 jobs per call: repeat the request with the returned cursor and asOf until the cursor is null. Without a filter, all: true is required.
          */
         readonly post: operations["restoreJobs"];
         readonly delete?: never;
@@ -1885,6 +1905,8 @@ export interface components {
             readonly error: components["schemas"]["ErrorReport"] | null;
             /** @description The failure group of a failed or held job. */
             readonly failure: string | null;
+            /** @description The failure group of a job that waits for a retry. */
+            readonly retryingGroup: string | null;
             /** @description Set while the job is held, because its code doesn't fit its history. */
             readonly heldSince: string | null;
             readonly progress: number | null;
@@ -1923,6 +1945,8 @@ export interface components {
             readonly cancelledBy: string | null;
             readonly shard: number;
             readonly node: string | null;
+            /** @description The worker of its running or last attempt. */
+            readonly worker: string | null;
             readonly traceId: string | null;
             /** @description Why a due job has not started yet. */
             readonly waiting: {
@@ -1998,6 +2022,8 @@ export interface components {
         readonly Attempt: {
             readonly number: number;
             readonly node: string;
+            /** @description The id of the worker that ran it. Absent if the node did, or if that wasn't recorded. */
+            readonly worker?: string;
             /** Format: date-time */
             readonly startedAt: string;
             /** Format: date-time */
@@ -2558,8 +2584,50 @@ export interface components {
             readonly matched: number;
             readonly done: number;
             readonly refused: number;
+            /** @description Why jobs were refused. */
+            readonly refusals?: readonly components["schemas"]["RefusalGroup"][];
+            /** @description Further jobs, left alone because of `asOf`. */
+            readonly spared?: number;
+            readonly preview?: components["schemas"]["ActionPreview"];
+            /**
+             * Format: date-time
+             * @description For the next request: when the action began.
+             */
+            readonly asOf?: string;
             /** @description Null on the last page. */
             readonly cursor: string | null;
+        };
+        readonly RefusalGroup: {
+            readonly reason: string;
+            readonly count: number;
+            /** @description The jobs didn't answer: try them again. */
+            readonly unanswered: boolean;
+            readonly example?: {
+                readonly id: string;
+                readonly reason: string;
+            };
+        };
+        readonly ActionPreview: {
+            /** @description The number of jobs that would be changed. */
+            readonly total: number;
+            readonly states: readonly {
+                readonly state: components["schemas"]["JobStateName"];
+                readonly count: number;
+            }[];
+            readonly examples: readonly {
+                readonly id: string;
+                readonly name: string;
+                readonly state: components["schemas"]["JobStateName"];
+                readonly payloadStart: string;
+            }[];
+            /** @description Further jobs that would be cancelled with their parents. */
+            readonly children: number;
+            /** @description The undos that would run, by handler and step. */
+            readonly undos: readonly {
+                readonly name: string;
+                readonly step: string;
+                readonly count: number;
+            }[];
         };
         readonly JobRetryAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -2573,8 +2641,16 @@ export interface components {
             readonly failure?: string;
             /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
             readonly waitingFor?: string;
-            /** @description Case-insensitive text to find in the payload, error, name or tags. */
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
             readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
             /** @description Created at or after. */
             readonly from?: components["schemas"]["Instant"];
             /** @description Created before. */
@@ -2587,10 +2663,58 @@ export interface components {
             readonly limit?: number;
             /** @description The cursor from the previous page. The last page has a null cursor. */
             readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
             /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
+            /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
+            readonly spread?: number | string;
+        };
+        /** @description Without `state` or `ids`, it means retrying jobs. */
+        readonly JobRunAction: {
+            readonly state?: components["schemas"]["JobStateName"];
+            readonly name?: string;
+            readonly queue?: string;
+            readonly tag?: string;
+            readonly concurrencyKey?: string;
+            readonly scheduleId?: components["schemas"]["JobId"];
+            readonly flowId?: components["schemas"]["JobId"];
+            /** @description Only the jobs of this failure group. */
+            readonly failure?: string;
+            /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
+            readonly waitingFor?: string;
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
+            readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
+            /** @description Created at or after. */
+            readonly from?: components["schemas"]["Instant"];
+            /** @description Created before. */
+            readonly to?: components["schemas"]["Instant"];
+            /** @description Only these jobs. */
+            readonly ids?: readonly components["schemas"]["JobId"][];
+            /** @description an empty filter matches every job: confirm with all: true */
+            readonly all?: boolean;
+            /** @description The maximum number of jobs to change in one call. */
+            readonly limit?: number;
+            /** @description The cursor from the previous page. The last page has a null cursor. */
+            readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
+            /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
+            readonly spread?: number | string;
         };
         readonly JobAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -2604,8 +2728,16 @@ export interface components {
             readonly failure?: string;
             /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
             readonly waitingFor?: string;
-            /** @description Case-insensitive text to find in the payload, error, name or tags. */
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
             readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
             /** @description Created at or after. */
             readonly from?: components["schemas"]["Instant"];
             /** @description Created before. */
@@ -2618,6 +2750,10 @@ export interface components {
             readonly limit?: number;
             /** @description The cursor from the previous page. The last page has a null cursor. */
             readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
         };
         readonly JobRetryRequest: {
             /** @description Any JSON, at most 256 KiB. */
@@ -3361,7 +3497,7 @@ export interface components {
         };
         readonly FailureGroups: {
             readonly failures: readonly components["schemas"]["FailureGroup"][];
-            /** @description Failed jobs in other groups, or not grouped yet. */
+            /** @description Jobs in other groups, or not grouped yet. */
             readonly unlisted: number;
         };
         readonly FailureGroup: {
@@ -3382,11 +3518,21 @@ export interface components {
             readonly dismissed: boolean;
             /** @description Its jobs have not failed: they are held until their code fits their history. */
             readonly held: boolean;
+            /** @description Its jobs have not failed for good: they wait for their next attempt. */
+            readonly retrying: boolean;
+            /** @description The workers of its jobs' last attempts: the 10 with the most jobs. */
+            readonly workers: readonly components["schemas"]["FailureWorker"][];
+            /** @description How many such workers there are in all. */
+            readonly workerCount: number;
             readonly silence: {
                 /** Format: date-time */
                 readonly until: string;
                 readonly note: string | null;
             } | null;
+        };
+        readonly FailureWorker: {
+            readonly id: string;
+            readonly count: number;
         };
         readonly AlertSilence: {
             /** @description 0 ends the silence. */
@@ -4499,6 +4645,15 @@ export interface components {
                 /** Format: date-time */
                 readonly startedAt: string;
             }[];
+            /** @description Its attempts that have ended in the last 10 minutes. */
+            readonly recent: {
+                readonly attempts: number;
+                /** @description Those that threw, timed out or were lost. */
+                readonly failed: number;
+                /** @description At least 5 have failed, and they are half of its attempts, or at least a tenth and three times the share of the other workers. */
+                readonly failing: boolean;
+                readonly lastFailedJobId: string | null;
+            };
         };
         readonly Pauses: {
             readonly pauses: readonly components["schemas"]["Pause"][];
@@ -4869,7 +5024,10 @@ export type JobCounts = components['schemas']['JobCounts'];
 export type JobMatches = components['schemas']['JobMatches'];
 export type WaitCount = components['schemas']['WaitCount'];
 export type JobActionAnswer = components['schemas']['JobActionAnswer'];
+export type RefusalGroup = components['schemas']['RefusalGroup'];
+export type ActionPreview = components['schemas']['ActionPreview'];
 export type JobRetryAction = components['schemas']['JobRetryAction'];
+export type JobRunAction = components['schemas']['JobRunAction'];
 export type JobAction = components['schemas']['JobAction'];
 export type JobRetryRequest = components['schemas']['JobRetryRequest'];
 export type JobLog = components['schemas']['JobLog'];
@@ -4912,6 +5070,7 @@ export type FlowPage = components['schemas']['FlowPage'];
 export type FlowSummary = components['schemas']['FlowSummary'];
 export type FailureGroups = components['schemas']['FailureGroups'];
 export type FailureGroup = components['schemas']['FailureGroup'];
+export type FailureWorker = components['schemas']['FailureWorker'];
 export type AlertSilence = components['schemas']['AlertSilence'];
 export type AlertRule = components['schemas']['AlertRule'];
 export type AlertRuleRequest = components['schemas']['AlertRuleRequest'];
@@ -5063,6 +5222,10 @@ export interface operations {
                 readonly failure?: string;
                 readonly waitingFor?: string;
                 readonly search?: string;
+                readonly where?: string | readonly string[];
+                readonly worker?: string;
+                readonly finishedFrom?: components["schemas"]["Instant"];
+                readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly order?: "newest" | "oldest";
@@ -5261,6 +5424,10 @@ export interface operations {
                 readonly failure?: string;
                 readonly waitingFor?: string;
                 readonly search?: string;
+                readonly where?: string | readonly string[];
+                readonly worker?: string;
+                readonly finishedFrom?: components["schemas"]["Instant"];
+                readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
@@ -5303,6 +5470,39 @@ export interface operations {
         readonly requestBody: {
             readonly content: {
                 readonly "application/json": components["schemas"]["JobRetryAction"];
+            };
+        };
+        readonly responses: {
+            /** @description How many jobs matched and were changed */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["JobActionAnswer"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly runJobs: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["JobRunAction"];
             };
         };
         readonly responses: {
@@ -6953,6 +7153,7 @@ export interface operations {
             readonly query?: {
                 readonly queue?: string;
                 readonly dismissed?: boolean;
+                readonly retrying?: boolean;
                 readonly limit?: number;
             };
             readonly header?: never;

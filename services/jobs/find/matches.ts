@@ -2,11 +2,11 @@
  * Matches: how many jobs a filter means, for whoever is about to act on them.
  *
  * States, queues, failure groups and whether jobs wait are counted by the store. For other conditions their index entries
- * are read, page by page; only a search for a text or a concurrency key reads the jobs themselves.
+ * are read, page by page; only those of compare.ts read the jobs themselves.
  * @module
  */
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
-import { isHeldGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
+import { isHeldGroup, isRetryingGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/state.ts";
 import type { JobTally } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
@@ -14,7 +14,8 @@ import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { concurrencyKeyOf, findJobs, isOfFilter } from "./find_jobs.ts";
+import { concurrencyKeyOf } from "./compare.ts";
+import { findJobs, isOfFilter } from "./find_jobs.ts";
 import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";
 
 /** Jobs of one read, and reads of one call. */
@@ -76,8 +77,8 @@ export async function countMatches(system: System, asked: MatchQuery): Promise<M
 function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolean {
   const { state = "scheduled", queue, failure, waitingFor = NOTHING, ...others } = filter;
   if (Object.keys(others).length > 0 || byKey) return false;
-  // Held jobs are in several states.
-  if (failure !== undefined && isHeldGroup(failure)) return false;
+  // Held jobs, and those that wait for a retry, are in several states.
+  if (failure !== undefined && (isHeldGroup(failure) || isRetryingGroup(failure))) return false;
   if (!byWait) return waitingFor === "any" || waitingFor === NOTHING;
   // The labels of waits are counted over all queues.
   return waitingFor === "any" && state === "scheduled" &&
