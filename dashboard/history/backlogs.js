@@ -35,7 +35,7 @@ export function backlogsCard(page) {
       const rows = queues.filter(({ due, perMinute }) => due > 0 || perMinute?.departed).map(row);
       node.hidden = rows.length === 0;
       refresh(list, table("Backlogs", COLUMNS, rows));
-    } catch (error) {
+    } catch {
       if (page.signal.aborted) return;
       node.hidden = false;
       // The page itself says why a node does not answer, and offers to sign in.
