@@ -78,12 +78,12 @@ export async function compareBulkActions(store?: string): Promise<void> {
       const queue = `bulk-${round++}`;
       const list = async () => {
         const all: Job[] = [];
-        for (let cursor: string | null | undefined; cursor !== null;) {
-          const page = await client.jobs({ queue, order: "oldest", limit: 500, cursor });
-          all.push(...page.jobs);
-          cursor = page.cursor;
+        for (let next = {};;) {
+          const { jobs, cursor } = await client.jobs({ queue, order: "oldest", ...next });
+          all.push(...jobs);
+          if (cursor === null) return all;
+          next = { cursor };
         }
-        return all;
       };
       const idOf = (at: number) => `${queue}-lot${at % 12}-${at}`;
       await client.submitMany(drawn.map(({ fate, customer, tenant }, at) => ({

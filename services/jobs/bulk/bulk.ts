@@ -19,7 +19,6 @@ import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { readEach } from "../read_each.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { uniqueKeyForecast } from "../unique_retry.ts";
 import { isSpared, ownRefusalOf } from "./choice.ts";
 import { DryRun, type Preview } from "./dry_run.ts";
 import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
@@ -102,12 +101,10 @@ class BulkCall {
   readonly #first: string[] = [];
   readonly #refusals = new Refusals();
   readonly #dryRun: DryRun | undefined;
-  readonly #keyRefusalOf: ReturnType<typeof uniqueKeyForecast> | undefined;
 
   constructor(private readonly deps: BulkDeps, private readonly request: BulkRequest) {
-    this.#dryRun = request.dryRun ? new DryRun(deps.system, request) : undefined;
-    this.#keyRefusalOf = request.dryRun && request.command === "retry"
-      ? uniqueKeyForecast(deps.system, { ...request, nowMs: deps.clock.wallMs() })
+    this.#dryRun = request.dryRun
+      ? new DryRun(deps.system, request, deps.clock.wallMs())
       : undefined;
   }
 
@@ -138,7 +135,7 @@ class BulkCall {
 
   async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
     return ownRefusalOf(job, this.request, { id, nowMs: this.deps.clock.wallMs() }) ??
-      await this.#keyRefusalOf?.(id, job) ?? await this.#dryRun?.take(id, job);
+      await this.#dryRun?.take(id, job);
   }
 
   resultUpTo(cursor: string | null): BulkResult {

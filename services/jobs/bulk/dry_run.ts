@@ -13,6 +13,7 @@ import { refusalOfFlow } from "../purge.ts";
 import { readEach } from "../read_each.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
 import { refusalOfUndoneChild } from "../undone_child.ts";
+import { uniqueKeyForecast } from "../unique_retry.ts";
 import { isSpared } from "./choice.ts";
 
 const EXAMPLES_MAX = 5;
@@ -36,12 +37,16 @@ export class DryRun {
   readonly #examples: Preview["examples"] = [];
   readonly #undos = new Map<string, Preview["undos"][number]>();
   readonly #flows = new Map<string, Unmet | undefined>();
+  readonly #keyRefusalOf: ReturnType<typeof uniqueKeyForecast>;
   #children = 0;
 
   constructor(
     private readonly system: Pick<ActorSystem, "read" | "readAll">,
     private readonly request: BulkRequest,
-  ) {}
+    nowMs: number,
+  ) {
+    this.#keyRefusalOf = uniqueKeyForecast(system, { ...request, nowMs });
+  }
 
   /** Counts the job, or returns why another actor would keep it from the command. Rejects with `Fault`. */
   async take(id: ActorId, job: JobState): Promise<Unmet | undefined> {
@@ -68,9 +73,12 @@ export class DryRun {
     };
   }
 
-  async #refusalOf(id: ActorId, { spec: { flowId } }: JobState): Promise<Unmet | undefined> {
+  async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
     const { system, request } = this;
-    if (request.command === "retry") return await refusalOfUndoneChild(system, id, request);
+    if (request.command === "retry") {
+      return await refusalOfUndoneChild(system, id, request) ?? await this.#keyRefusalOf(id, job);
+    }
+    const { flowId } = job.spec;
     if (request.command !== "purge" || flowId === undefined) return undefined;
     if (!this.#flows.has(flowId)) this.#flows.set(flowId, await refusalOfFlow(system, flowId));
     return this.#flows.get(flowId);
