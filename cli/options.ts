@@ -112,6 +112,7 @@ export const OPTIONS = {
   "jitter": text("30s", "delay each run by a random time up to this long"),
   "succeed-by": text("06:00", "alert when a run has not succeeded by this local time"),
   "pause-after-failures": text("N", "pause the schedule after this many consecutive failures"),
+  "problems": flag("only schedules that are blocked or no longer declared"),
   "alert-after-failures": text("N", "raise schedule.failing after this many consecutive failures"),
   "daily": text("09:30-12:00", "run only in this daily window; --every restarts with each window"),
   "overlap": text(

@@ -9,6 +9,7 @@
  */
 import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
+import { isScheduleProblem } from "../../actors/alert/event.ts";
 import { isAboutBrokers } from "../../actors/alert/rule.ts";
 import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
@@ -216,6 +217,14 @@ const TABLE = {
     since: "0.5.0",
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
     stored: { [JOB_KIND]: usesThirdRevision },
+  },
+  "schedule-problems": {
+    since: "0.5.0",
+    title: "an alert rule for schedule.blocked or schedule.undeclared",
+    stored: {
+      [SETTINGS_KIND]: (snapshot) =>
+        decodeSettings(snapshot).rules.some(({ on }) => on.some(isScheduleProblem)),
+    },
   },
   "rate-burst": {
     since: "0.5.0",
