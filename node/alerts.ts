@@ -10,7 +10,7 @@ import { ResendDriver } from "../actors/alert/delivery/resend_driver.ts";
 import { RoutingKeys } from "../actors/alert/delivery/routing_keys.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
 import { SECRET_STORE, SecretMissingError, Secrets } from "../runtime/secrets/secrets_driver.ts";
-import type { AlertEvent, ReportEvents } from "../actors/alert/event.ts";
+import { type AlertEvent, isScheduleProblem, type ReportEvents } from "../actors/alert/event.ts";
 import { incidentBehaviour } from "../actors/alert/incident/behaviour.ts";
 import { INCIDENT_KIND } from "../actors/alert/incident/codec.ts";
 import { IncidentDriver } from "../actors/alert/incident/incident_driver.ts";
@@ -94,6 +94,9 @@ export class NodeAlerts {
         if (rule.on.includes("schedule.failing")) {
           await requireFeature({ versions, clock }, "failing-alert");
         }
+        if (rule.on.some(isScheduleProblem)) {
+          await requireFeature({ versions, clock }, "schedule-problems");
+        }
       },
       prepare: () => this.#readInstallation(),
       changed: () => {
@@ -119,7 +122,7 @@ export class NodeAlerts {
       publicUrl,
       secrets: SECRET_STORE,
       egress: options.egress,
-      isOurs: () => this.#watchesForAll,
+      isOurs: () => this.watchesForAll,
     });
     const run = deliveryHandler({
       clock,
@@ -153,7 +156,11 @@ export class NodeAlerts {
   /** The same for the events of other actors. */
   readonly report: ReportEvents = (events, context) => {
     const rules = this.#settings.rules();
-    const concerning = events.filter((event) => rules.some((rule) => concerns(rule, event)));
+    const versions = this.#options.cluster?.versions ?? OPEN_GATE;
+    const concerning = events.filter((event) =>
+      rules.some((rule) => concerns(rule, event)) &&
+      (!isScheduleProblem(event.kind) || versions.allows("schedule-problems"))
+    );
     return concerning.length === 0 ? [] : [draftOfAlertEvents(concerning, context)];
   };
 
@@ -251,7 +258,7 @@ export class NodeAlerts {
   }
 
   /** True for the one node that monitors for the whole cluster. */
-  get #watchesForAll(): boolean {
+  get watchesForAll(): boolean {
     const { system } = this.#options.host;
     return system.mayWork && system.owned().includes(WATCH_SHARD);
   }
@@ -265,7 +272,7 @@ export class NodeAlerts {
       node,
       members: () => this.#members(),
       connections: () => this.#connections?.() ?? [],
-      monitorsQueues: () => this.#watchesForAll,
+      monitorsQueues: () => this.watchesForAll,
       tallies: () => system.tallies(JOB_KIND),
       oldestDue: (query) => oldestDue(store, query),
       raise: (event, only) => this.#driver.raise(event, only),

@@ -132,6 +132,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     versions,
     registry: workers.registry,
     calendars: features.calendars.cache,
+    watchesForAll: () => alerts.watchesForAll,
   });
   const retries = new Map<string, RetryPolicy>();
   const parts = { config, clock, system, versions, quotas, queues, feed, retries };

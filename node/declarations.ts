@@ -17,6 +17,7 @@ import { readDeclaredSchedule } from "../gateway/schedules/declared_schedule.ts"
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
 import { withDeclarations } from "../services/declarations/declared_schedules.ts";
+import { ScheduleMonitor } from "../services/schedules/schedule_monitor.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 
 export interface NodeDeclarationsOptions {
@@ -25,6 +26,8 @@ export interface NodeDeclarationsOptions {
   readonly registry: WorkerRegistry;
   readonly calendars: { has(name: string): boolean };
   readonly versions: VersionGate;
+  /** True for the one node that monitors for the whole cluster. */
+  readonly watchesForAll: () => boolean;
 }
 
 /** One per node. */
@@ -32,6 +35,7 @@ export class NodeDeclarations {
   readonly #options: NodeDeclarationsOptions;
   readonly #declarations = new Declarations(() => this.#declarers(), () => this.#changed());
   readonly #writer: DeclarationWriter;
+  readonly #monitor: ScheduleMonitor;
   readonly #peers: PeerAnnouncements<Declarer> | undefined;
   #own: Declarer = { handlers: [], sinceMs: 0 };
   #isRunning = false;
@@ -53,6 +57,14 @@ export class NodeDeclarations {
         this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
       alone: nodes.isAlone,
+    });
+    this.#monitor = new ScheduleMonitor({
+      clock,
+      system,
+      whyUndeclared: (id, spec) => this.#declarations.whyUndeclared(id, spec),
+      isOurs: () =>
+        this.#isRunning && options.watchesForAll() && versions.allows("schedule-problems") &&
+        this.#peers?.hasHeardAll() !== false,
     });
     host.keep(this.#declarations.cache);
     registry.onChange(changed);
@@ -84,12 +96,14 @@ export class NodeDeclarations {
   /** Begins to write; resolves after the first try. The node's handlers must be loaded. */
   start(): Promise<void> {
     this.#isRunning = true;
+    this.#monitor.start();
     return this.#writer.write();
   }
 
   /** A node that drains sees less and less of the cluster, and leaves writing to the others. */
   stop(): void {
     this.#isRunning = false;
+    this.#monitor.stop();
   }
 
   schedules(service: ScheduleService): ScheduleService {

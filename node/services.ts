@@ -12,6 +12,7 @@ import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
+import { withProblems } from "../services/schedules/shown_problems.ts";
 import { createRecordService } from "../services/records/record_service.ts";
 import { ReplayService } from "../services/replays/replay_service.ts";
 import { withGatedMethods, withVersionGate } from "../services/versions/gated_services.ts";
@@ -28,7 +29,9 @@ type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerSe
 
 export function servicesOf(options: ServicesOptions): NodeServices {
   const gate = { versions: options.versions, clock: options.clock };
-  const services = withGatedMethods(ungatedServices(options), gate);
+  const ungated = ungatedServices(options);
+  const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
+  const services = withGatedMethods({ ...ungated, schedules }, gate);
   return options.cluster === undefined
     ? services
     : { ...services, ...withVersionGate(services, gate) };

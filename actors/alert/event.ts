@@ -25,6 +25,10 @@ export const ALERT_KINDS = [
   "schedule.paused",
   /** `alertAfterFailures` runs of a schedule failed in a row; resolved by its next successful run. */
   "schedule.failing",
+  /** The times of a schedule keep passing without a run; resolved when nothing blocks it any more. */
+  "schedule.blocked",
+  /** No code declares an active schedule any more; resolved when some does. */
+  "schedule.undeclared",
   /** Too many due jobs of a queue wait, or the first of them for too long. */
   "queue.backlog",
   /** Too large a part of the jobs that end fail. */
@@ -42,6 +46,11 @@ export const ALERT_KINDS = [
   /** Too many messages wait in the broker for a source. */
   "source.backlog",
 ] as const;
+
+/** Tells whether events of this kind are about a schedule's problems, which versions before 0.5.0 don't know. */
+export function isScheduleProblem(kind: AlertKind): boolean {
+  return kind === "schedule.blocked" || kind === "schedule.undeclared";
+}
 
 /** What rules match and group by. */
 export type LabelName = typeof LABEL_NAMES[number];

@@ -62,6 +62,8 @@ export function linkOf(
     case "schedule.missed":
     case "schedule.paused":
     case "schedule.failing":
+    case "schedule.blocked":
+    case "schedule.undeclared":
       return labels.schedule === undefined ? of("schedules") : of("schedules/", labels.schedule);
     case "queue.backlog":
     case "failure-rate":
@@ -88,6 +90,8 @@ const SEVERITIES: Readonly<Record<AlertKind, Severity>> = {
   "schedule.missed": "error",
   "schedule.paused": "error",
   "schedule.failing": "error",
+  "schedule.blocked": "error",
+  "schedule.undeclared": "warning",
   "queue.backlog": "warning",
   "failure-rate": "error",
   "node.lost": "critical",
@@ -116,6 +120,8 @@ const HEADLINES: Readonly<Record<AlertKind, string>> = {
   "schedule.missed": "A scheduled run was missed",
   "schedule.paused": "A schedule was paused",
   "schedule.failing": "A schedule keeps failing",
+  "schedule.blocked": "A schedule is blocked",
+  "schedule.undeclared": "A schedule is no longer declared",
   "queue.backlog": "Jobs are waiting",
   "failure-rate": "Many jobs are failing",
   "node.lost": "A node is down",

@@ -56,6 +56,8 @@ const GROUPED_BY: Readonly<Record<AlertKind, readonly LabelName[]>> = {
   "schedule.missed": ["schedule"],
   "schedule.paused": ["schedule"],
   "schedule.failing": ["schedule"],
+  "schedule.blocked": ["schedule"],
+  "schedule.undeclared": ["schedule"],
   "queue.backlog": ["queue"],
   "failure-rate": ["queue"],
   "node.lost": ["node"],

@@ -5,12 +5,12 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { JobSpec } from "../job/spec.ts";
-import { type AlertEvent, oneLine } from "./event.ts";
+import { type AlertEvent, type AlertKind, oneLine } from "./event.ts";
 
 /** The kinds of incidents that a schedule's next successful run resolves. */
 export const RESOLVED_BY_SUCCESS = ["schedule.missed", "schedule.failing"] as const;
 
-type ScheduleKind = typeof RESOLVED_BY_SUCCESS[number] | "schedule.paused";
+type ScheduleKind = Extract<AlertKind, `schedule.${string}`>;
 
 /** A schedule, and the job whose queue, name and tags rules can match. For a flow that is its first job. */
 export interface AlertedSchedule {
@@ -64,6 +64,15 @@ export class ScheduleEvents {
   unpaused(): AlertEvent {
     const message = `${this.schedule.scheduleId} was resumed or deleted`;
     return this.#event("schedule.paused", "resolved", message);
+  }
+
+  problem(kind: ScheduleKind, message: string): AlertEvent {
+    return { ...this.#event(kind, "firing", message), lasts: true };
+  }
+
+  /** `why` follows the schedule's id. */
+  problemEnded(kind: ScheduleKind, { why, ...how }: { why: string; closes?: true }): AlertEvent {
+    return { ...this.#event(kind, "resolved", `${this.schedule.scheduleId} ${why}`), ...how };
   }
 
   /** The job or flow `runId` has completed. */

@@ -94,7 +94,10 @@ function receive(
       return decided(turn, { looked: unsettled.every((id) => asked.has(id)) });
     }
     case "reindex":
-      return { state: { ...state }, effects: [] };
+      return { state: { ...state }, reply: { kind: "done" }, effects: [] };
+    case "undeclared":
+      turn.set({ undeclared: message.mark });
+      return turn.step();
     case "resume":
     case "trigger":
       return commanded(turn, message, scene.context.nowMs);
@@ -102,7 +105,10 @@ function receive(
     case "delete":
     case "pause":
     case "backfill":
-      if (message.over === undefined && turn.mustCheck) {
+      if (
+        message.over === undefined &&
+        (message.kind === "replace" ? turn.mustCheckAhead : turn.mustCheck)
+      ) {
         return { state, reply: { kind: "look-first", jobIds: state.open }, effects: [] };
       }
       turn.over(message.over ?? []);

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Stored } from "../../runtime/actor/behaviour.ts";
+import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, type FieldTypes, withFields } from "../../runtime/unreadable.ts";
 import { label, queueOfTally, tallyOf } from "../job/codec.ts";
@@ -38,6 +39,10 @@ export function jobNameLabel(name: string): string {
 
 /** The label of every schedule that users see. */
 export const LABEL_KEPT = "kept=yes";
+/** The label of schedules that have a problem (problems.ts). */
+export const LABEL_PROBLEM = "problem=yes";
+/** The label of those, and of the active ones that a handler has declared. */
+export const LABEL_MONITORED = "monitored=yes";
 
 /** Reads a schedule's snapshot; throws a `corrupt` fault. */
 export function decodeSchedule(snapshot: Snapshot): ScheduleState {
@@ -79,6 +84,8 @@ const HEAD_FIELDS: FieldTypes = {
   last: "object?",
   open: "array",
   waiting: "array",
+  blockage: "object?",
+  undeclared: "object?",
 };
 
 /** Writes the part of a schedule that changes with every fire. */
@@ -126,11 +133,15 @@ export function draftOfSchedule(
   };
 }
 
-function indexingOf({ state, spec, wakeAtMs, deletedAtMs }: ScheduleState): Indexing {
+function indexingOf(
+  { state, spec, wakeAtMs, deletedAtMs, blockage, undeclared }: ScheduleState,
+): Indexing {
   const isKept = state !== "deleted";
   const { name, queue } = spec.job;
   const labels = [stateLabel(state)];
   if (isKept) labels.push(LABEL_KEPT, jobNameLabel(name), label.queue(queue));
+  if (blockage?.isProblem || undeclared) labels.push(LABEL_PROBLEM, LABEL_MONITORED);
+  else if (state === "active" && spec.declared) labels.push(LABEL_MONITORED);
   return {
     wakeAtMs,
     lane: SCHEDULE_LANE,
@@ -148,6 +159,10 @@ export function isWithoutQueue(tally: string): boolean {
 
 /** The identity of a schedule in messages to its jobs; throws a `corrupt` fault. */
 export function scheduleAsMaker(schedule: Snapshot): OnBehalfOf {
-  const { namespaces } = decodeSchedule(schedule).spec.job;
-  return { maker: schedule.id, ...(namespaces && { namespaces }) };
+  return makerOf(schedule.id, decodeSchedule(schedule).spec);
+}
+
+/** The same for a schedule that has been read. */
+export function makerOf(id: ActorId, { job: { namespaces } }: ScheduleSpec): OnBehalfOf {
+  return { maker: id, ...(namespaces && { namespaces }) };
 }

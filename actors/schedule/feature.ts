@@ -31,10 +31,11 @@ export const scheduleFeature = {
     { has: (id) => TRIGGER_ID.test(id), rule: "must not end in @trigger-…", ofJobs: true },
   ],
   install({ host, report, beginTrace, quotas, isOrdered, isForWorkers, partsOf }) {
-    const { system, clock } = host;
+    const { system, clock, log } = host;
     const recurrences = new Recurrences(partsOf(calendarFeature).cache.isExcluded);
     const driver = new ScheduleDriver({
       clock,
+      log,
       refreshQuotas: quotas && (() => quotas.count()),
       read: (ids) => system.readAll(ids),
       send: (id, message) => system.signal({ kind: SCHEDULE_KIND, id }, message),

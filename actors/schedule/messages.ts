@@ -2,8 +2,10 @@
  * Messages: a schedule's messages, replies and effects.
  * @module
  */
+import type { ProblemKind } from "./problems.ts";
 import type { RunEnds } from "./run/streak.ts";
 import type { ScheduleSpec } from "./spec.ts";
+import type { Undeclared } from "./state.ts";
 
 /** The messages that a schedule actor handles. */
 export type ScheduleMessage =
@@ -15,6 +17,8 @@ export type ScheduleMessage =
   | { readonly kind: "job-over"; readonly jobId: string }
   /** An earlier version has indexed it in another way. */
   | { readonly kind: "reindex" }
+  /** No code declares it any more; null: some does again. */
+  | { readonly kind: "undeclared"; readonly mark: Undeclared | null }
   | ScheduleCommand;
 
 /** A user's command. */
@@ -56,5 +60,7 @@ export type ScheduleReply =
 export type ScheduleEffect =
   /** Read which of these jobs have ended, and, if `quotas` matter, count their use; reply with `looked`. */
   | { readonly kind: "look"; readonly jobIds: readonly string[]; readonly quotas: boolean }
+  /** Log that a problem has begun or ended. */
+  | { readonly kind: "log"; readonly about: ProblemKind | "end"; readonly text: string }
   /** Cancel these jobs. */
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] };

@@ -11,15 +11,18 @@ import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { LOAD_IDS_MAX, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
 import type { FlowMessage } from "../flow/messages.ts";
 import type { JobMessage } from "../job/messages.ts";
 import { endFor, isOverFor } from "../job/ownership.ts";
 import { scheduleAsMaker } from "./codec.ts";
+import { scheduleIdOf } from "./ids.ts";
 import type { ScheduleEffect, ScheduleMessage } from "./messages.ts";
 import { isFlowRun } from "./run/run.ts";
 
 export interface ScheduleDriverOptions {
   readonly clock: Clock;
+  readonly log: Log;
   /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
   /** Sends a schedule a message about its own work. */
@@ -60,8 +63,29 @@ export class ScheduleDriver {
         }
         return;
       }
+      case "log":
+        return this.#log(effect, scheduleIdOf(snapshot.id));
       default:
         return unreachable(effect);
+    }
+  }
+
+  #log({ about, text: detail }: ScheduleEffect & { kind: "log" }, schedule: string): void {
+    const { log } = this.options;
+    if (about === "blocked") {
+      log("warn", "a schedule is blocked", { event: "schedule.blocked", schedule, detail });
+    } else if (about === "undeclared") {
+      log("warn", "a schedule is no longer declared", {
+        event: "schedule.undeclared",
+        schedule,
+        detail,
+      });
+    } else {
+      log("info", "a schedule's problem is over", {
+        event: "schedule.problem-ended",
+        schedule,
+        detail,
+      });
     }
   }
 

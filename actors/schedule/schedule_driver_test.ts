@@ -31,6 +31,7 @@ function setup(stored: readonly Snapshot[] = []) {
   const store = { down: false };
   const driver = new ScheduleDriver({
     clock,
+    log: () => {},
     read: (ids) => {
       reads.push([...ids]);
       if (store.down) {

@@ -20,6 +20,27 @@ export type ScheduleStateName = typeof SCHEDULE_STATES[number];
 /** Every state, for schemas. */
 export const SCHEDULE_STATES = ["active", "paused", "ended", "deleted"] as const;
 
+/** Times in a row that got no run, because an earlier run had not ended or a quota was used up. */
+export interface Blockage {
+  readonly cause: "overlap" | "quota";
+  readonly times: number;
+  /** The first of them, ms. */
+  readonly sinceMs: number;
+  /** The schedule's `fired` meanwhile: the next fire ends it. */
+  readonly fired: number;
+  /** False while it may be a slow run or a deploy. */
+  readonly isProblem: boolean;
+}
+
+/** The finding that no code has declared a schedule for a while. */
+export interface Undeclared {
+  /** `removed`: its handler runs without it. */
+  readonly cause: "removed" | "handler-gone";
+  readonly sinceMs: number;
+  /** Of the declaration that made the schedule. */
+  readonly revision: number;
+}
+
 /** A schedule: its spec and all that changes. */
 export interface ScheduleState {
   readonly spec: ScheduleSpec;
@@ -45,6 +66,9 @@ export interface ScheduleState {
   readonly catchUpFromMs?: number | null;
   /** How its runs ended, if failures can pause it or raise an alert; absent: nothing was counted. Above 0 while paused: they did. */
   readonly streak?: Streak;
+  /** See problems.ts for both; absent or null: none. */
+  readonly blockage?: Blockage | null;
+  readonly undeclared?: Undeclared | null;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
 }

@@ -39,11 +39,14 @@ import { NO_STREAK, type RunEnds, withEnds, withRun } from "./run/streak.ts";
 import type { Decision } from "./ledger.ts";
 import type { ScheduleEffect, ScheduleReply } from "./messages.ts";
 import { isMissed, madeUpFor } from "./misfire.ts";
+import { problemReports } from "./problem_reports.ts";
+import { blockageAfter, blockageOf, undeclaredOf } from "./problems.ts";
 import type { SkipReason } from "./recurrence/occurrence.ts";
 import type { ScheduleContext } from "./context.ts";
 import { countsFailures, mayWait, type ScheduleSpec } from "./spec.ts";
 import {
   BEHIND_MAX,
+  type Blockage,
   LOOK_EVERY_MS,
   OPEN_MAX,
   READ_AGAIN_MS,
@@ -77,9 +80,18 @@ export class ScheduleTransition {
 
   /** True while its decisions depend on whether its open jobs have ended, or on quotas. */
   get mustCheck(): boolean {
+    return this.#mustCheck(this.#armed);
+  }
+
+  /** The same before {@link decideAhead}. */
+  get mustCheckAhead(): boolean {
+    return this.mustCheck || this.#mustCheck({ untilMs: this.scene.context.nowMs, by: "nominal" });
+  }
+
+  #mustCheck(range: Omit<DueRange, "fromMs">): boolean {
     const { state, waiting } = this.#state;
     if (state !== "active" || !this.#isBlocked && !this.#isHeld) return false;
-    return waiting.length > 0 || this.#coming.fires(this.#armed);
+    return waiting.length > 0 || this.#coming.fires(range);
   }
 
   /** True while something is to fire, and the ends of earlier runs are not known (schedule.H7). */
@@ -195,6 +207,8 @@ export class ScheduleTransition {
   #report(missed: readonly TimedOccurrence[], madeUp: number): void {
     const latestMs = missed.at(-1)?.atMs;
     if (latestMs === undefined) return;
+    // An outage of the nodes doesn't count as time that it was blocked.
+    if (this.#state.blockage?.isProblem === false) this.set({ blockage: null });
     this.#notes.events.push(this.#events.missed(missed.length, madeUp, latestMs));
   }
 
@@ -252,10 +266,25 @@ export class ScheduleTransition {
   /** The resulting step; without a commit when nothing changed. */
   step(reply: ScheduleReply = { kind: "done" }): ScheduleStep {
     this.#settle();
+    this.#reportProblems();
     const effects = this.#effects;
     const changed = this.#notes.hasLines || !sameState(this.#state, this.before);
     if (!changed) return { state: this.before, reply, effects };
     return { state: this.#state, reply, effects, carries: this.#notes.carries };
+  }
+
+  /** Drops the marks that no longer hold, and reports what has changed. */
+  #reportProblems(): void {
+    const [before, after] = [this.before, this.#state];
+    if (after.blockage) this.set({ blockage: blockageOf(after) });
+    if (after.undeclared) this.set({ undeclared: undeclaredOf(after) });
+    const { events, effects } = problemReports({ before, after }, this.#events);
+    this.#notes.events.push(...events);
+    this.#effects.push(...effects);
+  }
+
+  #countBlocked(atMs: number, cause: Blockage["cause"]): void {
+    this.set({ blockage: blockageAfter(this.#state, { atMs, cause }) });
   }
 
   /** Sets its next wake-up, and whether it has ended. */
@@ -327,8 +356,10 @@ export class ScheduleTransition {
   /** Admits a due fire, or not, by the overlap policy (schedule.H3). */
   #admit(one: TimedOccurrence): void {
     if (this.#coming.spent) return;
-    if (this.#waitsBehind()) return this.#wait(one);
     const { spec, open, waiting } = this.#state;
+    const makesRoom = spec.overlap === "cancel-previous" && waiting.length === 0;
+    if (this.#isBlocked && !makesRoom) this.#countBlocked(one.atMs, "overlap");
+    if (this.#waitsBehind()) return this.#wait(one);
     if (spec.overlap === "allow" || this.#isIdle) return this.#makeOrWait(one);
     switch (spec.overlap) {
       case "skip":
@@ -382,6 +413,7 @@ export class ScheduleTransition {
 
   #fire(fire: WaitingFire): void {
     if (this.scene.quotas?.take(jobsOf(this.#state.spec))) {
+      this.#countBlocked(fire.nominalAtMs, "quota");
       return this.#notes.decided({ ...fire, atMs: fire.nominalAtMs }, "over-quota");
     }
     this.#make(fire, {

@@ -17,7 +17,7 @@ import {
   type Values,
 } from "../command.ts";
 import type { OptionName } from "../options.ts";
-import { card, pageText, table } from "../table.ts";
+import { card, pageText, paragraph, table } from "../table.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission } from "./submission.ts";
 
 const TIMING = [
@@ -46,16 +46,26 @@ const AFTER = "only times after this one, as in 2027-01-01T00:00:00Z";
 export const SCHEDULE_COMMANDS: Commands = {
   "schedules": {
     summary: "list recurring schedules",
-    examples: ["schedules --state active"],
-    options: ["state", "name", "search", "limit", "cursor"],
+    examples: ["schedules --state active", "schedules --problems"],
+    options: ["state", "name", "queue", "problems", "search", "limit", "cursor"],
     meanings: {
       state: "filter by state: active, paused or ended",
+      queue: "filter by the queue of the schedule's job",
       search: "text in the schedule's id or job name",
     },
-    request: (_, { state, name, search, limit, cursor }) => ({
-      path: `/schedules${queryText({ state, name, search, limit, cursor })}`,
-      show: ({ schedules, cursor }) =>
-        pageText(table((schedules as Answer[]).map(scheduleRow), SCHEDULE_COLUMNS), cursor),
+    request: (_, { state, name, queue, problems, search, limit, cursor }) => ({
+      path: `/schedules${
+        queryText({
+          state,
+          name,
+          queue,
+          problems: problems ? "true" : undefined,
+          search,
+          limit,
+          cursor,
+        })
+      }`,
+      show: ({ schedules, cursor }) => pageText(scheduleTable(schedules as Answer[]), cursor),
     }),
   },
   "schedule create": {
@@ -88,7 +98,7 @@ export const SCHEDULE_COMMANDS: Commands = {
     takes: "ID",
     summary: "show a schedule",
     examples: ["schedule get nightly"],
-    request: ([id]) => ({ path: schedule(id), show: card }),
+    request: ([id]) => ({ path: schedule(id), show: scheduleCard }),
   },
   "schedule next": {
     takes: "ID",
@@ -209,14 +219,33 @@ function timing(values: Values): Record<string, unknown> {
   });
 }
 
+function scheduleTable(schedules: readonly Answer[]): string {
+  const rows = table(schedules.map(scheduleRow), SCHEDULE_COLUMNS);
+  return [rows, ...schedules.flatMap(problemTexts)].join("\n\n");
+}
+
+function scheduleCard(schedule: Answer): string {
+  return [card({ ...schedule, problems: null }), ...problemTexts(schedule)].join("\n\n");
+}
+
+function problemTexts({ id, problems = [] }: Answer): string[] {
+  return (problems as Answer[]).map(({ kind, since, message, advice }) =>
+    [`${id} has been ${kind} since ${since}: ${message}`, `what to do: ${advice}`]
+      .map((text) => paragraph(text, 2)).join("\n")
+  );
+}
+
 function scheduleRow(schedule: Answer): string[] {
   const { id, state, cron, every, rrule, nextAt, job, pauseNote } = schedule;
   const rule = cron ?? rrule ?? `every ${every} ms`;
   const made = (job as Answer | undefined)?.name ?? "a flow";
   const last = (schedule.last as Answer | null | undefined)?.state;
   const note = pauseNote ?? (last === undefined ? "" : `last run ${last}`);
-  const declared = schedule.orphaned === true ? "no longer declared" : "declared";
-  const notes = [schedule.declaredBy === undefined ? "" : declared, note].filter(Boolean);
+  const kinds = (schedule.problems as Answer[] | undefined ?? []).map(({ kind }) => kind);
+  const missing = kinds.includes("undeclared") ? "no longer declared" : "not declared at present";
+  const declared = schedule.orphaned === true ? missing : "declared";
+  const notes = [kinds.includes("blocked") && "blocked", schedule.declaredBy && declared, note]
+    .filter(Boolean);
   return [id, state, nextAt ?? "-", rule, made, notes.join("; ")].map(String);
 }
 

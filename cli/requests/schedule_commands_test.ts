@@ -46,6 +46,16 @@ Deno.test("schedule create makes a schedule of a name, a payload and options", (
   assert.equal(plan.show(NIGHTLY), LINE);
 });
 
+Deno.test("schedules and schedule get show a problem with its cause and what to do", () => {
+  const problems = [{ kind: "blocked", since: "Monday", message: "it hangs", advice: "cancel it" }];
+  const schedule = { ...NIGHTLY, problems };
+  const text = "\n\nnightly has been blocked since Monday: it hangs\nwhat to do: cancel it";
+  const plan = planned("schedules", "--problems", "--queue", "mail");
+  assert.equal(plan.path, "/schedules?queue=mail&problems=true");
+  assert.ok(plan.show({ schedules: [schedule], cursor: null }).endsWith(`${LINE}  blocked${text}`));
+  assert.ok(planned("schedule", "get", "nightly").show(schedule).endsWith(NIGHTLY.nextAt + text));
+});
+
 Deno.test("schedule preview asks with what says when", () => {
   const plan = planned("schedule", "preview", "--every", "15m");
   assert.deepEqual([plan.method, plan.path, plan.body], [

@@ -45,6 +45,7 @@ const NOT_ASKED = [
   "failures",
   "declaredBy",
   "orphaned",
+  "problems",
   "warnings",
 ];
 /** The choices of each policy, by its path; the first is the default. */

@@ -62,9 +62,13 @@ const USUAL_EVENTS = [
   "schedule.missed",
   "schedule.failing",
   "schedule.paused",
+  "schedule.blocked",
+  "schedule.undeclared",
   "node.lost",
   "store.down",
 ];
+/** The usual events that older nodes don't know, by release, the latest first. */
+const NEWER_EVENTS = [["schedule.blocked", "schedule.undeclared"], ["schedule.failing"]];
 /** @type {api.AlertRule["on"]} */
 const EVENTS = [
   ...USUAL_EVENTS,
@@ -134,20 +138,23 @@ export async function editChannel({ channels, rules }, channel, tested) {
 }
 
 /**
- * Adds a rule for the usual events, without `schedule.failing` while the cluster has a node that is too old for it.
+ * Adds a rule for the usual events, without those for which a node of the cluster is too old.
  *
  * @param {string} name of the channel, and of the rule
+ * @param {number} [releases] how many of `NEWER_EVENTS` to leave out
  */
-async function addUsualRule(name) {
-  /** @param {api.AlertRule["on"]} on */
-  const put = (on) =>
-    call("PUT", `/alerts/rules/${part(name)}`, { body: { on, channels: [name] } });
+async function addUsualRule(name, releases = 0) {
+  const later = NEWER_EVENTS.slice(0, releases).flat();
+  const on = USUAL_EVENTS.filter((event) => !later.includes(event));
   try {
-    await put(USUAL_EVENTS);
+    await call("PUT", `/alerts/rules/${part(name)}`, { body: { on, channels: [name] } });
+    if (releases > 0) {
+      toast(`Add ${later.join(", ")} to the rule ${name} once all nodes are upgraded`);
+    }
   } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 409) throw error;
-    await put(USUAL_EVENTS.filter((event) => event !== "schedule.failing"));
-    toast(`Add schedule.failing to the rule ${name} once all nodes are upgraded`);
+    const isTooNew = error instanceof ApiError && error.status === 409;
+    if (!isTooNew || releases === NEWER_EVENTS.length) throw error;
+    await addUsualRule(name, releases + 1);
   }
 }
 

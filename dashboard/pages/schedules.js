@@ -28,6 +28,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
+import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -60,13 +61,14 @@ const REPEATS = {
 
 /** @param {import("../app.js").Page} page */
 export function schedulesPage(page) {
-  const list = el("div", {}, loading());
+  const list = el("div", { class: "stack" }, loading());
   const pager = el("nav", { class: "pager", "aria-label": "Pages of schedules" });
   const { query } = page;
   const state = select([["", "Any"], ["active", "active"], ["paused", "paused"], [
     "ended",
     "ended",
   ]], query.state ?? "");
+  const problems = select([["", "All"], ["true", "With problems"]], query.problems ?? "");
   const name = el("input", {
     type: "search",
     value: query.search ?? query.name ?? "",
@@ -79,17 +81,22 @@ export function schedulesPage(page) {
       class: "filters few",
       onsubmit: (
         event,
-      ) => (event.preventDefault(), page.filter({ state: state.value, search: name.value.trim() })),
+      ) => (event.preventDefault(),
+        page.filter({ state: state.value, problems: problems.value, search: name.value.trim() })),
     },
     field("Search", name),
     field("State", state),
+    field("Show", problems),
   );
-  state.addEventListener("change", () => form.requestSubmit());
+  for (const one of [state, problems]) one.addEventListener("change", () => form.requestSubmit());
   show(
     page.view,
-    page.head("Schedules", editorLink("/new/schedule", "New schedule", "primary")),
+    page.head(
+      query.queue ? `Schedules of queue ${query.queue}` : "Schedules",
+      editorLink("/new/schedule", "New schedule", "primary"),
+    ),
     form,
-    list,
+    el("div", { class: "stack" }, !query.problems && scheduleProblemsNote(page), list),
     pager,
   );
   const load = async () => {
@@ -97,6 +104,7 @@ export function schedulesPage(page) {
       const { schedules, cursor } = await search(page);
       refresh(
         list,
+        query.problems ? problemsNote(schedules) : null,
         schedules.length === 0
           ? empty("No schedules found", "A schedule runs a job or a flow at recurring times.")
           : schedulesTable(schedules, load),
@@ -135,9 +143,11 @@ function isDeclared({ declaredBy, orphaned }) {
 }
 
 /** @param {api.Schedule} schedule */
-function declaredNote(schedule) {
-  if (schedule.orphaned) return el("small", { class: "caution" }, " no longer declared");
-  return isDeclared(schedule) ? el("small", { class: "muted" }, " declared") : null;
+function stateNote({ problems = [], declaredBy, orphaned }) {
+  const titles = problems.map(({ kind }) => PROBLEM_TITLES[kind]).join(", ");
+  if (titles !== "") return el("small", { class: "caution" }, " ", titles);
+  if (declaredBy === undefined) return null;
+  return el("small", { class: "muted" }, orphaned ? " not declared at present" : " declared");
 }
 
 /**
@@ -186,7 +196,7 @@ function schedulesTable(schedules, load) {
       const href = `/schedules/${part(one.id)}`;
       const cells = [
         link(href, one.id),
-        [badge(one.state), declaredNote(one)],
+        [badge(one.state), stateNote(one)],
         lastRun(one),
         one.job?.name ?? "a flow",
         one.timezone,
@@ -249,6 +259,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
       "div",
       { class: "stack" },
       schedule.pauseNote ? el("p", { class: "note" }, pauseText(schedule.pauseNote)) : null,
+      problemsNote([schedule]),
       (schedule.warnings ?? []).map(warningNote),
       error &&
         el("p", { class: "note bad" }, `The last run failed: ${error.message}`.slice(0, 500)),

@@ -24,8 +24,14 @@ export function scheduleListRoute(): Route {
     query: scheduleListQuery,
     responses: { 200: { description: "A page", schema: schedulePageResponseSchema } },
     handle: async ({ query }, { schedules }) => {
-      const { state, name, search = "", limit = LIST_LIMIT_DEFAULT, cursor } = query;
-      const filter = { ...(state !== undefined && { state }), ...(name !== undefined && { name }) };
+      const { state, name, queue, problems, search = "", limit = LIST_LIMIT_DEFAULT, cursor } =
+        query;
+      const filter = {
+        ...(state !== undefined && { state }),
+        ...(name !== undefined && { name }),
+        ...(queue !== undefined && { queue }),
+        ...(problems && { problems }),
+      };
       return await pageResult({
         name: "schedules",
         terms: JSON.stringify(["schedules", filter]),

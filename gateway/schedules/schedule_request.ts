@@ -14,7 +14,13 @@ import {
   OCCURRENCES_MAX,
   PAUSE_NOTE_CHARS_MAX,
 } from "../limits.ts";
-import { expiresOfEachFire, instant, simpleName, wholeText } from "../schemas/fields.ts";
+import {
+  booleanText,
+  expiresOfEachFire,
+  instant,
+  simpleName,
+  wholeText,
+} from "../schemas/fields.ts";
 import { cursor } from "../jobs/job_filter.ts";
 import {
   type JobDefaults,
@@ -92,6 +98,12 @@ const SHOWN_STATES = ["active", "paused", "ended"] as const satisfies ScheduleSt
 export const scheduleListQuery = z.strictObject({
   state: z.enum(SHOWN_STATES, `must be one of ${SHOWN_STATES.join(", ")}`).optional(),
   name: simpleName.optional().meta({ description: "The name of the schedule's job." }),
+  queue: simpleName.optional().meta({
+    description: "The queue of its job, or of its flow's first job.",
+  }),
+  problems: booleanText.optional().meta({
+    description: "If true, only schedules that have `problems`.",
+  }),
   search: z.string().min(1).max(SCHEDULE_ID_CHARS_MAX).optional()
     .meta({ description: "Case-insensitive text to find in the schedule's id or job name." }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),

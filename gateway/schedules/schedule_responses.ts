@@ -3,6 +3,7 @@
  * @module
  */
 import { DECISIONS } from "../../actors/schedule/ledger.ts";
+import { PROBLEM_KINDS } from "../../actors/schedule/problems.ts";
 import { SCHEDULE_STATES } from "../../actors/schedule/state.ts";
 import { z } from "../../deps.ts";
 import { cursorResponseSchema, moment, ms, warnings } from "../schemas/responses.ts";
@@ -113,6 +114,18 @@ export const scheduleResponseSchema = z.strictObject({
     description:
       "With `declaredBy`: true if no node or connected worker declares it any more. It keeps " +
       "running until it is paused or deleted.",
+  }),
+  problems: z.array(z.strictObject({
+    kind: z.enum(PROBLEM_KINDS),
+    since: moment,
+    message: z.string().meta({ description: "What is wrong, and why." }),
+    advice: z.string().meta({ description: "What to do about it." }),
+    ...made,
+  })).optional().meta({
+    description:
+      "`blocked`: its times keep passing without a run; `jobId` or `flowId` is the run that " +
+      "blocks it. `undeclared`: it has been `orphaned` for longer than a deploy takes. Only in " +
+      "GET responses, and absent if there are none.",
   }),
   failures: z.int().optional()
     .meta({

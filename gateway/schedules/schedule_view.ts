@@ -11,6 +11,7 @@
  * @module
  */
 import type { JobTemplate } from "../../actors/job/spec.ts";
+import type { ScheduleProblem } from "../../actors/schedule/problems.ts";
 import { dayCaution, weekdayStepCaution } from "../../actors/schedule/recurrence/cron.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import { hourCaution } from "../../actors/schedule/recurrence/rrule.ts";
@@ -33,13 +34,14 @@ import { iso, isoOrNull } from "../schemas/moment.ts";
 
 /** The JSON text of `record`. */
 export function scheduleText(
-  { id, version, schedule, nextAtMs, lastState, orphaned = false }: ScheduleRecord,
+  { id, version, schedule, nextAtMs, lastState, problems, orphaned = false }: ScheduleRecord,
 ): string {
   const { declared } = schedule.spec;
   const responder = JSON.stringify({ id }).slice(0, -1);
   const remainder = JSON.stringify({
     ...stateView(schedule, lastState),
     ...(declared && { declaredBy: declared.handler, orphaned }),
+    problems: problems?.map(problemView),
     nextAt: isoOrNull(nextAtMs),
     version,
   });
@@ -163,6 +165,11 @@ function stateView(schedule: ScheduleState, lastState: ScheduleRecord["lastState
     waiting: waiting.length,
     ...(countsFailures(spec) && { failures: streak?.failures ?? 0 }),
   };
+}
+
+function problemView({ kind, sinceMs, message, advice, runId }: ScheduleProblem) {
+  const run = runId === undefined ? { jobId: null } : namedRun(runId);
+  return { kind, since: iso(sinceMs), message, advice, ...run };
 }
 
 /** One coming time. `local` is the wall clock's, seconds and where there are any milliseconds. */

@@ -37,6 +37,8 @@ export interface TestParts {
   readonly startMs: number;
   /** The node's store, which has one shard; absent: an empty one. */
   readonly store?: MemoryStore;
+  /** Absent: only errors are printed. */
+  readonly log?: Log;
 }
 
 /** A node with its clock and executor. */
@@ -78,7 +80,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   const node = assemble({
     config,
     clock,
-    log,
+    log: parts.log ?? log,
     store,
     memory,
     shards: SHARDS,

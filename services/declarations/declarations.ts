@@ -32,6 +32,7 @@ import {
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
+import type { Undeclared } from "../../actors/schedule/state.ts";
 import {
   type Committed,
   recordsOf,
@@ -119,6 +120,16 @@ export class Declarations {
     const owner = ownerOfSchedule(spec);
     return owner !== undefined &&
       this.declarersOf(scheduleId).some((one) => ownerKey(one) === ownerKey(owner));
+  }
+
+  /** Null: its handler still declares it, or it was made through the API. */
+  whyUndeclared(scheduleId: string, spec: ScheduleSpec): Undeclared["cause"] | null {
+    const owner = ownerOfSchedule(spec);
+    if (owner === undefined || this.isDeclared(scheduleId, spec)) return null;
+    // The handler may have moved to a node, or to a key with other namespaces.
+    const hasHandler = this.#current().byHandler.get(owner.handler)
+      ?.some(({ isLive, namespaces }) => isLive && covers(namespaces, spec.job.queue));
+    return hasHandler ? "removed" : "handler-gone";
   }
 
   stored(owner: Owner): Declaration | undefined {

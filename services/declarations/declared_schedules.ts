@@ -6,6 +6,7 @@
  * @module
  */
 import { covers } from "../../actors/queue/namespaces.ts";
+import { undeclaredOf } from "../../actors/schedule/problems.ts";
 import { decorate } from "../decorate.ts";
 import type { ScheduleOutcome, ScheduleRecord, ScheduleService } from "../schedules/service.ts";
 import type { Declarations } from "./declarations.ts";
@@ -53,7 +54,8 @@ function withStatus(record: ScheduleRecord, declarations: Declarations): Schedul
   const orphaned = spec.declared !== undefined && !isDeclared;
   if (state === "deleted") return { ...record, orphaned };
   const warnings = [...record.warnings ?? []];
-  if (orphaned) {
+  // Once it is one of the schedule's problems, that says more.
+  if (orphaned && undeclaredOf(record.schedule) === null) {
     warnings.push(
       `no node or connected worker declares this schedule any more: delete it, unless the ` +
         `handler ${spec.job.name} is only restarting`,

@@ -10,7 +10,7 @@ import type { Document } from "../../sdk/typescript/client.ts";
 /** What the API adds to a schedule that was asked for. */
 const SCHEDULE_STATE_FIELDS: readonly string[] = [
   ...["state", "pauseNote", "createdAt", "fired", "last", "waiting", "nextAt", "version"],
-  ...["failures", "declaredBy", "orphaned", "warnings"],
+  ...["failures", "declaredBy", "orphaned", "problems", "warnings"],
 ];
 
 const ASKED_OF_JOB = [

@@ -6,6 +6,7 @@
  * @module
  */
 import type { AlertRule } from "../../actors/alert/rule.ts";
+import { label } from "../../actors/job/codec.ts";
 import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import {
@@ -14,6 +15,7 @@ import {
   isWithoutQueue,
   jobNameLabel,
   LABEL_KEPT,
+  LABEL_PROBLEM,
   SCHEDULE_KIND,
   stateLabel,
 } from "../../actors/schedule/codec.ts";
@@ -146,10 +148,14 @@ class Schedules implements ScheduleService {
   }
 
   async list(
-    { state, name, search = "", limit, cursor, ...whose }: Parameters<ScheduleService["list"]>[0],
+    { state, name, queue, problems, search = "", limit, cursor, ...whose }: Parameters<
+      ScheduleService["list"]
+    >[0],
   ): ReturnType<ScheduleService["list"]> {
     const labels = [state === undefined ? LABEL_KEPT : stateLabel(state)];
     if (name !== undefined) labels.push(jobNameLabel(name));
+    if (queue !== undefined) labels.push(label.queue(queue));
+    if (problems) labels.unshift(LABEL_PROBLEM);
     const { system } = this.deps;
     const page = await system.find({
       ...await queuesWithin(system, SCHEDULE_KIND, { ...whose, isOld: isWithoutQueue }),

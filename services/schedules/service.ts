@@ -5,6 +5,7 @@
  * @module
  */
 import type { LedgerEntry } from "../../actors/schedule/ledger.ts";
+import type { ScheduleProblem } from "../../actors/schedule/problems.ts";
 import type { Occurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState, ScheduleStateName } from "../../actors/schedule/state.ts";
@@ -23,6 +24,8 @@ export interface ScheduleRecord {
   readonly lastState?: RunState;
   /** True: a handler declared it, and no node or connected worker does any more. */
   readonly orphaned?: boolean;
+  /** See shown_problems.ts; absent when there are none. */
+  readonly problems?: readonly ScheduleProblem[];
   /** See warnings.ts; absent in lists, and when there are none. */
   readonly warnings?: readonly string[];
 }
@@ -87,6 +90,9 @@ export interface ScheduleService {
     query: Within & {
       readonly state?: ScheduleStateName;
       readonly name?: string;
+      readonly queue?: string;
+      /** True: only those that have problems. */
+      readonly problems?: boolean;
       /** Part of its id or of its job's name, in any case; pages may then be short. */
       readonly search?: string;
       readonly limit: number;

@@ -4,14 +4,18 @@
  */
 import assert from "node:assert/strict";
 import { defineJob } from "../../mod.ts";
-import { makeWorld } from "../../node/test_node/test_node.ts";
+import { makeWorld, type TestParts } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 
 /** Long enough for a real request to a receiver on a busy machine, ms. */
 const PATIENCE_MS = 20_000;
 
 /** Starts at `now`. Its handlers `work` and `other` fail while their name is in `failing`. */
-export function virtualNode(now: string, config: Readonly<Record<string, unknown>> = {}) {
+export function virtualNode(
+  now: string,
+  config: Readonly<Record<string, unknown>> = {},
+  parts: Pick<TestParts, "log"> = {},
+) {
   const failing = new Set<string>();
   /** Every attempt: its job, its `ctx.scheduledFor`, and when it began. */
   const runs: { id: string; scheduledFor: string; at: string }[] = [];
@@ -26,7 +30,7 @@ export function virtualNode(now: string, config: Readonly<Record<string, unknown
       },
     })
   );
-  const world = makeWorld({ handlers, config, startMs: Date.parse(now) });
+  const world = makeWorld({ handlers, config, startMs: Date.parse(now), ...parts });
   const time = new TimeKeeper(world, { patienceMs: PATIENCE_MS });
   /** Sends `"PUT /path"`, checks that it succeeded, and returns the response's body. */
   async function ask<Body = Record<string, unknown>>(line: string, body?: unknown): Promise<Body> {

@@ -62,6 +62,11 @@ const outage: Act = ({ world: { clock, system } }) => {
 const lateRun = inTurn(schedule({ succeedBy: "12:15" }), wait("16m"));
 const failingRun = inTurn(schedule({ alertAfterFailures: 1 }), wait("11m"));
 const pausingRun = inTurn(schedule({ pauseAfterFailures: 1 }), wait("11m"));
+const blockedRun = inTurn(
+  send("PUT /queue/q", { paused: true }),
+  schedule({ job: { name: "other", queue: "q" } }),
+  wait("131m"),
+);
 const trigger = inTurn(mend, send("POST /schedule/s/trigger"));
 const deleteSchedule = send("DELETE /schedule/s");
 const purge = send("POST /job/j/purge");
@@ -140,6 +145,22 @@ const CASES: Readonly<Record<AlertKind, Readonly<Record<string, Case>>>> = {
       "70s",
     ],
   },
+  "schedule.blocked": {
+    "the schedule is paused": [blockedRun, send("POST /schedule/s/pause"), "1s"],
+    "the schedule is deleted": [blockedRun, deleteSchedule, "1s"],
+    "runs may overlap, in a queue that the rule doesn't match": [
+      inTurn(rule("schedule.blocked", { match: { queue: "q" } }), blockedRun),
+      schedule({ overlap: "allow" }),
+      "70s",
+    ],
+  },
+  "schedule.undeclared": {
+    "the schedule is gone": [
+      noticed({ kind: "schedule.undeclared", subject: "s", lasts: true }),
+      nothing,
+      "70s",
+    ],
+  },
   "queue.backlog": { "the queue is gone": [noticed({ kind: "queue.backlog" }), nothing, "61m"] },
   "failure-rate": {
     "no more jobs end": [
@@ -195,6 +216,7 @@ Deno.test("a lasting incident stays open while its cause remains", async () => {
     ["schedule.missed", lateRun],
     ["schedule.failing", failingRun],
     ["schedule.paused", pausingRun],
+    ["schedule.blocked", blockedRun],
     ["webhook.paused", pausedWebhook],
   ] as const;
   for (const [kind, raise] of causes) {

@@ -14,6 +14,7 @@ import { decodeFlow, FLOW_KIND } from "../../flow/codec.ts";
 import { decodeJob, JOB_KIND } from "../../job/codec.ts";
 import { decodeSchedule } from "../../schedule/codec.ts";
 import { scheduleActorId } from "../../schedule/ids.ts";
+import { endingOf, type ProblemKind, problemsOf } from "../../schedule/problems.ts";
 import { decodeWebhook } from "../../webhook/codec.ts";
 import { webhookActorId } from "../../webhook/ids.ts";
 import type { AlertKind } from "../event.ts";
@@ -49,6 +50,8 @@ export const RECHECKS: Readonly<Record<AlertKind, Recheck | null>> = {
   "schedule.missed": scheduleSucceeded,
   "schedule.paused": scheduleResumed,
   "schedule.failing": scheduleSucceeded,
+  "schedule.blocked": problemEnded("blocked"),
+  "schedule.undeclared": problemEnded("undeclared"),
   "queue.backlog": null,
   "failure-rate": null,
   "node.lost": nodeBack,
@@ -93,6 +96,17 @@ async function scheduleResumed(id: string, { read }: RecheckContext): Promise<En
   const snapshot = await read(scheduleActorId(id));
   const isPaused = snapshot !== undefined && decodeSchedule(snapshot).state === "paused";
   return isPaused ? null : { message: `${id} was resumed or deleted` };
+}
+
+function problemEnded(kind: ProblemKind): Recheck {
+  return async (id, { read }) => {
+    const snapshot = await read(scheduleActorId(id));
+    if (snapshot === undefined) return deleted(id);
+    const schedule = decodeSchedule(snapshot);
+    if (problemsOf(schedule).some((problem) => problem.kind === kind)) return null;
+    const { why, ...how } = endingOf(schedule, kind);
+    return { message: `${id} ${why}`, ...how };
+  };
 }
 
 async function webhookResumed(name: string, { read }: RecheckContext): Promise<Ending | null> {

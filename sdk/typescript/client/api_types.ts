@@ -1988,6 +1988,20 @@ export interface components {
             readonly declaredBy?: string;
             /** @description With `declaredBy`: true if no node or connected worker declares it any more. It keeps running until it is paused or deleted. */
             readonly orphaned?: boolean;
+            /** @description `blocked`: its times keep passing without a run; `jobId` or `flowId` is the run that blocks it. `undeclared`: it has been `orphaned` for longer than a deploy takes. Only in GET responses, and absent if there are none. */
+            readonly problems?: readonly {
+                /** @enum {string} */
+                readonly kind: "blocked" | "undeclared";
+                /** Format: date-time */
+                readonly since: string;
+                /** @description What is wrong, and why. */
+                readonly message: string;
+                /** @description What to do about it. */
+                readonly advice: string;
+                readonly jobId: components["schemas"]["JobId"] | null;
+                /** @description Set if the schedule starts flows. */
+                readonly flowId?: string;
+            }[];
             /** @description Consecutive failed runs. Counted with `pauseAfterFailures` or `alertAfterFailures`. */
             readonly failures?: number;
             /** @description Increases with every change. */
@@ -3247,7 +3261,7 @@ export interface components {
              * @enum {string}
              */
             readonly source: "file" | "api";
-            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
+            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
             readonly match: {
                 readonly [key: string]: readonly string[];
             };
@@ -3295,7 +3309,7 @@ export interface components {
             /** @description The rule's name, by default built from `on` and `channels`. Changing it starts new incidents. */
             readonly name?: string;
             /** @description The events that trigger the rule. */
-            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
+            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
             /**
              * @description Only for events with these labels: `queue`, `name`, `schedule`, `node`, `connection`, `tag`, each a pattern with `*` or a list of patterns.
              * @default {}
@@ -3409,7 +3423,7 @@ export interface components {
             /** @enum {string} */
             readonly status: "firing" | "resolved";
             /** @enum {string} */
-            readonly kind: "job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog";
+            readonly kind: "job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog";
             /** @enum {string} */
             readonly severity: "critical" | "error" | "warning";
             readonly rule: string;
@@ -3469,6 +3483,8 @@ export interface components {
                 readonly "schedule.missed"?: number;
                 readonly "schedule.paused"?: number;
                 readonly "schedule.failing"?: number;
+                readonly "schedule.blocked"?: number;
+                readonly "schedule.undeclared"?: number;
                 readonly "queue.backlog"?: number;
                 readonly "failure-rate"?: number;
                 readonly "node.lost"?: number;
@@ -5884,6 +5900,8 @@ export interface operations {
             readonly query?: {
                 readonly state?: "active" | "paused" | "ended";
                 readonly name?: string;
+                readonly queue?: string;
+                readonly problems?: boolean;
                 readonly search?: string;
                 readonly limit?: number;
                 readonly cursor?: string;

@@ -83,6 +83,30 @@ async function schedulesReport(user: User): Promise<void> {
   assert.deepEqual([cron, timezone, succeedBy], ["30 2 * * *", "Europe/Berlin", "06:00"]);
 }
 
+async function seesBlockedSchedule(user: User): Promise<void> {
+  // A problem takes minutes to arise.
+  const since = new Date().toISOString();
+  const problems = [{
+    kind: "blocked",
+    since,
+    message: "a <b> hangs",
+    advice: "end it",
+    jobId: "j",
+  }];
+  const json = {
+    schedules: [{ ...await user.stored("/schedule/nightly"), problems }],
+    cursor: null,
+  };
+  await user.page.route(/schedules\?problems=true/, (route) => route.fulfill({ json }));
+  await user.follow("Overview");
+  await user.sees(/^The schedule nightly is blocked. A <b> hangs/);
+  await user.page.waitForSelector('.note a[href="#/jobs/j"]');
+  await user.follow("Schedules");
+  await user.field("Show").selectOption("With problems");
+  await user.page.waitForSelector('tr[data-key="nightly"] .caution');
+  await user.page.unrouteAll();
+}
+
 async function importsSheet(user: User): Promise<void> {
   const rows = Array.from({ length: ROWS }, (_, n) => `${n};acme;12,50;01.02.2099 09:00`);
   const titles = "customer;tenant;amount;due";
@@ -254,7 +278,7 @@ async function seesBrokenChannel(user: User): Promise<void> {
   await user.press("New channel…");
   await user.fill({ Name: "gone", "Webhook URL": `${user.receiver.url}/gone` });
   await user.press("Save");
-  await user.sees(/^Add schedule.failing to the rule gone/);
+  await user.sees(/^Add schedule.blocked, schedule.undeclared, schedule.failing to the rule gone/);
   await user.page.unrouteAll();
   await user.sees(/Last delivery failed.*404/);
   await user.client.submit({ name: "bill", queue: "late", payload: {}, retry: { attempts: 1 } });
@@ -361,6 +385,7 @@ function heard({ receiver }: User, path: string, text: string) {
 
 const TASKS = {
   "a nightly report that must have succeeded by 06:00 Berlin": schedulesReport,
+  "a blocked schedule shows on the overview and in the list": seesBlockedSchedule,
   [`${ROWS} jobs from a spreadsheet, none twice`]: importsSheet,
   "a sheet of a workbook is chosen, and a column renamed": importsWorkbook,
   "a customer's failed job is mended and runs": mendsJob,

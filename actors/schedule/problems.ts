@@ -1,0 +1,134 @@
+/**
+ * Problems: when an active schedule needs a person, and the words for that in logs, alerts and the API.
+ *
+ * A schedule is `blocked` when its times keep passing without a run, and `undeclared` when the code that declared it is
+ * gone. Older nodes keep these marks without updating them, so read them with {@link blockageOf} and {@link problemsOf}.
+ *
+ * Not here: noticing that nobody declares a schedule (services/schedules/schedule_monitor.ts).
+ * @module
+ */
+import { namedRun } from "./run/run.ts";
+import type { Blockage, ScheduleState, Undeclared } from "./state.ts";
+
+export const PROBLEM_KINDS = ["blocked", "undeclared"] as const;
+
+export type ProblemKind = typeof PROBLEM_KINDS[number];
+
+export interface ScheduleProblem {
+  readonly kind: ProblemKind;
+  readonly sinceMs: number;
+  /** What is wrong, and why. */
+  readonly message: string;
+  /** What to do about it. */
+  readonly advice: string;
+  /** The job or flow that blocks the schedule. */
+  readonly runId?: string;
+}
+
+/** The run that blocks a schedule; `status` follows its id in a sentence. */
+export interface Blocker {
+  readonly runId: string;
+  readonly status: string;
+  readonly advice: string;
+}
+
+/** How long runs may be skipped, or a handler be gone, before that is a problem, ms: longer than a deploy or restart. */
+export const PROBLEM_AFTER_MS = 5 * 60_000;
+/** A time that comes more than this after the previous one is too rare to wait for a second skip, ms. */
+const RARE_AFTER_MS = 3_600_000;
+
+/** Its blockage, unless that is over. */
+export function blockageOf({ blockage, state, fired, open, spec }: ScheduleState): Blockage | null {
+  if (!blockage || state !== "active" || blockage.fired !== fired) return null;
+  return blockage.cause === "quota" || spec.overlap !== "allow" && open.length > 0
+    ? blockage
+    : null;
+}
+
+/** Its mark as undeclared, unless it has stopped or was replaced since. */
+export function undeclaredOf({ undeclared, state, spec }: ScheduleState): Undeclared | null {
+  const holds = undeclared && state === "active" && undeclared.revision === spec.declared?.revision;
+  return holds ? undeclared : null;
+}
+
+/** Its blockage after the time `atMs`, which is being decided, has got no run. */
+export function blockageAfter(
+  schedule: ScheduleState,
+  { atMs, cause }: { readonly atMs: number; readonly cause: Blockage["cause"] },
+): Blockage {
+  const { fired, decidedToMs, last } = schedule;
+  const { sinceMs = atMs, times = 0, isProblem = false } = blockageOf(schedule) ?? {};
+  const isRare = atMs - Math.max(decidedToMs, last?.nominalAtMs ?? 0) > RARE_AFTER_MS;
+  const isLong = atMs - sinceMs >= PROBLEM_AFTER_MS;
+  return { cause, fired, sinceMs, times: times + 1, isProblem: isProblem || isRare || isLong };
+}
+
+/** Tells whether the problem's beginning was reported, and its end not yet. */
+export function isReported({ blockage, undeclared }: ScheduleState, kind: ProblemKind): boolean {
+  return Boolean(kind === "blocked" ? blockage?.isProblem : undeclared);
+}
+
+/** Its problems as far as it knows; `blocker` is what the caller has found out about its open runs. */
+export function problemsOf(schedule: ScheduleState, blocker?: Blocker): readonly ScheduleProblem[] {
+  const [blockage, undeclared] = [blockageOf(schedule), undeclaredOf(schedule)];
+  return [
+    ...blockage?.isProblem ? [blockedProblem(schedule, blockage, blocker)] : [],
+    ...undeclared ? [undeclaredProblem(schedule, undeclared)] : [],
+  ];
+}
+
+/** A run of which nothing more is known. */
+export function unfinishedRun(runId: string): Blocker {
+  return {
+    runId,
+    status: "has not ended",
+    advice: "check what it waits for, such as a paused queue, or cancel it if it hangs",
+  };
+}
+
+/** Why a problem is over, to follow the schedule's id in a sentence; `closes` as for alert events. */
+export function endingOf(
+  { state, spec }: ScheduleState,
+  kind: ProblemKind,
+): { readonly why: string; readonly closes?: true } {
+  if (state === "ended") return { why: "has ended", closes: true };
+  if (state !== "active") return { why: `was ${state}`, closes: true };
+  if (kind === "blocked") return { why: "is no longer blocked" };
+  return { why: spec.declared ? "is declared again" : "is now managed through the API" };
+}
+
+function blockedProblem(
+  { open: [oldest = ""], waiting }: ScheduleState,
+  { cause, times, sinceMs }: Blockage,
+  { runId, status, advice }: Blocker = unfinishedRun(oldest),
+): ScheduleProblem {
+  const runs = times === 1 ? "1 run was" : `${times} runs in a row were`;
+  const lost = `${runs} ${waiting.length === 0 ? "skipped" : "delayed or skipped"}`;
+  if (cause === "quota") {
+    return {
+      kind: "blocked",
+      sinceMs,
+      message: `${lost}: there was no room under storageMiB or waitingMax`,
+      advice: "make room or raise that limit, then backfill the runs that you need",
+    };
+  }
+  const { jobId, flowId } = namedRun(runId);
+  const run = flowId === undefined ? `job ${jobId}` : `flow ${flowId}`;
+  return { kind: "blocked", sinceMs, message: `${lost}: the ${run} ${status}`, advice, runId };
+}
+
+function undeclaredProblem(
+  { spec: { job } }: ScheduleState,
+  { cause, sinceMs }: Undeclared,
+): ScheduleProblem {
+  const [why, advice] = cause === "removed"
+    ? [
+      `the handler ${job.name} no longer declares it`,
+      "delete or pause the schedule, or declare it again",
+    ]
+    : [
+      `no node or connected worker has its handler ${job.name}`,
+      "start the handler's workers, or delete the schedule if the handler was removed",
+    ];
+  return { kind: "undeclared", sinceMs, message: `it is still active, but ${why}`, advice };
+}

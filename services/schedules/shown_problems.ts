@@ -1,0 +1,75 @@
+/**
+ * ShownProblems: the schedule service, with the problems of each schedule that is read.
+ *
+ * A stored problem is compared with the present: it isn't shown once its cause is gone, and it says what the blocking
+ * run does now. Schedules without problems cost nothing.
+ * @module
+ */
+import { isOverFor, ownJob } from "../../actors/job/ownership.ts";
+import { makerOf } from "../../actors/schedule/codec.ts";
+import { scheduleActorId } from "../../actors/schedule/ids.ts";
+import { type Blocker, problemsOf, unfinishedRun } from "../../actors/schedule/problems.ts";
+import { actorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { decorate } from "../decorate.ts";
+import type { JobRecord } from "../jobs/requests.ts";
+import type { JobService } from "../jobs/service.ts";
+import type { ScheduleRecord, ScheduleService } from "./service.ts";
+
+interface Deps {
+  readonly system: Pick<ActorSystem, "readAll">;
+  readonly jobs: Pick<JobService, "get">;
+}
+
+/** The records of `schedules` must have `orphaned`. */
+export function withProblems(schedules: ScheduleService, deps: Deps): ScheduleService {
+  return decorate(schedules, {
+    get: async (id) => {
+      const record = await schedules.get(id);
+      return record && await shown(record, deps);
+    },
+    list: async (query) => {
+      const page = await schedules.list(query);
+      const records = await Promise.all(page.records.map((record) => shown(record, deps)));
+      return { ...page, records: records.filter(({ problems }) => problems || !query.problems) };
+    },
+  });
+}
+
+async function shown(record: ScheduleRecord, deps: Deps): Promise<ScheduleRecord> {
+  const isBehindRun = problemsOf(record.schedule).some(({ runId }) => runId !== undefined);
+  const blocker = isBehindRun ? await findBlocker(record, deps) : undefined;
+  const problems = problemsOf(record.schedule, blocker).filter(({ kind }) =>
+    kind === "undeclared" ? record.orphaned : !isBehindRun || blocker !== undefined
+  );
+  return problems.length === 0 ? record : { ...record, problems };
+}
+
+/** Its oldest run that has not ended. */
+async function findBlocker(
+  { id, schedule: { open, spec } }: ScheduleRecord,
+  { system, jobs }: Deps,
+): Promise<Blocker | undefined> {
+  const whose = makerOf(scheduleActorId(id), spec);
+  const run = (await system.readAll(open.map(actorId))).find((one) => !isOverFor(one, whose));
+  if (run === undefined) return undefined;
+  // A job in another queue may be hidden from those who see the schedule.
+  const record = ownJob(run, whose)?.spec.queue === spec.job.queue && await jobs.get(run.id);
+  return { ...unfinishedRun(run.id), ...record && explained(record) };
+}
+
+function explained({ job: { state }, waiting }: JobRecord): Partial<Blocker> {
+  if (waiting !== null) {
+    const advice = waiting.reason.endsWith("-paused")
+      ? "end that pause, or pause the schedule too"
+      : "remove that cause, or pause the schedule";
+    return { status: `can't start: ${waiting.detail}`, advice };
+  }
+  if (state === "running") {
+    return { status: "is still running", advice: "cancel the job if it hangs, and set a timeout" };
+  }
+  if (state === "retrying") {
+    return { status: "waits for a retry", advice: "check its error, then run it now or cancel it" };
+  }
+  return {};
+}
