@@ -25,6 +25,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment } from "../parts/format.js";
+import { scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { unservedNote } from "../parts/unserved_note.js";
 import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";
@@ -77,7 +78,8 @@ export function overviewPage(page) {
     el(
       "div",
       { class: "stack overview" },
-      [problem, past.problem, firing, failuresNote(page), unservedNote(page), tiles, waits.node],
+      [problem, past.problem, firing, scheduleProblemsNote(page)],
+      [failuresNote(page), unservedNote(page), tiles, waits.node],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
       [past.charts, past.handlers],
       card("Latest failures", { aside: all }, failed),
