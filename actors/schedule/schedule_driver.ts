@@ -11,8 +11,8 @@ import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { LOAD_IDS_MAX, STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { Log } from "../../runtime/telemetry/log.ts";
 import type { FlowMessage } from "../flow/messages.ts";
+import type { ActorHost } from "../host_driver.ts";
 import type { JobMessage } from "../job/messages.ts";
 import { endFor, isOverFor } from "../job/ownership.ts";
 import { scheduleAsMaker } from "./codec.ts";
@@ -22,7 +22,7 @@ import { isFlowRun } from "./run/run.ts";
 
 export interface ScheduleDriverOptions {
   readonly clock: Clock;
-  readonly log: Log;
+  readonly log: ActorHost["log"];
   /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
   /** Sends a schedule a message about its own work. */

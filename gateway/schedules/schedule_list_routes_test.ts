@@ -39,7 +39,14 @@ Deno.test("GET /schedules follows its filters", async () => {
 Deno.test("GET /schedules refuses other states and cursors of other lists", async () => {
   const test = await withSchedules(3);
   const { cursor } = await page(test, "?limit=1");
-  const cases = ["state=deleted", "state=running", "limit=501", "queue=x", "cursor=abc"];
+  const cases = [
+    "state=deleted",
+    "state=running",
+    "limit=501",
+    "tag=x",
+    "problems=yes",
+    "cursor=abc",
+  ];
   for (const query of [...cases, `name=even&cursor=${cursor}`]) {
     assert.equal((await test.ask(`GET /schedules?${query}`)).status, 400, query);
   }

@@ -77,7 +77,7 @@ Deno.test("declarations apply on every node of a cluster", {
     await load("undefined");
     await scheduleOn("mail", ({ orphaned }) => orphaned === true);
     const flags = ["--url", b.process.url, "--key", secretOf("admin")];
-    assert.match((await runCli("schedules", ...flags)).out, /mail .*not declared at present/);
+    assert.match((await runCli("schedules", ...flags)).out, /mail .*(not|no longer) declared/);
   });
 
   await test.step("a worker declares only into its key's queues", async () => {

@@ -62,11 +62,7 @@ const outage: Act = ({ world: { clock, system } }) => {
 const lateRun = inTurn(schedule({ succeedBy: "12:15" }), wait("16m"));
 const failingRun = inTurn(schedule({ alertAfterFailures: 1 }), wait("11m"));
 const pausingRun = inTurn(schedule({ pauseAfterFailures: 1 }), wait("11m"));
-const blockedRun = inTurn(
-  send("PUT /queue/q", { paused: true }),
-  schedule({ job: { name: "other", queue: "q" } }),
-  wait("131m"),
-);
+const blockedRun = inTurn(schedule({ job: { name: "unknown", queue: "q" } }), wait("131m"));
 const trigger = inTurn(mend, send("POST /schedule/s/trigger"));
 const deleteSchedule = send("DELETE /schedule/s");
 const purge = send("POST /job/j/purge");

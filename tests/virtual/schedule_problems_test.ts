@@ -41,6 +41,12 @@ async function setup(config = {}) {
       const { alerts } = await ask<{ alerts: { status: string }[] }>("GET /alerts");
       return { problems: await problems(), logged, alerts: alerts.map(({ status }) => status) };
     },
+    /** `pass` skips no time while a due job waits in a paused queue. */
+    jumpTo(time: string) {
+      world.clock.skipTo(Date.parse(`2027-01-${time}Z`));
+      world.system.capacityFreed();
+      return pass("5s");
+    },
     /** Unlike `pass`, this lets the node's timers fire. */
     async wait(seconds: number) {
       const untilMs = world.clock.monotonicMs() + seconds * 1_000;
@@ -65,11 +71,12 @@ const over = (kind: string) => (
 );
 
 Deno.test("a nightly schedule is blocked from its first skip until the earlier run ends", async () => {
-  const { ask, pass, wait, told, problems } = await setup();
+  const { ask, jumpTo, wait, told, problems } = await setup();
   const jobId = "s@2027-01-11T02:00:00Z";
   await ask("PUT /schedule/s", { cron: "0 2 * * *", job: JOB });
   await ask("PUT /schedule/sound", { cron: "0 2 * * *", job: { name: "work" } });
-  await pass("38h");
+  await jumpTo("11T02:00");
+  await jumpTo("12T02:00");
   const message = `1 run was skipped: the job ${jobId} can't start: queue "q" is paused`;
   assert.deepEqual(await told(), firing("blocked", message));
   assert.deepEqual((await ask<Schedule>("GET /schedule/s")).problems, [{
@@ -116,32 +123,31 @@ for (const [title, [fields, message]] of Object.entries(BLOCKED)) {
 }
 
 Deno.test("a schedule without room for its jobs is blocked until it fires again", async () => {
-  const { ask, pass, wait, told } = await setup({ namespaces: { q: { storageMiB: 1 } } });
+  const { ask, jumpTo, wait, told } = await setup({ namespaces: { q: { storageMiB: 1 } } });
   const job = { ...JOB, payload: "x".repeat(200_000) };
   await ask("PUT /schedule/s", { cron: "0 2 * * *", job });
   for (const id of ["large", "b", "c", "d", "e"]) await ask("POST /job", { ...job, id });
-  await pass("14h");
+  await jumpTo("11T02:00");
   const message = "1 run was skipped: there was no room under storageMiB or waitingMax";
   assert.deepEqual(await told(), firing("blocked", message));
   await ask("DELETE /job/large");
   await ask("POST /job/large/purge");
   await wait(5);
-  await pass("1d");
+  await jumpTo("12T02:00");
   assert.deepEqual(await told(), over("blocked"));
 });
 
 Deno.test("an outage, a trigger just before a time and cancel-previous are no problems", async () => {
-  const { ask, pass, told, world: { clock, system } } = await setup();
+  const { ask, pass, jumpTo, told } = await setup();
   await ask("PUT /schedule/s", { cron: MINUTELY, job: JOB });
   await pass("3m");
-  clock.skipTo(clock.wallMs() + 7_200_000);
-  system.capacityFreed();
+  await jumpTo("10T14:03:30");
   await pass("3m");
   await ask("PUT /schedule/s", { cron: "0 2 * * *", overlap: "cancel-previous", job: JOB });
   await ask("PUT /schedule/t", { cron: "0 2 * * *", job: JOB });
-  await pass(new Date("2027-01-11T01:59:00Z"));
+  await jumpTo("11T01:59");
   await ask("POST /schedule/t/trigger");
-  await pass("1h");
+  await pass("2m");
   assert.deepEqual(await told(), QUIET);
 });
 

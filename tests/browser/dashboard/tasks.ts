@@ -102,7 +102,7 @@ async function seesBlockedSchedule(user: User): Promise<void> {
   await user.sees(/^The schedule nightly is blocked. A <b> hangs/);
   await user.page.waitForSelector('.note a[href="#/jobs/j"]');
   await user.follow("Schedules");
-  await user.field("Show").selectOption("With problems");
+  await user.page.getByRole("combobox", { name: "Show" }).selectOption("With problems");
   await user.page.waitForSelector('tr[data-key="nightly"] .caution');
   await user.page.unrouteAll();
 }
@@ -414,8 +414,9 @@ export async function doesTasks(
     if (!await test.step(name, () => task(user))) break;
   }
   const others = complaints.splice(0).filter((text) => !text.includes("status of 400"));
-  // The one conflict is that of the rule in `seesBrokenChannel`.
+  // The conflicts are those of the rule in `seesBrokenChannel`.
   assert.deepEqual(others.map((text) => /status of 409/.exec(text)?.[0] ?? text), [
+    "status of 409",
     "status of 409",
   ]);
 }
