@@ -105,6 +105,7 @@ export const OPTIONS = {
   ),
   "yes": flag("don't ask for confirmation"),
   "dismissed": flag("show dismissed failures instead of open ones"),
+  "retrying": flag("show the errors of jobs that wait for a retry instead"),
   "undo": flag("restore dismissed jobs to the failure inbox"),
   "ids": text("ID,…", "only these jobs"),
   "all": flag("apply to all jobs, without a filter"),

@@ -37,11 +37,11 @@ import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
-import { keyFree, observe } from "./commands/shared_key.ts";
+import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
 import { type JobStep, refused, unchanged, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
-import { lacksWaitLabels } from "./stored/indexing.ts";
+import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
@@ -123,6 +123,11 @@ export function jobBehaviour(
     }, {
       among: ["state=scheduled"],
       isOld: lacksWaitLabels,
+      message: { kind: "adopted", reindex: true },
+    }, {
+      among: ["state=retrying"],
+      isOld: (tally) => parseTally(tally)?.state === "retrying",
+      isOldIndex: lacksGroup,
       message: { kind: "adopted", reindex: true },
     }],
   };
@@ -235,7 +240,7 @@ function receive(
     case "cancel":
       return cancel(job, context);
     case "retry":
-      return retry(job, context, message);
+      return outdatedRetry(job, message, context) ?? retry(job, context, message);
     case "run-now":
       return job.waits?.suspended && job.runAtMs > context.nowMs
         ? endSleep(job, context)

@@ -227,6 +227,7 @@ const TABLE = {
         decodeSettings(snapshot).rules.some(({ on }) => on.some(isScheduleProblem)),
     },
   },
+  "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",
     title: "a rate limit with a burst",

@@ -33,20 +33,8 @@ import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 export function retry(job: JobState, context: CommandContext, wish: RetryWish = {}): JobStep {
   if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
   const { parents, payload = job.spec.payload, fromStart = false, delayMs = 0 } = wish;
-  const isOver = job.state === "failed" || job.state === "cancelled";
-  if (!isOver && !(fromStart && job.state === "completed")) {
-    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
-    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
-    return refused(job, why);
-  }
-  if (isUndoing(job)) {
-    return refused(job, "its steps are being undone: retry it when that has ended");
-  }
-  const why = fromStart ? null : whyNoRetry(job.waits);
-  if (why !== null) {
-    const general = "it has run undos, and can't go on from where it stopped";
-    return unchanged(job, { kind: "refused", state: job.state, why, general, isUndone: true });
-  }
+  const refusal = refusalOfRetry(job, wish);
+  if (refusal !== undefined) return refusal;
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
   const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
@@ -68,6 +56,23 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   if (!fromStart && !isOther) return step;
   const carried = fromStart ? withTimes(step, context) : withBody(step);
   return withFormerPayload(carried, { job, why: "payload edited for a retry", nowMs });
+}
+
+/** Undefined: the job has finished, and can run again. */
+export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep | undefined {
+  const isOver = job.state === "failed" || job.state === "cancelled";
+  if (!isOver && !(fromStart && job.state === "completed")) {
+    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
+    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
+    return refused(job, why);
+  }
+  if (isUndoing(job)) {
+    return refused(job, "its steps are being undone: retry it when that has ended");
+  }
+  const why = fromStart ? null : whyNoRetry(job.waits);
+  if (why === null) return undefined;
+  const general = "it has run undos, and can't go on from where it stopped";
+  return unchanged(job, { kind: "refused", state: job.state, why, general, isUndone: true });
 }
 
 /** The state of a new run from scratch. */
