@@ -150,6 +150,7 @@ testPage("queues.md", async (page) => {
   const [paused = "", resumed = ""] = await sh(page.block("--pause"));
   assert.match(paused, /^mail +paused/);
   assert.match(resumed, /^mail +open/);
+  await sh("orrery submit send-invoice --queue reports --concurrency-key acme --delay 1h");
   const [, , listed = "", , none = ""] = await sh(page.block("orrery pauses"));
   assert.match(listed, /handler +send-invoice +- .*\ntenant +acme +reports /);
   assert.match(none, /^No queue, handler, tenant or worker is paused/);

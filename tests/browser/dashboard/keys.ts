@@ -8,7 +8,7 @@ import { faults, LOOKS, type Visit } from "../../support/dashboard_look.ts";
 
 const keyOf = (name: string, scopes: string[]) => ({ name, scopes, sha256: hashOfKey(name) });
 /** For the node's configuration; each key is its own name. */
-export const KEYS = [keyOf("reader", ["read"]), keyOf("boss", ["read", "write", "admin"])];
+export const KEYS = [keyOf("reader", ["read"]), keyOf("boss", ["read", "write", "admin", "work"])];
 
 /** In a narrow window a key is created, shown once, narrowed and revoked. Each stage is checked in both looks. */
 export async function managesKeys({ page, complaints, url }: Visit): Promise<void> {

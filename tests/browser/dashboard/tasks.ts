@@ -219,7 +219,7 @@ async function pausesAll(user: User): Promise<void> {
 
 async function pausesEach(user: User): Promise<void> {
   const worker = { id: "3f9c01ab77", name: "<b>app", leaseMs: 600_000, handlers: [{ name: "x" }] };
-  await user.client.send("/work", { json: { worker } });
+  assert.equal((await user.client.send("/work", { json: { worker } })).status, 200);
   const places = {
     "tenant acme in mail": ["Queues"],
     "handler bill": ["Handlers", "bill"],
