@@ -24,7 +24,7 @@ import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { StartingJob } from "./attempt/attempt.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
-import { cancel, runNow, supersede } from "./commands/commands.ts";
+import { cancel, hurry, runNow, supersede } from "./commands/commands.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
@@ -37,11 +37,11 @@ import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
-import { keyFree, observe } from "./commands/shared_key.ts";
+import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
 import { type JobStep, refused, unchanged, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
-import { lacksWaitLabels } from "./stored/indexing.ts";
+import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
@@ -126,6 +126,11 @@ export function jobBehaviour(
     }, {
       among: ["state=scheduled"],
       isOld: lacksWaitLabels,
+      message: { kind: "adopted", reindex: true },
+    }, {
+      among: ["state=retrying"],
+      isOld: (tally) => parseTally(tally)?.state === "retrying",
+      isOldIndex: lacksGroup,
       message: { kind: "adopted", reindex: true },
     }],
   };
@@ -239,11 +244,13 @@ function receive(
     case "cancel":
       return cancel(job, context);
     case "retry":
-      return retry(job, context, message);
+      return outdatedRetry(job, message, context) ?? retry(job, context, message);
     case "run-now":
       return job.waits?.suspended && job.runAtMs > context.nowMs
         ? endSleep(job, context)
         : runNow(job, context);
+    case "hurry":
+      return hurry(job, context, message.delayMs);
     case "supersede":
       return supersede(job, message.spec, context);
     case "update":

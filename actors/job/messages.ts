@@ -129,7 +129,10 @@ type JobOrder =
   /** A new owner found it running, or an instance has ended: its attempt is lost if it ran there. */
   | {
     readonly kind: "adopted";
-    /** Instead: an earlier version has left out the labels of its group or its waits. An owner of such a version does nothing. */
+    /**
+     * Instead: an earlier version has left out the labels of its group or its waits (an owner of such a version
+     * does nothing), or a retry is called off (unique.Q7).
+     */
     readonly reindex?: true;
   }
   /** One of its deadlines has passed, ms. */
@@ -153,6 +156,10 @@ type JobOrder =
     readonly acceptChange?: boolean;
     /** If it has never started, it doesn't start before its time. */
     readonly keepsTime?: boolean;
+    /** A finished job is only retried if it has this version (unique.Q7). */
+    readonly ifVersion?: number;
+    /** It starts after this time instead of now. */
+    readonly delayMs?: number;
   }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }
@@ -168,6 +175,8 @@ type JobOrder =
   | { readonly kind: "your-turn"; readonly ticket: string }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
+  /** The same for one of many, after `delayMs` at the latest. It ends no sleep. */
+  | Signed & { readonly kind: "hurry"; readonly delayMs?: number }
   /** A later submission with the same key replaces the spec. */
   | { readonly kind: "supersede"; readonly spec: JobSpec };
 
@@ -213,6 +222,8 @@ export type JobReply =
     readonly kind: "refused";
     readonly state: JobStateName;
     readonly why: string;
+    /** The reason without the ids and names in `why`; absent: it has none. */
+    readonly general?: string;
     readonly reason?: SignalRefusal;
     /** To `retry`: it would build on an undone step. */
     readonly isUndone?: true;

@@ -9,13 +9,13 @@ import {
   givenAny,
   jsonBody,
   lastCounts,
-  optionalNumber,
   queryText,
   readJson,
   type Request,
   type RequestCommand,
   type Values,
 } from "../command.ts";
+import { BULK_COMMANDS } from "../bulk/bulk_commands.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
@@ -77,7 +77,7 @@ export const JOB_COMMANDS: Commands = {
     ],
     request: (_, values) =>
       listed(
-        values.failure?.endsWith("~held") ? values : { ...values, state: "failed" },
+        /~(held|retrying)$/.test(values.failure ?? "") ? values : { ...values, state: "failed" },
         failureTable,
       ),
   },
@@ -174,10 +174,7 @@ export const JOB_COMMANDS: Commands = {
       show: ({ id }) => `${id}  deleted`,
     }),
   },
-  "cancel-all": onMany("cancel", "cancel all jobs that match a filter"),
-  "retry-all": onMany("retry", "retry all failed, cancelled or held jobs that match a filter"),
-  "dismiss-all": onMany("dismiss", "dismiss all failed jobs that match a filter"),
-  "purge-all": onMany("purge", "permanently delete all finished jobs that match a filter"),
+  ...BULK_COMMANDS,
 };
 
 function onOne(
@@ -196,61 +193,23 @@ function onOne(
   };
 }
 
-function onMany(
-  command: "cancel" | "retry" | "purge" | "dismiss",
-  summary: string,
-): RequestCommand {
-  return {
-    options: [
-      ...["state", ...FILTER, "ids", "all"] as const,
-      ...(command === "dismiss" ? ["undo"] as const : []),
-      ...(command === "retry" ? ["from-start", "accept-change"] as const : []),
-      ...["limit", "cursor"] as const,
-    ],
-    meanings: FILTER_MEANINGS,
-    summary: `${summary}, in batches`,
-    examples: [`${command}-all --queue mail --tag batch-7`],
-    request: (_, values) => {
-      const { all, "from-start": fromStart, cursor, limit, state, tag } = values;
-      const ids = values.ids?.split(",");
-      // Jobs of one tag may not have the others.
-      if (new Set(tag).size > 1) throw new Error("only one --tag can be given at a time");
-      const { filter, notes } = jobFilter(values);
-      return {
-        method: "POST",
-        path: `/jobs/${values.undo ? "restore" : command}`,
-        notes,
-        ...jsonBody({
-          ...filter,
-          ids,
-          all,
-          fromStart,
-          acceptChange: values["accept-change"],
-          cursor,
-          limit: optionalNumber("limit", limit),
-        }),
-        show: ({ matched, done, refused, cursor }) =>
-          pageText(`${matched} matched  ${done} done  ${refused} refused`, cursor),
-        // Without a state, jobs match that the command is not for.
-        failed: ({ done, refused }) =>
-          ids ? done !== new Set(ids).size : state !== undefined && refused !== 0,
-      };
-    },
-  };
-}
-
 function idempotent(values: Values): Readonly<Record<string, string>> {
   const key = values["idempotency-key"];
   return key === undefined ? {} : { "idempotency-key": key };
 }
 
 function jobCard({ attempts, error, waitingFor, undos, ...fields }: Answer): string {
-  const rows = ((attempts ?? []) as Answer[]).map((
-    { number, node, outcome, startedAt, error },
-  ) => [String(number), String(outcome), String(startedAt), String(node), errorLine(error)]);
-  const made = table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", "ERROR"]);
+  const made = attemptTable((attempts ?? []) as Answer[]);
   const parts = [card(fields), waitsTable(waitingFor), made, errorBlock(error), undosTable(undos)];
   return parts.filter((part) => part !== "").join("\n\n");
+}
+
+function attemptTable(attempts: readonly Answer[]): string {
+  const ifWorkers = <Cell>(cell: Cell) => attempts.some(({ worker }) => worker) ? [cell] : [];
+  const rows = attempts.map(({ number, node, worker, outcome, startedAt, error }) =>
+    [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), errorLine(error)].map(String)
+  );
+  return table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", ...ifWorkers("WORKER"), "ERROR"]);
 }
 
 function jobTable({ jobs, cursor }: Answer): string {
@@ -265,7 +224,7 @@ function jobTable({ jobs, cursor }: Answer): string {
 }
 
 /** A list that is looked at: of several tags the last one counts. */
-function listed(values: Values, show: Request["show"]): Request {
+function listed(values: Values, show: (answer: Answer) => string): Request {
   const { tag, order, limit, cursor } = values;
   const { filter, notes } = jobFilter(values);
   return {
@@ -276,11 +235,12 @@ function listed(values: Values, show: Request["show"]): Request {
 }
 
 function failureTable({ jobs, cursor }: Answer): string {
-  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, heldSince, error }) => {
+  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, heldSince, attempts, error }) => {
+    const triedAt = (attempts as Answer[] | undefined)?.at(-1)?.["finishedAt"] ?? "-";
     return [
       id,
       name,
-      finishedAt ?? (heldSince ? `held since ${heldSince}` : "-"),
+      finishedAt ?? (heldSince ? `held since ${heldSince}` : triedAt),
       errorLine(error) || "-",
     ].map(String);
   });

@@ -11,44 +11,39 @@
  * Not here: held jobs (retry_held.ts).
  * @module
  */
-import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { undismissed } from "../failure/dismiss.ts";
 import { isHeld } from "../failure/hold.ts";
 import type { RetryWish } from "../messages.ts";
 import { retryHeld } from "./retry_held.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
-import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
+import {
+  type CommandContext,
+  type JobPatch,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+} from "../step.ts";
 import type { JobState } from "../state.ts";
 import { unsuspected } from "../suspicion.ts";
 import { isUndoing, NO_WAITS } from "../waits/state.ts";
 import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
-export function retry(job: JobState, context: ReducerContext, wish: RetryWish = {}): JobStep {
+export function retry(job: JobState, context: CommandContext, wish: RetryWish = {}): JobStep {
   if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
-  const { parents, payload = job.spec.payload, fromStart = false } = wish;
-  const isOver = job.state === "failed" || job.state === "cancelled";
-  if (!isOver && !(fromStart && job.state === "completed")) {
-    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
-    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
-    return refused(job, why);
-  }
-  if (isUndoing(job)) {
-    return refused(job, "its steps are being undone: retry it when that has ended");
-  }
-  const why = fromStart ? null : whyNoRetry(job.waits);
-  if (why !== null) {
-    return unchanged(job, { kind: "refused", state: job.state, why, isUndone: true });
-  }
+  const { parents, payload = job.spec.payload, fromStart = false, delayMs = 0 } = wish;
+  const refusal = refusalOfRetry(job, wish);
+  if (refusal !== undefined) return refusal;
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
   const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
-  const spec = fromStart ? dueAt(lasting, nowMs) : lasting;
+  const spec = fromStart ? dueAt(lasting, nowMs + delayMs) : lasting;
   const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
-    state: isEarly ? "scheduled" : "pending",
-    runAtMs: isEarly ? job.runAtMs : nowMs,
+    state: isEarly || delayMs > 0 ? "scheduled" : "pending",
+    runAtMs: isEarly ? job.runAtMs : nowMs + delayMs,
     maxAttempts: job.counted + job.spec.retry.attempts,
     lost: 0,
     finishedAtMs: null,
@@ -61,6 +56,23 @@ export function retry(job: JobState, context: ReducerContext, wish: RetryWish = 
   if (!fromStart && !isOther) return step;
   const carried = fromStart ? withTimes(step, context) : withBody(step);
   return withFormerPayload(carried, { job, why: "payload edited for a retry", nowMs });
+}
+
+/** Undefined: the job has finished, and can run again. */
+export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep | undefined {
+  const isOver = job.state === "failed" || job.state === "cancelled";
+  if (!isOver && !(fromStart && job.state === "completed")) {
+    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
+    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
+    return refused(job, why);
+  }
+  if (isUndoing(job)) {
+    return refused(job, "its steps are being undone: retry it when that has ended");
+  }
+  const why = fromStart ? null : whyNoRetry(job.waits);
+  if (why === null) return undefined;
+  const general = "it has run undos, and can't go on from where it stopped";
+  return unchanged(job, { kind: "refused", state: job.state, why, general, isUndone: true });
 }
 
 /** The state of a new run from scratch. */
