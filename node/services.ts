@@ -11,6 +11,7 @@ import { createFlowService } from "../services/flows/flow_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
+import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { withProblems } from "../services/schedules/shown_problems.ts";
 import { createRecordService } from "../services/records/record_service.ts";
@@ -32,6 +33,7 @@ export function servicesOf(options: ServicesOptions): NodeServices {
   const ungated = ungatedServices(options);
   const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
   const services = withGatedMethods({ ...ungated, schedules }, gate);
+  endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: services.jobs });
   return options.cluster === undefined
     ? services
     : { ...services, ...withVersionGate(services, gate) };

@@ -25,6 +25,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment } from "../parts/format.js";
+import { livePauseNotes } from "../parts/pause_notes.js";
 import { scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { unservedNote } from "../parts/unserved_note.js";
 import { listen } from "../live.js";
@@ -78,6 +79,7 @@ export function overviewPage(page) {
     el(
       "div",
       { class: "stack overview" },
+      livePauseNotes(page).node,
       [problem, past.problem, firing, scheduleProblemsNote(page)],
       [failuresNote(page), unservedNote(page), tiles, waits.node],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),

@@ -227,6 +227,11 @@ const TABLE = {
         decodeSettings(snapshot).rules.some(({ on }) => on.some(isScheduleProblem)),
     },
   },
+  "named-pauses": {
+    since: "0.5.0",
+    title: "a pause of a handler, a tenant or a worker",
+    queue: ({ pauses }) => pauses !== undefined,
+  },
   "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",

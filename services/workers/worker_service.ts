@@ -83,6 +83,7 @@ export interface WorkAnswer {
 
 /** A worker, and what it runs. */
 export interface WorkerRecord extends ConnectedWorker {
+  readonly paused: boolean;
   readonly running: number;
   /** Those that have run longest. */
   readonly jobs: readonly LeasedJob[];
@@ -164,10 +165,17 @@ export class WorkerService {
           .slice(0, JOBS_LISTED_MAX.worker);
         const counts = sumOf(own.flatMap(({ recent }) => recent ?? []));
         const recent = { ...counts, failing: isFailing(counts, { all }) };
-        return { worker, state, connectedAtMs, lastSeenAtMs, running, jobs, recent };
+        const paused = registry.isPaused(worker.id);
+        return { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent };
       })
       .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
     return { workers, unserved, unreachable: unreachable.sort() };
+  }
+
+  /** The declarations of those workers. It asks no other node. */
+  connected(namespaces: readonly string[] | null): WorkerInfo[] {
+    return this.#deps.workers.registry.all().map(({ worker }) => worker)
+      .filter((worker) => isVisible(worker, namespaces));
   }
 
   async #unserved(namespaces: readonly string[] | null): Promise<WorkerList["unserved"]> {
