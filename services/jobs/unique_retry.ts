@@ -28,9 +28,7 @@ import {
   type SharedKeyState,
   storedKey,
 } from "./submit/shared_key.ts";
-
-/** The id of a unique job: the hash of its key, and a name that a node has generated, or SQL. */
-const UNIQUE_JOB_ID = /^(u[\w-]{43})@(?:[0-9A-Za-z]{20}|s[0-9a-f]{27})$/;
+import { uniqueHashOf } from "./submit/unique_ids.ts";
 
 const TAKEN = "another job holds its unique key";
 
@@ -45,7 +43,7 @@ export async function retakeUniqueKey(
   id: string,
   terms: RetryOptions,
 ): Promise<Clearance> {
-  const hash = UNIQUE_JOB_ID.exec(id)?.[1];
+  const hash = uniqueHashOf(id);
   if (hash === undefined || terms.acceptChange) return {};
   const endMs = deps.clock.wallMs() + BUSY_MS_MAX;
   do {
@@ -62,8 +60,8 @@ export function uniqueKeyForecast(
   { onBehalfOf = {}, nowMs }: Pick<RetryOptions, "onBehalfOf"> & { readonly nowMs: number },
 ): (id: string, job: JobState) => Promise<Unmet | undefined> {
   const retried = new Map<string, string>();
-  return async (id, { state, finishedAtMs }) => {
-    const hash = UNIQUE_JOB_ID.exec(id)?.[1];
+  return async (id, { state, finishedAtMs, spec }) => {
+    const hash = uniqueHashOf(id, spec);
     if (hash === undefined || finishedAtMs === null) return undefined;
     const why = retried.has(hash)
       ? `its unique key would be held by job ${retried.get(hash)}`
@@ -88,6 +86,7 @@ async function tryRetake(
   const cleared = { ifVersion: snapshot.version };
   // The job gives its own reason, unless it is held: then it has kept its key.
   if (job === undefined || refusalOfRetry(job, wish) !== undefined) return cleared;
+  if (uniqueHashOf(id, job.spec) === undefined) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
   if (why !== null) return { kind: "refused", state: job.state, why, general: TAKEN };
   if (deps.versions?.allows("unique-retry") === false) return cleared;

@@ -1,5 +1,6 @@
 /** Manual retries of jobs with a unique key. */
 import assert from "node:assert/strict";
+import { createTestNode } from "../../testing.ts";
 import type { BulkResult } from "../../services/jobs/bulk/bulk.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 
@@ -83,4 +84,16 @@ Deno.test("with queue-one, a submission follows the retried job", async () => {
   await complete();
   await complete();
   assert.equal((await job(next)).state, "completed");
+});
+
+Deno.test("a job whose own id only looks like that of a unique job takes no key", async () => {
+  const { client } = createTestNode();
+  const unique = { key: "k" };
+  const first = await client.submit("absent", null, { unique });
+  await first.cancel();
+  const id = first.id.replace(/@.*/, `@${"a".repeat(20)}`);
+  const other = await client.submit("absent", null, { id });
+  await other.cancel();
+  await other.retry();
+  assert.equal((await first.retry()).state, "pending");
 });

@@ -24,6 +24,7 @@ import { jobChangeOf } from "../../events/buffered_feed.ts";
 import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
+import { withOwnId } from "./unique_ids.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { whyReserved } from "./job_ids.ts";
 import { answerWith, layer, type SubmitAll, submitOne } from "./lists.ts";
@@ -83,7 +84,10 @@ export class UnorderedSubmissions {
     const { clock, ids, isForWorkers } = this.deps;
     const nowMs = clock.wallMs();
     const id = namedId(naming) as ActorId | undefined ?? ids.next(nowMs);
-    const job = routed(newJob(spec, nowMs), isForWorkers);
+    const job = routed(
+      newJob(naming.kind === "own" ? withOwnId(id, spec) : spec, nowMs),
+      isForWorkers,
+    );
     const draft = draftOfState(job, id);
     const { receipt } = naming;
     const insert = {
