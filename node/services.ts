@@ -14,6 +14,7 @@ import { createJobService } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
+import { withProblems } from "../services/schedules/shown_problems.ts";
 import { createRecordService } from "../services/records/record_service.ts";
 import { ReplayService } from "../services/replays/replay_service.ts";
 import { withGatedMethods, withVersionGate } from "../services/versions/gated_services.ts";
@@ -30,7 +31,9 @@ type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerSe
 
 export function servicesOf(options: ServicesOptions): NodeServices {
   const gate = { versions: options.versions, clock: options.clock };
-  const services = withGatedMethods(ungatedServices(options), gate);
+  const ungated = ungatedServices(options);
+  const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
+  const services = withGatedMethods({ ...ungated, schedules }, gate);
   endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: services.jobs });
   return options.cluster === undefined
     ? services

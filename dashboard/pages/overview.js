@@ -26,6 +26,7 @@ import {
 } from "../parts/dom.js";
 import { count, many, moment } from "../parts/format.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
+import { scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { unservedNote } from "../parts/unserved_note.js";
 import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";
@@ -79,7 +80,8 @@ export function overviewPage(page) {
       "div",
       { class: "stack overview" },
       livePauseNotes(page).node,
-      [problem, past.problem, firing, failuresNote(page), unservedNote(page), tiles, waits.node],
+      [problem, past.problem, firing, scheduleProblemsNote(page)],
+      [failuresNote(page), unservedNote(page), tiles, waits.node],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
       [past.charts, past.handlers],
       card("Latest failures", { aside: all }, failed),
