@@ -2,6 +2,7 @@
  * FailureCommands: the failures inbox and searches on the command line.
  * @module
  */
+import { merged } from "../../sdk/typescript/client/action_counts.ts";
 import { writeJson } from "../../sdk/typescript/client/json_text.ts";
 import type { Query } from "../../sdk/typescript/client/address.ts";
 import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
@@ -51,6 +52,28 @@ const search: RunProgram = async (plan, world) => {
     query = { ...query, cursor };
   }
   world.complain(`stopped after ${limit} results: raise --limit to see more`);
+  return EXIT.done;
+};
+
+const tenants: RunProgram = async (plan, world) => {
+  const client = connect(plan, world);
+  const limit = readCount("limit", plan.values.limit, { fallback: 20, max: 1_000_000 });
+  const counts = await Promise.all(
+    (["scheduled", "pending", "running", "retrying"] as const)
+      .map((state) => client.matching({ ...filterOf(plan, world), state }).tenants()),
+  );
+  const all = merged(
+    [],
+    counts.flat(),
+    ({ queue, concurrencyKey }) => `${queue} ${concurrencyKey}`,
+  );
+  const shown = all.slice(0, limit);
+  const rows = shown.map((
+    { count, concurrencyKey, queue },
+  ) => [String(count), concurrencyKey, queue]);
+  const text = table(rows, ["UNFINISHED", "TENANT", "QUEUE"]) || "no tenant has unfinished jobs";
+  world.print(plan.json ? JSON.stringify({ tenants: shown }) : text);
+  if (all.length > limit) world.complain(`${all.length - limit} more: raise --limit to see them`);
   return EXIT.done;
 };
 
@@ -141,6 +164,13 @@ export const FAILURE_COMMANDS: Commands = {
       world.print(JSON.stringify(plan.json ? { total } : total));
       return EXIT.done;
     },
+  },
+  "tenants": {
+    summary: "list the concurrency keys with the most unfinished jobs",
+    options: ["queue", "name", "limit"],
+    meanings: FILTER_MEANINGS,
+    examples: ["tenants", "tenants --queue mail --limit 5"],
+    run: tenants,
   },
   "waits": {
     summary: "count waiting jobs by the signal, child or sleep that they wait for",

@@ -159,7 +159,7 @@ export async function actOn(command, { filters, which, held = filters.every(isOf
     ? `Spread the starts of ${many(report.changed, "job")} over ${spread.value}`
     : `${COMMANDS[command].done} ${many(report.changed, "job")}`;
   const spared = report.spared > 0
-    ? `; left alone ${count(report.spared)} that were submitted or ended meanwhile`
+    ? `; left alone ${many(report.spared, "job")} that arrived or ended meanwhile`
     : "";
   const hasNewRefusals = report.matched - report.changed > foreseen.matched - foreseen.changed;
   if (dialog.open && (trouble || hasNewRefusals)) {

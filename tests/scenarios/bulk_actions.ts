@@ -5,8 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
-import { createClient, type JobCommand } from "../../sdk/typescript/client.ts";
-import type { Job } from "../../sdk/typescript/client/api_types.ts";
+import { createClient, type Job, type JobCommand } from "../../sdk/typescript/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";

@@ -38,8 +38,8 @@ function previewOf(earlier: ActionPreview | undefined, next: ActionPreview): Act
   };
 }
 
-/** The largest first. */
-function merged<Group extends { readonly count: number }>(
+/** Adds up the groups with the same key; the largest first. */
+export function merged<Group extends { readonly count: number }>(
   earlier: readonly Group[] | undefined,
   next: readonly Group[] | undefined,
   keyOf: (group: Group) => string,

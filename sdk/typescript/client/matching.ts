@@ -2,7 +2,7 @@
  * Matching: counts the jobs of a filter, and applies commands to them.
  * @module
  */
-import { type ActionCounts, NO_COUNTS, sumOf } from "./action_counts.ts";
+import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts";
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
 import type { Requester } from "./requester.ts";
@@ -34,7 +34,18 @@ export class MatchingJobs {
       .sort((one, other) => other.count - one.count);
   }
 
-  async *#matches(by?: "waitingFor"): AsyncGenerator<JobMatches> {
+  /** How many of them each concurrency key has in each queue. */
+  async tenants(): Promise<{ queue: string; concurrencyKey: string; count: number }[]> {
+    const counts = [];
+    for await (const { keys = [] } of this.#matches("concurrencyKey")) {
+      for (const { states, ...key } of keys) {
+        counts.push({ ...key, count: Object.values(states).reduce((sum, one) => sum + one) });
+      }
+    }
+    return merged([], counts, ({ queue, concurrencyKey }) => `${queue} ${concurrencyKey}`);
+  }
+
+  async *#matches(by?: "waitingFor" | "concurrencyKey"): AsyncGenerator<JobMatches> {
     const {
       all: _all,
       fromStart: _fromStart,

@@ -10,6 +10,9 @@ import { storedPartOf, textTest } from "./text.ts";
 import { waitsFor } from "./waiting_for.ts";
 import { meetsAll, storedPartOfValue } from "./where.ts";
 
+/** Lists show only so much of a worker's id. */
+const SHORT_ID_CHARS = 8;
+
 type JobTest = (id: string, job: JobState) => boolean;
 
 /** Tells whether `filter` has such conditions. */
@@ -45,8 +48,9 @@ function testsOf({ search, where, worker, finishedFromMs, finishedToMs }: JobFil
     tests.push((_, { finishedAtMs }) => finishedAtMs !== null && finishedAtMs < finishedToMs);
   }
   if (worker !== undefined) {
+    const isMeant = (id = "") => id === worker || id.slice(0, SHORT_ID_CHARS) === worker;
     tests.push((_, { running, attempts }) =>
-      running?.worker?.id === worker || attempts.some((one) => one.worker === worker)
+      isMeant(running?.worker?.id) || attempts.some((one) => isMeant(one.worker))
     );
   }
   if (where !== undefined) tests.push((_, { spec }) => meetsAll(spec.payload, where));

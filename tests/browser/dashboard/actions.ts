@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { showsOutage } from "./health.ts";
 import { decidesOnHeldJobs } from "./held.ts";
+import { erasesCustomer } from "./erasing.ts";
 import { findsSickWorker } from "./sick_worker.ts";
 import { followsReplayWarning } from "./replay_warnings.ts";
 import { picture, setLook, violations } from "../../support/browser.ts";
@@ -214,7 +215,10 @@ async function doesNoMore({ page, url, client }: Visit): Promise<void> {
   await send(client, "POST /job/fails-later/run", {});
   await client.reach("fails-later", "failed");
   await page.keyboard.press("Enter");
-  assert.equal(await page.getByText(/^Dismissed \d/).textContent(), "Dismissed 1 job");
+  assert.equal(
+    await page.getByText(/^Dismissed \d/).textContent(),
+    "Dismissed 1 job; left alone 1 job that arrived or ended meanwhile",
+  );
   await page.goto(`${url}/#/jobs`);
   await page.getByRole("button", { name: "Cancel matching…" }).click();
   await page.getByRole("heading", { name: /^Cancel \d+ jobs/ }).waitFor();
@@ -404,6 +408,7 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "held jobs are accepted and cancelled, alone and by group": decidesOnHeldJobs,
   "a replay warning leads from the list of handlers to its job": followsReplayWarning,
   "a failing worker leads to its jobs, which are grouped while they retry": findsSickWorker,
+  "one customer's jobs are cancelled, retried and deleted, after a preview": erasesCustomer,
   "queues and handlers show an outage, and counts open their jobs": showsOutage,
   "the first key is made, and used": makesFirstKey,
 };
