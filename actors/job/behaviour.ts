@@ -250,7 +250,7 @@ function receive(
         ? endSleep(job, context)
         : runNow(job, context);
     case "hurry":
-      return hurry(job, context, message.delayMs);
+      return hurry(job, context, message.atMs);
     case "supersede":
       return supersede(job, message.spec, context);
     case "update":

@@ -158,8 +158,8 @@ type JobOrder =
     readonly keepsTime?: boolean;
     /** A finished job is only retried if it has this version (unique.Q7). */
     readonly ifVersion?: number;
-    /** It starts after this time instead of now. */
-    readonly delayMs?: number;
+    /** It starts at this time instead of now. */
+    readonly atMs?: number;
   }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }
@@ -175,8 +175,8 @@ type JobOrder =
   | { readonly kind: "your-turn"; readonly ticket: string }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
-  /** The same for one of many, after `delayMs` at the latest. It ends no sleep. */
-  | Signed & { readonly kind: "hurry"; readonly delayMs?: number }
+  /** The same for one of many, at `atMs` at the latest. It ends no sleep. */
+  | Signed & { readonly kind: "hurry"; readonly atMs?: number }
   /** A later submission with the same key replaces the spec. */
   | { readonly kind: "supersede"; readonly spec: JobSpec };
 

@@ -19,6 +19,8 @@ import { countsLine, countsText, many, previewText, undoCount } from "./report.t
 
 /** How long an interrupted command waits for the answer to its last request. */
 const LAST_ANSWER_MS = 5_000;
+/** The jobs of one request. */
+const PAGE_MAX = 500;
 
 export interface BulkAction {
   readonly command: JobCommand;
@@ -37,26 +39,46 @@ export async function actOnAll(
   world: World,
 ): Promise<ExitCode> {
   const { command, body } = action;
-  const run = (more: JobFilter, total: number | null = null) =>
+  const run: RunWith = (more, total = null) =>
     new Run({ ...action, body: { ...body, ...more } }, { plan, world, total }).toEnd();
-  const confirm = plan.json || action.yes || body.dryRun ? null : world.confirm;
-  let answer = await run(confirm ? { dryRun: true } : {});
-  if (confirm && answer !== null && answer.matched > 0) {
-    const { matched, asOf, preview } = answer;
-    const question = questionOf(command, preview!);
-    if (question !== null) {
-      world.print(textOf(command, answer));
-      if (!confirm(question)) {
-        world.complain("Nothing was changed.");
-        return EXIT.refused;
-      }
-    }
-    answer = await run({ asOf, ...(isOnePage(body) && !body.ids && { limit: matched }) }, matched);
+  const asks = world.confirm !== null && !(plan.json || action.yes || body.dryRun);
+  let answer = asks ? await agreedDryRun(command, { run, world }) : await run({});
+  if (asks && answer !== null && answer.matched > 0) {
+    const { matched, spared = 0, asOf } = answer;
+    const limit = isOnePage(body) && !body.ids
+      ? Math.min(matched + spared, body.limit ?? PAGE_MAX)
+      : undefined;
+    answer = await run({ asOf, limit }, matched);
   }
   if (answer === null) return EXIT.refused;
   const text = body.dryRun ? textOf(command, answer) : countsText(answer);
   world.print(plan.json ? JSON.stringify(answer) : pageText(text, answer.cursor));
   return body.dryRun || isSuccess(answer, action) ? EXIT.done : EXIT.refused;
+}
+
+type RunWith = (more: JobFilter, total?: number | null) => Promise<JobActionAnswer | null>;
+
+/** Null: the user has said no, or interrupted it. */
+async function agreedDryRun(
+  command: JobCommand,
+  { run, world }: { readonly run: RunWith; readonly world: World },
+): Promise<JobActionAnswer | null> {
+  let agreed: JobActionAnswer | undefined;
+  while (true) {
+    const answer = await run({ dryRun: true, ...(agreed && { asOf: agreed.asOf }) });
+    if (answer === null) return null;
+    const question = questionOf(command, answer.preview!);
+    if (question === null || answer.preview!.total <= (agreed?.preview?.total ?? 0)) return answer;
+    if (agreed) world.print("More jobs match now.");
+    world.print(textOf(command, answer));
+    if (!world.confirm!(question)) {
+      world.complain("Nothing was changed.");
+      return null;
+    }
+    // `asOf` fixes the finished jobs, but unfinished ones may have come to match during the question.
+    if (command !== "cancel") return answer;
+    agreed = answer;
+  }
 }
 
 function isOnePage({ limit, cursor }: JobFilter): boolean {
@@ -70,10 +92,13 @@ function textOf(command: JobCommand, dryRun: JobActionAnswer): string {
 
 /** Null: nothing is deleted, undone or repeated. */
 function questionOf(command: JobCommand, preview: ActionPreview): string | null {
-  const { total, states, undos } = preview;
+  const { total, states, undos, parents } = preview;
   const jobs = many(total, "job");
   if (command === "purge" && total > 0) return `Permanently delete ${jobs}?`;
   if (undos.length > 0) return `Cancel ${jobs} and run ${many(undoCount(preview), "undo")}?`;
+  if (parents.length > 0) {
+    return `Cancel ${jobs}, which may fail ${many(parents.length, "parent job")}?`;
+  }
   const repeated = states.filter(({ state }) => state === "completed" || state === "cancelled")
     .map(({ state, count }) => `${count} ${state}`);
   return repeated.length === 0 ? null : `Run ${jobs} again, including ${repeated.join(" and ")}?`;
@@ -132,8 +157,10 @@ class Run {
     for await (const sum of connect(plan, world).matching(body).progress(command)) {
       this.#sum = sum;
       this.#asOf = sum.asOf ?? this.#asOf;
-      if (sum.cursor === null || isOnePage(body)) break;
-      if (this.#isInterrupted) return "stopped";
+      const isLast = sum.cursor === null || isOnePage(body);
+      // The action itself may follow a dry run.
+      if (this.#isInterrupted && (!isLast || body.dryRun)) return "stopped";
+      if (isLast) break;
       const note = body.dryRun ? `counting: ${sum.matched} so far` : countsLine(sum);
       progress.show({ done: sum.matched, total, note });
     }
@@ -144,14 +171,18 @@ class Run {
     const { complain } = this.parts.world;
     if (this.action.body.dryRun) return complain("Stopped while counting. Nothing was changed.");
     complain(`Stopped before the end: ${countsText(this.#sum ?? NO_COUNTS)}`);
-    if (isInDoubt) complain("The last request got no answer, and may have changed up to 500 more.");
+    if (isInDoubt) {
+      complain(`The last request got no answer, and may have changed up to ${PAGE_MAX} more.`);
+    }
     this.#sayHowToGoOn();
   }
 
   #sayHowToGoOn(): void {
     const once = ` with --as-of ${this.#asOf}, so that no job is retried twice`;
     this.parts.world.complain(
-      `For the rest, run the command again${this.action.command === "retry" ? once : ""}.`,
+      `For the rest, run the command again${
+        ["retry", "run"].includes(this.action.command) ? once : ""
+      }.`,
     );
   }
 }

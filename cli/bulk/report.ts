@@ -32,7 +32,7 @@ function refusalText({ count, reason, example }: RefusalGroup): string {
 }
 
 export function previewText(verb: string, preview: ActionPreview): string {
-  const { total, states, examples, children, undos } = preview;
+  const { total, states, examples, children, undos, parents } = preview;
   const byState = states.map(({ state, count }) => `${count} ${state}`).join(", ");
   return [
     paragraph(`This would ${verb} ${many(total, "job")}${byState && `: ${byState}`}.`),
@@ -47,6 +47,14 @@ export function previewText(verb: string, preview: ActionPreview): string {
       ["UNDOS", "HANDLER", "STEP"],
     ),
     undos.length > UNDOS_SHOWN_MAX && "and those of further steps",
+    parents.length > 0 && paragraph(
+      `${many(parents.length, "parent job")}, such as ${
+        parents[0]!.id
+      }, would fail unless they catch ` +
+        `their child's error. That runs ${
+          many(parents.reduce((sum, one) => sum + one.undos, 0), "undo")
+        } of theirs, and cancels their other children.`,
+    ),
   ].filter(Boolean).join("\n");
 }
 

@@ -54,5 +54,5 @@ function workerRow(worker: Worker): string[] {
 
 /** Many workers have one name, so the start of the id tells them apart. */
 export function workerName({ id, name }: Pick<Worker, "id" | "name">): string {
-  return name === null ? id : `${name} (${id.slice(0, 8)})`;
+  return name === null ? id : `${name} (${/^[0-9a-f]{8}/.exec(id)?.[0] ?? id})`;
 }

@@ -23,6 +23,8 @@ export class ActionReport {
   #sums = { states: new Map(), undos: new Map(), refusals: new Map() };
   /** @type {Map<string, string>} */
   #cases = new Map();
+  /** @type {Map<string, number>} the undos of each */
+  #parents = new Map();
 
   /** @param {api.JobActionAnswer} answer */
   add({ matched, done, spared = 0, refusals = [], preview }) {
@@ -36,6 +38,7 @@ export class ActionReport {
       }
     }
     if (preview === undefined) return;
+    for (const { id, undos } of preview.parents) this.#parents.set(id, undos);
     this.#children += preview.children;
     this.#examples = [...this.#examples, ...preview.examples].slice(0, EXAMPLES_MAX);
     for (const { state, count } of preview.states) increase(this.#sums.states, state, count);
@@ -77,10 +80,23 @@ export class ActionReport {
    */
   consequences() {
     const { undos } = this.#sums;
-    const total = [...undos.values()].reduce((sum, one) => sum + one, 0);
     return [
       this.#children > 0 && el("p", {}, `This also cancels ${many(this.#children, "child job")}.`),
-      counted(`This runs ${many(total, "undo")}, which can't be taken back`, [...undos]),
+      counted(`This runs ${many(totalOf(undos), "undo")}, which can't be taken back`, [...undos]),
+      this.#parents.size > 0 && [
+        el(
+          "h3",
+          {},
+          `${many(this.#parents.size, "parent job")} may fail, and run ${
+            many(totalOf(this.#parents), "undo")
+          }`,
+        ),
+        el(
+          "p",
+          {},
+          "That happens unless they catch their child's error, and cancels their other children.",
+        ),
+      ],
     ];
   }
 
@@ -102,6 +118,11 @@ export class ActionReport {
  */
 function increase(sums, key, by) {
   sums.set(key, (sums.get(key) ?? 0) + by);
+}
+
+/** @param {Map<string, number>} sums */
+function totalOf(sums) {
+  return [...sums.values()].reduce((sum, one) => sum + one, 0);
 }
 
 /**

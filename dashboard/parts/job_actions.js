@@ -6,23 +6,13 @@
  * @module
  */
 import { post } from "../api.js";
+import { ActionDialog } from "./action_dialog.js";
 import { ActionReport } from "./action_report.js";
-import { modal } from "./dialogs.js";
-import { button, el, field, select, show, toast } from "./dom.js";
-import { count, many } from "./format.js";
 
 /** @import * as api from "../api_types.ts" */
 
 /** @typedef {"retry" | "run" | "accept" | "dismiss" | "restore" | "cancel" | "purge"} Command */
 /** @typedef {Omit<api.JobAction, "cursor" | "limit" | "all">} Filter */
-
-const SPREADS = [
-  ["", "All at once"],
-  ["1m", "Spread over 1 minute"],
-  ["10m", "Spread over 10 minutes"],
-  ["1h", "Spread over 1 hour"],
-  ["6h", "Spread over 6 hours"],
-];
 
 /**
  * The commands, and the states of the jobs that take them.
@@ -109,69 +99,43 @@ export function heldTakes({ error }, command) {
  * @returns {Promise<boolean>} whether anything was tried
  */
 export async function actOn(command, { filters, which, held = filters.every(isOfHeld) }) {
-  const { verb, kind, states } = COMMANDS[command];
-  const means = held && FOR_HELD[command] || COMMANDS[command].means;
-  const { promise: agreed, resolve } = Promise.withResolvers();
-  const status = el("p", { role: "status" }, "Counting…");
-  const details = el("div", { class: "action-report" });
-  const spread = select(SPREADS, "");
-  const away = button("Close", () => dialog.close(), { autofocus: true });
-  const go = button(`${verb} them`, () => resolve(true), { kind, disabled: true });
-  const dialog = modal(
-    `${verb} jobs?`,
-    which && el("p", { dir: "auto" }, which),
-    status,
-    details,
-    el("div", { class: "row end" }, away, go),
-  );
-  dialog.addEventListener("close", () => resolve(false));
-  /** @param {string} text */
-  const entitle = (text) => dialog.children[0].textContent = dialog.ariaLabel = text;
+  const view = new ActionDialog({
+    ...COMMANDS[command],
+    which,
+    means: held && FOR_HELD[command] || COMMANDS[command].means,
+    takenIn: held && command in FOR_HELD ? "held" : COMMANDS[command].states.join(" or "),
+    maySpread: command === "retry" || command === "run",
+  });
+  const { dialog } = view;
   /** @type {Pass} */
   const pass = { command, filters: filters.flatMap((filter) => partsOf(filter, command)), dialog };
-  const foreseen = new ActionReport();
+  /** @type {ActionReport | undefined} */
+  let agreed;
   try {
-    for await (const answer of answers(pass, { dryRun: true })) {
-      foreseen.add(answer);
-      show(status, `Counting… ${count(foreseen.changed)} so far`);
-    }
-    const total = foreseen.changed;
-    entitle(total === 0 ? `Nothing to ${verb.toLowerCase()}` : `${verb} ${many(total, "job")}?`);
-    const none = `None of these jobs is ${
-      held && command in FOR_HELD ? "held" : states.join(" or ")
-    }.`;
-    show(status, total > 0 ? means : foreseen.matched === 0 && none);
-    const maySpread = total > 1 && (command === "retry" || command === "run");
-    show(details, foreseen.preview(), maySpread && field("Start", spread));
-    if (total === 1) show(go, `${verb} it`);
-    go.disabled = total === 0;
-    if (kind !== "danger" && !foreseen.hasCancelled) go.focus();
+    // `asOf` fixes the finished jobs, but unfinished ones may come to match during the question.
+    do {
+      const foreseen = await goThrough(pass, { dryRun: true }, (sum) => view.counting(sum));
+      if (!dialog.open) return false;
+      if (agreed && foreseen.changed <= agreed.changed) break;
+      if (!await view.ask(foreseen, { isAgain: agreed !== undefined })) return false;
+      agreed = foreseen;
+    } while (command === "cancel" || command === "accept");
   } catch (error) {
-    show(status, `They could not be counted: ${error.message}`);
+    view.say(`They could not be counted: ${error.message}`);
+    return false;
   }
-  if (!await agreed) return false;
-  go.remove();
-  show(details);
-  away.textContent = "Stop";
-  away.focus();
-  const { report, trouble } = await apply(pass, { foreseen, status, spread: spread.value });
-  const said = spread.value
-    ? `Spread the starts of ${many(report.changed, "job")} over ${spread.value}`
-    : `${COMMANDS[command].done} ${many(report.changed, "job")}`;
-  const spared = report.spared > 0
-    ? `; left alone ${many(report.spared, "job")} that arrived or ended meanwhile`
-    : "";
-  const hasNewRefusals = report.matched - report.changed > foreseen.matched - foreseen.changed;
-  if (dialog.open && (trouble || hasNewRefusals)) {
-    entitle(said + spared);
-    show(status, trouble && `Stopped before the end. ${trouble}`);
-    show(details, report.refusals("were refused or didn't answer"));
-    away.textContent = "Close";
-  } else {
-    const end = dialog.open ? spared : `, then stopped. ${trouble}`;
-    toast(said + end, dialog.open ? "good" : "bad");
-    dialog.close();
-  }
+  const [foreseen, { spread }] = [agreed, view];
+  let report = new ActionReport();
+  const trouble = await goThrough(
+    pass,
+    spread ? { spread } : {},
+    (sum) => view.progress(report = sum, foreseen),
+  )
+    .then(
+      () => "",
+      (error) => `The last request may have changed up to 500 more: ${error.message}`,
+    );
+  view.end(report, { foreseen, trouble });
   return true;
 }
 
@@ -201,8 +165,11 @@ function partsOf(filter, command) {
  * Goes through the jobs while the dialog is open. The first answer sets `asOf` for all later requests.
  * @param {Pass} pass
  * @param {api.JobRetryAction} terms
+ * @param {(sum: ActionReport) => void} tell
  */
-async function* answers(pass, terms) {
+async function goThrough(pass, terms, tell) {
+  const report = new ActionReport();
+  tell(report);
   const { command, filters, dialog } = pass;
   for (const filter of filters) {
     /** @type {string | null | undefined} */
@@ -215,34 +182,9 @@ async function* answers(pass, terms) {
         : post(`/jobs/${command}`, body));
       pass.asOf ??= answer.asOf;
       cursor = answer.cursor;
-      yield answer;
-    }
-  }
-}
-
-/**
- * @param {Pass} pass
- * @param {{foreseen: ActionReport, status: HTMLElement, spread: string}} options
- */
-async function apply(pass, { foreseen, status, spread }) {
-  const report = new ActionReport();
-  const tell = () =>
-    show(
-      status,
-      el("progress", { max: foreseen.matched, value: report.matched, "aria-label": "Done" }),
-      `${count(report.changed)} of ${count(foreseen.changed)}`,
-    );
-  tell();
-  try {
-    for await (const answer of answers(pass, spread ? { spread } : {})) {
       report.add(answer);
-      tell();
+      tell(report);
     }
-    return { report, trouble: "" };
-  } catch (error) {
-    return {
-      report,
-      trouble: `The last request may have changed up to 500 more: ${error.message}`,
-    };
   }
+  return report;
 }

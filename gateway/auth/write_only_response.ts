@@ -8,6 +8,7 @@
  * places within.
  * @module
  */
+import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
 
 /** What is told. */
 const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
@@ -31,7 +32,7 @@ export async function writeOnlyResponse(response: Response): Promise<Response> {
 
 function visibleOf(name: string, value: unknown): unknown {
   if (name === "jobs") return visibleItemsOf(value);
-  if (name === "preview") return { ...value as object, examples: [] };
+  if (name === "preview") return namelessPreview(value as Preview);
   if (name === "refusals") {
     return (value as object[]).map((one) => ({ ...one, example: undefined }));
   }
@@ -40,6 +41,12 @@ function visibleOf(name: string, value: unknown): unknown {
   return (value as Record<string, unknown>[]).map((
     { status, id, deduplicated, problem, retryAfterS },
   ) => ({ status, id, deduplicated, problem, retryAfterS }));
+}
+
+/** Of a dry run: enough to ask before undos run. */
+function namelessPreview(preview: Preview): Preview {
+  const count = preview.undos.reduce((sum, one) => sum + one.count, 0);
+  return { ...preview, examples: [], undos: count > 0 ? [{ name: "-", step: "-", count }] : [] };
 }
 
 /** Of a bulk submission; a flow's jobs are told by their ids and states. */

@@ -146,6 +146,10 @@ export const actionResponseSchema = z.strictObject({
     }),
     undos: z.array(z.strictObject({ name: z.string(), step: z.string(), count: z.int() }))
       .meta({ description: "The undos that would run, by handler and step." }),
+    parents: z.array(z.strictObject({ id: z.string(), undos: z.int() })).meta({
+      description:
+        "Further jobs that would fail, and run so many undos, unless they catch their child's error. Several pages may list the same one.",
+    }),
   }).meta({ id: "ActionPreview" }).optional(),
   asOf: moment.optional().meta({ description: "For the next request: when the action began." }),
   cursor: cursorResponseSchema,

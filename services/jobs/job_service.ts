@@ -13,6 +13,7 @@ import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import type { JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
+import { isChildId } from "../../actors/job/submitting/child_ids.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
 import {
@@ -26,7 +27,7 @@ import type { WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault } from "../../runtime/fault.ts";
-import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unreadable.ts";
@@ -42,7 +43,7 @@ import type {
 import { sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
-import { applyToAll, type BulkResult } from "./bulk/bulk.ts";
+import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
@@ -219,24 +220,26 @@ class Jobs implements JobService {
 
   bulk(request: BulkRequest): Promise<BulkResult> {
     const { system, clock } = this.#deps;
-    return applyToAll({ system, clock, act: (ids) => this.#commandEach(ids, request) }, request);
+    return applyToAll({ system, clock, act: (jobs) => this.#commandEach(jobs, request) }, request);
   }
 
   /** Returns only why commands were not done: the other outcomes hold their jobs. */
   async #commandEach(
-    ids: readonly ActorId[],
+    jobs: readonly ChosenJob[],
     { command, fromStart, acceptChange, spreadMs, ...request }: BulkRequest,
   ): Promise<readonly (Unmet | undefined)[]> {
     if (command === "purge") {
-      const outcomes = await purgeJobs(this.#system, ids, request.onBehalfOf);
+      const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
       return outcomes.map((one) => one.kind === "purged" ? undefined : one);
     }
-    return await mapConcurrently(ids, async (id): Promise<Unmet | undefined> => {
+    return await mapConcurrently(jobs, async ({ id, version }): Promise<Unmet | undefined> => {
       const terms = {
         ...askedBy(request),
         ...(fromStart && { fromStart }),
         ...(acceptChange && { acceptChange }),
-        ...(spreadMs !== undefined && { delayMs: delayOf(id, spreadMs) }),
+        ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
+        // Its parent may have retried it, and it may have failed again.
+        ...(command === "retry" && isChildId(id) && { ifVersion: version }),
       };
       const asked = command === "run"
         ? this.#ask(id, { kind: "hurry", ...terms })

@@ -77,8 +77,10 @@ export interface RetryOptions extends RequestedBy {
   readonly fromStart?: boolean;
   /** A held job goes on despite the change that its error names. */
   readonly acceptChange?: boolean;
-  /** It starts after this time instead of now. */
-  readonly delayMs?: number;
+  /** It starts at this time instead of now. */
+  readonly atMs?: number;
+  /** Only if the stored job has this version. */
+  readonly ifVersion?: number;
 }
 
 /** A command on all jobs of a filter. */

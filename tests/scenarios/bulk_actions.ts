@@ -8,7 +8,6 @@ import { fc } from "../../runtime/testing/fast_check.ts";
 import { createClient, type Job, type JobCommand } from "../../sdk/typescript/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/test_length.ts";
-import { Workspace } from "../support/workspace.ts";
 
 const CUSTOMERS = [17, 170, 1799, "17", 1.7, 117, "c-17", null];
 const TAKEN_IN = {
@@ -66,10 +65,9 @@ function conditionsLike(like: Job): Record<string, [object, (job: Job) => boolea
   };
 }
 
-/** Starts a node on the store at this URL; without one, on SQLite. */
-export async function compareBulkActions(store?: string): Promise<void> {
-  await using workspace = await Workspace.create({ inline: ["flaky"] });
-  const client = createClient({ url: (await workspace.start(store ? { store } : {})).url });
+/** The node must have the handler `flaky`. */
+export async function compareBulkActions(url: string): Promise<void> {
+  const client = createClient({ url });
   let round = 0;
   const actions = fc.array(ACTION, { minLength: 15, maxLength: 15 });
   await fc.assert(

@@ -197,15 +197,39 @@ async function cross(
     const [parent = ""] = await rig.idsOf(pair[1 - at]!, { prefix: `parent-${name}`, count: 1 });
     await assertWorkerSubmits(process.url, parent);
   }));
-  for (const list of ["failures", "history", "queues", "keys", "handlers"]) {
+  for (const list of ["failures", "history", "queues", "keys", "handlers", "backlogs", "pauses"]) {
     await ask(pair[0]!.client, `GET /${list}`);
   }
+  if (version === "0.4.0") await assertBulkActionsCross(pair, `bulk${turn}`);
   const nodes = (await ask(pair[0]!.client, "GET /cluster"))["nodes"] as NodeView[];
   // A process that has left stays listed for a while.
   const versions = pair.map(({ name }) =>
     nodes.find(({ id, state }) => id === name && state !== "left" && state !== "dead")?.version
   );
   assert.deepEqual(versions, [VERSION, version]);
+}
+
+/** A new node acts on the jobs of both versions, and refuses what an old one would ignore. */
+async function assertBulkActionsCross(
+  [fresh, old]: readonly RigNode[],
+  queue: string,
+): Promise<void> {
+  const api = createClient({ url: fresh!.process.url, key: ADMIN_KEY });
+  for (let at = 0; at < 12; at++) {
+    const job = { name: "absent", queue, payload: { id: at % 2 ? 17 : 170 } };
+    await ask(old!.client, "POST /job", { ...job, unique: { key: `${queue}-${at}` } });
+  }
+  const filter = { queue, where: "id=17" };
+  for (const command of ["cancel", "retry", "cancel", "purge"] as const) {
+    assert.deepEqual(await api.matching(filter).apply(command), {
+      matched: 6,
+      done: 6,
+      refused: 0,
+    });
+  }
+  await assert.rejects(api.matching({ queue, spread: "1m" }).apply("retry"), { status: 409 });
+  assert.equal((await fresh!.client.send("/tenants/pause", { json: { name: "a" } })).status, 409);
+  assert.equal((await ask(old!.client, "POST /jobs/cancel", { queue }))["done"], 6);
 }
 
 /** A worker gets the true ids of the jobs that it submits, although its node doesn't own the job `id`. */

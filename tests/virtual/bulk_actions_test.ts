@@ -20,6 +20,14 @@ function setup() {
       },
     }),
     defineJob({ name: "refund", run: () => shop.refunds++ }),
+    defineJob({ name: "letter", run: (ctx) => ctx.call("mail", null) }),
+    defineJob({
+      name: "trip",
+      async run(ctx) {
+        await ctx.step("book", () => 1, { undo: "refund" });
+        await ctx.callEach("absent", [1, 2]);
+      },
+    }),
     defineJob({ name: "checkout", run: (ctx) => ctx.call("order", null) }),
     defineJob({
       name: "order",
@@ -153,7 +161,10 @@ Deno.test("jobs that fail again at once are retried once, wherever the command b
   assert.match(first.err, /^Stopped before the end: 500 matched {2}500 done {2}0 refused\nFor/);
   const again = `retry-all --state failed ${/--as-of [^,]+/.exec(first.err)![0]}`;
   const lost = await orrery(again, {
-    fetch: (input, init) => slowly(input, init).then(() => Promise.reject(new TypeError("reset"))),
+    fetch: (input, init) =>
+      slowly(input, init).then((answer) =>
+        shop.mails > 1_510 ? Promise.reject(new TypeError("reset")) : answer
+      ),
   });
   assert.equal(lost.code, 3);
   assert.match(lost.err, /may have changed up to 500 more/);
@@ -195,4 +206,70 @@ Deno.test("retries can be spread, and jobs in backoff started together", async (
     220,
     5,
   ]);
+});
+
+Deno.test("a terminal names the parents that may fail, and Ctrl-C while it counts changes nothing", async () => {
+  const { submit, orrery, count } = setup();
+  await submit(3, { name: "trip" });
+  await submit(2, { delay: "1h" });
+  const { code, out } = await orrery("cancel-all --name absent", { confirm: () => false });
+  assert.match(out, /3 parent jobs, such as \S+, would fail.* runs 3 undos/);
+  assert.doesNotMatch((await orrery("cancel-all --all --dry-run")).out, /parent job/);
+  const stopped = await orrery("cancel-all --name mail", {
+    confirm: () => true,
+    interrupted: () => Promise.resolve(),
+    wait: () => new Promise(() => {}),
+  });
+  assert.deepEqual([code, stopped.code, await count({ state: "cancelled" })], [1, 1, 0]);
+});
+
+Deno.test("a yes covers no jobs that came to match during the question", async () => {
+  const { submit, orrery, send, pass, count } = setup();
+  const asked: string[] = [];
+  /** Says yes to the first question only, after a minute. */
+  const hesitating = () => {
+    const first = asked.length;
+    const late: typeof fetch = async (input, init) => {
+      if (asked.length > first) await pass("1m");
+      return await send(input, init);
+    };
+    return { fetch: late, confirm: (text: string) => asked.push(text) === first + 1 };
+  };
+  await submit(2, { name: "order" });
+  await submit(4, { name: "order", delay: "30s" });
+  await orrery("cancel-all --waiting-for sleep", hesitating());
+  await submit(4, { delay: "30s" });
+  await submit(6);
+  await orrery("purge-all --name mail --limit 5", hesitating());
+  assert.deepEqual(asked, [
+    "Cancel 2 jobs and run 2 undos?",
+    "Cancel 6 jobs and run 6 undos?",
+    "Permanently delete 1 job?",
+  ]);
+  assert.deepEqual([await count({ state: "cancelled" }), await count({ name: "mail" })], [0, 9]);
+});
+
+Deno.test("parents and their children are retried once, gently, and cancelled without refusals", async () => {
+  const { submit, orrery, shop, pass } = setup();
+  await submit(200, { name: "letter", retry: { attempts: 1 } });
+  const all = "400 matched  400 done  0 refused";
+  assert.equal((await orrery("retry-all --state failed")).out, all);
+  await pass("1s");
+  assert.equal(shop.mails, 400);
+  assert.equal((await orrery("retry-all --state failed --spread 300d")).out, all);
+  await pass("10ms");
+  assert.equal(shop.mails, 400);
+  assert.equal((await orrery("cancel-all --state scheduled")).out, all);
+});
+
+Deno.test("starting jobs again with the same --as-of uses no further attempt", async () => {
+  const { submit, orrery, shop, pass } = setup();
+  await submit(5, { retry: { attempts: 3, base: "1d", max: "1d" } });
+  const { asOf } = JSON.parse((await orrery("run-all --all --dry-run --json")).out);
+  for (const _ of [1, 2]) {
+    await pass("1s");
+    await orrery(`run-all --all --as-of ${asOf}`);
+  }
+  await pass("1s");
+  assert.equal(shop.mails, 10);
 });

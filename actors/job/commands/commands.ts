@@ -45,7 +45,7 @@ export function cancel(job: JobState, context: CommandContext): JobStep {
 }
 
 /** `run-now`: see the table. */
-export function runNow(job: JobState, { nowMs }: CommandContext, delayMs = 0): JobStep {
+export function runNow(job: JobState, { nowMs }: CommandContext, atMs = 0): JobStep {
   if (job.state === "pending") return unchanged(job);
   if (!isWaiting(job.state)) {
     return refused(
@@ -53,22 +53,22 @@ export function runNow(job: JobState, { nowMs }: CommandContext, delayMs = 0): J
       `only a scheduled or retrying job can be run now; this one is ${job.state}`,
     );
   }
-  return transitionTo(job, dueWithin(job, { nowMs, delayMs }), { nowMs });
+  return transitionTo(job, dueWithin(job, { nowMs, atMs }), { nowMs });
 }
 
 /** `hurry`: as `run-now`, but a handler that waits goes on waiting. */
-export function hurry(job: JobState, context: CommandContext, delayMs?: number): JobStep {
+export function hurry(job: JobState, context: CommandContext, atMs?: number): JobStep {
   return job.state === "scheduled" && job.waits?.suspended
     ? refused(job, "its handler waits for a sleep, a signal or a child job")
-    : runNow(job, context, delayMs);
+    : runNow(job, context, atMs);
 }
 
-/** The time and state of a waiting job that is due after `delayMs` at the latest. */
+/** The time and state of a waiting job that is due at `atMs` at the latest. */
 export function dueWithin(
   job: JobState,
-  { nowMs, delayMs }: { readonly nowMs: number; readonly delayMs: number },
+  { nowMs, atMs }: { readonly nowMs: number; readonly atMs: number },
 ): Pick<JobState, "state" | "runAtMs"> {
-  const runAtMs = Math.min(job.runAtMs, nowMs + delayMs);
+  const runAtMs = Math.min(job.runAtMs, Math.max(nowMs, atMs));
   return { state: runAtMs <= nowMs ? "pending" : job.state, runAtMs };
 }
 

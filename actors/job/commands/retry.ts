@@ -32,7 +32,7 @@ import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
 export function retry(job: JobState, context: CommandContext, wish: RetryWish = {}): JobStep {
   if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
-  const { parents, payload = job.spec.payload, fromStart = false, delayMs = 0 } = wish;
+  const { parents, payload = job.spec.payload, fromStart = false, atMs = 0 } = wish;
   const refusal = refusalOfRetry(job, wish);
   if (refusal !== undefined) return refusal;
   const { nowMs } = context;
@@ -40,10 +40,10 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
-  const spec = fromStart ? dueAt(lasting, nowMs + delayMs) : lasting;
+  const spec = fromStart ? dueAt(lasting, Math.max(nowMs, atMs)) : lasting;
   const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
-    state: isEarly || delayMs > 0 ? "scheduled" : "pending",
-    runAtMs: isEarly ? job.runAtMs : nowMs + delayMs,
+    state: isEarly || atMs > nowMs ? "scheduled" : "pending",
+    runAtMs: isEarly ? job.runAtMs : Math.max(nowMs, atMs),
     maxAttempts: job.counted + job.spec.retry.attempts,
     lost: 0,
     finishedAtMs: null,

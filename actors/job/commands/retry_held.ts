@@ -24,10 +24,10 @@ export function retryHeld(job: JobState, context: CommandContext, wish: RetryWis
       "a held job can't be retried from the start or with another payload: cancel it first, which undoes its steps",
     );
   }
-  return (wish.acceptChange ? accept : runNow)(job, context, wish.delayMs);
+  return (wish.acceptChange ? accept : runNow)(job, context, wish.atMs);
 }
 
-function accept(job: JobState, context: CommandContext, delayMs = 0): JobStep {
+function accept(job: JobState, context: CommandContext, atMs = 0): JobStep {
   const change = changeOf(job);
   if (change === undefined) {
     return refused(
@@ -37,7 +37,7 @@ function accept(job: JobState, context: CommandContext, delayMs = 0): JobStep {
   }
   const { waits = NO_WAITS } = job;
   const { accepted = [] } = waits;
-  if (accepted.includes(change)) return runNow(job, context, delayMs);
+  if (accepted.includes(change)) return runNow(job, context, atMs);
   if (accepted.length >= ACCEPTED_MAX) {
     return refused(
       job,
@@ -46,7 +46,7 @@ function accept(job: JobState, context: CommandContext, delayMs = 0): JobStep {
   }
   const { nowMs } = context;
   const step = transitionTo(job, {
-    ...dueWithin(job, { nowMs, delayMs }),
+    ...dueWithin(job, { nowMs, atMs }),
     waits: { ...waits, accepted: [...accepted, change] },
   }, { nowMs });
   const line = `${new Date(nowMs).toISOString()} the change of ${

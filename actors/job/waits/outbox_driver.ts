@@ -92,7 +92,13 @@ export class ChildNewsDriver {
     if (child !== undefined && staysFinished(child, awaited)) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)]);
     }
-    const reply = await this.#send(id, { kind: "retry", keepsTime: true });
+    // The retries of many parents may be spread over a period.
+    const atMs = before?.state === "scheduled" && !before.waits?.suspended ? before.runAtMs : 0;
+    const reply = await this.#send(id, {
+      kind: "retry",
+      keepsTime: true,
+      ...(atMs > 0 && { atMs }),
+    });
     if (reply?.kind === "refused" && reply.isUndone) {
       const message = `the child job ${id} can't be retried: ${reply.why}`;
       const error = { name: "RetryRefused", message };

@@ -34,6 +34,9 @@ function previewOf(earlier: ActionPreview | undefined, next: ActionPreview): Act
     states: merged(earlier?.states, next.states, ({ state }) => state),
     examples: [...earlier?.examples ?? [], ...next.examples].slice(0, EXAMPLES_MAX),
     children: (earlier?.children ?? 0) + next.children,
+    parents: [
+      ...new Map([...earlier?.parents ?? [], ...next.parents].map((one) => [one.id, one])).values(),
+    ],
     undos: merged(earlier?.undos, next.undos, ({ name, step }) => `${name} ${step}`),
   };
 }

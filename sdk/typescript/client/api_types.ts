@@ -2642,6 +2642,11 @@ export interface components {
                 readonly step: string;
                 readonly count: number;
             }[];
+            /** @description Further jobs that would fail, and run so many undos, unless they catch their child's error. Several pages may list the same one. */
+            readonly parents: readonly {
+                readonly id: string;
+                readonly undos: number;
+            }[];
         };
         readonly JobRetryAction: {
             readonly state?: components["schemas"]["JobStateName"];

@@ -19,7 +19,7 @@ import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { readEach } from "../read_each.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { isSpared, ownRefusalOf } from "./choice.ts";
+import { isDoneByParent, isSpared, ownRefusalOf } from "./choice.ts";
 import { DryRun, type Preview } from "./dry_run.ts";
 import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
 
@@ -46,11 +46,13 @@ export interface BulkResult {
   readonly first: readonly string[];
 }
 
+export type ChosenJob = Pick<Snapshot, "id" | "version">;
+
 export interface BulkDeps {
   readonly system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read" | "readAll">;
   readonly clock: Pick<Clock, "wallMs">;
   /** Does the command. Returns for each job why it was not done, if so. */
-  readonly act: (ids: readonly ActorId[]) => Promise<readonly (Unmet | undefined)[]>;
+  readonly act: (jobs: readonly ChosenJob[]) => Promise<readonly (Unmet | undefined)[]>;
 }
 
 /** Applies the command to up to `limit` jobs. Rejects with `Fault` when the first page fails. */
@@ -68,11 +70,11 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
       const page = await findJobs(system, {
         filter: request.filter,
         order: "oldest",
-        limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.matched),
+        limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
         ...(cursor !== undefined && { cursor }),
       });
       await call.take(page.snapshots);
-      const isEnough = call.matched >= request.limit || pages === PAGES_MAX ||
+      const isEnough = call.used >= request.limit || pages === PAGES_MAX ||
         clock.wallMs() >= endMs;
       if (isEnough || page.cursor === null) return call.resultUpTo(page.cursor);
       cursor = page.cursor;
@@ -96,7 +98,9 @@ async function* named(
 
 /** One call, and its counts. */
 class BulkCall {
-  matched = 0;
+  /** Of the limit. Jobs that have ended since a dry run count too, or others would take their place. */
+  used = 0;
+  #matched = 0;
   #spared = 0;
   readonly #first: string[] = [];
   readonly #refusals = new Refusals();
@@ -111,22 +115,30 @@ class BulkCall {
   /** Acts on a page. It is counted only if this resolves. */
   async take(page: Iterable<Snapshot> | AsyncIterable<Snapshot>): Promise<void> {
     const outcomes = new Map<ActorId, Unmet | undefined>();
-    let spared = 0;
+    const versions = new Map<ActorId, number>();
+    /** Their times of creation. */
+    const spared: number[] = [];
     for await (const snapshot of page) {
       const { id } = snapshot;
+      versions.set(id, snapshot.version);
       const job = ifReadable(() => decodeJob(snapshot));
       if (job === undefined) outcomes.set(id, { kind: "unreadable-record", actor: id });
       else if (job.purged) continue;
-      else if (isSpared(job, this.request)) spared++;
+      else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
       else outcomes.set(id, await this.#refusalOf(id, job));
     }
     const ids = [...outcomes.keys()].filter((id) => outcomes.get(id) === undefined);
     if (ids.length > 0 && this.#dryRun === undefined) {
-      const results = await this.deps.act(ids).catch((error) => ids.map(() => unknownAfter(error)));
-      ids.forEach((id, at) => outcomes.set(id, results[at]));
+      const results = await this.deps.act(ids.map((id) => ({ id, version: versions.get(id)! })))
+        .catch((error) => ids.map(() => unknownAfter(error)));
+      ids.forEach((id, at) => {
+        const unmet = results[at];
+        if (unmet && !isDoneByParent(id, unmet, this.request)) outcomes.set(id, unmet);
+      });
     }
-    this.#spared += spared;
-    this.matched += outcomes.size;
+    this.#spared += spared.length;
+    this.#matched += outcomes.size;
+    this.used += outcomes.size + spared.filter((ms) => ms < this.request.asOfMs!).length;
     for (const [id, unmet] of outcomes) {
       if (this.#first.length < AUDIT_IDS_MAX) this.#first.push(id);
       if (unmet !== undefined) this.#refusals.add(id, unmet);
@@ -139,7 +151,7 @@ class BulkCall {
   }
 
   resultUpTo(cursor: string | null): BulkResult {
-    const { matched } = this;
+    const matched = this.#matched;
     const refusals = this.#refusals.groups();
     const refused = refusals.reduce((sum, { count }) => sum + count, 0);
     return {

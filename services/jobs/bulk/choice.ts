@@ -11,13 +11,23 @@ import { retry } from "../../../actors/job/commands/retry.ts";
 import { setDismissed } from "../../../actors/job/failure/dismiss.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { type CommandContext, type JobStep, refused } from "../../../actors/job/step.ts";
-import { isUndoId } from "../../../actors/job/submitting/child_ids.ts";
+import { isChildId, isUndoId } from "../../../actors/job/submitting/child_ids.ts";
 import { hash32 } from "../../../runtime/ring/hash.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
 
-/** Tells whether the job was submitted, or has ended, since the request's moment. */
-export function isSpared(job: JobState, { asOfMs = Infinity }: BulkRequest): boolean {
-  return Math.max(job.createdAtMs, job.finishedAtMs ?? 0) >= asOfMs;
+/** Tells whether the job was submitted, or has ended, since the request's moment. For `run`, an attempt's end counts. */
+export function isSpared(job: JobState, { command, asOfMs = Infinity }: BulkRequest): boolean {
+  const ended = command === "run" ? job.attempts.at(-1) : job;
+  return Math.max(job.createdAtMs, ended?.finishedAtMs ?? 0) >= asOfMs;
+}
+
+/**
+ * Tells whether a child job, which would have taken the command a moment ago, refuses it because the same command on its
+ * parent has been faster.
+ */
+export function isDoneByParent(id: string, unmet: Unmet, { command }: BulkRequest): boolean {
+  if (!isChildId(id) || unmet.kind !== "refused" || unmet.general !== undefined) return false;
+  return command === "retry" || command === "cancel" && unmet.state === "cancelled";
 }
 
 /** Undefined: the job itself has nothing against the command. */

@@ -4,14 +4,15 @@
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import { type Indexing, laneWithoutKey, type Snapshot } from "../../../runtime/snapshot.ts";
+import { keyOfLane } from "../../../actors/job/stored/indexing.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { JobFilter } from "../requests.ts";
 import { storedPartOf, textTest } from "./text.ts";
 import { waitsFor } from "./waiting_for.ts";
 import { meetsAll, storedPartOfValue } from "./where.ts";
 
-/** Lists show only so much of a worker's id. */
-const SHORT_ID_CHARS = 8;
+/** The start of an id that a library has made, as lists show it. Other ids may be `worker-1` and `worker-12`. */
+const SHORT_WORKER_ID = /^[0-9a-f]{8,16}$/;
 
 type JobTest = (id: string, job: JobState) => boolean;
 
@@ -33,7 +34,7 @@ export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean
   const tests = testsOf(filter);
   return (snapshot) => {
     let job: JobState | undefined;
-    return (concurrencyKey === undefined || concurrencyKeyOf(snapshot.index) === concurrencyKey) &&
+    return (concurrencyKey === undefined || keyOfLane(snapshot.index.lane) === concurrencyKey) &&
       (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
       tests.every((test) => test(snapshot.id, job ??= decodeJob(snapshot)));
   };
@@ -48,7 +49,8 @@ function testsOf({ search, where, worker, finishedFromMs, finishedToMs }: JobFil
     tests.push((_, { finishedAtMs }) => finishedAtMs !== null && finishedAtMs < finishedToMs);
   }
   if (worker !== undefined) {
-    const isMeant = (id = "") => id === worker || id.slice(0, SHORT_ID_CHARS) === worker;
+    const isMeant = (id = "") =>
+      SHORT_WORKER_ID.test(worker) ? id.startsWith(worker) : id === worker;
     tests.push((_, { running, attempts }) =>
       isMeant(running?.worker?.id) || attempts.some((one) => isMeant(one.worker))
     );
@@ -56,9 +58,4 @@ function testsOf({ search, where, worker, finishedFromMs, finishedToMs }: JobFil
   if (where !== undefined) tests.push((_, { spec }) => meetsAll(spec.payload, where));
   if (search !== undefined) tests.push(textTest(search));
   return tests;
-}
-
-/** A job's lane ends with its concurrency key, in every state. */
-export function concurrencyKeyOf({ lane }: Indexing): string | undefined {
-  return lane.slice(laneWithoutKey(lane).length + 1) || undefined;
 }

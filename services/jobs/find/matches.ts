@@ -8,13 +8,12 @@
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
 import { isHeldGroup, isRetryingGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/state.ts";
-import type { JobTally } from "../../../actors/job/stored/indexing.ts";
+import { type JobTally, keyOfLane } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { concurrencyKeyOf } from "./compare.ts";
 import { findJobs, isOfFilter } from "./find_jobs.ts";
 import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";
 
@@ -126,8 +125,8 @@ class Sums {
     const of = this.add(index.tally, 1);
     if (of === undefined) return;
     if (byWait) { for (const term of termsIn(index)) increase(this.waits, term, 1); }
-    const concurrencyKey = byKey ? concurrencyKeyOf(index) : undefined;
-    if (concurrencyKey === undefined) return;
+    const concurrencyKey = byKey ? keyOfLane(index.lane) : null;
+    if (concurrencyKey === null) return;
     const id = `${of.queue} ${concurrencyKey}`;
     const own = this.#keys.get(id) ?? { queue: of.queue, concurrencyKey, states: new Map() };
     increase(own.states, of.state, 1);

@@ -14,6 +14,8 @@ export function storedPartOf(search: string): string | undefined {
   return parts.toSorted((one, other) => other.length - one.length)[0]?.toLowerCase();
 }
 
+/** What Orrery adds to the id of a schedule or a parent: a time, or an item's number. */
+const ADDED_TO_ID = /(@\d{4}-|@trigger-|\/~).*/;
 /** A field with a number, as in `"customer":17`. */
 const ENDS_WITH_NUMBER = /"\s*:\s*-?\d+(\.\d+)?$/;
 
@@ -27,7 +29,7 @@ export function textTest(search: string): (id: string, job: JobState) => boolean
   const inId = new RegExp(`(?<![a-z0-9])${wanted}(?![a-z0-9])`);
   const has = (text: string) => inText.test(text.toLowerCase());
   return (id, { spec, error }) =>
-    inId.test(id.toLowerCase()) ||
+    inId.test((/[@~]/.test(search) ? id : id.replace(ADDED_TO_ID, "")).toLowerCase()) ||
     [spec.payload, spec.name, ...spec.tags, ...textsOf(error)].some(has) ||
     has(unescaped(spec.payload));
 }

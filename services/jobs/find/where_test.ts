@@ -67,7 +67,9 @@ Deno.test("a search for a field matches its whole number, and one for an id a wh
       .filter((value) => has(search, { payload: `{"customer":${value}}` }));
     assert.deepEqual(found, ["17", "17.0"]);
   }
-  const ids = ["order-4711", "order-47110", "01J4711ABCDEF"];
+  const ids = ["order-4711", "order-47110", "01J4711ABCDEF", "a/~call-3f-4711"];
+  const run = { id: "rep@2027-01-10T12:17:00Z" };
+  assert.deepEqual(["17", "rep", run.id].map((search) => has(search, run)), [false, true, true]);
   assert.deepEqual(ids.filter((id) => has("4711", { id })), ["order-4711"]);
   assert.deepEqual(ids.filter((id) => has("Order-4711", { id })), ["order-4711"]);
   assert.deepEqual(ids.filter((id) => has("01J4711ABCDEF", { id })), ["01J4711ABCDEF"]);

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { isInstalled } from "../../tools/programs.ts";
-import { compareBulkActions } from "../scenarios/bulk_actions.ts";
+import { handleIncident } from "../scenarios/incident.ts";
 import { ROOT } from "../support/node_process.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { nodeSuite } from "../support/suite.ts";
 import { Terminal } from "../support/terminal.ts";
 
-Deno.test("commands on many jobs match a plain filter on SQLite", () => compareBulkActions());
+Deno.test("an incident is handled on SQLite", (test) => handleIncident(test));
 
-Deno.test("commands on many jobs match a plain filter on Redis", {
+Deno.test("an incident is handled on Redis", {
   ignore: !isInstalled("redis-server"),
-}, async () => {
+}, async (test) => {
   await using redis = await RedisProcess.start();
-  await compareBulkActions(redis.url);
+  await handleIncident(test, redis.url);
 });
 
 nodeSuite("in a real terminal", {}, {

@@ -1,21 +1,21 @@
-import { compareBulkActions } from "../scenarios/bulk_actions.ts";
+import { handleIncident } from "../scenarios/incident.ts";
 import { HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 
 Deno.test(
-  "commands on many jobs match a plain filter on PostgreSQL",
+  "an incident is handled on PostgreSQL",
   { ignore: !HAS_POSTGRES },
-  async () => {
+  async (test) => {
     await using server = await PostgresProcess.start();
-    await compareBulkActions(server.url);
+    await handleIncident(test, server.url);
   },
 );
 
 Deno.test(
-  "commands on many jobs match a plain filter on MongoDB",
+  "an incident is handled on MongoDB",
   { ignore: !HAS_MONGODB },
-  async () => {
+  async (test) => {
     await using server = await MongoProcess.start();
-    await compareBulkActions(server.url);
+    await handleIncident(test, server.url);
   },
 );
