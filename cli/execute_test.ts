@@ -192,3 +192,19 @@ Deno.test("a command exits with 1 when its answer says that it did not happen", 
     assert.equal(await execute(command.split(" "), world, { version: "1" }), code, command);
   }
 });
+
+Deno.test("a list goes on behind empty answers until it is full, and keeps the digits of payloads", async () => {
+  const pages = ["", "9007199254740993", "", "1.0"];
+  const asked: string[] = [];
+  const { world, printed } = fakeWorld({
+    fetch(url) {
+      const at = asked.push(new URL(String(url)).search) - 1;
+      return Promise.resolve(
+        new Response(`{"jobs":[${pages[at]}],"cursor":"c${at}","previous":${at}}`),
+      );
+    },
+  });
+  await execute("list --where a=1 --limit 2 --json".split(" "), world, { version: "1" });
+  assert.deepEqual(printed, ['{"jobs":[9007199254740993,1.0],"cursor":"c3","previous":0}']);
+  assert.equal(asked.at(-1), "?where=a%3D1&limit=1&cursor=c2");
+});

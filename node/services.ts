@@ -62,6 +62,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       quotas,
       handlers,
       missing,
+      declaredRetry: options.declarations.declaredRetry,
       waitCauses: options.waitCauses,
       submitting: metrics && (() => metrics.jobs.submitting()),
       versions: options.cluster?.versions,

@@ -69,8 +69,8 @@ async function agreedDryRun(
     if (answer === null) return null;
     const question = questionOf(command, answer.preview!);
     if (question === null || answer.preview!.total <= (agreed?.preview?.total ?? 0)) return answer;
-    if (agreed) world.print("More jobs match now.");
-    world.print(textOf(command, answer));
+    if (agreed) world.complain("More jobs match now.");
+    world.complain(textOf(command, answer));
     if (!world.confirm!(question)) {
       world.complain("Nothing was changed.");
       return null;
@@ -143,7 +143,10 @@ class Run {
       const isInDoubt = error instanceof RefusedError
         ? error.status >= 500 && error.status !== 503
         : error instanceof Error && error.cause !== undefined && !wasNotSent(error.cause);
-      if (isInDoubt || this.#sum !== undefined) this.#sayHowFar({ isInDoubt });
+      if (isInDoubt || this.#sum !== undefined) {
+        this.#sayHowFar({ isInDoubt });
+        world.complain("What happened to the last request:");
+      }
       throw error;
     } finally {
       over.abort();

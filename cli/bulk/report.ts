@@ -23,10 +23,12 @@ export function countsText(counts: ActionCounts): string {
   return [countsLine(counts), ...refusals.map(refusalText), ...left].join("\n");
 }
 
-function refusalText({ count, reason, example }: RefusalGroup): string {
+function refusalText({ count, reason, example, unanswered }: RefusalGroup): string {
   const own = example && example.reason !== reason ? `: ${example.reason}` : "";
   return paragraph(
-    `${count} refused: ${reason}${example ? ` (such as ${example.id}${own})` : ""}`,
+    `${count} ${unanswered ? "unanswered" : "refused"}: ${reason}${
+      example ? ` (such as ${example.id}${own})` : ""
+    }`,
     2,
   );
 }
@@ -44,7 +46,7 @@ export function previewText(verb: string, preview: ActionPreview): string {
     undos.length > 0 && `It would run ${many(undoCount(preview), "undo")}:`,
     table(
       undos.slice(0, UNDOS_SHOWN_MAX).map(({ count, name, step }) => [String(count), name, step]),
-      ["UNDOS", "HANDLER", "STEP"],
+      ["UNDOS", "HANDLER", "STEP TO UNDO"],
     ),
     undos.length > UNDOS_SHOWN_MAX && "and those of further steps",
     parents.length > 0 && paragraph(

@@ -24,6 +24,7 @@ import { card, pageText, table } from "../table.ts";
 import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
 import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
+import { sendForWholePage } from "./whole_page.ts";
 
 const PAGE = ["order", "limit", "cursor"] as const satisfies readonly OptionName[];
 
@@ -230,6 +231,7 @@ function listed(values: Values, show: (answer: Answer) => string): Request {
   return {
     path: `/jobs${queryText({ ...filter, order, limit, cursor })}`,
     show,
+    send: sendForWholePage,
     notes: new Set(tag).size > 1 ? [...notes, lastCounts("tag")] : notes,
   };
 }

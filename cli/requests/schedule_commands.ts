@@ -65,7 +65,9 @@ export const SCHEDULE_COMMANDS: Commands = {
           cursor,
         })
       }`,
-      show: ({ schedules, cursor }) => pageText(scheduleTable(schedules as Answer[]), cursor),
+      show: ({ schedules, cursor }) =>
+        pageText(scheduleTable(schedules as Answer[]), cursor) ||
+        (problems ? "No schedule is blocked or undeclared." : ""),
     }),
   },
   "schedule create": {

@@ -17,10 +17,12 @@ export const WORKER_COMMANDS: Commands = {
 
 function workerTables({ workers, unserved, unreachable }: WorkerList): string {
   const parts = [
-    workers.length === 0 ? "No worker is connected." : table(
-      workers.map(workerRow),
-      ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES", "FAILED"],
-    ),
+    workers.length === 0
+      ? "No worker is connected. A key with namespaces sees only the workers of its team."
+      : table(
+        workers.map(workerRow),
+        ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES", "FAILED"],
+      ),
   ];
   const running = workers.flatMap((worker) =>
     worker.jobs.map((job) => [job.id, job.name, job.queue, job.startedAt, workerName(worker)])
@@ -42,7 +44,13 @@ function workerRow(worker: Worker): string[] {
   const { state, host, sdk, running, concurrency, handlers, queues } = worker;
   return [
     workerName(worker),
-    worker.paused && state === "working" ? "paused" : state,
+    state !== "working"
+      ? state
+      : worker.paused
+      ? "paused"
+      : (worker as Partial<Worker>).recent?.failing
+      ? "working, failing"
+      : state,
     host ?? "-",
     sdk ?? "-",
     concurrency === null ? String(running) : `${running}/${concurrency}`,

@@ -15,7 +15,8 @@ export async function terminalWorld(world: World): Promise<World> {
   const complain = Deno.stderr.isTerminal()
     ? (text: string) => world.complain(printable(text).replace(/.+/g, (line) => paragraph(line, 2)))
     : world.complain;
-  if (!Deno.stdout.isTerminal()) return { ...world, complain };
+  const confirm = Deno.stdin.isTerminal() && Deno.stderr.isTerminal() ? askYesOrNo : null;
+  if (!Deno.stdout.isTerminal()) return { ...world, complain, confirm };
   fitTo({
     columns: Deno.consoleSize().columns || COLUMNS_DEFAULT,
     widthOf: (await stringWidth()).default,
@@ -24,9 +25,12 @@ export async function terminalWorld(world: World): Promise<World> {
   const hasColour = !world.env("NO_COLOR") && world.env("TERM") !== "dumb";
   const print = (text: string) =>
     world.print(hasColour ? coloured(printable(text)) : printable(text));
-  return { ...world, complain, print, confirm: Deno.stdin.isTerminal() ? confirm : null };
+  return { ...world, complain, print, confirm };
 }
 
-function confirm(question: string): boolean {
-  return /^y(es)?$/i.test(prompt(`${question} [y/N]`)?.trim() ?? "");
+function askYesOrNo(question: string): boolean {
+  Deno.stderr.writeSync(new TextEncoder().encode(`${question} [y/N] `));
+  const line = new Uint8Array(256);
+  const typed = new TextDecoder().decode(line.subarray(0, Deno.stdin.readSync(line) ?? 0));
+  return /^y(es)?$/i.test(typed.trim());
 }

@@ -7,6 +7,7 @@ import { countOfState, filterOfState } from "../browse/state_tabs.js";
 import { waitLinks } from "../browse/wait_links.js";
 import { historyCharts } from "../history/history_charts.js";
 import { liveCharts } from "../history/live_charts.js";
+import { paced } from "../history/pace.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory, storedRange } from "../history/range.js";
 import { statsTable } from "../history/stats_table.js";
@@ -27,7 +28,7 @@ import {
 import { count, many, moment } from "../parts/format.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
 import { scheduleProblemsNote } from "../parts/schedule_problems.js";
-import { unservedNote } from "../parts/unserved_note.js";
+import { workerNotes } from "../parts/worker_notes.js";
 import { listen } from "../live.js";
 import { handlerPath } from "./handlers.js";
 import { failuresNote } from "./failures.js";
@@ -51,12 +52,13 @@ const DRAW_MS = 1_000;
 const COUNTS_MS = 2_000;
 const FAILED_MS = 5_000;
 const HANDLERS_SHOWN = 5;
+const FAILURES_SHOWN = 5;
 const FAILURE_COLUMNS = [
   { label: "Job", kind: "lead" },
   { label: "Queue" },
   { label: "Error", kind: "wrap bare" },
-  { label: "Attempts", kind: "num" },
-  { label: "Failed" },
+  { label: "Jobs", kind: "num" },
+  { label: "Last failed" },
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -81,7 +83,7 @@ export function overviewPage(page) {
       { class: "stack overview" },
       livePauseNotes(page).node,
       [problem, past.problem, firing, scheduleProblemsNote(page)],
-      [failuresNote(page), unservedNote(page), tiles, waits.node],
+      [failuresNote(page), workerNotes(page), tiles, waits.node],
       el("div", { class: "section-head" }, el("h2", {}, "Activity"), past.picker),
       [past.charts, past.handlers],
       card("Latest failures", { aside: all }, failed),
@@ -89,7 +91,7 @@ export function overviewPage(page) {
   );
   listen(() => {}, page.signal);
   page.every(COUNTS_MS, () => guarded(page, problem, () => showCounts(page, tiles)));
-  page.every(FAILED_MS, () => guarded(page, problem, () => showFailed(page, failed)));
+  page.every(FAILED_MS, paced(() => guarded(page, problem, () => showFailed(page, failed))));
   page.every(FAILED_MS, () => showFiring(page, firing));
 }
 
@@ -107,9 +109,14 @@ function pastOf(page) {
     chosen.draw(history);
     if (!chosen.node.isConnected) show(charts, chosen.node);
     const busiest = history.groups.slice(0, HANDLERS_SHOWN);
-    const rows = statsTable("Handler", busiest, (name) => handlerPath(name, queue));
+    const slower = history.groups.slice(HANDLERS_SHOWN).filter(({ runTimeChange }) =>
+      runTimeChange?.slower
+    ).slice(0, HANDLERS_SHOWN);
+    const rows = statsTable("Handler", [...busiest, ...slower], (name) => handlerPath(name, queue));
     const aside = link(inQueue(page, "/handlers"), "All handlers");
-    const title = `Busiest handlers of the last ${storedRange(range)}`;
+    const title = `Busiest handlers of the last ${storedRange(range)}${
+      slower.length > 0 ? ", and others that got slower" : ""
+    }`;
     refresh(handlers, busiest.length > 0 && card(title, { aside }, rows));
   };
   page.every(DRAW_MS, () => live.node.isConnected && live.draw());
@@ -143,7 +150,17 @@ async function guarded(page, problem, work) {
     await work();
     show(problem);
   } catch (error) {
-    if (!page.signal.aborted) show(problem, failure(error));
+    if (!page.signal.aborted) {
+      show(
+        problem,
+        failure(error),
+        el(
+          "p",
+          { class: "note" },
+          "The figures below are not up to date, and warnings may be missing.",
+        ),
+      );
+    }
   }
 }
 
@@ -200,21 +217,18 @@ async function showFiring(page, node) {
  */
 async function showFailed(page, node) {
   const { queue } = page.query;
-  const { jobs } = await get("/jobs", { state: "failed", queue, limit: 5 }, page.signal);
-  if (jobs.length === 0) {
+  const { failures } = await get("/failures", { queue }, page.signal);
+  const groups = failures.filter(({ held }) => !held).slice(0, FAILURES_SHOWN);
+  if (groups.length === 0) {
     return show(
       node,
-      empty("Nothing has failed", "Jobs that have used up their attempts appear here."),
+      empty("No open failures", "Jobs that have used up their attempts appear here."),
     );
   }
-  const rows = jobs.map((job) => {
-    const href = `/jobs/${part(job.id)}`;
-    const error = job.error === null ? "" : `${job.error.name}: ${job.error.message}`.slice(0, 200);
-    const attempts = `${job.attempt} of ${job.maxAttempts}`;
-    return {
-      href,
-      cells: [link(href, job.name), job.queue, error, attempts, moment(job.finishedAt)],
-    };
+  const rows = groups.map(({ jobId, name, queue, error, count: jobs, lastAt }) => {
+    const href = `/jobs/${part(jobId)}`;
+    const text = error === null ? "" : `${error.name}: ${error.message}`.slice(0, 200);
+    return { href, cells: [link(href, name), queue, text, count(jobs), moment(lastAt)] };
   });
   refresh(node, table("Latest failures", FAILURE_COLUMNS, rows));
 }

@@ -70,7 +70,7 @@ export function workersPage(page) {
           ? empty(
             "No worker is connected",
             "A worker runs jobs inside your own Node.js, Python or Go application. Handlers in a " +
-              "node's handlers folder don't need one.",
+              "node's handlers folder don't need one. A key with namespaces sees only the workers of its team.",
           )
           : card(
             "Connected",

@@ -43,7 +43,7 @@ export class ActionReport {
     this.#examples = [...this.#examples, ...preview.examples].slice(0, EXAMPLES_MAX);
     for (const { state, count } of preview.states) increase(this.#sums.states, state, count);
     for (const { name, step, count } of preview.undos) {
-      increase(this.#sums.undos, `${name}: ${step}`, count);
+      increase(this.#sums.undos, `of the step "${step}" in ${name}`, count);
     }
   }
 

@@ -6,6 +6,7 @@
  * @module
  */
 import { call, get, part } from "../api.js";
+import { filterOfState } from "../browse/state_tabs.js";
 import { editTenantLimits, rateText } from "../forms/queue_limits.js";
 import { paced } from "../history/pace.js";
 import { act, badge, button, card, el, link, table } from "./dom.js";
@@ -19,7 +20,7 @@ import { pauseButton, resumeButton } from "./pauses.js";
  *   & Record<typeof STATES[number] | "total", number>} Tenant
  */
 
-const STATES = /** @type {const} */ (["running", "pending", "retrying", "scheduled"]);
+const STATES = /** @type {const} */ (["running", "pending", "retrying", "scheduled", "waiting"]);
 /** Of those without limits of their own: the ones with the most jobs. */
 const SHOWN_MAX = 50;
 const COLUMNS = [
@@ -29,6 +30,7 @@ const COLUMNS = [
   { label: "Pending", kind: "num" },
   { label: "Retrying", kind: "num" },
   { label: "Scheduled", kind: "num" },
+  { label: "Waiting", kind: "num" },
   { label: "Concurrency" },
   { label: "Rate limit" },
   { label: "Change", kind: "full bare" },
@@ -36,10 +38,12 @@ const COLUMNS = [
 
 /** The counts, and their card. */
 export class Tenants {
-  /** @type {NonNullable<api.JobMatches["keys"]>} a tenant may be there several times */
+  /** @type {{queue: string, concurrencyKey: string, state: typeof STATES[number], jobs: number}[]} a tenant may be there several times */
   #counted = [];
   /** `cut`: more jobs exist. `all`: they were all counted on request, which is too dear to repeat. */
   #extent = "whole";
+  /** @type {string[]} the states that have more jobs than were counted */
+  #cut = [];
   #signal;
   #reload;
 
@@ -64,22 +68,25 @@ export class Tenants {
   /** @param {boolean} toEnd */
   async #count(toEnd) {
     const counted = [];
-    let isCut = false;
+    const cut = [];
     for (const state of STATES) {
       /** @type {string | null | undefined} */
       let cursor;
       do {
         /** @type {api.Query<"GET", "/jobs/matches">} */
-        const query = { state, by: "concurrencyKey", cursor };
+        const query = { ...filterOfState(state), by: "concurrencyKey", cursor };
         const page = await get("/jobs/matches", query, this.#signal);
-        counted.push(...page.keys ?? []);
+        for (const { states, ...key } of page.keys ?? []) {
+          counted.push({ ...key, state, jobs: states[state === "waiting" ? "scheduled" : state] });
+        }
         cursor = page.cursor;
       } while (toEnd && cursor !== null);
-      isCut ||= cursor !== null;
+      if (cursor !== null) cut.push(state);
     }
     if (!toEnd && this.#extent === "all") return;
     this.#counted = counted;
-    this.#extent = toEnd ? "all" : isCut ? "cut" : "whole";
+    this.#cut = cut;
+    this.#extent = toEnd ? "all" : cut.length > 0 ? "cut" : "whole";
   }
 
   /**
@@ -96,19 +103,17 @@ export class Tenants {
     const tenants = new Map();
     /** @param {string} key */
     const tenant = (key) => {
-      const none = { running: 0, pending: 0, retrying: 0, scheduled: 0, total: 0 };
+      const none = { running: 0, pending: 0, retrying: 0, scheduled: 0, waiting: 0, total: 0 };
       const one = tenants.get(key) ?? { queue, key, own: undefined, ...none };
       tenants.set(key, one);
       return one;
     };
     for (const [key, limits] of Object.entries(queue.keys ?? {})) tenant(key).own = limits;
-    for (const { queue: name, concurrencyKey, states } of this.#counted) {
+    for (const { queue: name, concurrencyKey, state, jobs } of this.#counted) {
       if (name !== queue.name) continue;
       const one = tenant(concurrencyKey);
-      for (const state of STATES) {
-        one[state] += states[state];
-        one.total += states[state];
-      }
+      one[state] += jobs;
+      one.total += jobs;
     }
     return [...tenants.values()];
   }
@@ -135,23 +140,31 @@ export class Tenants {
       "Tenants",
       { aside: el("span", {}, notes.length > 0 ? notes : "by the concurrency key of their jobs") },
       shown.length > 0 &&
-        table("Tenants", COLUMNS, shown.map((one) => row(one, { pauses, reload: this.#reload }))),
+        table(
+          "Tenants",
+          COLUMNS,
+          shown.map((one) => row(one, { pauses, cut: this.#cut, reload: this.#reload })),
+        ),
     );
   }
 }
 
 /**
  * @param {Tenant} tenant
- * @param {{pauses: readonly api.Pause[], reload: () => unknown}} options
+ * @param {{pauses: readonly api.Pause[], cut: string[], reload: () => unknown}} options
  */
-function row({ queue, key, own, running, pending, retrying, scheduled }, { pauses, reload }) {
+function row({ queue, key, own, ...counts }, { pauses, cut, reload }) {
   const pause = pauses.find(({ kind, name, namespace }) =>
     kind === "tenant" && name === key &&
     (namespace === null || `${queue.name}.`.startsWith(`${namespace}.`))
   );
   const jobs = `/jobs?queue=${part(queue.name)}&concurrencyKey=${part(key)}`;
-  /** @param {api.JobStateName} state @param {number} value */
-  const at = (state, value) => link(`${jobs}&state=${state}`, count(value));
+  /** @param {typeof STATES[number]} state */
+  const at = (state) =>
+    link(
+      `${jobs}&${new URLSearchParams(filterOfState(state))}`,
+      count(counts[state]) + (cut.includes(state) ? "+" : ""),
+    );
   /**
    * @template Limit
    * @param {Limit | null | undefined} value
@@ -184,10 +197,7 @@ function row({ queue, key, own, running, pending, retrying, scheduled }, { pause
     cells: [
       el("span", {}, link(jobs, key), pause !== undefined && [" ", badge("paused")]),
       queue.name,
-      at("running", running),
-      at("pending", pending),
-      at("retrying", retrying),
-      at("scheduled", scheduled),
+      ...STATES.map(at),
       limit(own?.concurrency, queue.perKey.concurrency, count),
       limit(own?.rate, queue.perKey.rate, rateText),
       buttons,

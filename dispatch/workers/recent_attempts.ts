@@ -14,8 +14,8 @@ const RECENT_MINUTES = 10;
 const MINUTE_MS = 60_000;
 /** Pairs of worker and queue in one minute. Further ones count without their queue, so not for keys with namespaces. */
 const PAIRS_MAX = 20_000;
-/** A failing worker has failed so often, and in such a share: this multiple of the others', within these bounds. */
-const FAILING = { failedMin: 5, factor: 3, shareMin: 0.1, shareMax: 0.5 } as const;
+/** A failing worker has failed so often, and in such a share: this multiple of the others', or so much above it. */
+const FAILING = { failedMin: 5, factor: 3, shareMin: 0.1, lead: 0.4 } as const;
 
 export interface AttemptCounts {
   attempts: number;
@@ -107,8 +107,8 @@ export function sumOf(parts: readonly AttemptCounts[]): AttemptCounts {
 
 /** Tells whether a worker's attempts fail too often; `all` are those of all workers, including it. */
 export function isFailing(own: AttemptCounts, { all }: { readonly all: AttemptCounts }): boolean {
-  const { failedMin, factor, shareMin, shareMax } = FAILING;
+  const { failedMin, factor, shareMin, lead } = FAILING;
   const others = (all.failed - own.failed) / Math.max(1, all.attempts - own.attempts);
-  const share = Math.min(shareMax, Math.max(shareMin, factor * others));
+  const share = Math.min(others + lead, Math.max(shareMin, factor * others));
   return own.failed >= failedMin && own.failed / own.attempts >= share;
 }

@@ -61,5 +61,6 @@ Deno.test("isFailing() compares a worker with the others", () => {
   assert.deepEqual([judged(4, 4, 0), judged(5, 5, 0)], [false, true]);
   assert.deepEqual([judged(9, 100, 0), judged(10, 100, 0)], [false, true]);
   assert.deepEqual([judged(29, 100, 10), judged(31, 100, 10)], [false, true]);
-  assert.deepEqual([judged(49, 100, 90), judged(50, 100, 90)], [false, true]);
+  assert.deepEqual([judged(89, 100, 50), judged(91, 100, 50)], [false, true]);
+  assert.equal(judged(100, 100, 100), false, "a broken handler is no worker's fault");
 });

@@ -11,6 +11,7 @@
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
+import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
 import { isChildId } from "../../actors/job/submitting/child_ids.ts";
@@ -77,6 +78,11 @@ export interface JobServiceDeps extends OrderedSubmissionDeps {
   readonly system: ActorSystem;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
+  /** The retry rules that the handler of this name declares, on any node or worker. */
+  readonly declaredRetry?: (
+    name: string,
+    namespaces: readonly string[] | null,
+  ) => RetryRules | undefined;
   /** Absent: nobody knows why due jobs wait for room. */
   readonly waitCauses?: WaitCauses;
   /** Says why handlers are missing, as it is when this is called. */
@@ -124,7 +130,8 @@ class Jobs implements JobService {
     }
     const snapshot = await this.#system.read(id);
     if (snapshot?.kind === UNKNOWN_KIND) throw new UnreadableRecord(snapshot.id, "a job");
-    const record = snapshot && recordOf(snapshot, this.#recordContext());
+    const stored = snapshot && recordOf(snapshot, this.#recordContext());
+    const record = stored && this.#withDeclaredRules(stored);
     return record?.waiting ? (await this.#explained([record]))[0] : record;
   }
 
@@ -147,8 +154,19 @@ class Jobs implements JobService {
   async #page(query: JobListQuery): Promise<JobPage> {
     const { snapshots, cursor } = await findJobs(this.#system, query);
     const context = this.#recordContext();
-    const records = snapshots.flatMap((one) => recordOf(one, context) ?? []);
+    const records = snapshots.flatMap((one) => recordOf(one, context) ?? []).map((one) =>
+      this.#withDeclaredRules(one)
+    );
     return { records: await this.#explained(records), cursor };
+  }
+
+  /** A job takes the rules of a handler elsewhere only when an attempt fails, but they apply to it from the start. */
+  #withDeclaredRules(record: JobRecord): JobRecord {
+    const { job } = record;
+    if (job.finishedAtMs !== null) return record;
+    const { name, queue, namespaces = queue.split(".", 1) } = job.spec;
+    const rules = this.#deps.declaredRetry?.(name, namespaces);
+    return { ...record, job: withHandlerRules(job, rules) };
   }
 
   /** Adds what other actors and nodes know about why these jobs wait. */

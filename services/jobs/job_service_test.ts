@@ -320,6 +320,26 @@ Deno.test("bulk() stops at its limit with a cursor that goes on, and bounds what
   assert.equal(rest.first.length, AUDIT_IDS_MAX);
 });
 
+Deno.test("bulk() for a team reaches all of its queues, and tells nothing of others", async () => {
+  const { service } = setup();
+  // With more than 200 queues, the store can't leave the others out.
+  for (const own of [2, 201]) {
+    const name = `job${own}`;
+    const queues = ["red", "blues", ...Array.from({ length: own }, (_, at) => `blue.${at}`)];
+    for (const queue of queues) {
+      await submitOne(service, { spec: specOf({ name, queue }), naming: GENERATED });
+    }
+    const request = { filter: { name }, command: "cancel", limit: 500 } as const;
+    const team = { ...request, onBehalfOf: { namespaces: ["blue"] } };
+    const [dry, real] = [await service.bulk({ ...team, dryRun: true }), await service.bulk(team)];
+    assert.deepEqual(
+      [dry.matched, dry.preview?.total, real.matched, real.done],
+      Array(4).fill(own),
+    );
+    assert.equal((await service.bulk(request)).done, 2);
+  }
+});
+
 Deno.test("bulk() counts a job that was busy as refused", async () => {
   const { service, system, plant } = setup();
   plant("one", "pending");

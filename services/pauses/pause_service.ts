@@ -75,9 +75,10 @@ export class PauseService {
     const filter = kind === "handler" ? { name } : { concurrencyKey: name };
     const { records, cursor } = await this.deps.jobs.list({ filter, order: "newest", limit: 1 });
     const outcome = await this.#store(pauses, true);
-    if (outcome.kind !== "done" || records.length > 0 || cursor !== null) return outcome;
+    if (outcome.kind !== "done" || records.length > 0) return outcome;
     const field = kind === "handler" ? "name" : "concurrency key";
-    return { ...outcome, warning: `no job has the ${field} "${name}" yet: check the spelling` };
+    const none = cursor === null ? "no job" : "no recent job";
+    return { ...outcome, warning: `${none} has the ${field} "${name}" yet: check the spelling` };
   }
 
   /** Refused if it would end no pause, although the target has some. */

@@ -93,10 +93,10 @@ Deno.test("a terminal shows the undos and asks; refusals are grouped by their re
     confirm: (text: string) => asked.push(text) > 0 && answer,
   });
   const declined = await orrery("cancel-all --name checkout", answering(false));
-  assert.deepEqual([declined.code, declined.err], [1, "Nothing was changed."]);
+  assert.deepEqual([declined.code, declined.out], [1, ""]);
   assert.match(
-    declined.out,
-    /cancel 3 jobs: 3 scheduled\.[^]*cancel 3 child jobs[^]*3 +order +charge$/,
+    declined.err,
+    /cancel 3 jobs: 3 scheduled\.[^]*cancel 3 child jobs[^]*3 +order +charge\nNothing was changed\.$/,
   );
   const { preview } = JSON.parse((await orrery("cancel-all --all --dry-run --json")).out);
   assert.deepEqual([preview.total, preview.children, preview.undos], [6, 0, [{
@@ -184,7 +184,7 @@ Deno.test("jobs whose outcome is unknown fail the command, whatever its filter (
     Promise.reject(new Fault("store.sweep", "unavailable", { message: "down" }));
   const { code, out, err } = await orrery("purge-all --all");
   assert.deepEqual([code, err], [1, "For the rest, run the command again."]);
-  assert.match(out, /\n3 refused: no answer came in time/);
+  assert.match(out, /\n3 unanswered: no answer came in time/);
 });
 
 Deno.test("retries can be spread, and jobs in backoff started together", async () => {
@@ -212,8 +212,8 @@ Deno.test("a terminal names the parents that may fail, and Ctrl-C while it count
   const { submit, orrery, count } = setup();
   await submit(3, { name: "trip" });
   await submit(2, { delay: "1h" });
-  const { code, out } = await orrery("cancel-all --name absent", { confirm: () => false });
-  assert.match(out, /3 parent jobs, such as \S+, would fail.* runs 3 undos/);
+  const { code, err } = await orrery("cancel-all --name absent", { confirm: () => false });
+  assert.match(err, /3 parent jobs, such as \S+, would fail.* runs 3 undos/);
   assert.doesNotMatch((await orrery("cancel-all --all --dry-run")).out, /parent job/);
   const stopped = await orrery("cancel-all --name mail", {
     confirm: () => true,

@@ -79,3 +79,19 @@ Deno.test("jobs that wait for a retry are a group of their own, also once they a
   assert.equal((await ask<Json>("POST /jobs/cancel", { failure: id })).done, 6);
   assert.deepEqual(await groups("retrying=true"), []);
 });
+
+Deno.test("a job that hasn't run shows the attempts that its worker's handler allows", async () => {
+  const { workerOf, submit, job } = await protocolNode();
+  await workerOf("worker-1", { handlers: [{ name: "greet", retry: { attempts: 7 } }] }).beat([]);
+  const [plain, own] = [await submit(), await submit({ retry: { attempts: 2 } })];
+  assert.deepEqual([(await job(plain.id)).maxAttempts, (await job(own.id)).maxAttempts], [7, 2]);
+});
+
+Deno.test("the jobs of worker-1 are not those of worker-12", async () => {
+  const { workerOf, submit, ask } = await protocolNode();
+  for (const id of ["worker-1", "worker-12"]) {
+    await submit({ id });
+    await workerOf(id).poll();
+  }
+  assert.equal(only((await ask<{ jobs: Job[] }>("GET /jobs?worker=worker-1")).jobs).id, "worker-1");
+});

@@ -63,7 +63,9 @@ export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep
   const isOver = job.state === "failed" || job.state === "cancelled";
   if (!isOver && !(fromStart && job.state === "completed")) {
     const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
-    const why = `only a failed or cancelled job can be retried; this one is ${job.state}${hint}`;
+    const why = `only a ${
+      fromStart ? "finished" : "failed or cancelled"
+    } job can be retried; this one is ${job.state}${hint}`;
     return refused(job, why);
   }
   if (isUndoing(job)) {

@@ -140,16 +140,8 @@ export class NamespacedJobs implements JobService {
     return await this.jobs.purge(id, this.#requestedBy);
   }
 
-  /** The store finds jobs by a queue, not by a namespace: which one is meant must be said. */
   async bulk(request: Parameters<JobService["bulk"]>[0]): ReturnType<JobService["bulk"]> {
-    const queue = queueOf(request.filter);
-    if (queue !== undefined) assertInNamespaces(this.namespaces, queue);
-    else if (request.ids === undefined) {
-      throw new Refused(
-        "not-permitted",
-        "a key with namespaces must filter by one of its own queues",
-      );
-    }
+    assertQueueAccess({ namespaces: this.namespaces }, queueOf(request.filter));
     return await this.jobs.bulk({ ...request, ...this.#requestedBy });
   }
 

@@ -5,9 +5,9 @@
  * Invariant: services.BK1. A call that has changed a job doesn't reject: its client would repeat it.
  * @module
  */
-import { decodeJob } from "../../../actors/job/codec.ts";
-import { ownJob } from "../../../actors/job/ownership.ts";
+import { decodeJob, queueOfTally } from "../../../actors/job/codec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../../runtime/limits.ts";
@@ -64,11 +64,13 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
     return call.resultUpTo(null);
   }
   const endMs = clock.wallMs() + CALL_MS;
+  const within = request.onBehalfOf?.namespaces;
   let { cursor } = request;
   for (let pages = 1;; pages++) {
     try {
       const page = await findJobs(system, {
         filter: request.filter,
+        ...(within && { within }),
         order: "oldest",
         limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
         ...(cursor !== undefined && { cursor }),
@@ -85,14 +87,13 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
   }
 }
 
-/** Those of `ids` that exist, are of the filter, and are the caller's. */
+/** Those of `ids` that exist, and are of the filter. */
 async function* named(
   system: Pick<ActorSystem, "readAll">,
-  { ids, filter, onBehalfOf }: BulkRequest,
+  { ids, filter }: BulkRequest,
 ): AsyncGenerator<Snapshot> {
   for await (const one of readEach(system, [...new Set(ids)].filter(isJobId))) {
-    const isOwn = onBehalfOf === undefined || ownJob(one, onBehalfOf) !== undefined;
-    if (isOwn && isOfFilter(one, filter)) yield one;
+    if (isOfFilter(one, filter)) yield one;
   }
 }
 
@@ -119,7 +120,10 @@ class BulkCall {
     /** Their times of creation. */
     const spared: number[] = [];
     for await (const snapshot of page) {
-      const { id } = snapshot;
+      const { id, index } = snapshot;
+      if (!covers(this.request.onBehalfOf?.namespaces ?? null, queueOfTally(index.tally) ?? "")) {
+        continue;
+      }
       versions.set(id, snapshot.version);
       const job = ifReadable(() => decodeJob(snapshot));
       if (job === undefined) outcomes.set(id, { kind: "unreadable-record", actor: id });

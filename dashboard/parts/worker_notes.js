@@ -1,11 +1,12 @@
 /**
- * UnservedNote: says that jobs wait because no node or worker has their handler, and what to do about it.
+ * WorkerNotes: say which workers are failing, and that jobs wait because no node or worker has their handler.
  * @module
  */
 import { get } from "../api.js";
 import { paced } from "../history/pace.js";
 import { el, link, refresh } from "./dom.js";
 import { count, many } from "./format.js";
+import { failingFirst, shortWorkerId } from "./worker_failures.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -14,20 +15,40 @@ const EVERY_MS = 5_000;
 const NAMES_SHOWN = 5;
 
 /**
- * Empty while no such job waits in the page's queue, or the key may not know.
+ * Empty while no worker fails and no such job waits in the page's queue, or the key may not know.
  * @param {import("../app.js").Page} page
  */
-export function unservedNote(page) {
+export function workerNotes(page) {
   const node = el("div", {});
   const { queue } = page.query;
   const load = async () => {
     // The rest of the page says so when the node refuses or does not answer.
-    const { unserved } = await get("/workers", {}, page.signal).catch(() => ({ unserved: [] }));
+    const { unserved, workers } = await get("/workers", {}, page.signal).catch(() => ({
+      unserved: [],
+      workers: [],
+    }));
     const names = byName(unserved.filter((one) => queue === undefined || one.queue === queue));
-    refresh(node, names.length > 0 && note(names, queue));
+    refresh(node, failingNote(workers), names.length > 0 && note(names, queue));
   };
   page.every(EVERY_MS, paced(load));
   return node;
+}
+
+/** @param {readonly api.Worker[]} workers */
+function failingNote(workers) {
+  const [worst, ...others] = failingFirst(workers).filter(({ recent, paused }) =>
+    recent?.failing && !paused
+  );
+  if (worst === undefined) return null;
+  const { id, host, recent: { failed, attempts } } = worst;
+  return el(
+    "div",
+    { class: "note bad row" },
+    `The worker ${shortWorkerId(id)}${host ? ` on ${host}` : ""} has failed ${
+      count(failed)
+    } of its last ${count(attempts)} attempts.`,
+    link("/workers", many(others.length + 1, "failing worker")),
+  );
 }
 
 /**
