@@ -131,6 +131,18 @@ nodeSuite("the command line", {
     assert.match(await done(context, "connections"), /^No connection is configured/);
   },
 
+  "pauses a handler and a tenant, and shows their backlog": async (context) => {
+    const line = (text: string) => done(context, ...text.split(" "));
+    for (const what of ["handler pause noop", "tenant pause acme"]) await line(what);
+    await line("submit noop --id flood --queue floods --concurrency-key acme --delay 1h");
+    assert.match(await line("run-all --ids flood"), /^1 matched {2}1 done/);
+    assert.match(await line("tenants"), /^1 +acme +floods$/m);
+    assert.match(await line("backlog --queue floods"), /^floods +\S+ +1 /m);
+    assert.match(await line("pauses"), /^handler +noop[^]*^tenant +acme/m);
+    for (const what of ["handler resume noop", "tenant resume acme"]) await line(what);
+    await context.client.reach("flood", "completed");
+  },
+
   "shows workers, and jobs that wait without one": async (context) => {
     assert.match(await done(context, "workers"), /^No worker is connected/);
     for (const name of ["remote", "absent"]) await done(context, "submit", name, "--id", name);
@@ -147,6 +159,9 @@ nodeSuite("the command line", {
       return /^absent +default +1$/m.test(text) ? text : undefined;
     }, { what: "the job without a worker" });
     assert.match(shown, /^billing \(w1\) +working .* 1\/5 +remote +all +0\/0$/m);
+    await done(context, "worker", "pause", "w1");
+    assert.match(await done(context, "workers"), /^billing \(w1\) +paused/m);
+    await done(context, "worker", "resume", "w1");
     assert.match(shown, /^remote +remote +default +\S+ +billing \(w1\)$/m);
     await work({ reports: [{ token: attempts[0].token, kind: "completed", result: "1" }] });
     await done(context, "cancel", "absent");

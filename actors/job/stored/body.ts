@@ -123,6 +123,11 @@ function namespacesIn(fields: Fields): readonly string[] | undefined {
   return fields.raw("m") === undefined ? undefined : fields.texts("m");
 }
 
+/** Only the payload of a body; throws a `corrupt` fault. */
+export function payloadOf(body: string): string {
+  return split(body).payload;
+}
+
 function split(text: string): { readonly payload: string; readonly rest: string } {
   const comma = text.indexOf(",");
   const chars = Number(text.slice(1, comma));

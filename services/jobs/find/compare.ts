@@ -4,8 +4,10 @@
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { payloadOf } from "../../../actors/job/stored/body.ts";
 import { keyOfLane } from "../../../actors/job/stored/indexing.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { decoded } from "../../../runtime/unreadable.ts";
 import type { JobFilter } from "../requests.ts";
 import { storedPartOf, textTest } from "./text.ts";
 import { waitsFor } from "./waiting_for.ts";
@@ -18,7 +20,7 @@ type JobTest = (id: string, job: JobState) => boolean;
 
 /** Tells whether `filter` has such conditions. */
 export function needsComparing(filter: JobFilter): boolean {
-  return filter.concurrencyKey !== undefined || testsOf(filter).length > 0;
+  return (filter.concurrencyKey ?? filter.where) !== undefined || testsOf(filter).length > 0;
 }
 
 /** `FindQuery.text`: the longest text that all jobs of `filter` have as they are stored. */
@@ -30,17 +32,19 @@ export function storedPartOfFilter(filter: JobFilter): string | undefined {
 
 /** A test of whether a stored job meets them, and waits for what `filter` says. */
 export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean {
-  const { concurrencyKey, waitingFor } = filter;
+  const { concurrencyKey, waitingFor, where } = filter;
   const tests = testsOf(filter);
   return (snapshot) => {
     let job: JobState | undefined;
     return (concurrencyKey === undefined || keyOfLane(snapshot.index.lane) === concurrencyKey) &&
       (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
+      (where === undefined ||
+        decoded(snapshot.id, "a job", () => meetsAll(payloadOf(snapshot.body), where))) &&
       tests.every((test) => test(snapshot.id, job ??= decodeJob(snapshot)));
   };
 }
 
-function testsOf({ search, where, worker, finishedFromMs, finishedToMs }: JobFilter): JobTest[] {
+function testsOf({ search, worker, finishedFromMs, finishedToMs }: JobFilter): JobTest[] {
   const tests: JobTest[] = [];
   if (finishedFromMs !== undefined) {
     tests.push((_, { finishedAtMs }) => finishedAtMs !== null && finishedAtMs >= finishedFromMs);
@@ -55,7 +59,6 @@ function testsOf({ search, where, worker, finishedFromMs, finishedToMs }: JobFil
       isMeant(running?.worker?.id) || attempts.some((one) => isMeant(one.worker))
     );
   }
-  if (where !== undefined) tests.push((_, { spec }) => meetsAll(spec.payload, where));
   if (search !== undefined) tests.push(textTest(search));
   return tests;
 }
