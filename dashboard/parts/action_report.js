@@ -60,7 +60,11 @@ export class ActionReport {
       el(
         "p",
         {},
-        `${[...states].map(([state, sum]) => `${count(sum)} ${state}`).join(", ")}, such as:`,
+        `${
+          [...states].map(([state, sum]) =>
+            `${count(sum)} ${state === "scheduled" ? "scheduled or waiting" : state}`
+          ).join(", ")
+        }, such as:`,
       ),
       this.#examples.length > 0 && el(
         "ul",
