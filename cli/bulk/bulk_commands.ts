@@ -41,6 +41,8 @@ function optionsOf(command: JobCommand): OptionName[] {
 
 function termsOf(values: Values): JobFilter {
   const { "dry-run": dryRun, "as-of": asOf, spread, "accept-change": acceptChange } = values;
+  // The API would take it for milliseconds.
+  if (/^[\d.]+$/.test(spread ?? "")) throw new Error(`--spread needs a unit, as in ${spread}s`);
   return given({ dryRun, asOf, spread, acceptChange });
 }
 

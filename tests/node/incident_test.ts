@@ -22,14 +22,14 @@ nodeSuite("in a real terminal", {}, {
     const left = async () =>
       (await client.get<{ total: number }>("/jobs/matches?where=customer=17&where=shop=eu")).body
         .total;
-    for (const [keys, code] of [["\r", 1], ["y\r", 0]] as const) {
+    for (const [keys, code] of [["\x03", 1], ["\r", 1], ["y\r", 0]] as const) {
       await using terminal = Terminal.run(
         `${Deno.execPath()} task cli purge-all --where customer=17 --url ${node().url}`,
         ROOT,
       );
       await terminal.shown(/Permanently delete 1 job\? \[y\/N\]/);
       await terminal.press(keys);
-      assert.deepEqual([await terminal.exit(), await left()], [code, code]);
+      assert.deepEqual([Math.sign(await terminal.exit()), await left()], [code, code]);
     }
   },
 });

@@ -193,6 +193,7 @@ Deno.test("retries can be spread, and jobs in backoff started together", async (
   await submit(20, { retry: { attempts: 2, base: "1d", max: "1d", jitter: 0 } });
   await submit(5, { delay: "1d" });
   shop.isDown = false;
+  assert.match((await orrery("retry-all --state failed --spread 1200")).err, /needs a unit/);
   await orrery("retry-all --state failed --spread 20m");
   for (const quarters of [1, 2, 3, 4]) {
     await pass("5m");

@@ -56,7 +56,7 @@ async function namesHandlers({ page, complaints, url, client }: Visit): Promise<
 async function bearsAnswers({ page, complaints, url }: Visit): Promise<void> {
   const names = [HOSTILE, ..."bcdefg"];
   const unserved = names.map((name, at) => ({ name, queue: "default", waiting: 7 - at }));
-  await page.route("**/workers", (route) => route.fulfill({ json: { unserved } }));
+  await page.route("**/workers", (route) => route.fulfill({ json: { unserved, workers: [] } }));
   assert.equal(
     await noteAt(page, `${url}/#/`),
     `28 jobs are ${BECAUSE} their handler: ${HOSTILE} (7), b (6), c (5), d (4), e (3) and 2 more handlers`,
