@@ -29,7 +29,6 @@ export const FILTER_MEANINGS = {
   queue: "only jobs in this queue",
   tag: "only jobs with this tag",
   "concurrency-key": "only jobs with this concurrency key",
-  worker: "only jobs with an attempt on this worker",
   timezone: "time zone for dates and times; default: this machine's",
 } as const;
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Pause, Pauses } from "../../sdk/typescript/client/api_types.ts";
-import type { Answer, Commands, RequestCommand } from "../command.ts";
+import { type Answer, type Commands, jsonBody, type RequestCommand } from "../command.ts";
 import { table } from "../table.ts";
 import { workerName } from "./worker_commands.ts";
 
@@ -59,8 +59,7 @@ function ofJobs(path: string): Pick<RequestCommand, "options" | "request"> {
 }
 
 function posted(path: string, body: object): ReturnType<RequestCommand["request"]> {
-  const headers = { "content-type": "application/json" };
-  return { method: "POST", path, headers, body: JSON.stringify(body), show: pausesText };
+  return { method: "POST", path, ...jsonBody(body), show: pausesText };
 }
 
 function pausesText(answer: Answer): string {

@@ -41,16 +41,10 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
 }
 
 function workerRow(worker: Worker): string[] {
-  const { state, host, sdk, running, concurrency, handlers, queues } = worker;
+  const { host, sdk, running, concurrency, handlers, queues } = worker;
   return [
     workerName(worker),
-    state !== "working"
-      ? state
-      : worker.paused
-      ? "paused"
-      : (worker as Partial<Worker>).recent?.failing
-      ? "working, failing"
-      : state,
+    stateText(worker),
     host ?? "-",
     sdk ?? "-",
     concurrency === null ? String(running) : `${running}/${concurrency}`,
@@ -58,6 +52,13 @@ function workerRow(worker: Worker): string[] {
     queues?.join(",") ?? "all",
     failedAttempts(worker),
   ];
+}
+
+/** Nodes before 0.5.0 send only the state. */
+function stateText({ state, paused, recent }: Pick<Worker, "state"> & Partial<Worker>): string {
+  if (state !== "working") return state;
+  if (paused) return "paused";
+  return recent?.failing ? "working, failing" : state;
 }
 
 /** Many workers have one name, so the start of the id tells them apart. */

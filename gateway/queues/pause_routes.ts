@@ -16,6 +16,7 @@ import { noteForAudit } from "../audit/audit_notes.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";
 import { tagText, userDefinedName } from "../schemas/fields.ts";
+import { isoOrNull } from "../schemas/moment.ts";
 
 const pauseSchema = z.strictObject({
   kind: z.enum(LISTED_KINDS).meta({ description: "`queues`: all, or all of `namespace`." }),
@@ -134,7 +135,7 @@ function workerRoute(serviceOf: ServiceOf, verb: "pause" | "resume"): Route {
 async function view(service: PauseService): Promise<z.output<typeof pausesSchema>> {
   const pauses = (await service.list()).map(({ sinceMs, worker, ...pause }) => ({
     ...pause,
-    since: sinceMs === null ? null : new Date(sinceMs).toISOString(),
+    since: isoOrNull(sinceMs),
     ...(worker && { worker: { name: worker.name, host: worker.host } }),
   }));
   return { pauses };

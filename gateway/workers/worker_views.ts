@@ -145,9 +145,8 @@ const workerSchema = z.object({
     attempts: z.int(),
     failed: z.int().meta({ description: "Those that threw, timed out or were lost." }),
     failing: z.boolean().meta({
-      description:
-        "At least 5 have failed, and they are half of its attempts, or at least a tenth " +
-        "and three times the share of the other workers.",
+      description: "At least 5 have failed, and their share is at least a tenth, " +
+        "and three times that of the other workers or 40 points above it.",
     }),
     lastFailedJobId: z.string().nullable(),
   }).meta({ description: "Its attempts that have ended in the last 10 minutes." }),

@@ -4671,7 +4671,7 @@ export interface components {
                 readonly attempts: number;
                 /** @description Those that threw, timed out or were lost. */
                 readonly failed: number;
-                /** @description At least 5 have failed, and they are half of its attempts, or at least a tenth and three times the share of the other workers. */
+                /** @description At least 5 have failed, and their share is at least a tenth, and three times that of the other workers or 40 points above it. */
                 readonly failing: boolean;
                 readonly lastFailedJobId: string | null;
             };

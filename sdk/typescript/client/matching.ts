@@ -24,14 +24,9 @@ export class MatchingJobs {
 
   /** How many of them wait for each kind of thing and for each name, largest first. */
   async waits(): Promise<WaitCount[]> {
-    const sums = new Map<string, number>();
-    for await (const { waits = [] } of this.#matches("waitingFor")) {
-      for (const { waitingFor, count } of waits) {
-        sums.set(waitingFor, (sums.get(waitingFor) ?? 0) + count);
-      }
-    }
-    return Array.from(sums, ([waitingFor, count]) => ({ waitingFor, count }))
-      .sort((one, other) => other.count - one.count);
+    const counts: WaitCount[] = [];
+    for await (const { waits = [] } of this.#matches("waitingFor")) counts.push(...waits);
+    return merged([], counts, ({ waitingFor }) => waitingFor);
   }
 
   /** How many of them each concurrency key has in each queue. */

@@ -53,8 +53,8 @@ function testsOf({ search, worker, finishedFromMs, finishedToMs }: JobFilter): J
     tests.push((_, { finishedAtMs }) => finishedAtMs !== null && finishedAtMs < finishedToMs);
   }
   if (worker !== undefined) {
-    const isMeant = (id = "") =>
-      SHORT_WORKER_ID.test(worker) ? id.startsWith(worker) : id === worker;
+    const isShort = SHORT_WORKER_ID.test(worker);
+    const isMeant = (id = "") => isShort ? id.startsWith(worker) : id === worker;
     tests.push((_, { running, attempts }) =>
       isMeant(running?.worker?.id) || attempts.some((one) => isMeant(one.worker))
     );

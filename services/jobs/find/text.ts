@@ -27,9 +27,10 @@ export function textTest(search: string): (id: string, job: JobState) => boolean
   const inText = new RegExp(wanted.replace(/" ?: ?/g, '" ?: ?') + end);
   // Only whole words of an id: generated ones contain any short text by chance.
   const inId = new RegExp(`(?<![a-z0-9])${wanted}(?![a-z0-9])`);
+  const meansWholeId = /[@~]/.test(search);
   const has = (text: string) => inText.test(text.toLowerCase());
   return (id, { spec, error }) =>
-    inId.test((/[@~]/.test(search) ? id : id.replace(ADDED_TO_ID, "")).toLowerCase()) ||
+    inId.test((meansWholeId ? id : id.replace(ADDED_TO_ID, "")).toLowerCase()) ||
     [spec.payload, spec.name, ...spec.tags, ...textsOf(error)].some(has) ||
     has(unescaped(spec.payload));
 }
