@@ -18,6 +18,8 @@ export class Balancer implements AsyncDisposable {
   readonly seen: Seen[] = [];
   /** Returns the status to answer with, instead of asking a node. */
   refuses: (request: Seen) => number | undefined = () => undefined;
+  /** Returns what a request waits for before it is passed on. */
+  holds: (request: Seen) => Promise<void> | void = () => {};
   /** Returns true to close the connection instead of passing on the node's answer. */
   drops: (request: Seen, answer: string) => boolean = () => false;
   /** Returns another body for the node, and the function that changes its answer. */
@@ -56,6 +58,7 @@ export class Balancer implements AsyncDisposable {
     const status = this.refuses(seen);
     if (status !== undefined) return void outgoing.writeHead(status).end("from the balancer");
 
+    await this.holds(seen);
     const edit = this.edits?.(seen.body);
     if (edit !== undefined) delete headers["content-length"];
     const forwarded = request(node + path, { method, headers, agent: false });

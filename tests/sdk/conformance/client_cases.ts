@@ -48,6 +48,12 @@ const TOGETHER = 40;
 /** Submits jobs at once, one of them invalid, and awaits their results at once. Returns the paths of the requests. */
 async function submitAndAwaitTogether(at: ClientScene, label: string): Promise<string[]> {
   const from = at.balancer.seen.length;
+  // A first job that goes alone stalls, so the others pile up at any speed, and have to overtake it.
+  const batch = Promise.withResolvers<void>();
+  at.balancer.holds = ({ path }) => {
+    if (path === "/jobs/batch") batch.resolve();
+    return path === "/job" ? batch.promise : undefined;
+  };
   const together = (jobs: object[]) => ok<{ ok: string }[]>(at, { call: "together", jobs });
   const submitted = await together(Array.from({ length: TOGETHER + 1 }, (_, n) => ({
     call: "submit",

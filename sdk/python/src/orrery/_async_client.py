@@ -157,9 +157,10 @@ class AsyncClient:
             answer = batcher.add(request)
             awaited = asyncio.wrap_future(answer)
             try:
-                while not awaited.done() and not batcher.gives_up(answer):
+                while not awaited.done():
+                    batcher.overtake_stalled()
                     await asyncio.wait([awaited], timeout=STALL_SECONDS)
-                if awaited.done() and (response := awaited.result()):
+                if response := awaited.result():
                     return response
             finally:
                 awaited.cancel()

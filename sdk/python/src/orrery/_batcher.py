@@ -66,8 +66,7 @@ class Batcher:
                 self._go_on()
         try:
             while not wait([answer], STALL_SECONDS).done:
-                if self.gives_up(answer):
-                    return self._transport.send(*request)
+                self.overtake_stalled()
         except BaseException:
             answer.cancel()
             raise
@@ -79,11 +78,14 @@ class Batcher:
         assert answer is not None
         return answer
 
-    def gives_up(self, answer: Answer) -> bool:
-        """Takes back a submission that waits behind a request that takes too long."""
-        sent_at = self._sent_at
-        stalls = sent_at is not None and time.monotonic() - sent_at >= STALL_SECONDS
-        return stalls and answer.cancel()
+    def overtake_stalled(self) -> None:
+        """Sends the waiting submissions, together, if the request under way takes too long."""
+        with self._lock:
+            now = time.monotonic()
+            if not self._waiting or self._sent_at is None or now - self._sent_at < STALL_SECONDS:
+                return
+            self._sent_at = now
+        self._go_on()
 
     def _join(self, request: Request, only_if_busy: bool) -> Answer | None:
         with self._lock:
