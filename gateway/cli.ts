@@ -9,7 +9,8 @@ import { execute } from "../cli/execute.ts";
 import { PROCESS_WORLD } from "../cli/process_world.ts";
 import { terminalWorld } from "../cli/terminal/terminal_world.ts";
 
-if (import.meta.main) {
-  const world = await terminalWorld(PROCESS_WORLD);
-  Deno.exit(await execute(Deno.args, world, { version: manifest.version }));
+export async function main(args: readonly string[]): Promise<number> {
+  return await execute(args, await terminalWorld(PROCESS_WORLD), { version: manifest.version });
 }
+
+if (import.meta.main) Deno.exit(await main(Deno.args));

@@ -8,7 +8,12 @@
  * @module
  */
 import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";
-import { parseDuration, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
+import {
+  parseDuration,
+  retryMaxWarnings,
+  TIMEOUT_UNIT,
+  unitWarnings,
+} from "../runtime/duration.ts";
 import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
 
 /** A default export as the sandbox copied it; the fields are untrusted. */
@@ -113,6 +118,7 @@ export function describe(raw: RawDescription): Described {
       warnings: [
         ...unitWarnings("timeout", timeout, TIMEOUT_UNIT),
         ...unitWarnings("grace", grace, TIMEOUT_UNIT),
+        ...retryMaxWarnings("retry.max", (retry as HandlerRetry | undefined)?.max),
       ],
     },
   };

@@ -74,7 +74,7 @@ export interface MeantUnit {
   readonly unit: "second" | "day";
 }
 
-/** For the time-outs of attempts. */
+/** For the time-outs of attempts, and for delays. */
 export const TIMEOUT_UNIT: MeantUnit = { leastMs: 100, unit: "second" };
 /** For the retention of jobs. */
 export const RETENTION_UNIT: MeantUnit = { leastMs: 1_000, unit: "day" };
@@ -92,4 +92,11 @@ export function unitWarnings(
   const counted = (unit: string) => `${value} ${unit}${value === 1 ? "" : "s"}`;
   const other = `"${value}${unit.charAt(0)}" is ${counted(unit)}`;
   return [`${path}: ${value} is ${counted("millisecond")}; ${other}`];
+}
+
+/** For `retry.max`, which in other systems is a number of attempts. */
+export function retryMaxWarnings(path: string, value: unknown): readonly string[] {
+  return unitWarnings(path, value, TIMEOUT_UNIT).map((warning) =>
+    `${warning}. It is the longest delay between attempts; their number is retry.attempts`
+  );
 }

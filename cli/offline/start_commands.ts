@@ -1,14 +1,13 @@
 /**
  * StartCommands: `node`, `dev`, `doctor`, `replay` and those for stores, as far as the command line knows them: by name.
  *
- * The program `orrery` starts nodes itself, with all that they may do (bin/orrery.cjs). Only where there is the command line
- * alone, in a checkout or as a binary, does anybody come here.
+ * The program `orrery` starts nodes itself, with all that they may do (bin/orrery.cjs, tools/cli.ts). Only where there is the command line
+ * alone, as a binary, does anybody come here.
  * @module
  */
 import { EXIT, type ProgramCommand } from "../command.ts";
 
 function start(summary: string, takes: string, example: string): ProgramCommand {
-  const task = example === "dev" ? "node" : example;
   return {
     operands: [0, Infinity],
     takes,
@@ -17,7 +16,7 @@ function start(summary: string, takes: string, example: string): ProgramCommand 
     run: (_plan, world) => {
       world.complain(
         `this entry point can't start a node: use \`npx --no-install orrery ${example}\`, or in a ` +
-          `checkout \`deno task ${task}\``,
+          `checkout \`deno task cli ${example}\``,
       );
       return Promise.resolve(EXIT.usage);
     },

@@ -19,7 +19,7 @@ import { BULK_COMMANDS } from "../bulk/bulk_commands.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
-import { watch } from "../runs/watch.ts";
+import { follow as followJob } from "../runs/watch.ts";
 import { card, pageText, table } from "../table.ts";
 import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
 import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
@@ -52,7 +52,7 @@ export const JOB_COMMANDS: Commands = {
       headers: { "content-type": "application/json", ...idempotent(values) },
       show: jobLine,
       ...(values.follow === true &&
-        { next: ({ id }: Answer) => ({ operands: [String(id)], run: watch }) }),
+        { next: ({ id }: Answer) => ({ operands: [String(id)], run: followJob }) }),
     }),
   },
   "get": {

@@ -5,8 +5,16 @@
  * @module
  */
 import type { JobEvent, JobHandle } from "../../sdk/typescript/client.ts";
-import { EXIT, type ExitCode, type ProgramPlan, readCount, type RunProgram } from "../command.ts";
-import { connect } from "../connection.ts";
+import {
+  type Answer,
+  EXIT,
+  type ExitCode,
+  type ProgramPlan,
+  readCount,
+  type RunProgram,
+} from "../command.ts";
+import { connect, exchange, readAnswer } from "../connection.ts";
+import { errorLine } from "../error_text.ts";
 import type { World } from "../world.ts";
 
 /** Above what nodes take for no wait at all, ms. */
@@ -18,7 +26,15 @@ export const watch: RunProgram = async (plan, world) => {
   return id === undefined ? await watchAll(plan, world) : await watchOne(id, plan, world);
 };
 
-async function watchOne(id: string, plan: ProgramPlan, world: World): Promise<ExitCode> {
+/** Follows a job that was just submitted. Its result or error comes before the last line, which scripts read. */
+export const follow: RunProgram = (plan, world) =>
+  watchOne(plan.operands[0] ?? "", { ...plan, showsOutcome: true }, world);
+
+async function watchOne(
+  id: string,
+  plan: ProgramPlan & { readonly showsOutcome?: true },
+  world: World,
+): Promise<ExitCode> {
   const stray = (["count", "state", "name", "queue"] as const)
     .find((option) => plan.values[option] !== undefined);
   if (stray !== undefined) throw new Error(`watch ID does not accept --${stray}`);
@@ -28,12 +44,35 @@ async function watchOne(id: string, plan: ProgramPlan, world: World): Promise<Ex
   let told: Promise<void> | undefined;
   for await (const event of job.events()) {
     state = event.state;
-    world.print(plan.json ? JSON.stringify(event) : lineOfOne(event));
+    const hasOutcome = plan.showsOutcome && (state === "completed" || state === "failed");
+    const { result, error } = hasOutcome ? await readJob(id, plan, world) : {};
+    if (plan.json) {
+      world.print(
+        JSON.stringify({
+          ...event,
+          ...(result !== undefined && { result }),
+          ...(error != null && { error }),
+        }),
+      );
+    } else {
+      if (result != null) world.print(`result: ${JSON.stringify(result)}`);
+      if (state === "failed" && error != null) world.print(`error: ${errorLine(error)}`);
+      world.print(lineOfOne(event));
+    }
     if (state === "pending") told ??= tellWhyItWaits(job, world, over.signal);
   }
   over.abort();
   await told;
   return state === "completed" ? EXIT.done : EXIT.refused;
+}
+
+/** The exit code is the job's, also if it was deleted or its node is gone by now. */
+async function readJob(id: string, plan: ProgramPlan, world: World): Promise<Answer> {
+  const path = `/job/${encodeURIComponent(id)}`;
+  const answer = await exchange({ ...plan, path }, world).catch(() => undefined);
+  if (answer?.response.ok) return readAnswer(answer.text, plan.url);
+  world.complain(`the job has ended, but its result could not be read: try orrery get ${id}`);
+  return {};
 }
 
 async function watchAll(plan: ProgramPlan, world: World): Promise<ExitCode> {

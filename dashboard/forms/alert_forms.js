@@ -124,15 +124,16 @@ export async function editChannel({ channels, rules }, channel, tested) {
      */
     async submit({ name, withRule, withTest, withoutSecret, ...body }) {
       if (!channel) assertFree(name, withRule ? [...channels, ...rules] : channels);
-      await call("PUT", `/alerts/channels/${part(name)}`, {
+      const { warnings = [] } = await call("PUT", `/alerts/channels/${part(name)}`, {
         body: { ...body, ...(withoutSecret && { secret: null }) },
       });
       if (withRule) await addUsualRule(name);
-      return { name, withTest };
+      return { name, withTest, warnings };
     },
   });
   if (saved === null) return false;
   toast(`Saved the channel ${saved.name}`);
+  for (const warning of saved.warnings) toast(warning, "bad");
   if (saved.withTest) testChannel(saved.name).then(tested);
   return true;
 }

@@ -118,7 +118,12 @@ function commands(webhook, load) {
   const command = (label, work, kind = "") =>
     button(label, work, { kind, "aria-label": `${label.replace("…", "")} ${id}` });
   /** @type {(said: string) => (answer: api.Webhook | null) => unknown} */
-  const done = (said) => (answer) => answer && (toast(said), load());
+  const done = (said) => (answer) => {
+    if (!answer) return;
+    toast(said);
+    for (const warning of answer.warnings ?? []) toast(warning, "bad");
+    return load();
+  };
   const test = async () => {
     const { delivered, error } = await post(`${path}/test`);
     if (!delivered) throw new Error(`Not delivered: ${error}`);
@@ -204,6 +209,7 @@ async function create() {
     confirm: "Create the webhook",
     submit: (body) => post("/webhook", body),
   });
+  for (const warning of made?.warnings ?? []) toast(warning, "bad");
   if (!made?.signingSecret) return;
   await ask(`The signing secret of ${made.id}`, {
     text: "Your receiver uses it to verify requests. Copy it now: it can't be shown again.",

@@ -12,7 +12,7 @@ import { z } from "../../deps.ts";
 import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { FailedDelivery } from "../../services/alerts/delivery_errors.ts";
 import { iso } from "../schemas/moment.ts";
-import { moment } from "../schemas/responses.ts";
+import { moment, warnings } from "../schemas/responses.ts";
 import { type Checked, refused } from "../schemas/validate.ts";
 import { addressProblem } from "../webhooks/webhook_request.ts";
 
@@ -59,6 +59,7 @@ export const channelResponseSchema = z.strictObject({
   requireTls: z.boolean().optional(),
   lastError: z.strictObject({ message: z.string(), at: moment, jobId: z.string() }).nullable()
     .meta({ description: "Why the latest delivery or test failed; null after a success." }),
+  warnings,
 }).meta({ id: "AlertChannel" });
 
 /** What is stored for a request; `before`: the channel that it replaces (alert.AS5). */

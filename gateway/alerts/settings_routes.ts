@@ -10,7 +10,7 @@ import type { AlertSettingsService } from "../../services/alerts/settings_servic
 import { invalid } from "../http/problem.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";
-import type { WebhookRules } from "../webhooks/webhook_request.ts";
+import { privateAddressWarnings, type WebhookRules } from "../webhooks/webhook_request.ts";
 import {
   channelResponseSchema,
   channelSchema,
@@ -84,7 +84,7 @@ function ruleRoutes(settings: AlertSettingsService): Route[] {
   ];
 }
 
-function channelRoutes(alerts: AlertService, { allowHttp }: WebhookRules): Route[] {
+function channelRoutes(alerts: AlertService, rules: WebhookRules): Route[] {
   const { settings } = alerts;
   const list = z.strictObject({ channels: z.array(channelResponseSchema) });
   return [
@@ -121,7 +121,7 @@ function channelRoutes(alerts: AlertService, { allowHttp }: WebhookRules): Route
         const checked = channelToStore(body, {
           name,
           before: settings.storedChannel(name),
-          allowHttp,
+          allowHttp: rules.allowHttp,
         });
         if (!checked.ok) return invalid(checked.errors);
         const outcome = await settings.putChannel(checked.value);
@@ -130,6 +130,7 @@ function channelRoutes(alerts: AlertService, { allowHttp }: WebhookRules): Route
           name,
           ...channelView(channelOfStored(checked.value, false), await alerts.lastError(name)),
           source: sourceOf(false),
+          ...privateAddressWarnings(checked.value.url.split(/\s+/), rules),
         };
       },
     }),

@@ -63,3 +63,24 @@ Deno.test("rules are shown as they can be sent, and keep their channels; the fil
   }
   assert.deepEqual(deleted, [409, 409, 200, 404, 200]);
 });
+
+Deno.test("a channel or webhook whose address gets no deliveries is stored with a warning", async () => {
+  for (const allowPrivate of [false, true]) {
+    const { ask } = setup({ webhooks: { allowHttp: false, secretFiles: false, allowPrivate } });
+    for (const [n, host] of ["hooks.example", "127.0.0.1:9", "localhost", "[::1]"].entries()) {
+      const url = `https://${host}/hidden`;
+      const answers = [
+        await ask("PUT /alerts/channels/hook", { body: { ...HOOK, url } }),
+        await ask("POST /webhook", { body: { id: `w${n}`, url } }),
+        await ask(`PUT /webhook/w${n}`, { body: { url } }),
+      ];
+      for (const { status, json } of answers) {
+        assert.ok(status < 300);
+        assert.equal(
+          /webhooks\.allowPrivate/.test(String(json["warnings"])),
+          n > 0 && !allowPrivate,
+        );
+      }
+    }
+  }
+});

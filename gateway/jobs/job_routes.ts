@@ -42,7 +42,22 @@ export function jobRoutes(clock: Clock): Route[] {
     stepsRoute(),
     updateRoute(clock),
     purgeRoute(),
-  ];
+  ].map(pointingToSchedules);
+}
+
+/** `POST /job` with `schedule` returns the id of a schedule, which people then take for a job's. */
+function pointingToSchedules(jobRoute: Route): Route {
+  return {
+    ...jobRoute,
+    handle: async (request, caller) => {
+      const answer = await jobRoute.handle(request, caller);
+      if (!(answer instanceof Problem) || answer.kind !== "not-found") return answer;
+      const { id } = request.params as z.output<typeof jobParams>;
+      if (await caller.schedules.get(id).catch(() => undefined) === undefined) return answer;
+      const advice = `use /schedule/${encodeURIComponent(id)}, or the orrery schedule commands`;
+      return new Problem("not-found", `${answer.detail}, but a schedule has this id: ${advice}`);
+    },
+  };
 }
 
 function getRoute(clock: Clock): Route {

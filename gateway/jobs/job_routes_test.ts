@@ -136,3 +136,16 @@ Deno.test("GET /job/{id}/steps says where to go on after a page of 8 MiB", async
   };
   assert.deepEqual([await page(0), await page(34)], [[34, 34], [2, undefined]]);
 });
+
+Deno.test("the routes of a job point to the schedule that POST /job has made", async () => {
+  const { ask } = setup();
+  await ask("POST /job", { body: { name: "mail", id: "hourly", schedule: { every: "1h" } } });
+  for (
+    const request of ["GET /job/hourly", "DELETE /job/hourly", "POST /job/hourly/run"] as const
+  ) {
+    const { status, text } = await ask(request);
+    assert.equal(status, 404);
+    assert.match(text, /use \/schedule\/hourly/);
+  }
+  assert.equal((await ask("GET /job/other")).json["detail"], "there is no job other");
+});

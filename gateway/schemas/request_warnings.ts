@@ -2,22 +2,35 @@
  * RequestWarnings: what may surprise whoever asks for a job, and is done as it was asked for all the same.
  *
  * Intuition: `timeout: 30` is 30 ms, and programs rely on it; yet people who write it mean seconds. Only who has just
- * written it can tell, so the answer says it. A request that says nothing of the kind costs four looks.
+ * written it can tell, so the answer says it. A request that says nothing of the kind costs a few looks.
  * @module
  */
 import { droppedRules, type RetryRules } from "../../actors/job/retry_policy.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
-import { RETENTION_UNIT, TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
+import {
+  RETENTION_UNIT,
+  retryMaxWarnings,
+  TIMEOUT_UNIT,
+  unitWarnings,
+} from "../../runtime/duration.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 
 const NONE: readonly string[] = [];
 
+type Fields = Readonly<Record<string, unknown>> | null;
+
 /** A request as it was sent, with what people wrote. */
 interface Asked {
   readonly id?: unknown;
   readonly name?: unknown;
-  readonly retry?: unknown;
+  readonly retry?: Fields;
+  readonly delay?: unknown;
+  readonly expires?: unknown;
+  readonly sla?: Fields;
+  readonly unique?: Fields;
+  readonly debounce?: Fields;
+  readonly throttle?: Fields;
   readonly timeout?: unknown;
   readonly retention?: { readonly completed?: unknown; readonly failed?: unknown } | null;
 }
@@ -35,14 +48,29 @@ const STEP = /(^|\/)\.\.?(\/|$)/;
 
 /** About `job`, whose fields are at `at` in the request. */
 export function jobWarnings(job: unknown, handlers = NO_HANDLERS, at = ""): readonly string[] {
-  const { id, name, retry, timeout, retention } = (job ?? NONE) as Asked;
+  const { id, name, retry, timeout, retention, delay, expires, sla, unique, debounce, throttle } =
+    (job ?? NONE) as Asked;
   const steps = typeof id === "string" && STEP.test(id);
-  if ((timeout ?? retention ?? retry) === undefined && !steps) return NONE;
+  const any = timeout ?? retention ?? retry ?? delay ?? expires ?? sla ?? unique ?? debounce ??
+    throttle;
+  if (any === undefined && !steps) return NONE;
+  const short = (path: string, value: unknown) => unitWarnings(at + path, value, TIMEOUT_UNIT);
   return [
     ...(steps
       ? [`${at}id: ${id} contains a . or .. path segment, which proxies may remove from URLs`]
       : []),
-    ...unitWarnings(`${at}timeout`, timeout, TIMEOUT_UNIT),
+    ...short("timeout", timeout),
+    ...short("delay", delay),
+    ...short("expires", expires),
+    ...short("sla.startWithin", sla?.startWithin),
+    ...short("sla.finishWithin", sla?.finishWithin),
+    ...short("sla.succeedWithin", sla?.succeedWithin),
+    ...short("unique.window", unique?.window),
+    ...short("debounce.wait", debounce?.wait),
+    ...short("debounce.maxWait", debounce?.maxWait),
+    ...short("throttle.every", throttle?.every),
+    ...short("retry.base", retry?.base),
+    ...retryMaxWarnings(`${at}retry.max`, retry?.max),
     ...unitWarnings(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),
     ...unitWarnings(`${at}retention.failed`, retention?.failed, RETENTION_UNIT),
     ...(typeof name === "string" ? retryWarnings(retry, { name }, handlers) : NONE).map((text) =>

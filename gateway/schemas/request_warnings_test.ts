@@ -85,3 +85,11 @@ Deno.test("schedules, their previews and flows tell it of their jobs", async () 
   const { warnings = [] } = scheduleResponseSchema.parse(ofFlow.json);
   assert.deepEqual(warnings, [`flow.jobs[1].job.${SECONDS}`, `flow.jobs[1].job.${DAYS}`]);
 });
+
+Deno.test("delays in seconds, and a number of attempts in retry.max, are told too", () => {
+  const [delay, wait, max] = jobWarnings({ delay: 60, debounce: { wait: 5 }, retry: { max: 5 } });
+  assert.equal(delay, 'delay: 60 is 60 milliseconds; "60s" is 60 seconds');
+  assert.match(wait!, /^debounce\.wait: 5 is 5 milliseconds/);
+  assert.match(max!, /^retry\.max: 5 is 5 milliseconds.*their number is retry\.attempts$/);
+  assert.deepEqual(jobWarnings({ delay: 0, retry: { max: "5ms", attempts: 5 } }), []);
+});

@@ -4,6 +4,7 @@
  */
 import type { z } from "../../deps.ts";
 import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
+import { unknownField } from "./unknown_fields.ts";
 
 /** What is wrong with one field. `path` is like `retry.attempts` or `tags[2]`; empty for the whole. */
 export interface FieldError {
@@ -19,6 +20,10 @@ export type Checked<Value> =
 /** What is said where the schema has no words of its own. */
 const MESSAGES: z.core.ParseContext<z.core.$ZodIssue> = {
   error: (issue) => {
+    // A finished issue has lost its schema, so its message carries the known fields to `fieldErrors`.
+    if (issue.code === "unrecognized_keys") {
+      return Object.keys((issue.inst as z.ZodObject | undefined)?.shape ?? {}).join();
+    }
     if (issue.code !== "invalid_type") return undefined;
     return issue.input === undefined ? "is required" : `must be of type ${issue.expected}`;
   },
@@ -76,9 +81,9 @@ function echo(text: string): string {
 function fieldErrors(issue: z.core.$ZodIssue): FieldError[] {
   const at = pathText(issue.path);
   if (issue.code !== "unrecognized_keys") return [{ path: at, message: issue.message }];
-  return issue.keys.map((key) => ({
+  return issue.keys.slice(0, FIELD_ERRORS_MAX).map((key) => ({
     path: at === "" ? echo(key) : `${at}.${echo(key)}`,
-    message: "unknown field",
+    message: unknownField(echo(key), issue.message.split(",")),
   }));
 }
 

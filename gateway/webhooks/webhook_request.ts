@@ -5,6 +5,7 @@
 import { JOB_STATES } from "../../actors/job/state.ts";
 import type { WebhookTerms } from "../../actors/webhook/messages.ts";
 import { z } from "../../deps.ts";
+import { isAddress, isPublicAddress } from "../../runtime/http/addresses.ts";
 import { instant, jobStateName, userDefinedName, whole } from "../schemas/fields.ts";
 import type { FieldError } from "../schemas/validate.ts";
 
@@ -18,6 +19,7 @@ const SEQUENCE_MAX = 1e12;
 /** What a node lets webhooks do. */
 export interface WebhookRules {
   readonly allowHttp: boolean;
+  readonly allowPrivate?: boolean;
   /** Whether there is a folder of secrets. */
   readonly secretFiles: boolean;
 }
@@ -122,6 +124,20 @@ export function addressProblem(text: string, allowHttp: boolean): string | null 
   if (url.hash !== "") return "must not contain a fragment";
   if (url.protocol === "https:" || allowHttp || isLoopback(url.hostname)) return null;
   return "must be https, unless it is on this machine or webhooks.allowHttp is set";
+}
+
+/** Warns of those `urls` to which nothing will be delivered, as far as that shows without a name server. */
+export function privateAddressWarnings(
+  urls: readonly string[],
+  { allowPrivate }: WebhookRules,
+): { warnings?: string[] } {
+  const hosts = urls.flatMap((url) => URL.parse(url)?.hostname.replaceAll(/[[\]]/g, "") ?? []);
+  const warnings = hosts
+    .filter((host) => isAddress(host) ? !isPublicAddress(host) : /(^|\.)localhost$/i.test(host))
+    .map((host) =>
+      `url: ${host} is a private address, so nothing is delivered until webhooks.allowPrivate is set on all nodes`
+    );
+  return allowPrivate || warnings.length === 0 ? {} : { warnings };
 }
 
 function isLoopback(host: string): boolean {

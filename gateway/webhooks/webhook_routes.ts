@@ -15,6 +15,7 @@ import type {
   WebhookService,
 } from "../../services/webhooks/webhook_service.ts";
 import {
+  privateAddressWarnings,
   problemsOf,
   replaySchema,
   termsOf,
@@ -90,7 +91,11 @@ function createRoute({ webhooks, rules }: WebhookDeps): Route {
     handle: async ({ body }) => {
       const problems = problemsOf(body, rules);
       if (problems.length > 0) return invalid(problems);
-      return created(await webhooks.create(body.id, termsOf(body)), body.id);
+      return created(
+        await webhooks.create(body.id, termsOf(body)),
+        body.id,
+        privateAddressWarnings([body.url], rules),
+      );
     },
   });
 }
@@ -127,7 +132,11 @@ function putRoute({ webhooks, rules }: WebhookDeps): Route {
     handle: async ({ params: { id }, body }) => {
       const problems = problemsOf(body, rules);
       if (problems.length > 0) return invalid(problems);
-      return result(await webhooks.put(id, termsOf(body)), id);
+      return result(
+        await webhooks.put(id, termsOf(body)),
+        id,
+        privateAddressWarnings([body.url], rules),
+      );
     },
   });
 }
@@ -201,10 +210,11 @@ function testRoute({ webhooks }: WebhookDeps): Route {
 function created(
   outcome: WebhookCreation,
   name: string,
+  notes: { warnings?: string[] },
 ): Reply<201, z.output<typeof webhookCreatedResponseSchema>> | Problem {
   switch (outcome.kind) {
     case "created": {
-      const webhook = { ...webhookView(outcome.webhook), signingSecret: outcome.secret };
+      const webhook = { ...webhookView(outcome.webhook), signingSecret: outcome.secret, ...notes };
       const location = `/webhook/${encodeURIComponent(name)}`;
       return new Reply(201, webhook, { location, "cache-control": "no-store" });
     }
@@ -223,8 +233,9 @@ function created(
 function result(
   outcome: WebhookOutcome,
   name: string,
+  notes: { warnings?: string[] } = {},
 ): z.output<typeof webhookResponseSchema> | Problem {
   return outcome.kind === "done"
-    ? webhookView(outcome.webhook)
+    ? { ...webhookView(outcome.webhook), ...notes }
     : unmetProblem(outcome, "webhook", name);
 }

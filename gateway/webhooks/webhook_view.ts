@@ -5,7 +5,7 @@
 import type { WebhookSecret, WebhookState } from "../../actors/webhook/state.ts";
 import { z } from "../../deps.ts";
 import { jobStateName } from "../schemas/fields.ts";
-import { moment } from "../schemas/responses.ts";
+import { moment, warnings } from "../schemas/responses.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 import { webhookName } from "./webhook_request.ts";
 
@@ -35,6 +35,7 @@ export const webhookResponseSchema = z.strictObject({
   failingSince: moment.nullable(),
   nextTryAt: moment.nullable(),
   lastError: z.strictObject({ message: z.string(), at: moment }).nullable(),
+  warnings,
 }).meta({ id: "Webhook" });
 
 /** The answer to a creation. */

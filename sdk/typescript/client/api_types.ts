@@ -3706,6 +3706,8 @@ export interface components {
                 readonly at: string;
                 readonly jobId: string;
             } | null;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly AlertChannelRequest: {
             /** @enum {string} */
@@ -3853,6 +3855,8 @@ export interface components {
                 /** Format: date-time */
                 readonly at: string;
             } | null;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly WebhookName: string;
         readonly WebhookCreated: {
@@ -3887,6 +3891,8 @@ export interface components {
                 /** Format: date-time */
                 readonly at: string;
             } | null;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
             /** @description The generated signing secret. It is only returned once. */
             readonly signingSecret: string | null;
         };

@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { setup } from "../testing/setup.ts";
+
+Deno.test("a guessed field is refused with the one that was meant", async () => {
+  const guessed = { type: "x", data: 1, retries: 3, run_at: "x", priorty: 1, colour: 1 };
+  const body = { name: "x", retry: { max_retries: 2, data: 1 }, ...guessed };
+  const { json } = await setup().ask("POST /job", { body });
+  const errors = json["errors"] as { path: string; message: string }[];
+  assert.deepEqual(errors.map(({ path, message }) => `${path}: ${message}`).sort(), [
+    "colour: unknown field",
+    "data: unknown field; did you mean payload?",
+    "priorty: unknown field; did you mean priority?",
+    "retries: unknown field; did you mean retry.attempts?",
+    "retry.data: unknown field",
+    "retry.max_retries: unknown field; did you mean attempts?",
+    "run_at: unknown field; did you mean runAt?",
+    "type: unknown field; did you mean name?",
+  ]);
+});
