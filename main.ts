@@ -12,8 +12,9 @@ import {
   loadKeys,
   type LoadOutcome,
 } from "./config/load.ts";
+import { withIdentity } from "./node/joining/identity.ts";
 import { platformProblem } from "./node/platform.ts";
-import { StartGivenUp } from "./node/store_retry.ts";
+import { StartGivenUp, untilReachable } from "./node/store_retry.ts";
 import { configOfProcess, type Layout, LAYOUT_VARIABLE } from "./node/processes/layout.ts";
 import type { joinSupervisor } from "./node/processes/supervisor_driver.ts";
 import { machineProcesses } from "./node/signals/processes.ts";
@@ -50,6 +51,13 @@ export function configure(sources: ConfigSources): Configured {
       console.error(describeProblems(outcome.problems));
       return Deno.exit(EXIT_MISCONFIGURED);
   }
+}
+
+/** The same with the node's id and address; ends the process if it can't have them. */
+export async function identify(configured: Configured): Promise<Configured> {
+  const { config, isNamed } = configured;
+  const chosen = await untilReachable({ log }, () => withIdentity(config, isNamed)).catch(fail);
+  return { ...configured, config: chosen };
 }
 
 /** What signals do to the node, or to its start. */
@@ -189,10 +197,13 @@ async function runProcesses(
   listenTo(signals);
 }
 
-if (import.meta.main) {
-  const sources = { args: Deno.args, env: Deno.env.toObject(), readFile: readTextFileIfAny };
-  const configured = configure(sources);
-  if (configured.config.node.processes === 1 && !(LAYOUT_VARIABLE in sources.env)) {
+export async function main(args: readonly string[]): Promise<void> {
+  const sources = { args, env: Deno.env.toObject(), readFile: readTextFileIfAny };
+  const isSupervised = LAYOUT_VARIABLE in sources.env;
+  const configured = isSupervised ? configure(sources) : await identify(configure(sources));
+  if (configured.config.node.processes === 1 && !isSupervised) {
     void runNode(configured, { sources });
   } else runProcesses(configured, sources).catch(fail);
 }
+
+if (import.meta.main) await main(Deno.args);

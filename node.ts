@@ -23,7 +23,8 @@ import { nodeServiceOf } from "./node/processes/node_service.ts";
 import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_brokers.ts";
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
-import type { NodeCluster, NodeClusterOptions } from "./node/cluster.ts";
+import { openCluster } from "./node/joining/open_cluster.ts";
+import { logWhyNotReady } from "./node/joining/readiness_log.ts";
 import { memoryBudgetOf } from "./node/memory.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
 import { listen } from "./node/processes/listener.ts";
@@ -76,7 +77,7 @@ const TELL_MS_MAX = 600;
  * StartGivenUp} when the start was cancelled before the store was open.
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
-  const { config, log } = options;
+  const { config } = options;
   const calendars = readCalendars(config);
   const front = new StartupResponder(config.node.id);
   const served = listen(front, options);
@@ -93,15 +94,14 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   undo.push(() => store.close());
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
-  const cluster = await orUndo(clusterOf({
-    config,
+  const joining = await orUndo(openCluster(store, {
+    ...options,
     boot,
-    log,
     url: served.url,
     running: () => running(),
     onDrain: () => options.onDrain?.(),
-    traces: options.traces,
   }));
+  const { cluster } = joining;
   undo.push(() => cluster?.close());
   const brokers = await orUndo(brokersOf({ ...options, clock: systemClock }));
   const parts = await orUndo(
@@ -126,6 +126,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   ) part?.start();
   parts.intake?.start();
   const ready = becomeReady(parts, { url: served.url, options });
+  logWhyNotReady(parts, joining);
   brokers?.start(ready);
   const endCollecting = collectWhenIdle(parts.clock, {
     worked: () => parts.system.work,
@@ -156,17 +157,6 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   };
 }
 
-/**
- * The node's part in a cluster; undefined when the configuration has no peer address: then the node is alone, and these
- * modules are not loaded.
- */
-async function clusterOf(options: NodeClusterOptions): Promise<NodeCluster | undefined> {
-  const { peer } = options.config.node;
-  if (peer === null) return undefined;
-  const { NodeCluster } = await import("./node/cluster.ts");
-  return await NodeCluster.open(peer, options);
-}
-
 /** The node's connections to brokers; undefined when it has none: then these modules are not loaded. */
 async function brokersOf(options: NodeBrokersOptions): Promise<NodeBrokers | undefined> {
   if (Object.keys(options.config.connections).length === 0) return undefined;
@@ -175,11 +165,17 @@ async function brokersOf(options: NodeBrokersOptions): Promise<NodeBrokers | und
 }
 
 /** What has to be read from the store before requests are answered. */
-function readsOf({ host, alerts, workers, cluster }: Parts): readonly (() => Promise<void>)[] {
+function readsOf(
+  { host, alerts, workers, cluster, store, config }: Parts,
+): readonly (() => Promise<void>)[] {
   return [
     () => alerts.prepare(),
     ...host.firstReads(),
-    ...(cluster === undefined ? [() => workers.orphans.recover()] : []),
+    async () => {
+      // Its last run may have been without a cluster, and so without limiters.
+      const sessions = cluster === undefined ? [] : await store.sessions();
+      if (sessions.every(({ node }) => node === config.node.id)) await workers.orphans.recover();
+    },
   ];
 }
 
@@ -249,6 +245,7 @@ function gatewayOf(
     traceUrl: config.dashboard.traceUrl,
     webhooks: {
       allowHttp: config.webhooks.allowHttp === true,
+      allowPrivate: config.webhooks.allowPrivate,
       secretFiles: config.webhooks.secretsDir !== null,
     },
     api: hasRole(config, "gateway"),

@@ -42,6 +42,11 @@ export function isLoopback(host: string): boolean {
   return isIpv4(name) && name.startsWith("127.");
 }
 
+/** True for the addresses that stand for all interfaces. */
+export function isWildcard(host: string): boolean {
+  return host === "0.0.0.0" || host === "::";
+}
+
 /** True when no one on the way can read or change requests to such a URL, and their answers. */
 export function isSecureTransport({ protocol, hostname }: URL): boolean {
   return protocol === "https:" ||

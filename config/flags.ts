@@ -24,7 +24,7 @@ export const FLAGS: readonly Flag[] = [
   flag("config", "FILE", {
     about: "the configuration file (default: cluster.json, if it exists)",
   }),
-  flag("id", "NAME", { field: ["node", "id"], about: "the node's name" }),
+  flag("id", "NAME", { field: ["node", "id"], about: "the node's name (default: it chooses one)" }),
   flag("http", "HOST:PORT", {
     field: ["node", "http"],
     about: "address for the API; port 0 picks a free port",
@@ -36,7 +36,7 @@ export const FLAGS: readonly Flag[] = [
   }),
   flag("peer", "HOST:PORT", {
     field: ["node", "peer"],
-    about: "address to listen on for other nodes",
+    about: "address to listen on for other nodes (default: auto, on loopback), or none",
   }),
   flag("advertise", "HOST:PORT", {
     field: ["node", "advertise"],
@@ -45,7 +45,7 @@ export const FLAGS: readonly Flag[] = [
   flag("seeds", "HOST:PORT,…", {
     form: "list",
     field: ["node", "seeds"],
-    about: "addresses of existing nodes to join",
+    about: "addresses of nodes to join, besides those in the store",
   }),
   flag("roles", "ROLE,…", {
     form: "list",

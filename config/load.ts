@@ -28,6 +28,8 @@ export type LoadOutcome =
   | {
     readonly kind: "config";
     readonly config: Config;
+    /** False: `node.id` is the default, and a node of a cluster may choose another. */
+    readonly isNamed: boolean;
     /** Values that may be meant differently. */
     readonly warnings: readonly string[];
   }
@@ -59,7 +61,13 @@ export function loadConfig(sources: ConfigSources): LoadOutcome {
   ];
   if (problems.length > 0) return { kind: "problems", problems };
   const config = deepFreeze(checked.sections as Config);
-  return { kind: "config", config, warnings: [...file.warnings, ...warningsOf(config, merged)] };
+  const isNamed = isSection(merged["node"]) && "id" in merged["node"];
+  return {
+    kind: "config",
+    config,
+    isNamed,
+    warnings: [...file.warnings, ...warningsOf(config, merged)],
+  };
 }
 
 /** The configuration's keys, read again, or the problems of its `security`. Never throws. */

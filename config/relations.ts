@@ -4,9 +4,10 @@
  * A known field that would have no effect is refused, because the user relies on it.
  * @module
  */
-import { settingProblems, SHARED_STORE_FORMS, storeKindOf } from "../runtime/store/kinds.ts";
+import { settingProblems, SHARED_STORE_FORMS } from "../runtime/store/kinds.ts";
 import { sourceProblems } from "./broker_relations.ts";
 import { formatEndpoint, isLoopback } from "./endpoint.ts";
+import { givenPeer, isShared } from "./peer.ts";
 import type { KnownSections, Problem } from "./problem.ts";
 import type { Config } from "./schema.ts";
 import { isSafeAddress } from "./security/oidc.ts";
@@ -63,36 +64,37 @@ function* contradictions({ node, store, security }: KnownSections): Generator<Pr
   if (new Set(node.roles).size < node.roles.length) {
     yield { path: "node.roles", message: "lists a role twice" };
   }
-  if (node.peer === null && node.advertise !== null) {
+  const peer = givenPeer(node);
+  const isSingle = node.peer === null || peer === null && store !== undefined && !isShared(store);
+  if (peer === null && node.advertise !== null) {
     yield {
       path: "node.advertise",
       message: "this node does not listen for other nodes: set --peer HOST:PORT",
     };
   }
-  if (node.peer === null && node.seeds.length > 0) {
+  if (peer === null && node.seeds.some(({ host }) => isSingle || !isLoopback(host))) {
     yield {
       path: "node.seeds",
       message: "joining a cluster needs node.peer: set --peer HOST:PORT",
     };
   }
-  if (node.peer === null && new Set(node.roles).size < ROLES) {
+  if (isSingle && new Set(node.roles).size < ROLES) {
     yield {
       path: "node.roles",
       message: "a single node needs both roles: set --peer, or remove the roles",
     };
   }
-  if (node.peer === null) return;
-  if (store !== undefined && !storeKindOf(store.url)?.shared) {
+  if (peer === null) return;
+  if (store !== undefined && !isShared(store)) {
     yield {
       path: "node.peer",
       message: `nodes of a cluster share one store: set --store ${SHARED_STORE_FORMS}`,
     };
   }
-  if (security !== undefined && security.curve === null && !isLoopback(node.peer.host)) {
+  if (security !== undefined && security.curve === null && !isLoopback(peer.host)) {
     yield {
       path: "node.peer",
-      message:
-        `other machines can reach ${formatEndpoint(node.peer)} without authentication: set ` +
+      message: `other machines can reach ${formatEndpoint(peer)} without authentication: set ` +
         "security.curve (create keys with orrery keygen)",
     };
   }
@@ -100,9 +102,9 @@ function* contradictions({ node, store, security }: KnownSections): Generator<Pr
 
 /** Several processes are a cluster, also without `node.peer`. */
 function* processProblems({ node, store, security }: KnownSections): Generator<Problem> {
-  if (node === undefined || node.processes === 1 || node.peer !== null) return;
+  if (node === undefined || node.processes === 1 || givenPeer(node) !== null) return;
   const path = "node.processes";
-  if (store !== undefined && !storeKindOf(store.url)?.shared) {
+  if (store !== undefined && !isShared(store)) {
     yield { path, message: `several processes share one store: set --store ${SHARED_STORE_FORMS}` };
   }
   if (security !== undefined && security.curve === null && requiresAuthentication(security)) {

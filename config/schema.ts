@@ -18,14 +18,16 @@ import { security } from "./security.ts";
 import { nodeTls, storeCredentials } from "./security/tls.ts";
 import { namespaces } from "./teams/namespaces.ts";
 import { secrets } from "./teams/secrets.ts";
-import { duration, endpoint, field, name, rate, storeUrl, traceUrl } from "./values.ts";
+import { duration, endpoint, field, name, peer, rate, storeUrl, traceUrl } from "./values.ts";
 
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;
 
 const node = z.strictObject({
   id: field(name().default("a"), {
-    description: "The node's name in logs, attempts and metrics. Keep it across restarts.",
+    description:
+      "The node's name in logs, attempts and metrics. Without it, the nodes of a cluster " +
+      "choose different ones; see docs/cluster.md.",
     relation: "Unique in a cluster.",
   }),
   http: field(endpoint().prefault("127.0.0.1:8080"), {
@@ -41,17 +43,19 @@ const node = z.strictObject({
       "such as `https://example.com/orrery`.",
     relation: "Use the same value on all nodes behind one proxy.",
   }),
-  peer: field(endpoint().nullable().prefault(null), {
-    description: "The address to listen on for other nodes; null: a single node.",
+  peer: field(peer().nullable().prefault("auto"), {
+    description:
+      "The address to listen on for other nodes, such as `0.0.0.0:7400`. `auto`: a free " +
+      "port on loopback, if the store can be shared. null or `none`: a single node.",
     relation:
-      "Needs Redis, PostgreSQL or MongoDB as the store, and `security.curve` if other machines can reach it.",
+      "An address needs Redis, PostgreSQL or MongoDB as the store, and `security.curve` if other machines can reach it.",
   }),
   advertise: field(endpoint().nullable().prefault(null), {
-    description: "The address to give to other nodes instead of `node.peer`, for NAT or `0.0.0.0`.",
+    description: "The address to give to other nodes instead of `node.peer`, as behind NAT.",
     relation: "Needs `node.peer`.",
   }),
   seeds: field(z.array(endpoint()).max(64).prefault([]), {
-    description: "Addresses of existing nodes to join.",
+    description: "Addresses of nodes to join, besides those that the store lists.",
     relation: "Needs `node.peer`.",
   }),
   roles: field(z.array(z.enum(["gateway", "worker"])).min(1).default(["gateway", "worker"]), {

@@ -122,7 +122,7 @@ export const security = z.strictObject({
     },
   ),
   curve: field(
-    z.strictObject({ secretKeyFile: z.string().min(1), allowed: z.array(z.string()) })
+    z.strictObject({ secretKeyFile: z.string().min(1), allowed: z.array(z.string()).default([]) })
       .nullable().default(null),
     { description: "Keys that encrypt and authenticate links between nodes; null: none." },
   ),

@@ -59,10 +59,19 @@ export function rate() {
 
 /** `host:port`, converted to its parts. */
 export function endpoint() {
-  return z.string().transform((text, context): Endpoint => {
-    const parsed = parseEndpoint(text);
-    return parsed ?? refuse(context, "not HOST:PORT; IPv6 addresses need brackets: [::1]:8080");
-  });
+  return z.string().transform(endpointOf);
+}
+
+/** An endpoint or `auto`; `none` is how flags and variables write null. */
+export function peer() {
+  return z.string().transform((text, context) =>
+    text === "auto" ? text : text === "none" ? null : endpointOf(text, context)
+  );
+}
+
+function endpointOf(text: string, context: z.core.$RefinementCtx): Endpoint {
+  return parseEndpoint(text) ??
+    refuse(context, "not HOST:PORT; IPv6 addresses need brackets: [::1]:8080");
 }
 
 /** Of any year, because many write `9999-12-31T23:59:59Z` for never. */

@@ -2,6 +2,7 @@
  * The node's part in a cluster: transport, membership and shards.
  * @module
  */
+import { createHash } from "node:crypto";
 import { type Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { VersionGate } from "../services/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
@@ -43,7 +44,7 @@ export class NodeCluster {
   readonly #transport: Transport;
   readonly #options: NodeClusterOptions;
 
-  private constructor(transport: Transport, options: NodeClusterOptions) {
+  private constructor(transport: Transport, key: string | undefined, options: NodeClusterOptions) {
     const { config, boot, url, running, log } = options;
     this.#options = options;
     this.#transport = transport;
@@ -51,6 +52,7 @@ export class NodeCluster {
     this.cluster = new Cluster({
       clock: systemClock,
       transport,
+      key,
       shards: config.shards,
       chance: Math.random,
       identity: {
@@ -83,6 +85,7 @@ export class NodeCluster {
     const { node, security } = options.config;
     const { curve } = security;
     const { tracer } = options.traces ?? {};
+    const keys = curve === null ? undefined : await readKeys(curve.secretKeyFile, curve.allowed);
     const transport = openZmqTransport({
       node: node.id as NodeName,
       boot: options.boot,
@@ -91,9 +94,10 @@ export class NodeCluster {
       clock: systemClock,
       log: options.log,
       ...(tracer && { within: (traceparent, _channel, run) => tracer.runInSpan(traceparent, run) }),
-      ...(curve !== null && { curve: await readKeys(curve.secretKeyFile, curve.allowed) }),
+      ...(keys && { curve: keys }),
     });
-    return new NodeCluster(transport, options);
+    const key = keys && createHash("sha256").update(keys.publicKey).digest("hex").slice(0, 16);
+    return new NodeCluster(transport, key, options);
   }
 
   /** Every node as users see it, this one first. `fences`: how many shards each owns. */

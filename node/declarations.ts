@@ -56,7 +56,7 @@ export class NodeDeclarations {
       mayWrite: () =>
         this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
-      alone: nodes.isAlone,
+      isAlone: () => nodes.isOnlyNode,
     });
     this.#monitor = new ScheduleMonitor({
       clock,

@@ -19,7 +19,7 @@ Run it in the node's folder, with its flags and variables: the number of shards 
   --config FILE        the node's configuration`;
 const EXIT = { done: 0, failed: 1, usage: 2 } as const;
 
-async function main(args: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   const loaded = loadConfig({ args, env: Deno.env.toObject(), readFile: readTextFileIfAny });
   if (loaded.kind === "problems") {
     for (const { path, message } of loaded.problems) complain(`${path}: ${message}`);

@@ -86,6 +86,7 @@ export const CLUSTER_PROGRAMS: readonly Program[] = [
 export const DATABASE_PROGRAMS: readonly Program[] = [
   { name: "pg_ctlcluster", package: "postgresql", tests: "PostgreSQL as the store" },
   { name: "pgbouncer", package: "pgbouncer", tests: "PostgreSQL as the store" },
+  { name: "ip", package: "iproute2", tests: "nodes on several machines" },
   { name: "mongod", tests: "MongoDB as the store" },
   { name: "openssl", package: "openssl", tests: "databases with TLS" },
   { name: "redis-server", package: "redis-server", tests: "copies between stores" },
@@ -101,6 +102,7 @@ export const DEPLOY_PROGRAMS = [
   { name: "dnsmasq", package: "dnsmasq-base", tests: "the image" },
   { name: "ip", package: "iproute2", tests: "the image" },
   { name: "npm", package: "npm", tests: "the image, and the Kubernetes manifests" },
+  { name: "docker-compose", tests: "the Compose file" },
   { name: "kubectl", tests: "the image, and the Kubernetes manifests" },
   { name: "promtool", package: "prometheus", tests: "the autoscaler's query" },
   { name: "nginx", package: "nginx", tests: "nodes behind a proxy" },

@@ -47,13 +47,13 @@ export class Orphans {
     return this.#holdsBack;
   }
 
-  /** For a node that is alone, before it starts: looks for attempts of its earlier runs. Rejects with a `Fault`. */
+  /** For the only node of a store, before it starts: looks for attempts of its earlier runs. Rejects with a `Fault`. */
   async recover(): Promise<void> {
     const own = label.supervisor(this.#options.self);
-    const isOrphan = (one: string) => one !== own;
-    this.#holdsBack = (await this.#labels()).some(isOrphan);
+    const earlier = new Set((await this.#labels()).filter((one) => one !== own));
+    this.#holdsBack = earlier.size > 0;
     if (!this.#holdsBack) return;
-    void this.#untilNone(isOrphan).then(() => {
+    void this.#untilNone((one) => earlier.has(one)).then(() => {
       this.#holdsBack = false;
       this.#options.system.capacityFreed();
     });

@@ -38,7 +38,7 @@ const TARGET_FLAGS: Readonly<Record<string, string>> = {
 
 class UsageError extends Error {}
 
-async function main(args: readonly string[]): Promise<number> {
+export async function main(args: readonly string[]): Promise<number> {
   if (args.includes("--help")) {
     console.log(HELP);
     return EXIT.done;

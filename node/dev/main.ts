@@ -4,7 +4,7 @@
  * handlers when a file is saved, and prints for people.
  * @module
  */
-import { configure, runNode } from "../../main.ts";
+import { configure, identify, runNode } from "../../main.ts";
 import type { RunningNode } from "../../node.ts";
 import { devSources, OWN_DIR } from "./dev_sources.ts";
 import { variablesOf } from "./env_file.ts";
@@ -80,7 +80,7 @@ export async function runDevNode(args: string[]): Promise<RunningNode> {
   if (hasOwnStore) makeOwnDir();
   const paint: Paint = Deno.stdout.isTerminal() && !Deno.env.has("NO_COLOR") ? COLOURS : PLAIN;
   let last: string | undefined;
-  const node = await runNode(configured, {
+  const node = await runNode(await identify(configured), {
     sources,
     write: (line) => {
       const said = JSON.parse(line);
@@ -100,4 +100,8 @@ export async function runDevNode(args: string[]): Promise<RunningNode> {
   return node;
 }
 
-if (import.meta.main) await runDevNode(Deno.args);
+export async function main(args: string[]): Promise<void> {
+  await runDevNode(args);
+}
+
+if (import.meta.main) await main(Deno.args);

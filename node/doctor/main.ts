@@ -19,15 +19,15 @@ Run it as the node's user, in its folder, with its flags and variables. Exit cod
   --rollback=VERSION   the same for an earlier version`;
 const OWN_FLAGS = ["--json", "--strict", "--rollback"];
 
-async function main(): Promise<number> {
-  if (Deno.args.includes("--help")) {
+export async function main(words: readonly string[]): Promise<number> {
+  if (words.includes("--help")) {
     console.log(HELP + helpText().slice(helpText().indexOf("\n") + 1));
     return 0;
   }
-  const [json, strict, toPrevious = false] = OWN_FLAGS.map((flag) => Deno.args.includes(flag));
-  const toVersion = Deno.args.find((arg) => arg.startsWith("--rollback="));
+  const [json, strict, toPrevious = false] = OWN_FLAGS.map((flag) => words.includes(flag));
+  const toVersion = words.find((arg) => arg.startsWith("--rollback="));
   const rollback = toVersion?.slice("--rollback=".length) ?? toPrevious;
-  const args = Deno.args.filter((arg) => !OWN_FLAGS.includes(arg) && arg !== toVersion);
+  const args = words.filter((arg) => !OWN_FLAGS.includes(arg) && arg !== toVersion);
   const sources = { args, env: Deno.env.toObject(), readFile: readTextFileIfAny };
   const findings: Finding[] = [];
   for await (const finding of examine(sources, { rollback })) {
@@ -41,4 +41,4 @@ async function main(): Promise<number> {
   return errors > 0 || strict && warnings > 0 ? 1 : 0;
 }
 
-if (import.meta.main) Deno.exit(await main());
+if (import.meta.main) Deno.exit(await main(Deno.args));

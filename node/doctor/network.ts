@@ -2,13 +2,15 @@
  * Network: checks the node's addresses, and the proxy at its public one.
  * @module
  */
-import { type Endpoint, formatEndpoint, isLoopback } from "../../config/endpoint.ts";
+import { type Endpoint, formatEndpoint, isLoopback, isWildcard } from "../../config/endpoint.ts";
+import { givenPeer, isShared } from "../../config/peer.ts";
 import { requiresAuthentication } from "../../config/relations.ts";
 import { processCount } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";
 import { GATEWAY_LIMITS } from "../../gateway/limits.ts";
-import { storeKindOf } from "../../runtime/store/kinds.ts";
 import { readKeys } from "../../runtime/transport/zmq/keys.ts";
+import { advertisedBy } from "../joining/identity.ts";
+import { NEEDS_CLUSTER_KEY } from "../joining/open_cluster.ts";
 import { nodesOf } from "../processes/layout.ts";
 import {
   error,
@@ -41,34 +43,43 @@ export function* checkApi({ node, security }: Config): Findings {
 }
 
 /** How other nodes reach this one. */
-export async function* checkPeer({ node, store, security: { curve } }: Config): Findings {
-  if (node.peer === null) {
-    const kind = storeKindOf(store.url);
-    if (kind?.shared && node.processes === 1) {
-      yield warning(
-        "node.peer",
-        `no other node can share this ${kind.title}: set --peer and --seeds`,
-      );
-    }
+export async function* checkPeer(config: Config): Findings {
+  const { node, store, security: { curve } } = config;
+  const given = givenPeer(node);
+  if (given === null) {
+    if (isShared(store) && node.processes === 1) yield checkUnsetPeer(config);
     return;
   }
   for (const { peer } of nodesOf(node, { count: processCount(node), freePort: () => 0 })) {
     yield checkPort("node.peer", peer);
   }
-  const { host } = node.advertise ?? node.peer;
-  const hasRemoteSeeds = node.seeds.some((seed) => !isLoopback(seed.host));
-  if (host === "0.0.0.0" || host === "::" || isLoopback(host) && hasRemoteSeeds) {
-    yield error("node.advertise", `other machines can't reach ${host}: use this machine's address`);
-  }
-  if (node.seeds.length === 0) {
-    yield warning(
-      "node.seeds",
-      "after a restart the node can't find the cluster: list seed nodes on every node",
-    );
+  try {
+    const { host } = await advertisedBy(config) ?? given;
+    const hasRemoteSeeds = node.seeds.some((seed) => !isLoopback(seed.host));
+    if (isWildcard(host) || isLoopback(host) && hasRemoteSeeds) {
+      yield error(
+        "node.advertise",
+        `other machines can't reach ${host}: use this machine's address`,
+      );
+    } else if (isWildcard(given.host)) yield ok("node.advertise", `other nodes connect to ${host}`);
+  } catch (thrown) {
+    yield error("node.advertise", reasonOf(thrown));
   }
   if (curve === null) return;
   const { publicKey } = await readKeys(curve.secretKeyFile, curve.allowed);
   yield ok("security.curve", `the public key, which all nodes must share, is ${publicKey}`);
+}
+
+function checkUnsetPeer({ node, security }: Config): Finding {
+  if (node.peer === null) {
+    return warning(
+      "node.peer",
+      "no other node can join this one: remove the setting to allow that",
+    );
+  }
+  return security.curve === null && requiresAuthentication(security)
+    ? warning("node.peer", `no other node can join this one, because ${NEEDS_CLUSTER_KEY}`)
+    : ok("node.peer", "only nodes on this machine can join; for others, see docs/cluster.md");
 }
 
 function checkPort(field: string, endpoint: Endpoint): Finding {

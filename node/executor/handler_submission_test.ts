@@ -105,7 +105,7 @@ Deno.test("what is wrong is refused by the words of the API", () => {
     [{ name: "x", priority: 10 }, /^priority: must be a whole number from 0 to 9$/],
     [
       { name: "x", qeue: "y", retry: { attempts: 0 } },
-      /^retry\.attempts: .*; qeue: unknown field$/,
+      /^retry\.attempts: .*; qeue: unknown field; did you mean queue\?$/,
     ],
     [{ name: "x", runAt: "tomorrow" }, /^runAt: must be a valid date/],
     [

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Endpoint } from "../../config/endpoint.ts";
+import { givenPeer, LOOPBACK_PEER } from "../../config/peer.ts";
 import type { Config } from "../../config/schema.ts";
 
 /** The variable in which a process gets its {@link Layout}, as JSON. */
@@ -27,12 +28,16 @@ export function nodesOf(
   { id, peer, advertise }: Pick<Config["node"], "id" | "peer" | "advertise">,
   { count, freePort }: { readonly count: number; readonly freePort: (host: string) => number },
 ): Layout["nodes"] {
-  const { host, port } = peer ?? { host: "127.0.0.1", port: 0 };
-  return Array.from({ length: count }, (_, index) => ({
-    id: `${id}-${index + 1}`,
-    peer: { host, port: port === 0 ? freePort(host) : port + index },
-    advertise: advertise && { ...advertise, port: advertise.port + index },
-  }));
+  const { host, port } = givenPeer({ peer }) ?? LOOPBACK_PEER;
+  return Array.from({ length: count }, (_, index) => {
+    const own = port === 0 ? freePort(host) : port + index;
+    return {
+      id: `${id}-${index + 1}`,
+      peer: { host, port: own },
+      advertise: advertise &&
+        { ...advertise, port: advertise.port === 0 ? own : advertise.port + index },
+    };
+  });
 }
 
 /** The configuration of one of the processes. */

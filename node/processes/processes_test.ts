@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { givenPeer } from "../../config/peer.ts";
 import { loadConfig } from "../../config/load.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { configOfProcess, nodesOf } from "./layout.ts";
@@ -58,7 +59,7 @@ Deno.test("processes count their ports upwards, and join through the configured 
   const nodes = nodesOf(loaded.config.node, { count: 2, freePort: () => assert.fail() });
   const { node } = configOfProcess(loaded.config, { index: 1, httpPort: 80, nodes });
   assert.deepEqual(
-    [node.id, node.http.port, node.peer?.port, node.advertise?.port, node.seeds],
+    [node.id, node.http.port, givenPeer(node)?.port, node.advertise?.port, node.seeds],
     ["a-2", 80, 7401, 9401, [{ host: "n", port: 7400 }]],
   );
 });

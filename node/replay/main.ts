@@ -38,7 +38,7 @@ const FLAGS = {
   help: SWITCH,
 };
 
-async function main(args: string[]): Promise<number> {
+async function replay(args: string[]): Promise<number> {
   const { values, positionals: [dir, surplus] } = parseArgs({
     args,
     options: FLAGS,
@@ -75,4 +75,8 @@ function fail({ message }: Error): number {
   return EXIT.failed;
 }
 
-if (import.meta.main) Deno.exit(await main(Deno.args).catch(fail));
+export function main(args: string[]): Promise<number> {
+  return replay(args).catch(fail);
+}
+
+if (import.meta.main) Deno.exit(await main(Deno.args));

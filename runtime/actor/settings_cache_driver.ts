@@ -23,6 +23,8 @@ const READ_MS = 200;
 const ANSWER_MS = 1_000;
 /** A failed read is repeated after this long, ms: a node that was frozen or cut off has also missed messages. */
 const RETRY_MS = 500;
+/** How often the only node of a cluster reads settings that a single node never reads again, ms. */
+const ONLY_NODE_REREAD_MS = 60_000;
 
 /** A kind of setting. Settings travel between nodes, so they are JSON. */
 export interface SettingKind<Setting> {
@@ -180,14 +182,21 @@ export class SettingsCache<Setting> {
     await this.load(source);
     if (this.#node === undefined) return;
     const { clock, nodes } = this.#node;
-    const everyMs = this.kind.rereadMs[nodes.isAlone ? "alone" : "cluster"];
+    const { rereadMs } = this.kind;
+    const everyMs = rereadMs[nodes.isAlone ? "alone" : "cluster"];
     if (everyMs === undefined) return;
+    let freshUntilMs = -Infinity;
     const again = (afterMs: number) =>
       clock.after(afterMs, async () => {
+        const [isOnly, nowMs] = [nodes.isOnlyNode && !nodes.isAlone, clock.monotonicMs()];
+        if (isOnly && nowMs < freshUntilMs) return void again(everyMs);
         // The session reports an unreachable store.
-        const nextMs = await this.load(source).then(() => everyMs, () => RETRY_MS);
+        const wasRead = await this.load(source).then(() => true, () => false);
+        freshUntilMs = isOnly && wasRead
+          ? nowMs + (rereadMs.alone ?? ONLY_NODE_REREAD_MS)
+          : -Infinity;
         this.hooks.reread?.();
-        again(nextMs);
+        again(wasRead ? everyMs : RETRY_MS);
       });
     again(everyMs);
   }

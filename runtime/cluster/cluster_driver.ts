@@ -18,7 +18,7 @@ import { Membership } from "../membership/membership_driver.ts";
 import type { SwimIdentity } from "../membership/local_member.ts";
 import type { MemberView } from "../membership/swim_events.ts";
 import type { DueEntry } from "../snapshot.ts";
-import type { Fence } from "../store/port.ts";
+import type { Fence, Session } from "../store/port.ts";
 import type {
   ActorLocation,
   ActorMessage,
@@ -27,6 +27,7 @@ import type {
 } from "../system/remote_nodes.ts";
 import type { NodeSystem } from "../system/node_system.ts";
 import type { Transport } from "../transport/port.ts";
+import { type Contact, contactText, listedNodeOf, prevailingKey } from "./contacts.ts";
 import { RemoteDelivery } from "./remote_delivery_driver.ts";
 import { OwnershipView, type SessionsReading } from "./ownership_view.ts";
 import { ShardAllocator } from "./shard_allocator_driver.ts";
@@ -37,6 +38,8 @@ export interface ClusterOptions {
   readonly clock: Clock;
   readonly transport: Transport;
   readonly identity: SwimIdentity;
+  /** A fingerprint of the transport's key; absent: it has none. */
+  readonly key?: string | undefined;
   /** Number of shards of the cluster. */
   readonly shards: number;
   /** Uniform in [0, 1). */
@@ -66,6 +69,8 @@ export class Cluster implements RemoteNodes {
   readonly #allocator: ShardAllocator;
   /** Addresses of the known members, by instance id. */
   readonly #addresses = new Map<InstanceId, string>();
+  /** True while the cluster has another key than this node (cluster.KY1). */
+  #staysOut = false;
   #delivery: RemoteDelivery | undefined;
   #system: NodeSystem | undefined;
   #versions: readonly { node: NodeName; version: string | null }[] | undefined;
@@ -96,7 +101,8 @@ export class Cluster implements RemoteNodes {
       clock,
       shards,
       self: identity.boot,
-      members: () => this.#membership.members(),
+      members: () => this.#staysOut ? [] : this.#membership.members(),
+      isOnlyNode: () => this.isOnlyNode,
       owners: this.#owners,
       want: (wanted, nextOwnerOf) => this.#system?.setWantedShards(wanted, nextOwnerOf),
     });
@@ -157,7 +163,19 @@ export class Cluster implements RemoteNodes {
 
   /** True once this node has been given its share of the shards. */
   get joined(): boolean {
-    return this.#allocator.settled;
+    return this.#allocator.settled && !this.#staysOut;
+  }
+
+  get isOnlyNode(): boolean {
+    return this.#options.seeds.length === 0 && this.#versions?.length === 0;
+  }
+
+  get ownContact(): Contact {
+    return { peer: this.#options.transport.address, key: this.#options.key ?? "" };
+  }
+
+  get contact(): string {
+    return contactText(this.ownContact);
   }
 
   /** This node takes no new work: its shards move to others. */
@@ -192,6 +210,7 @@ export class Cluster implements RemoteNodes {
 
   observed(fences: readonly Fence[], seen: SessionsReading): void {
     const ended = this.#owners.observe(fences, seen);
+    this.#findOthers(seen.sessions, fences);
     this.#noteVersions();
     this.#membership.setOwnLoad(this.#options.load());
     this.#allocator.look();
@@ -208,6 +227,19 @@ export class Cluster implements RemoteNodes {
 
   isAlive(boot: InstanceId): boolean {
     return this.#owners.isAlive(boot);
+  }
+
+  #findOthers(sessions: readonly Session[], fences: readonly Fence[]): void {
+    const own = this.ownContact;
+    const nodes = sessions.filter(({ boot }) => this.isAlive(boot)).map(listedNodeOf).map((one) => {
+      // Gossip came from it, so its key fits, whatever its session says.
+      const peer = this.#addresses.get(one.boot);
+      return peer === undefined ? one : { ...one, contact: { peer, key: own.key } };
+    });
+    this.#staysOut = (prevailingKey(nodes, fences) ?? own.key) !== own.key;
+    this.#membership.meet(
+      nodes.flatMap(({ contact }) => contact?.key === own.key ? contact.peer : []),
+    );
   }
 
   #noteVersions(): void {

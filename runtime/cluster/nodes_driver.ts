@@ -10,6 +10,8 @@ import type { Peer } from "./peer.ts";
 /** What is needed of a node's part in its cluster. */
 export interface Members {
   readonly calls: Pick<InstanceCalls, "ask" | "askUntilHandled" | "tell" | "serve">;
+  /** True while no other node is known or expected. */
+  readonly isOnlyNode?: boolean;
   /** This node first. */
   members(): readonly Peer[];
   /** True while that node has a session. */
@@ -39,6 +41,11 @@ export class Nodes {
   /** True: this node has no cluster, so there never are others. */
   get isAlone(): boolean {
     return this.cluster === undefined;
+  }
+
+  /** True while there are no others, although some may join. */
+  get isOnlyNode(): boolean {
+    return this.isAlone || this.cluster?.isOnlyNode === true;
   }
 
   /** The other nodes that are not known to have ended. */

@@ -10,7 +10,8 @@
  *
  * Invariants: cluster.PR1. A node that gossip calls dead, or that drains, takes no part, nor does a suspect without a
  * session; one that gossip calls alive is left out when its session was seen lapsed for `LAPSE_GRACE_MS`. cluster.PR2.
- * New nodes take no part before the view, with their live sessions, was stable for `VIEW_STILL_MS`. cluster.PR3. A node
+ * New nodes take no part before the view, with their live sessions, was stable for `VIEW_STILL_MS`, unless there is
+ * only one. cluster.PR3. A node
  * without the role `worker` owns nothing while there is a worker; otherwise it serves what needs no slot: deadlines,
  * alerts, cancels. cluster.PR4. While no other node takes part, those that drain do: their attempts' steps and ends
  * need owners.
@@ -34,6 +35,8 @@ export interface ShardAllocatorOptions {
   /** All known members, this node included. */
   readonly members: () => readonly MemberView[];
   readonly owners: OwnershipView;
+  /** True while there is no other node to wait for. */
+  readonly isOnlyNode?: () => boolean;
   /** Called after every check with the shards that this node should own; `nextOwnerOf` gives the node for each other shard. */
   readonly want: (shards: readonly ShardId[], nextOwnerOf: NextOwnerOf) => void;
 }
@@ -72,7 +75,8 @@ export class ShardAllocator {
     if (this.#present === undefined || !sameSet(present, this.#present)) {
       this.#present = present;
       this.#timer?.cancel();
-      this.#timer = clock.after(VIEW_STILL_MS, () => this.#settle());
+      const stillMs = this.#options.isOnlyNode?.() ? 0 : VIEW_STILL_MS;
+      this.#timer = clock.after(stillMs, () => this.#settle());
     }
     const settled = ({ boot }: MemberView) => this.#settled.has(boot); // (cluster.PR2)
     // A new worker takes no shards from gateways before it takes part itself.

@@ -85,6 +85,12 @@ export class Membership {
     this.#discovery.attempt();
   }
 
+  /** Asks those of these nodes that are not live members. */
+  meet(addresses: readonly Address[]): void {
+    const unknown = addresses.filter((address) => !this.#isKnown(address));
+    if (unknown.length > 0) this.#feed({ kind: "join", addresses: unknown });
+  }
+
   /** This node, as others should see it. */
   get self(): MemberView {
     return this.#swim.self;

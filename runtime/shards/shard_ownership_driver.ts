@@ -41,12 +41,16 @@ import { Lease } from "./lease.ts";
 
 /** How often an idle node without peers renews its session, ms: twice within its lease. */
 const IDLE_RENEW_MS = (SESSION_TTL_MS - SESSION_MARGIN_MS) / 2;
+/** How often it reads the sessions, ms. A node that joins doesn't wait for that: it makes itself known by gossip. */
+const IDLE_OBSERVE_MS = 30_000;
 
 /** What ownership needs, and its callbacks. A loss means: drop the shard's actors without writing (shards.O2). */
 export interface OwnershipOptions extends HandoverHooks {
   readonly clock: Clock;
   readonly store: Store;
   readonly claimant: Claimant;
+  /** Stored with the session, for other nodes. */
+  readonly contact?: string | undefined;
   /** The shards to own, until {@link ShardOwnership.setWanted} changes them. */
   readonly shards: Iterable<ShardId>;
   /** This node now owns these shards: adopt their actors. */
@@ -247,13 +251,14 @@ export class ShardOwnership {
 
   /** One renewal and what follows from it; returns the pause until the next, ms. */
   async #renew(): Promise<number> {
-    const { clock, store, claimant } = this.#options;
+    const { clock, store, claimant, contact } = this.#options;
     const beganMs = clock.monotonicMs();
     const wasOpen = this.#open;
     const opening = !wasOpen && this.#replaced === null;
     const { kind, storeNowMs, forgetful = false } = await store.renew(claimant, {
       ttlMs: SESSION_TTL_MS,
       opening,
+      contact,
     });
     this.#forgetful ||= forgetful;
     if (this.#closed) return SESSION_RENEW_MS;
@@ -278,11 +283,17 @@ export class ShardOwnership {
     // Only now: a comparison that failed must be repeated (shards.O2).
     this.#open = true;
     this.#lease.renewed(beganMs);
+    const hasSeen = wasOpen && beganMs - (this.#seen?.askedMs ?? -Infinity) < IDLE_OBSERVE_MS;
+    if (hasSeen && this.#isIdle()) return IDLE_RENEW_MS;
     const others = await this.#observe({ storeNowMs, askedMs: beganMs });
     if (!this.#closed) await this.#takeMissing();
     void this.#handover.begin();
-    if (this.missing === 0 && this.#options.isIdle?.()) return IDLE_RENEW_MS;
+    if (this.#isIdle()) return IDLE_RENEW_MS;
     return Math.min(SESSION_RENEW_MS, lapseInMs(others, storeNowMs) + LAPSE_LOOK_MS);
+  }
+
+  #isIdle(): boolean {
+    return this.missing === 0 && this.#options.isIdle?.() === true;
   }
 
   /** Another process uses this node's name: gives up everything until its session has ended (shards.O6). */
@@ -290,7 +301,8 @@ export class ShardOwnership {
     const { store, claimant: { node } } = this.#options;
     this.#lost(this.owned());
     this.#replaced ??= new Fault("session", "mismatch", {
-      message: `another process was started as node ${node}; give one of the two another name`,
+      message: `another process was started as node ${node}; give one of the two another name ` +
+        "(--id), or remove node.id; on several machines, also set node.peer",
     });
     const rival = (await store.sessions()).find((session) => session.node === node);
     // The other process may only have paused: it gets as long again to come back.

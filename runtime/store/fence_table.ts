@@ -12,15 +12,23 @@
  * Not here: time comes in as `nowMs`; the driver persists the fences that changed.
  * @module
  */
-import type { InstanceId, NodeName, ShardId } from "../ids.ts";
-import type { AcquireOutcome, Claimant, Fence, Renewal, Reservation, Session } from "./port.ts";
+import type { NodeName, ShardId } from "../ids.ts";
+import type {
+  AcquireOutcome,
+  Claimant,
+  Fence,
+  Renewal,
+  RenewOptions,
+  Reservation,
+  Session,
+} from "./port.ts";
 
 /** How long a session that ended is still listed, ms: long enough for operators to see what happened. */
 export const SESSION_LISTED_MS = 600_000;
 
 /** Sessions and fences of one store. Cost of every method: O(its arguments), the lists O(what they list). */
 export class FenceTable {
-  readonly #sessions = new Map<NodeName, { boot: InstanceId; leaseUntilMs: number }>();
+  readonly #sessions = new Map<NodeName, Omit<Session, "node">>();
   #fences = new Map<ShardId, Fence>();
 
   /** Replaces all fences by `fences`; sessions stay. */
@@ -31,9 +39,9 @@ export class FenceTable {
   /** Starts (`opening`) or prolongs a session, of this instance alone (store.O2). */
   renew(
     claimant: Claimant,
-    options: { ttlMs: number; opening: boolean; nowMs: number },
+    options: RenewOptions & { nowMs: number },
   ): Renewal["kind"] {
-    const { nowMs } = options;
+    const { nowMs, contact } = options;
     if (!options.opening && !this.#alive(claimant, nowMs)) {
       const known = this.#sessions.get(claimant.node);
       return known !== undefined && known.boot !== claimant.boot ? "replaced" : "lapsed";
@@ -42,6 +50,7 @@ export class FenceTable {
     this.#sessions.set(claimant.node, {
       boot: claimant.boot,
       leaseUntilMs: nowMs + options.ttlMs,
+      ...(contact && { contact }),
     });
     return "live";
   }

@@ -42,6 +42,7 @@ import type {
   RangeQuery,
   ReadOptions,
   Renewal,
+  RenewOptions,
   Reservation,
   Session,
   Store,
@@ -164,7 +165,7 @@ export class MemoryStore implements Store {
     });
   }
 
-  renew(claimant: Claimant, options: { ttlMs: number; opening: boolean }): Promise<Renewal> {
+  renew(claimant: Claimant, options: RenewOptions): Promise<Renewal> {
     return this.#answer("renew", () => {
       const nowMs = this.clock.wallMs();
       return {

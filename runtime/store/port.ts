@@ -209,6 +209,16 @@ export interface Session {
   readonly node: NodeName;
   readonly boot: InstanceId;
   readonly leaseUntilMs: number;
+  /** See {@link RenewOptions}. */
+  readonly contact?: string;
+}
+
+/** How a session is started or prolonged. */
+export interface RenewOptions {
+  readonly ttlMs: number;
+  readonly opening: boolean;
+  /** How other nodes reach this one: not empty, and the same in all renewals of an instance. */
+  readonly contact?: string | undefined;
 }
 
 /** The owner of a shard and its epoch. It never expires; `owner` is null after a release. */
@@ -301,7 +311,7 @@ export interface Store {
    * Starts (`opening`) or prolongs `claimant`'s session for `ttlMs`; starting one ends that of the node's other
    * instances.
    */
-  renew(claimant: Claimant, options: { ttlMs: number; opening: boolean }): Promise<Renewal>;
+  renew(claimant: Claimant, options: RenewOptions): Promise<Renewal>;
   /** Ends the session, if there is one, and releases its fences. */
   leave(claimant: Claimant): Promise<void>;
   /** The sessions that the store knows, lapsed ones included for a while. */

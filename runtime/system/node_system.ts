@@ -146,9 +146,8 @@ export class NodeSystem implements ActorSystem {
       admission: options.admission,
       mayWake: () => this.mayWork,
       isActive: (id) => this.#directory.has(id),
-      ...(elsewhere === undefined
-        ? { writes: () => this.#commits.counters.writes }
-        : { owned: () => this.#ownership.owned() }),
+      writes: () => elsewhere?.isOnlyNode === false ? undefined : this.#commits.counters.writes,
+      ...(elsewhere && { owned: () => this.#ownership.owned() }),
       activeCount: () => this.#directory.size,
       wake: (entries, ended) => this.#wakeMessages.wake(entries, ended),
       overdue: (entry) => this.mayWork && this.#wakeMessages.overdue(entry),
@@ -390,6 +389,7 @@ export class NodeSystem implements ActorSystem {
       clock,
       store,
       claimant,
+      contact: elsewhere?.contact,
       shards: elsewhere === undefined
         ? Array.from({ length: shards }, (_, shard) => shard as ShardId)
         : [],

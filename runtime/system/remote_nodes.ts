@@ -35,6 +35,10 @@ export interface JournalAppend {
 export interface RemoteNodes {
   /** True once this node has been given its share of the shards. */
   readonly joined: boolean;
+  /** True while no other node is known or expected. */
+  readonly isOnlyNode: boolean;
+  /** What this node's session tells the others. */
+  readonly contact: string;
   /** Delivers to an actor of another node; `settle` is called once, with `busy` when no owner is known or reached. */
   deliver(
     to: ActorLocation,

@@ -51,8 +51,8 @@ export interface WakeupsOptions {
   readonly isActive: (id: ActorId) => boolean;
   /** The shards whose actors this node wakes; absent: all. */
   readonly owned?: () => readonly ShardId[];
-  /** This node's writes so far; absent: other nodes write, too, so it is never idle (wakeups.K3). */
-  readonly writes?: () => number;
+  /** This node's writes so far; undefined while other nodes write, too: then it is not idle (wakeups.K3). */
+  readonly writes?: () => number | undefined;
   /** Actors in memory. */
   readonly activeCount: () => number;
   /** Wakes actors; `ended` is called once for each, when its message was handled or could not be delivered. */

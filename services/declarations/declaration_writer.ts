@@ -51,8 +51,8 @@ export interface DeclarationWriterDeps {
   ) => { id: string; spec: ScheduleSpec; paused: boolean } | string;
   /** False while the cluster has older nodes, or nodes whose handlers aren't known yet. */
   readonly mayWrite: () => boolean;
-  /** True: there are no other nodes. */
-  readonly alone: boolean;
+  /** True while there are no other nodes. */
+  readonly isAlone: () => boolean;
 }
 
 /** One per node. */
@@ -198,9 +198,9 @@ export class DeclarationWriter {
 
   /** Tells whether `what` was gone in every pass for long enough that `live` may take its place. */
   #hasBeenGone(what: string, live: LiveDeclaration): boolean {
-    const { clock, alone } = this.#deps;
+    const { clock, isAlone } = this.#deps;
     // No deploy is under way when the only node has the handler itself.
-    if (alone && live.versions.every(({ key }) => key === undefined)) return true;
+    if (isAlone() && live.versions.every(({ key }) => key === undefined)) return true;
     const nowMs = clock.monotonicMs();
     const sinceMs = this.#goneBefore.get(what) ?? nowMs;
     this.#gone.set(what, sinceMs);

@@ -32,7 +32,7 @@ nodeSuite("the command line", {
   "submits jobs and shows them": async (context) => {
     const line = await done(context, "submit", "greet", '{"to":"Ada"}', "--id", "j1", "--follow");
     assert.match(line, /^j1 {2}\w+ {2}greet/);
-    assert.match(line, /completed {2}attempt 1$/);
+    assert.match(line, /\nresult: \{"greeting":"Hello, Ada!"\}\n\S+ {2}completed {2}attempt 1$/);
     assert.match(await done(context, "get", "j1"), /^result +\{"greeting":"Hello, Ada!"\}$/m);
     assert.match(await done(context, "get", "j1"), /^ATTEMPT +OUTCOME[^\n]*\n1 +ok /m);
     assert.equal(JSON.parse(await done(context, "get", "j1", "--json")).state, "completed");

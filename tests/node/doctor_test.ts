@@ -109,7 +109,7 @@ Deno.test("doctor names what is wrong with Redis, and writes nothing", {
     [/no replica/, { store: { url, durability: "replicated" } }],
     [/WRONGPASS/, { store: { url: url.replace("//", "//weak:no@") } }],
     [/NOPERM/, { store: { url: url.replace("//", "//weak:pw@") } }],
-    [/node.peer: no other/, { node: {} }],
+    [/node.peer: no other/, { node: { peer: null } }],
     [new RegExp(`node.peer: 127.0.0.1:${redis.port} is in use`), {
       node: { ...node, processes: 2, peer: `127.0.0.1:${redis.port - 1}` },
     }],

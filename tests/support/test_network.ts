@@ -42,8 +42,8 @@ export class TestNetwork implements AsyncDisposable {
     return network;
   }
 
-  /** Adds a machine. */
-  async add(): Promise<TestMachine> {
+  /** Adds a machine, with `unreachable` as an address of its own that no other has a route to. */
+  async add(unreachable?: string): Promise<TestMachine> {
     const number = this.#machines.length + 1;
     const name = `${this.#name}n${number}`;
     const address = this.#addressOf(number);
@@ -54,6 +54,7 @@ export class TestNetwork implements AsyncDisposable {
     await ip(`-n ${name} addr add ${address}/24 dev eth0`);
     await ip(`-n ${name} link set eth0 up`);
     await ip(`-n ${name} link set lo up`);
+    if (unreachable) await ip(`-n ${name} addr add ${unreachable}/32 dev lo`);
     return { address, through: ["ip", "netns", "exec", name] };
   }
 

@@ -13,6 +13,8 @@ import { matchesAny, PATTERNS } from "./layers.ts";
 /** What others run: users' programs, and texts that are run as modules (`executor/host/entry.ts`). */
 const RUN_BY_OTHERS: readonly string[] = [
   ...["mod.ts", "node.ts", "testing.ts", "gateway/client.ts"],
+  // tools/cli.ts imports these by a computed name.
+  ...["main.ts", "gateway/cli.ts", "node/*/main.ts", "node/prepare_store.ts"],
   "executor/host/main.ts",
   "executor/sandbox/boot.ts",
   "executor/sandbox/describe.ts",

@@ -19,7 +19,7 @@ import {
 import { VirtualClock } from "../../testing/virtual_clock.ts";
 import { MemoryHub } from "../../transport/memory.ts";
 import type { Transport } from "../../transport/port.ts";
-import { Cluster } from "../cluster_driver.ts";
+import { Cluster, type ClusterOptions } from "../cluster_driver.ts";
 import { forAllKinds } from "../../testing/due_model.ts";
 
 /** Number of shards. */
@@ -60,8 +60,8 @@ export class TestCluster {
     };
   }
 
-  /** Starts a node such as `a1`, whose seeds are all nodes before it. */
-  start(name: string): TestClusterNode {
+  /** Starts a node such as `a1`, whose seeds are all nodes before it unless given. */
+  start(name: string, more: Partial<Pick<ClusterOptions, "seeds" | "key">> = {}): TestClusterNode {
     const boot = name as InstanceId;
     const node = name.slice(0, 1) as NodeName;
     const address = `${name}:1`;
@@ -82,6 +82,7 @@ export class TestCluster {
       resolve: (host) => Promise.resolve([host]),
       load: () => ({ running: 0, waiting: 0 }),
       log: () => {},
+      ...more,
     });
     const system = new NodeSystem({
       clock,

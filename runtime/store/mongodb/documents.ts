@@ -85,6 +85,7 @@ export interface SessionDocument {
   _id: NodeName;
   boot: InstanceId;
   leaseUntilMs: number;
+  contact?: string;
   /** Set when another node has taken one of its shards (mongodb.O1). */
   ended?: true;
 }

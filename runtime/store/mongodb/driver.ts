@@ -138,7 +138,7 @@ export class MongoStore implements Port.Store {
 
   renew(
     claimant: Port.Claimant,
-    options: { ttlMs: number; opening: boolean },
+    options: Port.RenewOptions,
   ): Promise<Port.Renewal> {
     return this.#connection.write("renew", (transaction) => renew(transaction, claimant, options));
   }

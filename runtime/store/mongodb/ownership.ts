@@ -9,7 +9,15 @@
 import { Fault } from "../../fault.ts";
 import type { ShardId } from "../../ids.ts";
 import { FenceTable, reservedFrom, SESSION_LISTED_MS } from "../fence_table.ts";
-import type { AcquireOutcome, Claimant, Fence, Renewal, Reservation, Session } from "../port.ts";
+import type {
+  AcquireOutcome,
+  Claimant,
+  Fence,
+  Renewal,
+  RenewOptions,
+  Reservation,
+  Session,
+} from "../port.ts";
 import type { Reader, Transaction } from "./connection.ts";
 import type { SessionDocument } from "./documents.ts";
 
@@ -17,13 +25,17 @@ import type { SessionDocument } from "./documents.ts";
 export async function renew(
   transaction: Transaction,
   claimant: Claimant,
-  { ttlMs, opening }: { readonly ttlMs: number; readonly opening: boolean },
+  { ttlMs, opening, contact }: RenewOptions,
 ): Promise<Renewal> {
   const { collections: { sessions }, options } = transaction;
   const { table, nowMs, stored } = await readSessions(transaction);
   const kind = table.renew(claimant, { ttlMs, opening, nowMs });
   if (kind === "live") {
-    const session = { boot: claimant.boot, leaseUntilMs: nowMs + ttlMs };
+    const session = {
+      boot: claimant.boot,
+      leaseUntilMs: nowMs + ttlMs,
+      ...(contact && { contact }),
+    };
     await sessions.replaceOne({ _id: claimant.node }, session, { ...options, upsert: true });
   }
   const forgottenMs = nowMs - SESSION_LISTED_MS;
@@ -133,10 +145,10 @@ async function readSessions({ collections, options }: Reader) {
   }
   const { nowMs, stored } = found;
   const table = new FenceTable();
-  for (const { _id: node, boot, leaseUntilMs, ended } of stored) {
+  for (const { _id: node, boot, leaseUntilMs, ended, contact } of stored) {
     // After a failover, the new primary's clock may be behind the one by which the session ended.
     const ttlMs = ended ? Math.min(0, leaseUntilMs - nowMs) : leaseUntilMs - nowMs;
-    table.renew({ node, boot }, { ttlMs, opening: true, nowMs });
+    table.renew({ node, boot }, { ttlMs, opening: true, contact, nowMs });
   }
   return { table, nowMs, stored };
 }

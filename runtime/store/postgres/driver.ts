@@ -37,6 +37,7 @@ import type {
   RangeQuery,
   ReadOptions,
   Renewal,
+  RenewOptions,
   Reservation,
   Session,
   Store,
@@ -73,9 +74,9 @@ const CALLS = {
   labelCounts: { op: "labelCounts", on: "searches", name: "store_label_counts" },
   journal: { op: "journal", on: "searches", name: "store_journal" },
   sweep: { op: "sweep", on: "searches", name: "store_sweep", writes: true },
-  renew: { op: "renew", on: "sessions", name: "store_renew", writes: true },
+  renew: { op: "renew", on: "sessions", name: "store_renew_with_contact", writes: true },
   leave: { op: "leave", on: "sessions", name: "store_leave", writes: true },
-  sessions: { op: "sessions", on: "sessions", name: "store_sessions" },
+  sessions: { op: "sessions", on: "sessions", name: "store_sessions_with_contacts" },
   acquire: { op: "acquire", on: "sessions", name: "store_acquire", writes: true },
   release: { op: "release", on: "sessions", name: "store_release", writes: true },
   fences: { op: "fences", on: "sessions", name: "store_fences" },
@@ -238,11 +239,11 @@ export class PostgresStore implements Store {
 
   async renew(
     { node, boot }: Claimant,
-    { ttlMs, opening }: { ttlMs: number; opening: boolean },
+    { ttlMs, opening, contact }: RenewOptions,
   ): Promise<Renewal> {
     const { server, ...renewal } = await this.#database.call<Renewal & { server: number }>(
       CALLS.renew,
-      [node, boot, ttlMs, opening, SESSION_LISTED_MS],
+      [node, boot, ttlMs, opening, SESSION_LISTED_MS, contact ?? null],
     );
     const [last, { connections }] = [this.#last, this.#database];
     this.#last = { connections, server };

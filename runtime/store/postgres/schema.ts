@@ -12,6 +12,7 @@ import { Fault } from "../../fault.ts";
 import { MIGRATION_MS } from "./limits.ts";
 import type { Link } from "./link/link.ts";
 import type { Server, ServerFacts } from "./link/server.ts";
+import CONTACTS from "./sql/contacts.sql" with { type: "text" };
 import CREATE from "./sql/create.sql" with { type: "text" };
 import DUE from "./sql/due.sql" with { type: "text" };
 import FIND from "./sql/find.sql" with { type: "text" };
@@ -44,7 +45,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [TABLES, SESSIONS, WRITE, FOLD, READ, FIND, DUE], isRequired: true },
   { parts: [INBOX, SUBMIT], isRequired: true },
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
-  { parts: [FIND_IDS], isRequired: false },
+  { parts: [FIND_IDS, CONTACTS], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

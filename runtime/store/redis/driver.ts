@@ -51,6 +51,7 @@ import type {
   RangeQuery,
   ReadOptions,
   Renewal,
+  RenewOptions,
   Reservation,
   Session,
   Store,
@@ -285,7 +286,7 @@ export class RedisStore implements Store {
 
   async renew(
     claimant: Claimant,
-    options: { ttlMs: number; opening: boolean },
+    options: RenewOptions,
   ): Promise<Renewal> {
     const { connections } = this.#calls;
     // Sessions are also gone when a store was emptied.
@@ -311,7 +312,7 @@ export class RedisStore implements Store {
   /** By the clock of the first group, as in `sessions`. */
   async #renewInAll(
     claimant: Claimant,
-    options: { ttlMs: number; opening: boolean },
+    options: RenewOptions,
   ): Promise<Renewal> {
     const renewIn = async (at: number): Promise<readonly [number, Renewal]> => {
       try {

@@ -25,6 +25,7 @@ import type {
   LanesPage,
   ReadOptions,
   Renewal,
+  RenewOptions,
   Reservation,
   Session,
   WriteOutcome,
@@ -285,9 +286,9 @@ export class StorageGroup implements LaneSource {
 
   async renew(
     { node, boot }: Claimant,
-    { ttlMs, opening }: { ttlMs: number; opening: boolean },
+    { ttlMs, opening, contact }: RenewOptions,
   ): Promise<Renewal> {
-    const asked = ["renew", node, boot, ttlMs, opening ? "1" : "0"];
+    const asked = ["renew", node, boot, ttlMs, opening ? "1" : "0", contact ?? ""];
     const [kind, now] = await this.#run("renew", "sessions", asked) as [number, Uint8Array];
     return { kind: renewalOf(kind), storeNowMs: Number(TEXT.decode(now)) };
   }
@@ -300,12 +301,13 @@ export class StorageGroup implements LaneSource {
     const answer = await this.#run("sessions", "sessions", ["list"]) as Uint8Array[];
     const [, ...parts] = answer.map((part) => TEXT.decode(part));
     const sessions: Session[] = [];
-    for (let at = 0; at < parts.length; at += 3) {
-      const [node, boot, until] = parts.slice(at, at + 3);
+    for (let at = 0; at < parts.length; at += 4) {
+      const [node, boot, until, contact] = parts.slice(at, at + 4);
       sessions.push({
         node: node as NodeName,
         boot: boot as InstanceId,
         leaseUntilMs: Number(until),
+        ...(contact && { contact }),
       });
     }
     return sessions;

@@ -14,6 +14,7 @@ import type {
   FoundPage,
   ReadOptions,
   Renewal,
+  RenewOptions,
   Reservation,
   Store,
   StoreBackup,
@@ -94,7 +95,7 @@ export class SqliteStore implements Store {
     return { snapshots: unpackSnapshots(page.snapshots) as Snapshot[], cursor: page.cursor };
   }
 
-  renew(claimant: Claimant, options: { ttlMs: number; opening: boolean }): Promise<Renewal> {
+  renew(claimant: Claimant, options: RenewOptions): Promise<Renewal> {
     return this.#call("renew", { claimant, ...options });
   }
 

@@ -46,6 +46,19 @@ export function ownershipContract(check: Check): void {
     assert.ok((sessions.get(OTHER.node)?.leaseUntilMs ?? Infinity) >= storeNowMs, "still listed");
   });
 
+  check(
+    "sessions() returns the contact of each, and never that of an earlier boot",
+    async (store) => {
+      const contacts = async () => (await store.sessions()).map(({ contact }) => contact);
+      for (const opening of [true, false]) {
+        await store.renew(ME, { ttlMs: ALIVE_MS, opening, contact: "[::1]:7400 key" });
+        assert.deepEqual(await contacts(), ["[::1]:7400 key"]);
+      }
+      await live(store, REBORN);
+      assert.deepEqual(await contacts(), [undefined]);
+    },
+  );
+
   check("acquire() takes free shards, with epochs that grow by one (store.S1)", async (store) => {
     await live(store, ME);
     assert.deepEqual(await store.acquire(ME, [ONE, TWO]), [

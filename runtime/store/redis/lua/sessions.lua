@@ -42,7 +42,7 @@ if what == 'renew' then
       if cmsgpack.unpack(all[at + 1])[2] + LISTED_MS <= now then call('HDEL', G .. 'e', all[at]) end
     end
   end
-  call('HSET', G .. 'e', node, cmsgpack.pack({ boot, now + ttl }))
+  call('HSET', G .. 'e', node, cmsgpack.pack({ boot, now + ttl, ARGV[6] }))
   return { 1, tostring(now) }
 elseif what == 'leave' then
   local session = sessionOf(node)
@@ -84,6 +84,7 @@ for at = 1, #all, 2 do
     listed[#listed + 1] = all[at]
     listed[#listed + 1] = session[1]
     listed[#listed + 1] = tostring(session[2])
+    listed[#listed + 1] = session[3] or ''
   end
 end
 return listed

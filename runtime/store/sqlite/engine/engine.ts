@@ -36,6 +36,7 @@ import type {
   LanesQuery,
   RangeQuery,
   Renewal,
+  RenewOptions,
   Reservation,
   Session,
   Write,
@@ -212,11 +213,11 @@ export class Engine {
     );
   }
 
-  renew(request: { claimant: Claimant; ttlMs: number; opening: boolean }): Renewal {
+  renew(request: { claimant: Claimant } & RenewOptions): Renewal {
     const nowMs = Date.now();
-    const { claimant, ttlMs, opening } = request;
+    const { claimant, ...options } = request;
     return {
-      kind: this.#ownership.renew(claimant, { ttlMs, opening, nowMs }),
+      kind: this.#ownership.renew(claimant, { ...options, nowMs }),
       storeNowMs: nowMs,
     };
   }

@@ -1,0 +1,61 @@
+/**
+ * Decides whether a node listens for other nodes. One that doesn't loads none of the cluster's modules.
+ * @module
+ */
+import { API_KEY_KIND, LABEL_API_KEY } from "../../actors/api_key/behaviour.ts";
+import { isShared, LOOPBACK_PEER } from "../../config/peer.ts";
+import { requiresAuthentication } from "../../config/relations.ts";
+import { Fault } from "../../runtime/fault.ts";
+import type { Store } from "../../runtime/store/port.ts";
+import type { NodeCluster, NodeClusterOptions } from "../cluster.ts";
+import { untilReachable } from "../store_retry.ts";
+
+/** The node's part in a cluster, or else why it has none, and what to do about that. */
+export type Joining =
+  | { readonly cluster: NodeCluster; readonly whyAlone?: undefined }
+  | { readonly cluster?: undefined; readonly whyAlone: string };
+
+/** A port without a key would let any program on the machine bypass the API's keys. */
+export const NEEDS_CLUSTER_KEY = "its API asks for keys, so its links need one too: set " +
+  "security.curve on all nodes (orrery keygen creates the key)";
+
+export async function openCluster(
+  store: Pick<Store, "find">,
+  options: NodeClusterOptions & { readonly giveUp?: AbortSignal },
+): Promise<Joining> {
+  const { node: { peer, seeds, roles }, security } = options.config;
+  if (peer === null) return { whyAlone: 'node.peer is null: remove it, or set it to "auto"' };
+  if (!isShared(options.config.store)) return { whyAlone: "its store is a file" };
+  const { NodeCluster } = await import("../cluster.ts");
+  if (peer !== "auto") return { cluster: await NodeCluster.open(peer, options) };
+  const alone = (whyAlone: string): Joining => {
+    if (seeds.length === 0 && roles.length > 1) return { whyAlone };
+    const message = `a node with seeds or a single role needs a cluster, but ${whyAlone}`;
+    throw new Fault("transport.open", "mismatch", { message });
+  };
+  if (security.curve === null) {
+    const hasKeys = requiresAuthentication(security) ||
+      await untilReachable(options, () => hasStoredKeys(store));
+    if (hasKeys) return alone(NEEDS_CLUSTER_KEY);
+  }
+  try {
+    return { cluster: await NodeCluster.open(LOOPBACK_PEER, options) };
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error;
+    options.log("warn", `no other node can join this one: ${error.message}`, {
+      event: "config.warning",
+    });
+    return alone(error.message);
+  }
+}
+
+async function hasStoredKeys(store: Pick<Store, "find">): Promise<boolean> {
+  const query = { kind: API_KEY_KIND, labels: [LABEL_API_KEY], indexOnly: true, limit: 100 };
+  for (let next = {};;) {
+    const { snapshots, cursor } = await store.find({ ...query, order: "newest", ...next });
+    // Only revoked keys expire.
+    if (snapshots.some(({ index }) => index.expireAtMs === null)) return true;
+    if (cursor === null) return false;
+    next = { cursor };
+  }
+}
