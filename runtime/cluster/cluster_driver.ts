@@ -18,7 +18,7 @@ import { Membership } from "../membership/membership_driver.ts";
 import type { SwimIdentity } from "../membership/local_member.ts";
 import type { MemberView } from "../membership/swim_events.ts";
 import type { DueEntry } from "../snapshot.ts";
-import type { Fence, Session } from "../store/port.ts";
+import type { Fence } from "../store/port.ts";
 import type {
   ActorLocation,
   ActorMessage,
@@ -56,6 +56,8 @@ export interface ClusterOptions {
   ) => void;
 }
 
+/** How long the key of a lapsed session still counts, ms: a pause must not hand the shards to a stranger. */
+const KEY_COUNTS_MS = 20_000;
 const GOSSIP = "gossip";
 const RELEASED = "shards/released";
 
@@ -210,7 +212,7 @@ export class Cluster implements RemoteNodes {
 
   observed(fences: readonly Fence[], seen: SessionsReading): void {
     const ended = this.#owners.observe(fences, seen);
-    this.#findOthers(seen.sessions, fences);
+    this.#findOthers(seen, fences);
     this.#noteVersions();
     this.#membership.setOwnLoad(this.#options.load());
     this.#allocator.look();
@@ -229,16 +231,21 @@ export class Cluster implements RemoteNodes {
     return this.#owners.isAlive(boot);
   }
 
-  #findOthers(sessions: readonly Session[], fences: readonly Fence[]): void {
+  #findOthers({ sessions, storeNowMs }: SessionsReading, fences: readonly Fence[]): void {
     const own = this.ownContact;
-    const nodes = sessions.filter(({ boot }) => this.isAlive(boot)).map(listedNodeOf).map((one) => {
+    const recent = sessions.filter(({ boot, leaseUntilMs }) =>
+      this.isAlive(boot) || leaseUntilMs + KEY_COUNTS_MS > storeNowMs
+    );
+    const nodes = recent.map(listedNodeOf).map((one) => {
       // Gossip came from it, so its key fits, whatever its session says.
       const peer = this.#addresses.get(one.boot);
       return peer === undefined ? one : { ...one, contact: { peer, key: own.key } };
     });
     this.#staysOut = (prevailingKey(nodes, fences) ?? own.key) !== own.key;
     this.#membership.meet(
-      nodes.flatMap(({ contact }) => contact?.key === own.key ? contact.peer : []),
+      nodes.flatMap(({ boot, contact }) =>
+        this.isAlive(boot) && contact?.key === own.key ? contact.peer : []
+      ),
     );
   }
 
