@@ -11,6 +11,7 @@ import type { Executor } from "./dispatch/executor.ts";
 import type { GatewayServices } from "./gateway/options.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
 import type { NodeOptions } from "./node/options.ts";
+import { givenPeer } from "./config/peer.ts";
 import { hasRole } from "./config/roles.ts";
 import type { JobSpec } from "./actors/job/spec.ts";
 import { decorate } from "./services/decorate.ts";
@@ -23,7 +24,7 @@ import { nodeServiceOf } from "./node/processes/node_service.ts";
 import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_brokers.ts";
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
-import { openCluster } from "./node/joining/open_cluster.ts";
+import { guardKeylessPort, openCluster } from "./node/joining/open_cluster.ts";
 import { logWhyNotReady } from "./node/joining/readiness_log.ts";
 import { memoryBudgetOf } from "./node/memory.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
@@ -126,6 +127,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   ) part?.start();
   parts.intake?.start();
   const ready = becomeReady(parts, { url: served.url, options });
+  void parts.keys.firstKey.then(() => guardKeylessPort(parts));
   logWhyNotReady(parts, joining);
   brokers?.start(ready);
   const endCollecting = collectWhenIdle(parts.clock, {
@@ -172,9 +174,10 @@ function readsOf(
     () => alerts.prepare(),
     ...host.firstReads(),
     async () => {
-      // Its last run may have been without a cluster, and so without limiters.
-      const sessions = cluster === undefined ? [] : await store.sessions();
-      if (sessions.every(({ node }) => node === config.node.id)) await workers.orphans.recover();
+      if (givenPeer(config.node) !== null) return;
+      // The node before it may have run without a cluster, and so without limiters.
+      const boots = cluster === undefined ? [] : (await store.sessions()).map(({ boot }) => boot);
+      await workers.orphans.recover(() => boots.filter((boot) => cluster?.cluster.isAlive(boot)));
     },
   ];
 }

@@ -20,7 +20,7 @@ Deno.test("describe() reads a complete definition", () => {
     grace: "1m",
     permissions: { net: ["api.example.com"], env: true },
     isolation: "inline",
-    retry: { attempts: 5, backoff: "fixed", base: "1s", max: 9, factor: 2, jitter: 0, on: ["A"] },
+    retry: { attempts: 5, backoff: "fixed", base: "1s", max: 900, factor: 2, jitter: 0, on: ["A"] },
   }));
   assert.deepEqual(described, {
     kind: "handler",
@@ -30,7 +30,15 @@ Deno.test("describe() reads a complete definition", () => {
       graceMs: 60_000,
       permissions: { net: ["api.example.com"], env: true },
       isolation: "inline",
-      retry: { attempts: 5, backoff: "fixed", base: "1s", max: 9, factor: 2, jitter: 0, on: ["A"] },
+      retry: {
+        attempts: 5,
+        backoff: "fixed",
+        base: "1s",
+        max: 900,
+        factor: 2,
+        jitter: 0,
+        on: ["A"],
+      },
       warnings: [],
     },
   });

@@ -47,13 +47,15 @@ export class Orphans {
     return this.#holdsBack;
   }
 
-  /** For the only node of a store, before it starts: looks for attempts of its earlier runs. Rejects with a `Fault`. */
-  async recover(): Promise<void> {
+  /** Before a node starts: looks for attempts of earlier nodes, unless those are `living`. Rejects with a `Fault`. */
+  async recover(living: () => readonly InstanceId[] = () => []): Promise<void> {
     const own = label.supervisor(this.#options.self);
     const earlier = new Set((await this.#labels()).filter((one) => one !== own));
     this.#holdsBack = earlier.size > 0;
     if (!this.#holdsBack) return;
-    void this.#untilNone((one) => earlier.has(one)).then(() => {
+    const isOrphan = (one: string) =>
+      earlier.has(one) && !living().some((boot) => label.supervisor(boot) === one);
+    void this.#untilNone(isOrphan).then(() => {
       this.#holdsBack = false;
       this.#options.system.capacityFreed();
     });

@@ -79,7 +79,10 @@ function checkUnsetPeer({ node, security }: Config): Finding {
   }
   return security.curve === null && requiresAuthentication(security)
     ? warning("node.peer", `no other node can join this one, because ${NEEDS_CLUSTER_KEY}`)
-    : ok("node.peer", "only nodes on this machine can join; for others, see docs/cluster.md");
+    : ok(
+      "node.peer",
+      "only nodes on this machine can join, and with API keys only with a cluster key; see docs/cluster.md",
+    );
 }
 
 function checkPort(field: string, endpoint: Endpoint): Finding {

@@ -45,7 +45,8 @@ function idAt(address: Endpoint): string {
 
 /** False when another process on this machine has this id in this store. */
 function takes(id: string, storeUrl: string): boolean {
-  const store = storeUrl.replace(/^.*?\/\/([^/]*@)?/, "").replace(/^localhost\b/, "127.0.0.1");
+  const store = storeUrl.replace(/^.*?\/\/([^/]*@)?/, "").replace(/^localhost\b/, "127.0.0.1")
+    .replace(/:(6379|5432|27017)\b/, "").replace(/\/0?$/, "");
   const path = `${tmpdir()}/orrery-${Deno.uid()}-${digestOf(store)}-${id}.lock`;
   try {
     const file = Deno.openSync(path, { write: true, create: true, mode: 0o600 });

@@ -49,6 +49,22 @@ export async function openCluster(
   }
 }
 
+/** For when the API gets its first key: closes a port that nobody asked for, unless other nodes use it. */
+export async function guardKeylessPort(
+  { cluster, config, log }: Pick<NodeClusterOptions, "config" | "log"> & {
+    readonly cluster?: NodeCluster | undefined;
+  },
+): Promise<void> {
+  if (cluster === undefined || config.node.peer !== "auto" || config.security.curve !== null) {
+    return;
+  }
+  if (cluster.nodes.others().length === 0) return await cluster.close();
+  const message =
+    "any program on this machine can join this cluster, and a node that restarts can't, because " +
+    NEEDS_CLUSTER_KEY;
+  log("warn", message, { event: "config.warning" });
+}
+
 async function hasStoredKeys(store: Pick<Store, "find">): Promise<boolean> {
   const query = { kind: API_KEY_KIND, labels: [LABEL_API_KEY], indexOnly: true, limit: 100 };
   for (let next = {};;) {

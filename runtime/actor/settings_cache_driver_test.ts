@@ -12,7 +12,10 @@ Deno.test("a read that fails is repeated soon, and then at the usual pace again"
     rereadMs: { cluster: 5_000, alone: 5_000 },
   });
   const timers: [ms: number, fire: () => unknown][] = [];
-  const clock = { after: (ms: number, fire: () => void) => timers.push([ms, fire]) };
+  const clock = {
+    monotonicMs: () => 0,
+    after: (ms: number, fire: () => void) => timers.push([ms, fire]),
+  };
   cache.connect({ clock: clock as unknown as Clock, nodes: new Nodes("a" as InstanceId) });
   await cache.keepRead({
     find: () => assert.fail(),

@@ -1,13 +1,14 @@
 /**
  * Contacts: what nodes say of themselves in their sessions, so that the others find them without seeds.
  *
- * Invariant: cluster.KY1. Nodes with different keys can't talk, so only those of one key own shards: the key that most
- * nodes have, and of equals the one whose nodes own most shards. Nodes without a key don't count, so one that is
- * pointed at the store by mistake takes nothing. All nodes read the same sessions, so they agree.
+ * Invariant: cluster.KY1. Nodes with different keys can't talk, so only those of one key own shards: the key that is on
+ * most machines, then on most nodes, then with most shards. Nodes on loopback count for no machine, so those that are
+ * pointed at a cluster's store by mistake take nothing. All nodes read the same sessions, so they agree.
  * @module
  */
 import type { InstanceId, NodeName } from "../ids.ts";
 import type { Fence, Session } from "../store/port.ts";
+import { isLoopback, parseAddress } from "../transport/address.ts";
 
 export interface Contact {
   /** `host:port`. */
@@ -32,17 +33,21 @@ export function listedNodeOf({ node, boot, contact }: Session): ListedNode {
   return { node, boot, contact: peer ? { peer, key } : undefined };
 }
 
-/** The key of the cluster (cluster.KY1); undefined when no node has one. */
+/** The key of the cluster (cluster.KY1); undefined when no node has a contact. */
 export function prevailingKey(
   nodes: readonly ListedNode[],
   fences: readonly Fence[],
 ): string | undefined {
-  const keys = [...new Set(nodes.flatMap(({ contact }) => contact?.key || []))].sort();
+  const keys = [...new Set(nodes.flatMap(({ contact }) => contact?.key ?? []))].sort();
   if (keys.length < 2) return keys[0];
   const groups = keys.map((key) => {
-    const boots = new Set(nodes.filter((one) => one.contact?.key === key).map(({ boot }) => boot));
+    const group = nodes.filter(({ contact }) => contact?.key === key);
+    const boots = new Set(group.map(({ boot }) => boot));
+    const hosts = group.flatMap(({ contact }) => parseAddress(contact?.peer ?? "")?.host ?? []);
+    const machines = new Set(hosts.filter((host) => !isLoopback(host))).size;
     const shards = fences.filter(({ owner }) => owner !== null && boots.has(owner.boot)).length;
-    return { key, size: boots.size, shards };
+    return { key, machines, size: group.length, shards };
   });
-  return groups.sort((one, other) => other.size - one.size || other.shards - one.shards)[0]?.key;
+  groups.sort((a, b) => b.machines - a.machines || b.size - a.size || b.shards - a.shards);
+  return groups[0]?.key;
 }

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import type { Session } from "../store/port.ts";
+import { listedNodeOf, prevailingKey } from "./contacts.ts";
 import { TestCluster } from "./testing/test_cluster.ts";
 
 const ownersOf = async (cluster: TestCluster) => [...new Set(await cluster.owners())].sort();
@@ -36,6 +38,12 @@ Deno.test("the key of most nodes prevails, and of equals that of the owners (clu
   await cluster.clock.pass(10_000);
   assert.deepEqual(await ownersOf(cluster), ["b1"]);
   assert.equal(odd.system.readiness().ready, false);
-  for (const name of ["y1", "z1"]) await start(name, "");
-  assert.deepEqual(await ownersOf(cluster), ["b1"], "nodes without a key outvote nobody");
+});
+
+Deno.test("many processes on one machine outvote no cluster (cluster.KY1)", () => {
+  const keyOf = (...contacts: string[]) =>
+    prevailingKey(contacts.map((contact) => listedNodeOf({ contact } as Session)), []);
+  assert.equal(keyOf("m:1 odd", "m:2 odd", "m:3 odd", "n:1 usual", "o:1 usual"), "usual");
+  assert.equal(keyOf("127.0.0.1:1 ", "127.0.0.1:2 ", "n:1 usual"), "usual");
+  assert.equal(keyOf("127.0.0.1:1 ", "127.0.0.1:2 ", "127.0.0.1:3 odd"), "");
 });

@@ -6,7 +6,8 @@
  * missed. Whenever it may lack some, it says so.
  *
  * Invariants: events.JF1. While somebody attends, every event that was wanted and is not in `all` lies in a gap of it.
- * events.JF2. While nobody attends, nothing is sent, asked or remembered for others, and no timer is set. events.JF3.
+ * events.JF2. While nobody attends, nothing is sent, asked or remembered for others, and among others no timer is set.
+ * events.JF3.
  * Attention is heard within `REMOTE_SUBSCRIBE_MS_MAX`, whatever the others do.
  * @module
  */
@@ -124,8 +125,13 @@ export class ClusterFeed implements WritableJobFeed {
   }
 
   #unsubscribeFromAll(): void {
-    if (--this.#allSubscribers > 0) return;
+    if (--this.#allSubscribers === 0) this.#linger();
+  }
+
+  /** The only node has all events at no cost, so a client can resume there for as long as they are held. */
+  #linger(): void {
     this.#lingering = this.#options.clock.after(REMOTE_UNSUBSCRIBE_DELAY_MS, () => {
+      if (this.#options.nodes.isOnlyNode) return this.#linger();
       this.#lingering = undefined;
       this.#subscriptions.remove(undefined);
       this.#releaseOverdue(Infinity);

@@ -18,6 +18,7 @@ import {
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
+import { withResolvers } from "../../runtime/with_resolvers.ts";
 import { type Principal, SCOPES } from "../access/permissions.ts";
 import { type KeyEntry, KeyRing, principalOf } from "./key_ring.ts";
 
@@ -78,6 +79,7 @@ export class KeyCache {
   #held: ReadonlyMap<string, ActiveKey> = new Map();
   #ring = new KeyRing([]);
   #asked: boolean;
+  readonly #firstKey = withResolvers<void>();
 
   constructor(
     { clock, asked }: { readonly clock: Pick<Clock, "wallMs">; readonly asked: boolean },
@@ -89,6 +91,11 @@ export class KeyCache {
   /** Whether who calls must show something (keys.B4). */
   get asked(): boolean {
     return this.#asked;
+  }
+
+  /** Resolves once there is a key. */
+  get firstKey(): Promise<void> {
+    return this.#firstKey.promise;
   }
 
   /** The key's holder, also of an expired key; undefined when `token` is no key. */
@@ -143,7 +150,10 @@ export class KeyCache {
       held.set(name, known?.text === text ? known : activeKeyOf(entry, text));
     }
     this.#ring = new KeyRing([...entries.values()], ({ name }) => held.get(name)!.principal);
-    if (entries.size > 0) this.#asked = true;
+    if (entries.size > 0) {
+      this.#asked = true;
+      this.#firstKey.resolve();
+    }
     const before = this.#held;
     this.#held = held;
     for (const [name, { end }] of before) {

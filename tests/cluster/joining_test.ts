@@ -5,6 +5,8 @@ import {
   clusterSeenBy,
   notReady,
 } from "../scenarios/same_configuration.ts";
+import { Client } from "../support/client.ts";
+import { eventually } from "../support/eventually.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { hasTestNetwork, TestNetwork } from "../support/test_network.ts";
 import { Workspace } from "../support/workspace.ts";
@@ -45,10 +47,37 @@ Deno.test("nodes on one machine need only the store", { ignore }, async (test) =
     await assertJoined();
   });
   await test.step("with an API key in the store, a node opens no port without a cluster key", async () => {
-    const body = JSON.stringify({ name: "root", scopes: ["admin"] });
-    const headers = { "content-type": "application/json" };
-    const made = await first.client.request("/key", { method: "POST", headers, body });
-    assert.equal(made.status, 201, Deno.inspect(made.body));
+    await addKey(first.client);
+    await first.node.line(({ message }) => /any program on this machine/.test(String(message)), {
+      what: "the warning",
+    });
     await notReady(workspace.launch({ store }), /asks for keys.*set security\.curve/);
   });
 });
+
+Deno.test(
+  "the only node closes its port when the API gets a key, and works on",
+  { ignore },
+  async () => {
+    await using redis = await RedisProcess.start();
+    await using workspace = await Workspace.create({
+      config: { queues: { default: { concurrency: 1 } } },
+    });
+    const { node, client } = await workspace.serve({ store: redis.url });
+    const port = Number((await clusterSeenBy(client, 1, 256))[0]!.peer.split(":")[1]);
+    const withKey = new Client(() => node.url, await addKey(client));
+    await eventually(() => Deno.connect({ port }).then((open) => void open.close(), () => true), {
+      what: "a closed port",
+    });
+    await withKey.complete([await withKey.submit({ name: "noop" })]);
+    assert.equal((await node.end()).code, 0);
+  },
+);
+
+async function addKey(client: Client): Promise<string> {
+  const body = JSON.stringify({ name: "root", scopes: ["admin", "read", "write"] });
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body };
+  const made = await client.request<{ key: string }>("/key", init);
+  assert.equal(made.status, 201, Deno.inspect(made.body));
+  return made.body.key;
+}
