@@ -59,6 +59,8 @@ export interface OwnershipOptions extends HandoverHooks {
   readonly storeRolledBack?: (shards: readonly ShardId[]) => void;
   /** All fences and sessions, read with each renewal. Absent: this node is alone. */
   readonly observed?: (fences: readonly Fence[], seen: SessionsReading) => void;
+  /** True while a node of a cluster has no others. */
+  readonly isOnlyNode?: () => boolean;
   /** True while this node is alone and has nothing to do: it then renews its session less often. */
   readonly isIdle?: () => boolean;
   /** A session call failed or succeeded, or another process uses this node's name: for health and logs. */
@@ -336,8 +338,11 @@ export class ShardOwnership {
   async #takeMissing(): Promise<void> {
     const { store, claimant, gained, observed } = this.#options;
     const missing = this.#shards.claimable();
-    // Among other nodes in parts: the first shards are at work while the rest is claimed.
-    const part = observed ? CLAIM_SHARDS_MAX : Math.max(1, missing.length);
+    // Among other nodes in parts: the first shards are at work while the rest is claimed. The only node
+    // takes all at once, so that its waiting jobs start in their order.
+    const part = observed && !this.#options.isOnlyNode?.()
+      ? CLAIM_SHARDS_MAX
+      : Math.max(1, missing.length);
     for (let at = 0; at < missing.length; at += part) {
       const outcomes = await store.acquire(claimant, missing.slice(at, at + part));
       if (this.#closed) return;

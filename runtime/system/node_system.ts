@@ -400,6 +400,7 @@ export class NodeSystem implements ActorSystem {
       quiet: () => this.#commits.quiet(),
       isIdle: () => this.#wakeups.isIdle,
       ...(elsewhere !== undefined && {
+        isOnlyNode: () => elsewhere.isOnlyNode,
         released: (shards, nextOwner) => elsewhere.released(shards, nextOwner),
         observed: (fences, seen) => elsewhere.observed(fences, seen),
       }),

@@ -32,7 +32,7 @@ class Company {
   asks = 0;
   readonly #channels = new Map<string, Answer>();
 
-  open(boot: string, { heldMax = 1_000 } = {}): ClusterFeed {
+  open(boot: string, { heldMax = 1_000, isOnlyNode = false } = {}): ClusterFeed {
     const { clock } = this;
     this.known.add(boot);
     return new ClusterFeed({
@@ -40,6 +40,7 @@ class Company {
       instance: boot as InstanceId,
       heldMax,
       nodes: fakeNodes(boot, {
+        isOnlyNode,
         others: () =>
           [...this.known].filter((one) => one !== boot)
             .map((one) => ({ boot: one as InstanceId })),
@@ -248,6 +249,17 @@ Deno.test("a listener that comes back soon finds what it missed; later it finds 
   assert.deepEqual([back.backlog.map(({ jobId }) => jobId), back.gap], [["job-1"], false]);
   await company.pass(REMOTE_UNSUBSCRIBE_DELAY_MS);
   assert.equal(c.subscribe({ after: back.latest }, () => {}).gap, true);
+});
+
+Deno.test("at the only node, a listener that comes back late finds no gap", async () => {
+  const company = new Company();
+  const only = company.open("a1", { isOnlyNode: true });
+  listen(only).end();
+  await company.pass(3 * REMOTE_UNSUBSCRIBE_DELAY_MS);
+  publish(only, "job-1");
+  await company.pass();
+  const back = only.subscribe({ after: 0 }, () => {});
+  assert.deepEqual([back.backlog.length, back.gap], [1, false]);
 });
 
 Deno.test("a thousand streams that open at once are told in few asks", async () => {

@@ -11,12 +11,16 @@ export interface FakeNetwork {
   others(): readonly (Partial<Peer> & { readonly boot: InstanceId })[];
   /** Nodes that have a session, but that gossip has not brought. */
   readonly unseen?: readonly { readonly boot: InstanceId }[];
+  readonly isOnlyNode?: boolean;
   /** Gets every kind of call. */
   ask(to: InstanceId, channel: string, body: unknown): Promise<unknown>;
   serve(channel: string, answer: (body: unknown, from: InstanceId) => unknown): void;
 }
 
-export function fakeNodes(self: string, { others, unseen = [], ask, serve }: FakeNetwork): Nodes {
+export function fakeNodes(
+  self: string,
+  { others, unseen = [], isOnlyNode = false, ask, serve }: FakeNetwork,
+): Nodes {
   const peerOf = (given: ReturnType<typeof others>[number]): Peer => ({
     name: given.boot.charAt(0) as NodeName,
     state: "alive",
@@ -27,6 +31,7 @@ export function fakeNodes(self: string, { others, unseen = [], ask, serve }: Fak
   const send = (...call: Parameters<typeof ask>) => ask(...call).then(() => {}, () => {});
   return new Nodes(self as InstanceId, {
     members: () => [{ boot: self as InstanceId }, ...others()].map(peerOf),
+    isOnlyNode,
     isAlive: () => true,
     versions: () => [...others(), ...unseen].map((one) => ({ node: peerOf(one).name })),
     calls: {
