@@ -11,7 +11,12 @@ export const REFUSALS = {
   unsigned: "no trusted authority signed the server's certificate",
   unsignedByP521: "no trusted authority signed the server's certificate, or one with a P-521 key " +
     "did so with SHA-256, which Deno can't verify (sign with -sha512)",
+  unsignedByLongRsa: "no trusted authority signed the server's certificate, or one with an RSA " +
+    "key above 4096 bits did so with PSS, which Deno can't verify (sign without PSS)",
+  noAuthority: "the server's certificate was issued with one that may not issue certificates",
   expired: "a certificate of the server has expired",
+  expiredAuthority: "the trusted certificate that vouches for the server has expired",
+  early: "a certificate of the server or of its authority is not yet valid",
   unreadable: "the server sent a malformed certificate",
 } as const;
 
@@ -24,15 +29,18 @@ export function certificateAdvice(error: unknown, setting: string): string | und
     [/X\.509 version 1/, REISSUE],
     [/UnsupportedCertVersion/, `a certificate of the server is of X.509 version 1: ${REISSUE}`],
     [/malformed certificate/, "check the server's certificate file"],
+    [/may not issue certificates/, "use an authority with CA:TRUE and the key usage keyCertSign"],
+    [/vouches for the server/, `set ${setting} to a renewed one, or correct this machine's clock`],
+    [/certificate .*not (yet valid|valid yet)/, "check its start date and this machine's clock"],
     [
       /certificate (of the server )?(has )?expired|peer certificate: Expired/,
       "renew the server's expired certificate, or correct this machine's clock",
     ],
-    // Deno has this one message for all three.
+    // Deno has this one message for most causes.
     [
       /unable to verify the first/,
       "the server's certificate has expired, is of X.509 version 1, or was signed by an authority " +
-      `that isn't trusted: renew it, or ${trust}`,
+      `that isn't trusted: renew it, or ${trust} (docs/tls.md has rarer causes)`,
     ],
     [/no trusted authority signed/, trust],
     [

@@ -1,6 +1,6 @@
 /**
  * CertificateEncoding: tells whether a certificate is of X.509 version 3, and has nothing around its signed part that
- * others could have changed.
+ * others could have changed. It reads only what Deno's `X509Certificate` doesn't tell.
  *
  * Source: RFC 5280 §4.1; X.690 §10.1 (a length has the fewest bytes possible).
  * @module
@@ -32,12 +32,23 @@ export function encodingProblem(der: Uint8Array | undefined): string | undefined
   return isStrict ? undefined : REFUSALS.unreadable;
 }
 
-/** What the issuer of the certificate `der` has signed, and the signature. */
-export function signedPartsOf(
-  der: Uint8Array,
-): { signed: Uint8Array; signature: Uint8Array } | undefined {
+export interface CertificateParts {
+  readonly signed: Uint8Array;
+  readonly signature: Uint8Array;
+  /** Names as lists of bytes, to compare: Deno can't read those in older encodings as text. */
+  readonly issuer: string;
+  readonly subject: string;
+}
+
+export function partsOf(der: Uint8Array): CertificateParts | undefined {
   const [signed, , signature] = elementsOf(elementsOf(der)[0]?.content);
-  return signed && signature && { signed: signed.bytes, signature: signature.content.subarray(1) };
+  const [, issuer, , subject] = elementsOf(signed?.content).filter(({ tag }) => tag === SEQUENCE);
+  return signed && signature && issuer && subject && {
+    signed: signed.bytes,
+    signature: signature.content.subarray(1),
+    issuer: issuer.bytes.join(),
+    subject: subject.bytes.join(),
+  };
 }
 
 /** The elements that fill `bytes`; none if one is cut off, longer than 64 KiB or not strictly encoded. */

@@ -8,7 +8,8 @@
  * neither flaw.
  *
  * Invariant: tls.SC1. The server's own certificate is of version 3 and strictly encoded, whoever signed it.
- * tls.SC2. Signatures lead from it to one of the authorities that the connection names.
+ * tls.SC2. Signatures lead from it to one of the authorities that the connection names. Each certificate on the way
+ * is valid now, and each issuer may issue; Deno asks neither of a root.
  * Source: Deno 2.9, ext/node/ops/tls_wrap.rs.
  * @module
  */
@@ -16,7 +17,8 @@ import type { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from "node:tls";
 import { builtinModule } from "./builtin_module_driver.ts";
 import { REFUSALS } from "./certificate_advice.ts";
-import { encodingProblem, signedPartsOf } from "./certificate_encoding.ts";
+import { encodingProblem, partsOf } from "./certificate_encoding.ts";
+import { doubtAbout, hasSigned } from "./certificate_signature_driver.ts";
 
 /** Returns an error to refuse the server. */
 export type ServerCheck = (host: string, certificate: PeerCertificate) => Error | undefined;
@@ -62,11 +64,15 @@ function surviveUnreadableChains(): void {
   const { prototype } = builtinModule("node:tls").TLSSocket;
   prototype.getPeerCertificate = new Proxy(prototype.getPeerCertificate, {
     apply(read, socket: TLSSocket, args) {
-      try {
-        return Reflect.apply(read, socket, args);
-      } catch {
-        return {};
+      // Deno also reads the socket's authorities, and one of those may be the unreadable one.
+      for (const source of [socket, { _handle: Reflect.get(socket, "_handle") }]) {
+        try {
+          return Reflect.apply(read, source, args);
+        } catch {
+          continue;
+        }
       }
+      return {};
     },
   });
 }
@@ -99,49 +105,41 @@ function chainProblem(
   sent: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
 ): string | undefined {
-  let problem: string = REFUSALS.unsigned;
+  const isTrusted = ({ raw }: X509Certificate) => authorities.some((one) => one.raw.equals(raw));
+  const known = [...authorities, ...sent].map((one) => ({ one, name: partsOf(one.raw)?.subject }));
+  let problem: string | undefined;
   const reached = new Set(sent.slice(0, 1));
   for (const certificate of reached) {
-    if (Date.parse(certificate.validTo) < Date.now()) {
-      problem = REFUSALS.expired;
-      continue;
-    }
-    const vouches = (one: X509Certificate) =>
-      one.raw.equals(certificate.raw) || hasSigned(one, certificate);
-    if (authorities.some(vouches)) return undefined;
-    if ([...authorities, ...sent].some((one) => mayHaveSignedWithP521(one, certificate))) {
-      problem = REFUSALS.unsignedByP521;
-    }
-    for (const issuer of sent.filter((one) => !reached.has(one) && hasSigned(one, certificate))) {
-      if (issuer.ca) reached.add(issuer);
-      else if (encodingProblem(issuer.raw) === REFUSALS.version1) problem = REFUSALS.version1Issuer;
+    const untimely = timeProblem(certificate, isTrusted(certificate));
+    problem ??= untimely;
+    const names = partsOf(certificate.raw);
+    if (untimely || !names) continue;
+    if (isTrusted(certificate) && names.issuer === names.subject) return undefined;
+    const named = known.flatMap(({ one, name }) => name === names.issuer ? [one] : []);
+    const issuers = named.filter((one) => hasSigned(one, certificate));
+    // A CA file may have an intermediate authority without its root.
+    if (isTrusted(certificate) && !issuers.some(isTrusted)) return undefined;
+    if (issuers.length === 0) problem ??= named.map(doubtAbout).find(Boolean);
+    for (const issuer of issuers.filter((one) => !reached.has(one))) {
+      const unfit = issuerProblem(issuer, isTrusted(issuer));
+      problem ??= unfit;
+      if (!unfit) reached.add(issuer);
     }
   }
-  return problem;
+  return problem ?? REFUSALS.unsigned;
 }
 
-/** Deno's `X509Certificate.verify` fails with RSA-PSS and P-521, so each scheme that its TLS takes is tried. */
-function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
-  const parts = issuer.subject === certificate.issuer && signedPartsOf(certificate.raw);
-  if (!parts) return false;
-  const { verify, constants } = builtinModule("node:crypto");
-  return [256, 384, 512].some((bits) =>
-    [{}, { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: bits / 8 }].some((scheme) => {
-      try {
-        return verify(
-          `sha${bits}`,
-          parts.signed,
-          { key: issuer.publicKey, ...scheme },
-          parts.signature,
-        );
-      } catch {
-        return false;
-      }
-    })
-  );
+function timeProblem({ validFrom, validTo }: X509Certificate, isTrusted: boolean) {
+  if (Date.parse(validFrom) > Date.now()) return REFUSALS.early;
+  const expired = isTrusted ? REFUSALS.expiredAuthority : REFUSALS.expired;
+  return Date.parse(validTo) < Date.now() ? expired : undefined;
 }
 
-function mayHaveSignedWithP521(issuer: X509Certificate, certificate: X509Certificate): boolean {
-  return issuer.subject === certificate.issuer &&
-    issuer.publicKey.asymmetricKeyDetails?.namedCurve === "secp521r1";
+/** Like OpenSSL, this takes a trusted one without `CA:TRUE` if it is of version 1, or its key usage allows it. */
+function issuerProblem({ raw, ca, keyUsage }: X509Certificate, isTrusted: boolean) {
+  if (encodingProblem(raw) === REFUSALS.version1) {
+    return isTrusted ? undefined : REFUSALS.version1Issuer;
+  }
+  const mayIssue = keyUsage ? keyUsage.includes("KeyCertSign") && (ca || isTrusted) : ca;
+  return mayIssue ? undefined : REFUSALS.noAuthority;
 }

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import type { PeerCertificate } from "node:tls";
+import { fileURLToPath } from "node:url";
 import { isInstalled } from "../tools/programs.ts";
 import { REFUSALS } from "./certificate_advice.ts";
+import { readCertificates } from "./files/credentials_driver.ts";
 import { serverCheck } from "./server_check_driver.ts";
 import { type Certificate, certify, pemOf } from "./testing/certificates.ts";
 
@@ -40,13 +42,47 @@ Deno.test("serverCheck() takes an authority of version 1, and a server that is i
 
 Deno.test("serverCheck() follows only valid certificates of authorities (tls.SC2)", () => {
   const issuers = [
-    [certify("issuer", { issuer: root }), REFUSALS.unsigned],
+    [certify("issuer", { issuer: root }), REFUSALS.noAuthority],
     [certify("issuer", { issuer: root, kind: "version 1" }), REFUSALS.version1Issuer],
     [certify("issuer", { issuer: root, kind: "authority", isExpired: true }), REFUSALS.expired],
     [certify("root", { kind: "authority" }), REFUSALS.unsigned],
   ] as const;
   for (const [issuer, why] of issuers) {
     assert.equal(refusal([certify("server", { issuer }), issuer]), why);
+  }
+});
+
+Deno.test("serverCheck() refuses a root that is not valid now, or may not issue (tls.SC2)", () => {
+  const roots = [
+    [{ kind: "authority", isExpired: true }, REFUSALS.expiredAuthority],
+    [{ kind: "authority", isEarly: true }, REFUSALS.early],
+    [{ kind: "authority without keyCertSign" }, REFUSALS.noAuthority],
+    [{ kind: "server" }, REFUSALS.noAuthority],
+  ] as const;
+  for (const [wishes, why] of roots) {
+    const unfit = certify("root", wishes);
+    const between = certify("between", { issuer: unfit, kind: "authority" });
+    assert.equal(refusal([certify("server", { issuer: unfit })], [unfit]), why);
+    assert.equal(refusal([certify("server", { issuer: between })], [between, unfit]), why);
+    assert.equal(refusal([certify("server", { issuer: root })], [unfit, root]), undefined);
+  }
+});
+
+Deno.test("serverCheck() takes names in an older encoding", () => {
+  const old = certify("Bücher AG", { kind: "authority" });
+  assert.equal(refusal([certify("Bücher", { issuer: old })], [old]), undefined);
+  assert.equal(refusal([certify("server", { issuer: root })], [old, root]), undefined);
+  assert.equal(refusal([certify("server", { issuer: old }), old]), REFUSALS.unsigned);
+});
+
+Deno.test("serverCheck() verifies the signature of an RSA key of 8192 bits", () => {
+  const file = fileURLToPath(import.meta.resolve("./testing/long_rsa_chain.pem"));
+  const [{ raw }, ...roots] = readCertificates(file);
+  const trusted = roots.map(({ raw }) => ({ der: raw }));
+  assert.equal(refusal([{ der: raw }], trusted), undefined);
+  for (const at of [raw.indexOf("server"), raw.length - 1]) {
+    const der = Buffer.from(raw.with(at, raw[at]! ^ 1));
+    assert.equal(refusal([{ der }], trusted), REFUSALS.unsignedByLongRsa);
   }
 });
 

@@ -8,6 +8,7 @@ import type { X509Certificate } from "node:crypto";
 import { builtinModule } from "../builtin_module_driver.ts";
 import { TextError, trimmed } from "./text.ts";
 import { readTextFileSync } from "./text_file_driver.ts";
+import { RSA_BITS_MAX } from "../certificate_signature_driver.ts";
 
 /** Where a certificate, with its chain, and its private key are. */
 export interface KeyPairFiles {
@@ -54,6 +55,9 @@ export function readCertificates(path: string): [X509Certificate, ...X509Certifi
 export function readKeyPair({ certFile, keyFile }: KeyPairFiles): KeyPair {
   const { createPrivateKey } = builtinModule("node:crypto");
   const [chain, key] = [readCertificates(certFile), readCredential(keyFile)];
+  if ((chain[0].toLegacyObject().bits ?? 0) > RSA_BITS_MAX) {
+    throw new Error(`the key of ${certFile} is too long: use ${RSA_BITS_MAX} bits or fewer`);
+  }
   let fits: boolean;
   try {
     fits = chain[0].checkPrivateKey(createPrivateKey(key));

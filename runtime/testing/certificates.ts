@@ -15,8 +15,9 @@ interface Wishes {
   /** Default: the certificate itself. */
   readonly issuer?: Certificate;
   /** Version 1 has no extensions, so it doesn't say whether it is an authority's. */
-  readonly kind?: "server" | "authority" | "version 1";
+  readonly kind?: "server" | "authority" | "authority without keyCertSign" | "version 1";
   readonly isExpired?: boolean;
+  readonly isEarly?: boolean;
 }
 
 const hex = (text: string) => Buffer.from(text, "hex");
@@ -25,11 +26,17 @@ const VERSION_3 = hex("a003020102");
 const EXTENSIONS = {
   server: hex("300f0603551d110408300687047f000001"),
   authority: hex("300f0603551d130101ff040530030101ff"),
+  "authority without keyCertSign": hex(
+    "300f0603551d130101ff040530030101ff300b0603551d0f040403020780",
+  ),
 };
 
-export function certify(name: string, { issuer, kind = "server", isExpired }: Wishes): Certificate {
+export function certify(
+  name: string,
+  { issuer, kind = "server", isExpired, isEarly }: Wishes,
+): Certificate {
   const { publicKey, privateKey: key } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const years = [2001, isExpired ? 2002 : 2049];
+  const years = [isEarly ? 2048 : 2001, isExpired ? 2002 : 2049];
   const signed = sequence(
     ...kind === "version 1" ? [] : [VERSION_3],
     hex("020101"),
@@ -51,8 +58,10 @@ export function pemOf(...chain: readonly Pick<Certificate, "der">[]): string {
   ).join("");
 }
 
+/** As a T61String, an older encoding that is not UTF-8, if it has an umlaut. */
 function nameOf(name: string): Buffer {
-  return sequence(element(0x31, sequence(hex("0603550403"), element(0x0c, Buffer.from(name)))));
+  const text = element(/[äöü]/.test(name) ? 0x14 : 0x0c, Buffer.from(name, "latin1"));
+  return sequence(element(0x31, sequence(hex("0603550403"), text)));
 }
 
 function sequence(...parts: readonly Buffer[]): Buffer {

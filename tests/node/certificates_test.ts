@@ -1,7 +1,10 @@
 /** Every kind of outgoing TLS connection meets servers with wrong certificates, which must get nothing. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
+import { serverCheck } from "../../runtime/server_check_driver.ts";
 import { type Certificate, certify, pemOf } from "../../runtime/testing/certificates.ts";
 import type { ClientName } from "./certificates/clients.ts";
 import { MockServer, type Preface } from "./certificates/mock_server.ts";
@@ -35,8 +38,8 @@ const CLIENTS: Readonly<Record<ClientName, readonly [string, Preface?]>> = {
   "OIDC": ["DENO_CERT"],
 };
 
-const root = certify("root", { kind: "authority" });
-const namesake = certify("root", { kind: "authority" });
+const root = certify("Bücher AG", { kind: "authority" });
+const namesake = certify("Bücher AG", { kind: "authority" });
 const between = certify("between", { issuer: root, kind: "authority" });
 const oldBetween = certify("between", { issuer: namesake, kind: "version 1" });
 const forged = certify("server", { issuer: namesake, kind: "version 1" });
@@ -129,4 +132,18 @@ Deno.test("every outgoing connection checks the server's certificate", async (te
       assert.deepEqual(failed, []);
     });
   }
+});
+
+Deno.test("an unreadable authority in a CA file doesn't hide the others", async () => {
+  const own = certify("server", { issuer: between });
+  const key = own.key.export({ type: "pkcs8", format: "pem" });
+  await using server = new MockServer({ cert: pemOf(own, between), key }, "none");
+  const socket = connect({
+    host: "127.0.0.1",
+    port: await server.listen(),
+    ca: pemOf({ der: Buffer.from([0x30, 3, 2, 1, 1]) }, root),
+    checkServerIdentity: serverCheck(),
+  });
+  await once(socket, "secureConnect").finally(() => socket.destroy());
+  assert.ok(socket.authorized);
 });
