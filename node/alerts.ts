@@ -5,6 +5,10 @@
 import { AlertDriver } from "../actors/alert/alert_driver.ts";
 import { type AlertChannel, secretOfChannel } from "../actors/alert/channel.ts";
 import { deliveryHandler } from "../actors/alert/delivery/delivery_driver.ts";
+import {
+  channelsExposingPasswords,
+  EXPOSED_PASSWORD,
+} from "../actors/alert/delivery/exposed_passwords_driver.ts";
 import { DELIVERY_HANDLER, DELIVERY_QUEUE } from "../actors/alert/delivery/job.ts";
 import { ResendDriver } from "../actors/alert/delivery/resend_driver.ts";
 import { RoutingKeys } from "../actors/alert/delivery/routing_keys.ts";
@@ -74,6 +78,8 @@ export class NodeAlerts {
   readonly #resend: ResendDriver;
   readonly #routingKeys = new RoutingKeys();
   #installation: string | undefined;
+  /** The channels that have been warned of. */
+  #exposed: readonly string[] = [];
   #connections: (() => readonly ObservedConnection[]) | undefined;
   /** The handler of deliveries. */
   readonly handlers: ReadonlyMap<string, InlineRun>;
@@ -102,6 +108,7 @@ export class NodeAlerts {
       changed: () => {
         this.#watch.useRules(this.#settings.rules());
         this.#resend.start();
+        void this.#checkPasswords();
       },
     });
     this.#options = options;
@@ -222,6 +229,7 @@ export class NodeAlerts {
     this.#resend.start();
     this.#options.sealing.start(() => this.#settings.openChannels());
     void this.#checkSecrets();
+    void this.#checkPasswords();
   }
 
   /** Monitors the node's connections to brokers from now on. */
@@ -278,6 +286,15 @@ export class NodeAlerts {
       raise: (event, only) => this.#driver.raise(event, only),
       countEnds: (counts) => this.#driver.countEnds(counts),
     });
+  }
+
+  async #checkPasswords(): Promise<void> {
+    const { log } = this.#options.host;
+    const exposed = await channelsExposingPasswords(this.#settings.channels(), SECRET_STORE);
+    for (const channel of exposed.filter((name) => !this.#exposed.includes(name))) {
+      log("warn", EXPOSED_PASSWORD, { event: "alerts.unencrypted", channel });
+    }
+    this.#exposed = exposed;
   }
 
   /** Logs missing secrets of channels now instead of with the first alert. */

@@ -21,6 +21,7 @@ import {
   warning,
 } from "../../runtime/finding.ts";
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
+import { checkMail, checkStoredMail } from "./mail.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
 import { checkRecords } from "./records.ts";
 import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
@@ -51,6 +52,7 @@ export async function* examine(
   );
   yield* store;
   yield* about("security", checkCredentials(config, env));
+  yield* about("alerts", checkMail(config.alerts.channels, env));
   const content = store.includes(NO_STORE) ? "absent" : canOpen(store) ? "read" : "unread";
   yield* about("security.encryption", checkEncryptionKeys(config, env, content));
   yield* about("node.http", checkApi(config));
@@ -88,6 +90,7 @@ async function* checkContent(
   try {
     yield* checkRecords(store);
     yield* checkStoredSecrets(store, config, env);
+    yield* checkStoredMail(store, config, env);
     if (version !== undefined) yield* checkRollback(store, version);
   } finally {
     await store.close();

@@ -13,6 +13,8 @@ import type { NodeProcess } from "../support/node_process.ts";
 import { type Received, Receiver } from "../support/receiver.ts";
 import { SmtpServer } from "../support/smtp_server.ts";
 import { Workspace } from "../support/workspace.ts";
+import { examine } from "../../node/doctor/examine.ts";
+import { ask } from "../scenarios/mixed_traffic.ts";
 
 const SECRET = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 const ROUTING_KEY = "R0123456789abcdef0123456789abcdef";
@@ -180,6 +182,24 @@ Deno.test("a node notifies its channels, each in its own format", async (test) =
   const { client, node } = await workspace.serve({ env });
   const scene = { client, node, receiver, smtp };
   for (const [step, run] of Object.entries(STEPS)) await test.step(step, () => run(scene));
+
+  await test.step("the log and doctor warn of mail passwords that may go out without TLS", async () => {
+    const url = `smtp://me@127.0.0.1:${smtp.port}`;
+    const mail = { type: "email", url, secret: "hunter2", from: "a@b", to: ["c@d"] };
+    await ask(client, "PUT /alerts/channels/safe", { ...mail, requireTls: true });
+    await ask(client, "PUT /alerts/channels/stored", mail);
+    await node.end();
+    const warned = node.lines.filter(({ event }) => event === "alerts.unencrypted");
+    assert.deepEqual(warned.map(({ channel }) => channel), ["mail", "stored"]);
+    const args = ["--store", `sqlite:${workspace.path("orrery.db")}`, "--http", "127.0.0.1:0"];
+    const findings = await Array.fromAsync(examine({ args, env: {}, readFile: () => "{}" }));
+    assert.deepEqual(
+      findings.filter(({ message }) => message.includes("requireTls")).map(({ subject }) =>
+        subject
+      ),
+      ["alerts.channels.stored"],
+    );
+  });
 });
 
 Deno.test(

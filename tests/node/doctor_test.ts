@@ -97,6 +97,25 @@ Deno.test("doctor names what is wrong with files, keys and the machine", {
   await assert.rejects(Deno.stat(`${dir}/none`));
 });
 
+Deno.test("doctor warns of a mail password that may be sent without TLS", async () => {
+  const mail = { type: "email", from: "a@b", to: ["c@d"], passwordEnv: "ORRERY_P" };
+  const url = "smtp://me@127.0.0.1";
+  const channels = {
+    plain: { ...mail, url },
+    hidden: { ...mail, urlEnv: "ORRERY_U" },
+    required: { ...mail, url, requireTls: true },
+    implicit: { ...mail, url: "smtps://me@127.0.0.1" },
+    anonymous: { ...mail, url, passwordEnv: undefined },
+  };
+  const said = await complaints({ alerts: { channels } }, {
+    env: { ORRERY_P: "p", ORRERY_U: url },
+  });
+  assert.deepEqual(said.match(/(?<=^warning alerts\.channels\.)\w+(?=.*requireTls)/gm), [
+    "plain",
+    "hidden",
+  ]);
+});
+
 Deno.test("doctor names what is wrong with Redis, and writes nothing", {
   ignore: !isInstalled("redis-server"),
 }, async () => {
