@@ -1,5 +1,6 @@
 # Filebeat 8 or later: what nodes print, brought to Elasticsearch as it is: its fields are the Elastic Common Schema's.
-# Put elasticsearch-template.json first; docs/logs.md says how. Try changes with `filebeat test config -c filebeat.yml`.
+# Put elasticsearch-template.json first; docs/logs.md says how.
+# Try changes with `filebeat test config -c "$PWD/filebeat.yml"`.
 filebeat.inputs:
   # Standard output in a file, as with systemd's StandardOutput=append:/var/log/orrery/a.log.
   - type: filestream
@@ -9,8 +10,11 @@ filebeat.inputs:
     # The audit file has field names of its own, which the data stream would reject.
     prospector.scanner.exclude_files: ['/audit\.log$']
   # In containers instead:
-  # - type: container
+  # - type: filestream
+  #   id: orrery-containers
   #   paths: [/var/log/containers/orrery-*.log]
+  #   prospector.scanner.symlinks: true
+  #   parsers: [container: { stream: all }]
   # In systemd's journal instead:
   # - type: journald
   #   id: orrery

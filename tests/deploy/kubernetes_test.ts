@@ -20,6 +20,11 @@ Deno.test("every field of the manifests has its reason beside or above it", () =
   }
 });
 
+Deno.test("a single node's pod is replaced even if it isn't ready", () => {
+  const { spec } = parse(shipped("kubernetes/single/statefulset.yaml"));
+  assert.deepEqual([spec.podManagementPolicy, spec.replicas], ["Parallel", 1]);
+});
+
 Deno.test("the manifests have the types of their APIs", needs("kubectl", "npm"), async () => {
   await using folder = await tempFolder();
   await run(

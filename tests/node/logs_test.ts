@@ -212,3 +212,10 @@ Deno.test("the template for Elasticsearch separates our fields from the schema's
     options;
   assert.match(`${type}-${dataset}-${space}`, pattern);
 });
+
+Deno.test("Filebeat's inputs, also those in comments, are of types that version 9 has", async () => {
+  const text = await Deno.readTextFile(new URL("filebeat.yml", DEPLOY));
+  const inputs: { type: string }[] =
+    parse(text.replace(/^ {2}# (?=[- ] )/gm, "  "))["filebeat.inputs"];
+  assert.deepEqual(inputs.map(({ type }) => type), ["filestream", "filestream", "journald"]);
+});

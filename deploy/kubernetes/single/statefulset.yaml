@@ -4,6 +4,7 @@ metadata:
   name: orrery
 spec:
   replicas: 1 # a second one would be another scheduler, with jobs of its own
+  podManagementPolicy: Parallel # otherwise a pod that isn't ready is never replaced by a corrected one
   serviceName: orrery # required, though nobody calls the pod by its name
   template:
     spec:
