@@ -5,6 +5,9 @@
  * @module
  */
 
+/** Tests that need Linux are skipped elsewhere; `portability_test.ts` looks for those that forget to. */
+export const IS_LINUX = Deno.build.os === "linux";
+
 /** A program that tests start. */
 export interface Program {
   readonly name: string;
@@ -35,7 +38,11 @@ export const RECENT_PYTHON = {
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },
   { name: "nginx", package: "nginx", tests: "nodes behind a proxy" },
-  { name: "openssl", package: "openssl", tests: "servers with certificates of their own" },
+  {
+    name: "openssl",
+    package: "openssl",
+    tests: "servers with certificates of their own (needs OpenSSL 3, not LibreSSL)",
+  },
   { name: "pg_ctlcluster", package: "postgresql", tests: "importing from pg-boss" },
   { name: "promtool", package: "prometheus", tests: "metrics and rules, read by Prometheus" },
   {
@@ -134,7 +141,14 @@ export const BROKER_PROGRAMS: readonly Program[] = [
 
 /** Tells whether a program is on the path. */
 export function isInstalled(name: string, path?: string): boolean {
-  return findProgram(name, path) !== undefined;
+  const file = findProgram(name, path);
+  return file !== undefined && (name !== "openssl" || isRecentOpenSsl(file));
+}
+
+/** The `openssl` of macOS is LibreSSL, whose `req` can't sign with an authority. Nor can OpenSSL before 3. */
+function isRecentOpenSsl(file: string): boolean {
+  const { stdout } = new Deno.Command(file, { args: ["version"] }).outputSync();
+  return /^OpenSSL [3-9]/.test(new TextDecoder().decode(stdout));
 }
 
 /** The file of a program on the path. */
@@ -157,6 +171,6 @@ export function skippedParts(
   const packages = missing.flatMap((one) => one.package ?? []);
   return [
     ...missing.map(({ name, tests }) => `skipped without ${name}: ${tests}`),
-    ...packages.length > 0 ? [`to run them: apt-get install ${packages.join(" ")}`] : [],
+    ...packages.length > 0 ? [`to run them on Debian: apt-get install ${packages.join(" ")}`] : [],
   ];
 }

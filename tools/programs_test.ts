@@ -5,7 +5,7 @@ Deno.test("skippedParts() names missing programs, the tests that are skipped, an
   assert.deepEqual(skippedParts(() => true), []);
   assert.deepEqual(skippedParts((name) => name !== "promtool"), [
     "skipped without promtool: metrics and rules, read by Prometheus",
-    "to run them: apt-get install prometheus",
+    "to run them on Debian: apt-get install prometheus",
   ]);
   assert.equal(skippedParts(() => false).length, PROGRAMS.length + 1);
 });

@@ -8,7 +8,7 @@
  */
 import { bundleNode } from "./bundle/node_bundle.ts";
 import { provideRedis } from "./redis.ts";
-import { isInstalled, skippedParts } from "./programs.ts";
+import { IS_LINUX, isInstalled, skippedParts } from "./programs.ts";
 import {
   HEAVY_SUITES,
   isInSuite,
@@ -109,6 +109,9 @@ function plan(): readonly TestRun[] {
 /** A line for each part that doesn't run, with the reason. CI fails on "skipped without". */
 function skipped(): string[] {
   const lines = skippedParts(isInstalled, suite?.programs);
+  if (!IS_LINUX) {
+    lines.push("skipped without Linux: terminals, full disks, --processes and others, named below");
+  }
   if (suite?.asRoot && Deno.uid() !== 0) lines.push(`skipped without root: ${suite.asRoot}`);
   if (suite !== undefined || asked.words.length > 0) return lines;
   return [

@@ -51,7 +51,7 @@ function bash(commands: Commands): string {
     const some = choices(option);
     return some === undefined ? [] : [`    --${option}) words="${some.join(" ")}" ;;`];
   });
-  return `# ${PROGRAM} completion for bash: source <(${PROGRAM} completion bash)
+  return `# ${PROGRAM} completion for bash: eval "$(${PROGRAM} completion bash)"
 _${PROGRAM}() {
   local word=\${COMP_WORDS[COMP_CWORD]} before=\${COMP_WORDS[COMP_CWORD-1]} words=""
   case "$before" in

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { carriesMark, MARK_VARIABLE, reapMarked } from "./process_mark.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
 const marks = new Set(["one", "two"]);
 
@@ -22,7 +23,7 @@ Deno.test("carriesMark() only matches whole entries: a similar one belongs to an
 });
 
 Deno.test("reapMarked() kills the processes that carry one of the marks, and no others", {
-  ignore: Deno.build.os !== "linux",
+  ignore: !IS_LINUX,
 }, async () => {
   /** Waits for the process's first output: until it runs, /proc may not show its environment. */
   const start = async (mark: string) => {

@@ -29,7 +29,7 @@ async function socketPathsIn(dirs: readonly string[]): Promise<string[]> {
 }
 
 Deno.test("socketPath() is short enough for a socket, however long TMPDIR is", async () => {
-  const [short, deep] = [await Deno.makeTempDir(), await Deno.makeTempDir()];
+  const [short, deep] = [await Deno.makeTempDir({ dir: "/tmp" }), await Deno.makeTempDir()];
   const long = `${deep}/${"folder-".repeat(20)}`;
   await Deno.mkdir(long);
   try {

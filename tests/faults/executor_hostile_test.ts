@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { type Harness, hostPids, withExecutor } from "../support/executor_harness.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
 /** The required end of each hostile act: `timeout`, or the name of its own error. */
 const ENDS: Record<string, string> = {
@@ -102,7 +103,7 @@ Deno.test("an endless loop ends with its host, which waits for the attempts of o
 });
 
 Deno.test("a loop that begins as its sandbox is terminated ends with its host, too", {
-  ignore: Deno.build.os !== "linux",
+  ignore: !IS_LINUX,
 }, async () => {
   await withExecutor({ sandboxes: 1 }, async ({ run }) => {
     const [host = assert.fail("no host")] = await hostPids();

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { readLedger, reconcileJobs } from "../support/reconciliation.ts";
 import { Client } from "../support/client.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import { isAlive, type NodeProcess } from "../support/node_process.ts";
+import type { NodeProcess } from "../support/node_process.ts";
+import { isAlive } from "../support/processes.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
 import { Workspace } from "../support/workspace.ts";
 

@@ -8,7 +8,7 @@ import { saveStoreFile } from "../../runtime/store/sqlite/store_file.ts";
 import { InlineThread } from "../../runtime/store/sqlite/testing/inline_thread.ts";
 import { insert, read, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
-import { isInstalled } from "../../tools/programs.ts";
+import { IS_LINUX, isInstalled } from "../../tools/programs.ts";
 import { backup } from "../scenarios/backup.ts";
 import { runCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
@@ -63,17 +63,23 @@ Deno.test("a backup ends when it is cancelled, forgotten, or a commit fails (sql
   await store.close();
 });
 
-Deno.test("a backup ends before its log fills the disk (sqlite.K2)", async () => {
-  await using disk = await Tmpfs.mount(50e6);
-  if (disk === undefined) return console.log("skipped: this user may not mount");
-  const store = await filled(`${disk.dir}/a.db`);
-  const content = await begin(store);
-  for (let round = 0; round < 12; round++) await add(store, `later${round}`, 20);
-  await assert.rejects(Array.fromAsync(content), /too little space/);
-  await store.close();
-});
+Deno.test(
+  "a backup ends before its log fills the disk (sqlite.K2)",
+  { ignore: !IS_LINUX },
+  async () => {
+    await using disk = await Tmpfs.mount(50e6);
+    if (disk === undefined) return console.log("skipped: this user may not mount");
+    const store = await filled(`${disk.dir}/a.db`);
+    const content = await begin(store);
+    for (let round = 0; round < 12; round++) await add(store, `later${round}`, 20);
+    await assert.rejects(Array.fromAsync(content), /too little space/);
+    await store.close();
+  },
+);
 
-Deno.test("a backup onto a full disk leaves nothing, and the next one can begin (sqlite.K4)", async () => {
+Deno.test("a backup onto a full disk leaves nothing, and the next one can begin (sqlite.K4)", {
+  ignore: !IS_LINUX,
+}, async () => {
   await using disk = await Tmpfs.mount(1e6);
   if (disk === undefined) return console.log("skipped: this user may not mount");
   await using workspace = await Workspace.create();

@@ -1,16 +1,19 @@
 import assert from "node:assert/strict";
 import { eventually } from "../support/eventually.ts";
-import { isAlive } from "../support/node_process.ts";
+import { findProcesses, isAlive } from "../support/processes.ts";
 import { nodeSuite } from "../support/suite.ts";
 import { Workspace } from "../support/workspace.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
 const config = { executors: { command: { allow: ["/bin/sh"] } } };
-/** Processes started by one job below: in its group, in the background, and in a session of its own. */
+/** Processes started by one job below: in its group, in the background, and on Linux in a session of its own. */
 const PROCESSES = 3;
 
 /** A job whose programs sleep for `seconds`, which identifies them. */
 function sleeping(seconds: number) {
-  const script = `setsid sleep ${seconds} & sleep ${seconds} & sleep ${seconds}; true`;
+  const script = `${
+    IS_LINUX ? "setsid" : ""
+  } sleep ${seconds} & sleep ${seconds} & sleep ${seconds}; true`;
   return { name: "command", payload: { argv: ["/bin/sh", "-c", script] } };
 }
 
@@ -19,21 +22,13 @@ function anySeconds(): number {
   return 100_000 + Math.floor(Math.random() * 1_000_000);
 }
 
-/** Processes whose command line contains `text`, by /proc. */
-async function processesOf(text: string): Promise<number[]> {
-  const found: number[] = [];
-  for await (const { name } of Deno.readDir("/proc")) {
-    if (!/^\d+$/.test(name)) continue;
-    const line = await Deno.readTextFile(`/proc/${name}/cmdline`).catch(() => "");
-    const shell = line.startsWith("/bin/sh");
-    if (line.includes(text) && !shell && await isAlive(Number(name))) found.push(Number(name));
-  }
-  return found;
+function sleepers(seconds: number): Promise<number[]> {
+  return findProcesses(({ command }) => command === `sleep ${seconds}`);
 }
 
 function running(seconds: number): Promise<true> {
   return eventually(async () => {
-    const found = await processesOf(`sleep\0${seconds}`);
+    const found = await sleepers(seconds);
     return found.length === PROCESSES || undefined;
   }, { what: `${PROCESSES} processes that sleep for ${seconds}` });
 }
@@ -42,11 +37,11 @@ function running(seconds: number): Promise<true> {
 async function gone(seconds: number): Promise<void> {
   try {
     await eventually(async () => {
-      const left = await processesOf(`sleep\0${seconds}`);
+      const left = await sleepers(seconds);
       return left.length === 0 || undefined;
     }, { what: `the end of what sleeps for ${seconds}` });
   } finally {
-    for (const pid of await processesOf(`sleep\0${seconds}`)) Deno.kill(pid, "SIGKILL");
+    for (const pid of await sleepers(seconds)) Deno.kill(pid, "SIGKILL");
   }
 }
 
@@ -67,8 +62,10 @@ Deno.test("kill -9 of the process reaper first, and then of the node, leaves not
   await client.submit(sleeping(seconds));
   await running(seconds);
   const reaperPid = async () => {
-    const children = new Set(await node.children());
-    return (await processesOf("process_reaper_main.ts")).find((pid) => children.has(pid));
+    const [pid] = await findProcesses(({ parent, command }) =>
+      parent === node.pid && command.includes("process_reaper_main.ts")
+    );
+    return pid;
   };
   const first = await reaperPid();
   if (first !== undefined) Deno.kill(first, "SIGKILL");

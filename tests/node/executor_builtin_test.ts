@@ -5,6 +5,8 @@ import { type Harness, withExecutor } from "../support/executor_harness.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
+import { findProcesses } from "../support/processes.ts";
 
 /** The result of an attempt that must have succeeded. */
 function resultOf(outcome: AttemptOutcome): unknown {
@@ -301,17 +303,21 @@ async function withoutKill<Result>(stop: () => Promise<Result>): Promise<Result>
   }
 }
 
-Deno.test("command kills grandchildren too, also in their own sessions", async () => {
-  const { clock, fire } = heldClock();
-  await withBuiltins({ commandAllow: ["/bin/sh"], clock }, async ({ run }) => {
-    const argv = ["/bin/sh", "-c", `setsid ${SLEEP} & ${SLEEP} & ${SLEEP}`];
-    const outcome = run("command", { argv }, { timeoutMs: TIMEOUT_MS });
-    await untilSleepers(3);
-    fire(TIMEOUT_MS);
-    assert.equal((await outcome).kind, "timeout");
-    await untilSleepers(0);
-  });
-});
+Deno.test(
+  "command kills grandchildren too, also in their own sessions",
+  { ignore: !IS_LINUX },
+  async () => {
+    const { clock, fire } = heldClock();
+    await withBuiltins({ commandAllow: ["/bin/sh"], clock }, async ({ run }) => {
+      const argv = ["/bin/sh", "-c", `setsid ${SLEEP} & ${SLEEP} & ${SLEEP}`];
+      const outcome = run("command", { argv }, { timeoutMs: TIMEOUT_MS });
+      await untilSleepers(3);
+      fire(TIMEOUT_MS);
+      assert.equal((await outcome).kind, "timeout");
+      await untilSleepers(0);
+    });
+  },
+);
 
 Deno.test("command lets a program clean up when it is to stop, and kills one that does not end", async () => {
   const { clock, fire } = heldClock();
@@ -342,8 +348,6 @@ Deno.test("command lets a program clean up when it is to stop, and kills one tha
 /** Waits until exactly `count` processes run `SLEEP`. */
 async function untilSleepers(count: number): Promise<void> {
   await eventually(async () => {
-    const { stdout } = await new Deno.Command("ps", { args: ["-eo", "args"] }).output();
-    const lines = new TextDecoder().decode(stdout).split("\n");
-    return lines.filter((line) => line === SLEEP).length === count || undefined;
+    return (await findProcesses(({ command }) => command === SLEEP)).length === count || undefined;
   }, { what: `${count} processes of ${SLEEP}` });
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { allLoaded, executorSuite, hostPids, withExecutor } from "../support/executor_harness.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
 const value = (outcome: { kind: string; result?: string }) => {
   assert.equal(outcome.kind, "ok", JSON.stringify(outcome));
@@ -105,7 +106,7 @@ executorSuite("an executor", {
     executor.abort("never heard of", "cancelled");
   },
 
-  "hosts ignore signals that are meant for the node": async ({ run }) => {
+  "hosts ignore signals that are meant for the node": IS_LINUX && (async ({ run }) => {
     const before = await hostPids();
     for (const pid of before) {
       // A reserve host may still be starting. SIGHUP, the lowest bit, is the last signal that it begins to catch.
@@ -122,7 +123,7 @@ executorSuite("an executor", {
     assert.equal((await run("good", { act: "sleep", ms: 50 })).kind, "ok");
     // A reserve host may be added at any time.
     assert.deepEqual((await hostPids()).filter((pid) => before.includes(pid)), before);
-  },
+  }),
 
   "a handler that obeys its signal ends at once; one that does not is terminated": async (
     { run, begin, executor },

@@ -11,6 +11,7 @@ import { eventually, pause } from "../support/eventually.ts";
 import type { NodeProcess } from "../support/node_process.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
+import { listProcesses } from "../support/processes.ts";
 
 const SIZE = LONG
   ? { requests: 400, jobs: 100, steps: 50, config: {} }
@@ -102,23 +103,21 @@ async function routesWithBodies(url: string) {
 
 /** Runs `work`, and checks the largest resident size of the node with its child processes meanwhile. */
 async function watched(node: NodeProcess, what: string, work: () => Promise<unknown>) {
-  const residentMiB = async (pid: number) => {
-    const status = await Deno.readTextFile(`/proc/${pid}/status`).catch(() => "");
-    return Number(/VmRSS:\s*(\d+)/.exec(status)?.[1] ?? 0) / 1024;
-  };
   let [peak, isOver] = [0, false];
   const beganMs = performance.now();
   const working = work().finally(() => isOver = true);
   while (!isOver) {
-    const sizes = await Promise.all([node.pid, ...await node.children()].map(residentMiB));
-    peak = Math.max(peak, sizes.reduce((sum, size) => sum + size));
-    await Promise.race([working, pause(20)]);
+    const own = (await listProcesses()).filter(({ pid, parent }) =>
+      [pid, parent].includes(node.pid)
+    );
+    peak = Math.max(peak, own.reduce((sum, { residentKiB }) => sum + residentKiB / 1024, 0));
+    await Promise.race([working, pause(LONG ? 20 : 200)]);
   }
   const figures = `${Math.round(peak)} MiB, ${Math.round(performance.now() - beganMs)} ms`;
   const outcome = await working;
   if (LONG) console.log(`${what}: ${figures}`, outcome ?? "");
   node.assertAlive();
-  assert.ok(peak < PEAK_MIB_MAX, `${what}: ${figures}`);
+  assert.ok(peak > 0 && peak < PEAK_MIB_MAX, `${what}: ${figures}`);
 }
 
 Deno.test("a node stays within its memory budget", async (t) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { HANGS_AFTER_MS } from "../support/eventually.ts";
+import { ROOT } from "../support/node_process.ts";
 
 const AS_WINDOWS =
   'Object.defineProperty(Deno, "build", { value: { ...Deno.build, os: "windows" } });';
@@ -8,7 +9,7 @@ Deno.test("on Windows the programs that run or check a node end at once, and nam
   const cwd = await Deno.makeTempDir();
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(cwd, { recursive: true }) };
   await Deno.writeTextFile(`${cwd}/windows.js`, AS_WINDOWS);
-  const config = new URL("../../deno.json", import.meta.url).pathname;
+  const config = `${ROOT}deno.json`;
   for (
     const [program, expected] of [["main", 2], ["node/dev/main", 2], [
       "node/doctor/main",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { COPIES_WITHIN_MS } from "../../node/signals/signals.ts";
 import type { JobView } from "../support/client.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import { isAlive } from "../support/node_process.ts";
+import { isAlive } from "../support/processes.ts";
 import { nodeSuite, type SuiteContext, type SuiteStep } from "../support/suite.ts";
 
 /** The ledger's lines about a job. */

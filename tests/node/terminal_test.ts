@@ -10,6 +10,7 @@ import { HANGS_AFTER_MS, pause } from "../support/eventually.ts";
 import { LONG } from "../support/test_length.ts";
 import { Terminal } from "../support/terminal.ts";
 import { Workspace } from "../support/workspace.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const TIMES = LONG ? 20 : 1;
@@ -88,7 +89,7 @@ async function stopped(way: string): Promise<string> {
 
 Deno.test({
   name: "one Ctrl-C, one SIGTERM to a node or to its group lets the running job end, then exit 0",
-  ignore: Deno.build.os !== "linux",
+  ignore: !IS_LINUX,
   fn: async () => {
     const waiting = Array.from({ length: TIMES }, () => Object.keys(WAYS)).flat();
     const expected = waiting.map((way) => `${way}: exit code 0, the job is completed`);
@@ -125,7 +126,7 @@ async function endWrapper(command: string, signal: Deno.Signal): Promise<void> {
 
 Deno.test({
   name: "a node in the background stops, its job ended, when `npx` or `deno task` is killed",
-  ignore: Deno.build.os !== "linux",
+  ignore: !IS_LINUX,
   fn: async () => {
     await Promise.all([
       endWrapper(Deno.execPath(), "SIGKILL"),

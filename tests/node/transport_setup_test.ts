@@ -7,6 +7,7 @@ import { openZmqTransport, type ZmqOptions } from "../../runtime/transport/zmq/d
 import { addonPaths, openFirst } from "../../runtime/transport/zmq/library.ts";
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
 import { isKey, parseKeys, readKeys } from "../../runtime/transport/zmq/keys.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
 /** A Fault whose message matches every one of `patterns`. */
 function faultThat(...patterns: RegExp[]) {
@@ -41,7 +42,10 @@ Deno.test("openZmqTransport() requires an address for peers with a wildcard addr
   assert.throws(() => open({ bind: "0.0.0.0:0", curve: keys }), faultThat(/advertise/));
 });
 
-Deno.test("openZmqTransport() gives peers a name, although it means loopback here", async () => {
+Deno.test("openZmqTransport() gives peers a name, although it means loopback here", {
+  // A Mac's own name doesn't always resolve.
+  ignore: !IS_LINUX,
+}, async () => {
   const told: string[] = [];
   // Debian and many images map the machine's own name to a loopback address; otherwise peers get an address.
   const name = Deno.hostname();

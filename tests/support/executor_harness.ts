@@ -17,6 +17,7 @@ import type {
 import type { Clock } from "../../runtime/clock.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
+import { findProcesses } from "./processes.ts";
 
 /** The handlers that the tests use. */
 export const HANDLERS_DIR = fileURLToPath(new URL("../handlers/executor", import.meta.url));
@@ -147,15 +148,15 @@ export async function withExecutor(
   }
 }
 
-/** Registers a test that runs `steps` one after another on one executor; each sees only its own reports. */
+/** Registers a test that runs `steps` one after another on one executor; each sees only its own reports. False skips one. */
 export function executorSuite(
   name: string,
-  steps: Readonly<Record<string, (harness: Harness) => Promise<void>>>,
+  steps: Readonly<Record<string, false | ((harness: Harness) => Promise<void>)>>,
 ): void {
   Deno.test(name, (test) =>
     withExecutor({}, async (harness) => {
       for (const [step, run] of Object.entries(steps)) {
-        await test.step(step, () => run(harness));
+        await test.step({ name: step, ignore: !run, fn: () => run ? run(harness) : undefined });
         for (const kind of ["steps", "checkpoints", "logs", "progress"] as const) {
           harness[kind].length = 0;
         }
@@ -164,11 +165,8 @@ export function executorSuite(
 }
 
 /** The process ids of this process's executor-hosts. */
-export async function hostPids(): Promise<number[]> {
-  const { stdout } = await new Deno.Command("ps", {
-    args: ["-o", "pid=,args=", "--ppid", String(Deno.pid)],
-  }).output();
-  return new TextDecoder().decode(stdout).split("\n")
-    .filter((line) => line.includes("executor/host/main.ts"))
-    .map((line) => parseInt(line));
+export function hostPids(): Promise<number[]> {
+  return findProcesses(({ parent, command }) =>
+    parent === Deno.pid && command.includes("executor/host/main.ts")
+  );
 }

@@ -10,6 +10,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { HANGS_AFTER_MS } from "./eventually.ts";
+import { findProcesses } from "./processes.ts";
 
 /**
  * One line of the node's log: `event`, `level`, `message`, `error` and all other fields by their own names; a line that
@@ -147,12 +148,9 @@ export class NodeProcess implements AsyncDisposable {
     if (this.#over) throw new Error(this.#missing(`what a living process ${this.pid} would do`));
   }
 
-  /** Pids of its child processes (the executor-hosts), from /proc. */
-  async children(): Promise<number[]> {
-    const text = await Deno.readTextFile(`/proc/${this.pid}/task/${this.pid}/children`)
-      .catch(() => "");
-    const all = text.split(" ").filter((pid) => pid !== "").map(Number);
-    return all.length > 0 ? all : await childrenByStat(this.pid);
+  /** Pids of its child processes (the executor-hosts). */
+  children(): Promise<number[]> {
+    return findProcesses(({ parent }) => parent === this.pid);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -245,22 +243,4 @@ function recordOf(line: LogRecord): LogRecord {
     code: line["error.code"],
     ...line,
   };
-}
-
-/** On kernels without the `children` file, every process's `stat` has the parent. */
-async function childrenByStat(parent: number): Promise<number[]> {
-  const found: number[] = [];
-  for await (const { name } of Deno.readDir("/proc")) {
-    if (!/^\d+$/.test(name)) continue;
-    const stat = await Deno.readTextFile(`/proc/${name}/stat`).catch(() => "");
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    if (Number(fields[1]) === parent) found.push(Number(name));
-  }
-  return found;
-}
-
-/** Tells whether a process exists and is no zombie. */
-export async function isAlive(pid: number): Promise<boolean> {
-  const stat = await Deno.readTextFile(`/proc/${pid}/stat`).catch(() => "");
-  return stat !== "" && stat.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3) !== "Z";
 }
