@@ -7,7 +7,7 @@
  * Not here: the report of the error (error_report.ts).
  * @module
  */
-import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
+import { parseDelay } from "../../runtime/duration.ts";
 import { RETRY_NO_SOONER } from "../../actors/job/retry_after.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { classesOf } from "./error_classes.ts";
@@ -57,14 +57,12 @@ const MOMENT = /^\s*([A-Za-z]{3,9},? \d|\d{4}-\d\d-\d\d)/;
 /** Parses `value`, of any type, at `nowMs` (wall clock). */
 export function readRetryAfter(value: unknown, nowMs: number): RetryAfter {
   if (value === undefined || value === null) return {};
-  if (typeof value === "number" && value >= 0 && value <= DURATION_MS_MAX) {
-    const ms = Math.round(value);
-    if (value === 0 || value > SECONDS_LIKELY_MAX) return { ms };
+  const ms = parseDelay(value) ?? headerMs(value, nowMs);
+  if (ms !== undefined) {
+    if (typeof value !== "number" || value <= 0 || value > SECONDS_LIKELY_MAX) return { ms };
     const note = `\`retryAfter: ${value}\` is read as ${ms} ms; for seconds write "${value}s"`;
     return { ms, note };
   }
-  const ms = parseDuration(value) ?? headerMs(value, nowMs);
-  if (ms !== undefined) return { ms };
   const shown = typeof value === "object"
     ? "an object"
     : JSON.stringify(String(value).slice(0, 100));

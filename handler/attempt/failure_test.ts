@@ -35,6 +35,7 @@ Deno.test("readRetryAfter() understands durations, headers and dates", () => {
     ["4", 4_000],
     [" 120 ", 120_000],
     ["0.5", 500],
+    [-500, 0],
     ["Wed, 21 Oct 2026 07:29:00 GMT", 60_000],
     ["2026-10-21T07:28:30Z", 30_000],
     ["2026-10-21T09:28:30+02:00", 30_000],
@@ -56,7 +57,7 @@ Deno.test("readRetryAfter() takes small numbers as ms, and logs it", () => {
 });
 
 Deno.test("readRetryAfter() reports an invalid time", () => {
-  const odd = [-1, NaN, Infinity, "soon", "", "5 apples", {}, new Date(NaN), true, "May be later"];
+  const odd = [NaN, Infinity, "soon", "", "5 apples", {}, new Date(NaN), true, "May be later"];
   for (const value of odd) {
     const { ms, note } = readRetryAfter(value, NOW_MS);
     assert.equal(ms, undefined, String(value));

@@ -5,7 +5,7 @@
  * and counts however the handler ends. The same applies to an invalid time, which fails the attempt.
  * @module
  */
-import { DURATION_FORMS, DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
+import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { POSTPONED_NAME, postponedReport } from "../../actors/job/attempt/postponement.ts";
 import type { HandlerContext } from "../define.ts";
@@ -48,7 +48,7 @@ export function createPostpone(
 }
 
 function momentOf(when: unknown, nowMs: number): number | undefined {
-  const delayMs = parseDuration(when);
+  const delayMs = parseDelay(when);
   if (delayMs !== undefined) return nowMs + delayMs;
   if (typeof when === "string") return parseInstant(when);
   const atMs = when instanceof Date ? when.getTime() : NaN;

@@ -22,7 +22,8 @@ function momentOf(when: unknown): number {
 }
 
 Deno.test("ctx.postpone() takes spans, dates and moments, and throws", () => {
-  for (const [when, ms] of [[5_000, 5_000], ["2h", 7_200_000], ["PT30S", 30_000]] as const) {
+  const spans = [[4_999.5, 5_000], [-5_000, 0], ["2h", 7_200_000], ["PT30S", 30_000]] as const;
+  for (const [when, ms] of spans) {
     const beforeMs = Date.now();
     const atMs = momentOf(when);
     assert.ok(atMs >= beforeMs + ms && atMs <= Date.now() + ms, String(when));
@@ -33,7 +34,7 @@ Deno.test("ctx.postpone() takes spans, dates and moments, and throws", () => {
 });
 
 Deno.test("ctx.postpone() fails the attempt for an invalid time, including a time in ms", () => {
-  const wrong = ["tomorrow", "5", 1.5, -1, NaN, null, undefined, new Date(NaN), {}, Date.now()];
+  const wrong = ["tomorrow", "5", -Infinity, NaN, null, undefined, new Date(NaN), {}, Date.now()];
   for (const when of wrong) {
     const { noted, thrown } = call(when);
     assert.ok(noted.kind === "error" && !noted.retryable, String(when));

@@ -11,6 +11,7 @@ import {
   SUBMIT_REQUEST_CHARS_MAX,
   type SubmitCall,
 } from "../../actors/job/submitting/submit_call.ts";
+import { withWholeDelay } from "../../runtime/duration.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Course } from "./course.ts";
 import { reportOf } from "./error_report.ts";
@@ -47,7 +48,7 @@ function callOf(
         lost,
         digits: true,
       }),
-      request: encodeJson({ ...options as object, name }, {
+      request: encodeJson({ ...withWholeDelay(options) as object, name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
         lost,

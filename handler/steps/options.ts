@@ -6,7 +6,7 @@ import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_cal
 import type { StepOptions, UndoOptions } from "../define.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
-import { parseDuration } from "../../runtime/duration.ts";
+import { parseDuration, withWholeDelay } from "../../runtime/duration.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Object } from "../attempt/primordials.ts";
 import { retryProblems } from "../description.ts";
@@ -75,5 +75,5 @@ export function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
   const [problem] = retryProblems(job.retry);
   if (problem !== undefined) throw new TypeError(`in undo, ${problem}`);
   const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the option undo", digits: true };
-  return { request: encodeJson(job, bounds), payloadOf: payload };
+  return { request: encodeJson(withWholeDelay(job), bounds), payloadOf: payload };
 }

@@ -17,7 +17,12 @@ import {
 } from "../../actors/job/attempt/waits.ts";
 import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
+import {
+  DURATION_FORMS,
+  DURATION_MS_MAX,
+  parseDelay,
+  withWholeDelay,
+} from "../../runtime/duration.ts";
 import { fnv1a } from "../../runtime/ids.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
@@ -261,7 +266,7 @@ function timeOf(when: unknown, what: string): WaitTime {
 
 function requestOf(name: string, options: object, lost: EncodeOptions["lost"]): string {
   const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument", digits: true };
-  return encodeJson({ ...options, name }, { ...bounds, lost });
+  return encodeJson({ ...withWholeDelay(options), name }, { ...bounds, lost });
 }
 
 function hashOf(text: string): string {

@@ -63,6 +63,13 @@ func TestSubmitRepeatsWithTheSameIDAndWaitsForRetryAfter(t *testing.T) {
 	equal(t, api.waits[1], 7*time.Second)
 }
 
+func TestAPastDelayMeansNow(t *testing.T) {
+	client, api := scripted(`202 {"id":"j"}`)
+	job := JobType[int, any]{Name: "mail"}
+	must(job.Submit(t.Context(), client, 1, &SubmitOptions{ID: "j", Delay: -time.Second}))
+	equal(t, api.bodies[0], `{"id":"j","name":"mail","payload":1}`)
+}
+
 func TestUnsafeCallsAreRepeatedOnlyIfNothingWasAccepted(t *testing.T) {
 	submit := func(options SubmitOptions) func(*Client) error {
 		return func(c *Client) error { _, err := testJob.Submit(t.Context(), c, nil, &options); return err }

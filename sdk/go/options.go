@@ -11,7 +11,7 @@ type SubmitOptions struct {
 	Queue          string        // default: the JobType's queue
 	Priority       int           // 0 to 9; 9 runs first
 	RunAt          time.Time     // when the job is due; excludes Delay
-	Delay          time.Duration // how long from now the job is due
+	Delay          time.Duration // how long from now the job is due; a negative one means now
 	Retry          *Retry        // default: the handler's
 	Timeout        time.Duration // the longest that one attempt may run; default: the handler's
 	Expires        time.Duration // cancels the job if it hasn't started this long after it was due
@@ -86,7 +86,7 @@ func (o SubmitOptions) fields() object {
 	set(fields, "queue", o.Queue)
 	set(fields, "priority", o.Priority)
 	setTime(fields, "runAt", o.RunAt)
-	set(fields, "delay", millis(o.Delay))
+	set(fields, "delay", max(0, millis(o.Delay)))
 	set(fields, "timeout", millis(o.Timeout))
 	set(fields, "expires", millis(o.Expires))
 	set(fields, "concurrencyKey", o.ConcurrencyKey)

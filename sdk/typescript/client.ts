@@ -15,6 +15,7 @@
  * Not here: submitting (client/submitter.ts), what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
+import { withWholeDelay } from "../../runtime/duration.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
@@ -213,7 +214,8 @@ export class Client<Handlers extends object> {
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());
-      const { text, bigint } = writeJob(Object.assign({}, job, { id }), `jobs[${at}]`);
+      const request = Object.assign({}, withWholeDelay(job), { id });
+      const { text, bigint } = writeJob(request, `jobs[${at}]`);
       return { id: id!, text, bigint };
     });
     const outcomes: BulkOutcome[] = [];

@@ -5,6 +5,7 @@
  * cut costs time, and polling takes its place.
  * @module
  */
+import { withWholeDelay } from "../../../runtime/duration.ts";
 import { segment, withQuery } from "./address.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";
@@ -183,7 +184,8 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     changes: JobUpdate<Payload>,
     { signal }: CallOptions = {},
   ): Promise<Job<Payload, Result>> {
-    return await this.#ask({ method: "PATCH", path: this.#path, json: changes, signal });
+    const json = withWholeDelay(changes);
+    return await this.#ask({ method: "PATCH", path: this.#path, json, signal });
   }
 
   /** Deletes a finished job for good, with its log and its steps. */

@@ -2,6 +2,7 @@
  * Resources: schedules, flows and queues, as calls by their ids.
  * @module
  */
+import { withWholeDelay } from "../../../runtime/duration.ts";
 import { segment, withQuery } from "./address.ts";
 import type * as api from "./api_types.ts";
 import type { AnyHandlers } from "./handler_types.ts";
@@ -31,7 +32,8 @@ export class Schedules<Handlers = AnyHandlers> {
 
   /** Creates it, or replaces its whole spec; may be repeated. */
   async put(id: string, spec: ScheduleRequest<Handlers>): Promise<api.Schedule> {
-    return await this.#requester.call("PUT", schedule(id), spec);
+    const body = spec?.flow ? { ...spec, flow: withWholeDelays(spec.flow) } : spec;
+    return await this.#requester.call("PUT", schedule(id), body);
   }
 
   /** The schedule. */
@@ -88,7 +90,7 @@ export class Flows<Handlers = AnyHandlers> {
 
   /** Submits one; not repeated without an answer when it brings an `id` of its own. */
   async submit(flow: FlowRequest<Handlers>): Promise<api.Flow> {
-    const request = { method: "POST", path: "/flow", json: flow } as const;
+    const request = { method: "POST", path: "/flow", json: withWholeDelays(flow) } as const;
     const headers = { "idempotency-key": newKey() };
     const named = flow.id !== undefined;
     return (await this.#requester.send<api.Flow>(
@@ -201,6 +203,13 @@ export class NodeHandlers {
 
 function schedule(id: string): string {
   return `/schedule/${segment(id)}`;
+}
+
+/** What is no flow stays as it is, for the node to refuse. */
+function withWholeDelays(flow: { readonly jobs: unknown; readonly callback?: unknown }): unknown {
+  if (!Array.isArray(flow.jobs)) return flow;
+  const jobs = flow.jobs.map((one) => one?.job ? { ...one, job: withWholeDelay(one.job) } : one);
+  return { ...flow, jobs, callback: withWholeDelay(flow.callback) };
 }
 
 function flow(id: string): string {

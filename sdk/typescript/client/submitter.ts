@@ -7,6 +7,7 @@
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
  */
+import { withWholeDelay } from "../../../runtime/duration.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
 import { Doubt } from "./doubt.ts";
@@ -55,7 +56,7 @@ export class Submitter {
     const headers = key === undefined ? MINIMAL : { ...MINIMAL, "idempotency-key": key };
     if (key !== undefined) checkHeaders(headers);
     const id = generated ?? how.id;
-    const { text, bigint } = writeJob({ name, payload, ...how, id });
+    const { text, bigint } = writeJob({ name, payload, ...withWholeDelay(how), id });
     const request: SubmitRequest = {
       method: "POST",
       path: "/job",

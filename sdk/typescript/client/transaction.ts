@@ -2,6 +2,7 @@
  * Transaction: submits a job with `orrery.submit`, through the application's own connection to PostgreSQL.
  * @module
  */
+import { withWholeDelay } from "../../../runtime/duration.ts";
 import { UnsendableError } from "./failures.ts";
 import { writeJson } from "./json_text.ts";
 import type { SubmitOptions } from "./shapes.ts";
@@ -55,7 +56,7 @@ export async function submitInTransaction(
     name,
     writeJson(payload ?? null, "payload"),
     idempotencyKey ?? null,
-    writeJson(options),
+    writeJson(withWholeDelay(options)),
   ];
   const result = typeof transaction === "function"
     ? await transaction(Object.assign(parts, { raw: [...parts] }), ...values)

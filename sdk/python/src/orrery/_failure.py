@@ -76,8 +76,8 @@ def _retry_after_ms(error: BaseException) -> int | None:
         return round((after.timestamp() - time.time()) * 1000)
     # Other libraries' errors have this attribute too, with the seconds of a Retry-After header.
     is_seconds = isinstance(after, int | float) or (isinstance(after, str) and after.isdigit())
-    with contextlib.suppress(ValueError):
-        return milliseconds(f"{after}s" if is_seconds else after, "retry_after")
+    with contextlib.suppress(ValueError, OverflowError):
+        return round(float(str(after)) * 1000) if is_seconds else milliseconds(after, "retry_after")
     return None
 
 

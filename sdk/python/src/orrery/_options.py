@@ -123,6 +123,8 @@ def _value(name: str, value: Any, within: str) -> object:
         return [error_name(one) for one in value]
     if isinstance(value, datetime):
         return with_time_zone(value, name).isoformat()
+    if name == "delay":  # A computed one may have passed.
+        return f"{max(0, milliseconds(value, name))}ms"
     if name in _DURATIONS or (within, name) in _DURATIONS_WITHIN or isinstance(value, timedelta):
         return f"{milliseconds(value, name)}ms"
     return for_api(value, name) if isinstance(value, Mapping) else value
