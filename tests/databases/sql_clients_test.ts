@@ -88,7 +88,7 @@ Deno.test("clients submit in a transaction", { ignore: !HAS_POSTGRES }, async (t
       const env = { PYTHONPATH: `${target}:${PYTHON}/src`, PYTHONDONTWRITEBYTECODE: "1" };
       const output = await run(["python3", `${CLIENTS}python_app.py`, server.url], { env });
       const pairs = output.trim().split("\n");
-      assert.equal(pairs.length, 9, output);
+      assert.equal(pairs.length, 11, output);
       for (const pair of pairs) await assertJobs(pair.split(" "));
     },
   });

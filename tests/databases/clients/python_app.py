@@ -13,9 +13,9 @@ from datetime import timedelta
 import asyncpg
 import psycopg
 import sqlalchemy
-from psycopg.rows import dict_row
+from psycopg.rows import dict_row, scalar_row
 from sqlalchemy.ext.asyncio import async_scoped_session, async_sessionmaker, create_async_engine
-from sqlalchemy.orm import scoped_session, sessionmaker
+from sqlalchemy.orm import DeclarativeBase, Session, scoped_session, sessionmaker
 
 import orrery
 
@@ -95,9 +95,32 @@ async def with_asyncio() -> None:
 
 engine = sqlalchemy.create_engine(url_for("psycopg"))
 sessions = sessionmaker(engine)
-for connection in (psycopg.connect(URL), engine.connect(), sessions(), scoped_session(sessions)):
+scalars = psycopg.connect(URL, row_factory=scalar_row)
+for connection in (scalars, engine.connect(), sessions(), scoped_session(sessions)):
     submit_twice(connection)
 asyncio.run(with_asyncio())
+
+
+class Base(DeclarativeBase):
+    pass
+
+
+class RoutingSession(Session):
+    def get_bind(self, mapper=None, **_):
+        return engine if self._flushing else reader
+
+
+reader = engine.execution_options(postgresql_readonly=True)
+for session in (Session(binds={Base: engine}), RoutingSession()):
+    with refused("pass the connection that writes"):
+        orrery.submit_in(session, *JOB)
+    session.rollback()
+    ids = []
+    for end in (session.rollback, session.commit):
+        writer = session.connection(bind_arguments={"bind": engine})
+        ids.append(orrery.submit_in(writer, *JOB, **OPTIONS))
+        end()
+    print(*ids)
 
 for wrong, reason in [
     (engine, "not the Engine that it came from"),

@@ -15,6 +15,10 @@ _OTHER_DATABASES = frozenset(
     | {"oracledb", "pymssql", "duckdb"}
 )
 _NO_SUCH_SCHEMA_OR_FUNCTION = ("3F000", "42883")
+_READ_ONLY = "25006"
+_PASS_THE_WRITER = (
+    'pass the connection that writes, as in session.connection(bind_arguments={"bind": engine})'
+)
 _TAKES = {
     "submit_in": "a connection of psycopg or Django, or a Connection or Session of SQLAlchemy",
     "submit_in_async": "a connection of psycopg or asyncpg, or an AsyncConnection or AsyncSession"
@@ -28,6 +32,7 @@ def submit(connection: Any, schema: str, values: Values) -> str:
         if driver == "sqlalchemy":
             return str(connection.scalar(_clause(schema, values)))
         with connection.cursor() as cursor:
+            _ask_for_tuples(cursor)
             cursor.execute(_statement(schema.replace("%", "%%"), ["%s"] * 4), values)
             return _id_in(cursor.fetchone())
 
@@ -41,6 +46,7 @@ async def submit_async(connection: Any, schema: str, values: Values) -> str:
             statement = _statement(schema, ["$1", "$2", "$3", "$4"])
             return str(await connection.fetchval(statement, *values))
         async with connection.cursor() as cursor:
+            _ask_for_tuples(cursor)
             await cursor.execute(_statement(schema.replace("%", "%%"), ["%s"] * 4), values)
             return _id_in(await cursor.fetchone())
 
@@ -56,7 +62,7 @@ def _driver(connection: Any, call: str) -> str:
             " that it came from: the job would be committed on its own"
         )
     if "sqlalchemy" in packages and hasattr(connection, "scalar"):
-        bind = connection.get_bind() if hasattr(connection, "get_bind") else connection
+        bind = _bind_of(connection, call) if hasattr(connection, "get_bind") else connection
         driver, database, method = "sqlalchemy", bind.dialect.name, connection.scalar
     elif hasattr(kind, "fetchval"):
         driver, database, method = "asyncpg", "postgresql", connection.fetchval
@@ -78,6 +84,15 @@ def _driver(connection: Any, call: str) -> str:
     return driver
 
 
+def _bind_of(session: Any, call: str) -> Any:
+    try:
+        return session.get_bind()
+    except Exception as error:
+        raise TypeError(
+            f"{call} can't tell which database of this session to use: {_PASS_THE_WRITER}"
+        ) from error
+
+
 def _statement(schema: str, marks: list[str]) -> str:
     name, payload, key, options = (f"cast({mark} as text)" for mark in marks)
     arguments = f"{name}, {payload}, idempotency_key => {key}, options => cast({options} as jsonb)"
@@ -93,8 +108,14 @@ def _clause(schema: str, values: Values) -> Any:
     return clause.bindparams(**dict(zip(names, values, strict=True)))
 
 
+def _ask_for_tuples(cursor: Any) -> None:
+    """In psycopg 3, the connection's rows can be anything."""
+    if hasattr(cursor, "pgresult"):
+        cursor.row_factory = lambda _: tuple
+
+
 def _id_in(row: Any) -> str:
-    """The connection decides whether rows are tuples or dictionaries."""
+    """In other drivers, the connection decides whether rows are tuples or dictionaries."""
     return str(row["id"] if isinstance(row, Mapping) else row[0])
 
 
@@ -112,4 +133,6 @@ def _explained(schema: str) -> Iterator[None]:
                 f'this database has no function submit in the schema "{schema}": start a node with'
                 " it as the store, run orrery prepare-store, or pass the store's schema"
             ) from error
+        if _READ_ONLY in codes and hasattr(error, "add_detail"):
+            error.add_detail(f"a job is submitted with a SELECT that writes: {_PASS_THE_WRITER}")
         raise
