@@ -16,7 +16,7 @@ from django.utils import timezone
 
 import orrery
 
-from .probes.tasks.standard import add, echo, fail_once, parse, wait
+from .probes.tasks.standard import add, echo, fail_once, leave, parse, wait
 from .waiting import HANGS_AFTER, QUEUES, events, eventually
 
 
@@ -35,7 +35,9 @@ def signals(result: TaskResult[..., Any], count: int) -> set[str]:
 def test_a_task_returns_its_value(queue: str) -> None:
     enqueued = add.using(queue_name=queue, priority=-7).enqueue(2, second=3)
     assert (enqueued.status, enqueued.attempts) == ("READY", 0)
+    enqueued_at = enqueued.enqueued_at
     result = add.get_result(finished(enqueued).id)
+    assert result.enqueued_at == enqueued_at
     assert (result.return_value, result.attempts, result.errors) == (5, 1, [])
     assert (result.args, result.kwargs) == ([2], {"second": 3})
     assert (result.task.queue_name, result.task.priority) == (queue, -7)
@@ -59,6 +61,19 @@ def test_a_task_fails_once_with_its_class_and_traceback(
     # Django logs the failure too, but Sentry gets it once.
     received = eventually(lambda: [one for one in sentry[1] if one["tags"]["job_id"] == result.id])
     assert len(received) == 1
+
+
+def test_a_task_that_exits_fails_with_that_class() -> None:
+    assert [error.exception_class for error in finished(leave.enqueue()).errors] == [SystemExit]
+
+
+def test_a_task_succeeds_although_its_value_is_too_large_to_store() -> None:
+    result = finished(echo.enqueue("x" * 150_000))
+    assert (result.status, result.errors) == ("SUCCESSFUL", [])
+    with pytest.raises(ValueError, match="at most 262144 are stored"):
+        _ = result.return_value
+    alike = {"$result": 1, "$unsent": "no"}
+    assert finished(parse.enqueue(json.dumps(alike))).return_value == alike
 
 
 def test_an_argument_arrives_as_it_was_sent_or_is_refused() -> None:

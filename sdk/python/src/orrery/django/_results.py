@@ -19,6 +19,7 @@ from django.utils import timezone
 
 from .._errors import UnsendableError
 from .._job import Job
+from .._task_results import read_any_result
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -42,6 +43,21 @@ _STATUSES = {
     "failed": TaskResultStatus("FAILED"),
     "cancelled": TaskResultStatus("FAILED"),
 }
+
+
+@dataclasses.dataclass(frozen=True)
+class _NotStored:
+    reason: str
+
+
+class _Result(TaskResult):  # type: ignore[type-arg]
+    """A task has succeeded even if its value is too large to store. Only reading that fails."""
+
+    @property
+    def return_value(self) -> Any:
+        if isinstance(value := super().return_value, _NotStored):
+            raise ValueError(value.reason)
+        return value
 
 
 def payload_of(task: Task[..., Any], args: object, kwargs: object) -> dict[str, Any]:
@@ -88,7 +104,7 @@ def new_result(
         priority=call.get("priority", task.priority),
         run_after=_time(call.get("run_after")),
     )
-    result = TaskResult(
+    result = _Result(
         task=as_enqueued,
         id=job_id,
         status=TaskResultStatus("READY"),
@@ -130,13 +146,13 @@ def result_of_job(task: Task[..., Any], job: Job, backend: str) -> TaskResult[..
         job.payload,
         backend=backend,
         status=_STATUSES.get(job.state, TaskResultStatus("READY")),
-        enqueued_at=_time(job.created_at),
+        enqueued_at=_time((call_in(job.payload) or {}).get("enqueued_at", job.created_at)),
         started_at=starts[0],
         last_attempted_at=starts[-1],
         finished_at=_time(job.finished_at),
         errors=[errors[number] for number in sorted(errors)],
         worker_ids=nodes,
-        _return_value=job.result,
+        _return_value=_returned(job),
     )
 
 
@@ -168,6 +184,13 @@ def _check_keys(task: Task[..., Any], value: object) -> None:
     if isinstance(value, list):
         for item in value:
             _check_keys(task, item)
+
+
+def _returned(job: Job) -> object:
+    try:
+        return read_any_result(job.result)
+    except ValueError as error:
+        return _NotStored(str(error))
 
 
 def _with(frozen: T, **fields: Any) -> T:

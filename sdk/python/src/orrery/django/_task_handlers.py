@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import inspect
+import json
 import os
 import socket
 from contextvars import ContextVar
@@ -21,9 +22,12 @@ from .._errors import InvalidPayloadError, ReportRefusedError, Stopped
 from .._handler import Handler
 from .._middleware import Middleware
 from .._sync_context import Context
+from .._task_results import write_task_result
+from .._values.shapes import ANY
 from ._discovery import import_tasks, loaded
 from ._results import call_in, new_result, noted_errors, with_error
 
+_FAILURES = (Exception, SystemExit, KeyboardInterrupt)
 _handlers: dict[str, TaskHandler] = {}
 """A job's name is only ever looked up here, so no job can make a process import a module."""
 _started_at: ContextVar[datetime | None] = ContextVar("orrery_task_start", default=None)
@@ -41,7 +45,7 @@ class TaskHandler(Handler[Any, Any]):
         try:
             task_started.send(_sender(result), task_result=result)
             return normalize_json(self._call(result))
-        except Exception as error:
+        except _FAILURES as error:
             with contextlib.suppress(ReportRefusedError, Stopped):
                 ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error))
             raise
@@ -51,10 +55,14 @@ class TaskHandler(Handler[Any, Any]):
         try:
             await task_started.asend(_sender(result), task_result=result)
             return normalize_json(await self._call(result))
-        except Exception as error:
+        except _FAILURES as error:
             with contextlib.suppress(ReportRefusedError, Stopped):
                 await ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error))
             raise
+
+    def _write_result(self, result: object) -> object:
+        as_json = json.loads(json.dumps(result))  # Django leaves keys that aren't text.
+        return write_task_result(as_json, ANY, self.name)
 
     def _start(self, ctx: BaseContext) -> TaskResult[..., Any]:
         if call_in(ctx.payload) is None:

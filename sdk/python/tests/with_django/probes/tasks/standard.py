@@ -40,6 +40,11 @@ def parse(text: str) -> Any:
     return json.loads(text)
 
 
+@task
+def leave() -> None:
+    sys.exit(3)
+
+
 @task(takes_context=True, backend="patient")
 def fail_once(context: TaskContext[..., Any]) -> list[str]:
     if context.attempt == 1:
