@@ -8,13 +8,13 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const FILES = readSourceFiles(ROOT, [""]).filter(({ path }) =>
   !/(_test\.ts|\.png|\.tgz)$/.test(path)
 );
-const NAME = String.raw`["']?orrery(-sdk)?(?![\w./-])`;
+const NAME = String.raw`["']?orrery(-sdk|[-_]server)?(?![\w./-])`;
 const FETCHES = [
   String.raw`\b(npx|bunx|pnpx|uvx|dlx|pipx run|npm exec)( (?!--no-install)-\S+)* ${NAME}`,
   String.raw`\b(npm|pnpm|yarn|bun|deno|pip3?|pipx|uv|poetry) (i|install|add)( [-@\w./]+)* ${NAME}`,
   String.raw`\bnpm:${NAME}`,
   String.raw`"orrery(-sdk)?": *"([\d^~*]|latest)`,
-  String.raw`^orrery *[=~<>]=`,
+  String.raw`^orrery([-_]server)? *[=~<>]=`,
 ].map((pattern) => new RegExp(pattern));
 
 const fetches = (line: string) => FETCHES.some((pattern) => pattern.test(line));
@@ -36,6 +36,7 @@ Deno.test("commands that would fetch it are told from those that use a path or t
     "npm exec orrery",
     '"orrery": "latest"',
     "pnpm add orrery-sdk",
+    "pip install orrery-server",
     "pip install -U 'orrery'",
     'import "npm:orrery@1";',
     '"orrery": "^0.4.0"',

@@ -5,13 +5,14 @@ import { matchesAny, THIRD_PARTY_IMPORTERS } from "./rules/layers.ts";
 import { readSourceFiles } from "./rules/source_files.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const read = (name: string) => JSON.parse(Deno.readTextFileSync(ROOT + name));
+const textOf = (name: string) => Deno.readTextFileSync(ROOT + name);
+const read = (name: string) => JSON.parse(textOf(name));
 /** The parts of the package. */
 const PART =
   /^(actors|cli|config|dashboard|executor|gateway|node|runtime|sdk|services)\/|^deps\.ts$/;
 /** Parts of GraphQL's packages, pinned to versions that support Node.js 20. */
 const HELD = /^@graphql-tools\//;
-/** Their files are copied into the package, so that users don't install them (tools/package.ts says why). */
+/** Their files are copied into the package, so that users don't install them (tools/dist.ts says why). */
 const COPIED = ["@aws-sdk/client-sqs", "@platformatic/kafka", "amqplib", "swagger-ui-dist"];
 
 Deno.test("package.json has the version of deno.json, and the packages that the program imports", () => {
@@ -43,4 +44,26 @@ Deno.test("orrery-sdk has the version of orrery, and the same version of its one
   const sdk = read("sdk/npm/package.json");
   assert.equal(sdk.version, version);
   assert.deepEqual(sdk.dependencies, { "eventsource-parser": dependencies["eventsource-parser"] });
+});
+
+Deno.test("the wheel has the version and the Deno of orrery, and no other dependency", () => {
+  const { version, optionalDependencies: { deno } } = read("package.json");
+  const project = textOf("sdk/python-server/pyproject.toml");
+  assert.ok(project.includes(`\nversion = "${version}"`));
+  assert.ok(project.includes(`\ndependencies = ["deno==${deno}"]`));
+  assert.match(project, RegExp(`^requires = .*"deno==${deno}"`, "m"));
+});
+
+Deno.test("`orrery` has the same programs and flags of Deno from npm, from pip and in the image", () => {
+  const wordsOf = (path: string) =>
+    new Set(
+      textOf(path).match(/\b[a-z][a-z_/]+\.js\b|--(allow|no|unstable|v8)[\w=-]+/g)?.map((word) =>
+        word.replace("dist/", "")
+      ),
+    );
+  for (
+    const path of ["sdk/python-server/src/orrery_server/__main__.py", "deploy/container/orrery"]
+  ) {
+    assert.deepEqual(wordsOf(path), wordsOf("bin/orrery.cjs"), path);
+  }
 });

@@ -94,6 +94,7 @@ const LONG_ONES: readonly string[] = [
   "tests/databases/postgres_guarantees_test.ts",
   "tests/sdk/git_install_test.ts",
   "tests/sdk/package_test.ts",
+  "tests/sdk/wheel_test.ts",
   "tests/browser/dashboard_test.ts",
   "tests/cluster/store_faults_test.ts",
   "tests/node/alerts_test.ts",

@@ -1,5 +1,5 @@
 /**
- * The files of Swagger UI. Orrery's npm package has copies of them (tools/package.ts).
+ * The files of Swagger UI. Orrery's npm package has copies of them (tools/dist.ts).
  * @module
  */
 

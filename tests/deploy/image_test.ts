@@ -10,7 +10,7 @@ import { RedisProcess } from "../support/redis_process.ts";
 import { TestNetwork } from "../support/test_network.ts";
 import { buildImage, type Image, inContainer, startContainer } from "./image.ts";
 import { manifestsOf, podEnvironment } from "./manifests.ts";
-import { needs, ROOT, run, shipped, tempFolder } from "./shipped.ts";
+import { needs, run, shipped, tempFolder } from "./shipped.ts";
 
 const BYTES_MAX = 180e6;
 const key = `orr_${"k".repeat(43)}`;
@@ -178,11 +178,4 @@ Deno.test("the image", { ignore: ignore || Deno.uid() !== 0 }, async (test) => {
     assert.ok(bytes <= BYTES_MAX));
   await test.step("one node", (step) => alone(step, site));
   await test.step("three nodes with seeds by DNS, and a project's packages", () => together(site));
-});
-
-Deno.test("the image's `orrery` has the programs and Deno's flags of the package's", () => {
-  const wordsOf = (text: string) =>
-    new Set(text.match(/\b[a-z]+\.js\b|--(allow|no|unstable|v8)[\w=-]+/g));
-  const ofPackage = Deno.readTextFileSync(`${ROOT}bin/orrery.cjs`);
-  assert.deepEqual(wordsOf(shipped("container/orrery")), wordsOf(ofPackage));
 });

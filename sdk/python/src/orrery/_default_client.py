@@ -1,7 +1,9 @@
 """The clients through which tasks are submitted."""
 
+import contextlib
 import ssl
 import threading
+from collections.abc import Iterator
 from typing import Any
 
 from ._async_client import AsyncClient
@@ -32,6 +34,17 @@ def configure(
         _settings = {"url": url, "key": key, "attempts": attempts, **tls}
     if previous is not None:
         previous.close()
+
+
+@contextlib.contextmanager
+def redirected(url: str) -> Iterator[None]:
+    """Configures a node without keys, and afterwards what was configured before."""
+    before = _settings
+    configure(url)
+    try:
+        yield
+    finally:
+        configure(**before)
 
 
 def configured(name: str) -> Any:

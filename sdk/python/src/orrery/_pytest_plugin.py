@@ -9,7 +9,12 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from . import _stand_in
+from ._default_client import redirected
+
 if TYPE_CHECKING:
+    from orrery_server import Server
+
     from .testing import TestNode
 
 
@@ -25,6 +30,22 @@ def orrery_eager() -> Iterator[TestNode]:
     """A `TestNode` that runs the test's jobs when they are submitted."""
     with _new_node(eager=True) as node:
         yield node
+
+
+@pytest.fixture
+def orrery_server(monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
+    """A real node with an empty store. `.delay`, and new clients and workers, use it."""
+    try:
+        from orrery_server import Server
+    except ModuleNotFoundError:
+        pytest.fail("orrery_server needs a node: run `pip install ./sdk/python-server` in a clone")
+    if _stand_in.active is not None:
+        pytest.fail("orrery_server would get no jobs: turn off the TestNode, or Django's EAGER")
+    with Server() as server, redirected(server.url):
+        monkeypatch.setenv("ORRERY_URL", server.url)
+        monkeypatch.delenv("ORRERY_KEY", raising=False)
+        yield server
+        print(server.log())  # pytest shows it if the test has failed.
 
 
 def _new_node(eager: bool) -> TestNode:

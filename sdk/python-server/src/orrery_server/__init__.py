@@ -1,0 +1,5 @@
+"""The `orrery` command, and a node for tests."""
+
+from ._server import Server
+
+__all__ = ["Server"]

@@ -1,0 +1,107 @@
+/**
+ * The wheel as pip's users get it: built and installed in an empty virtual environment, with nothing on the PATH.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { isInstalled } from "../../tools/programs.ts";
+import { ROOT } from "../support/node_process.ts";
+import { Workspace } from "../support/workspace.ts";
+import { PYTHON, pythonWithTools, run } from "./conformance/languages.ts";
+import { readyUrl } from "./new_machine.ts";
+
+/** Follows the manual's test. */
+const MORE_TESTS = `
+import pytest
+from orrery_server import Server
+
+orrery.configure("http://127.0.0.1:1")
+
+def test_the_configured_node_is_back():
+    assert orrery._default_client.configured("url") == "http://127.0.0.1:1"
+
+def test_a_node_that_cannot_start_says_why():
+    with pytest.raises(RuntimeError, match=r"(?s)code 2.*nonsense"), Server({"nonsense": 1}):
+        pass
+`;
+/** With these, the handler needs both compilers. */
+const FILES = {
+  "tsconfig.json":
+    '{"compilerOptions": {"experimentalDecorators": true, "emitDecoratorMetadata": true}}',
+  "package.json": "{}",
+  "handlers/greet.ts": `import { defineJob } from "orrery";
+    const note = () => {};
+    @note class Service {}
+    export default defineJob({ name: "greet", run: () => Service.name });`,
+};
+
+const firstMatch = (path: string, pattern: RegExp) =>
+  pattern.exec(Deno.readTextFileSync(path))![1]!;
+
+Deno.test("pip alone installs a node", { ignore: !isInstalled("python3") }, async (test) => {
+  await using workspace = await Workspace.create();
+  const cwd = workspace.path("my café");
+  const bin = `${cwd}/venv/bin`;
+  const PATH = workspace.path("no-programs");
+  const python = await pythonWithTools();
+  await run([python, "-m", "venv", "--without-pip", `${cwd}/venv`]);
+  const pytest = firstMatch(`${PYTHON}/requirements-dev.txt`, /^(pytest==.*)/m);
+  const install = ["--python", `${bin}/python`, "install", "--quiet", "--no-compile"];
+  await run([python, "-m", "pip", ...install, PYTHON, `${PYTHON}-server`, pytest], {
+    env: { PATH },
+  });
+
+  const downloads: string[] = [];
+  await using registry = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    ({ url }) => {
+      downloads.push(url);
+      return new Response(null, { status: 404 });
+    },
+  );
+  const env = {
+    PATH,
+    DENO_DIR: workspace.path("empty-cache"),
+    NPM_CONFIG_REGISTRY: `http://127.0.0.1:${registry.addr.port}`,
+  };
+
+  await test.step("the manual's test runs a task on the fixture's node", async () => {
+    const example = firstMatch(`${ROOT}docs/install.md`, /```python\n(.*?)```/s);
+    await Deno.writeTextFile(`${cwd}/test_tasks.py`, example + MORE_TESTS);
+    const output = await run([`${bin}/pytest`, "-Werror", "test_tasks.py"], {
+      cwd,
+      env: { ...env, ORRERY_STORE: "not for tests" },
+    });
+    assert.match(output, /3 passed/);
+  });
+  await test.step("`orrery node` has sandboxes and the dashboard, and drains at SIGTERM", async () => {
+    await Deno.mkdir(`${cwd}/handlers`);
+    for (const [name, text] of Object.entries(FILES)) {
+      await Deno.writeTextFile(`${cwd}/${name}`, text);
+    }
+    const args = ["node", "--http", "127.0.0.1:0"];
+    await using node = new Deno.Command(`${bin}/orrery`, {
+      args,
+      cwd,
+      env,
+      stdin: "null",
+      stdout: "piped",
+    }).spawn();
+    const url = await readyUrl(node.stdout);
+    const submit = [`${bin}/orrery`, "--url", url, "submit", "greet", "--follow"];
+    assert.match(await run(submit, { cwd, env }), /completed/);
+    assert.match(await (await fetch(url)).text(), /dashboard\/\w+\/deps\.js/);
+    node.kill("SIGTERM");
+    assert.equal((await node.status).code, 0);
+  });
+  await test.step("the libzmq that it brings opens", async () => {
+    const [dist] = globSync("venv/lib/*/*/orrery_server/node_modules/orrery/dist", { cwd });
+    const code = `import * as zmq from "./${dist}/runtime/transport/zmq/library.js";
+      zmq.openFirst(zmq.addonPaths());`;
+    await run([`${bin}/deno`, "eval", "--no-config", "--node-modules-dir=manual", code], {
+      cwd,
+      env,
+    });
+  });
+  assert.deepEqual(downloads, []);
+});
