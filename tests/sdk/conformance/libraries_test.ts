@@ -13,6 +13,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
     "--config",
     "pyproject.toml",
     ".",
+    "../python-server",
     "../../examples/python",
     "../../examples/django",
     "../../tests/surface",
