@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { defineJob } from "./handler/define.ts";
+export { defineJob, defineSignal } from "./handler/define.ts";
 export type {
   CallEachOptions,
   CallOptions,
@@ -20,6 +20,7 @@ export type {
   JobDefinition,
   ParentView,
   Register,
+  RetryWithClasses,
   StepKey,
   StepOptions,
   StepResult,
@@ -28,4 +29,10 @@ export type {
   WaitForOptions,
   WaitOptions,
 } from "./handler/define.ts";
-export type { AsJson } from "./sdk/typescript/client/handler_types.ts";
+export type {
+  AnyDefinition,
+  AsJson,
+  PayloadFor,
+  ResultOf,
+  Signal,
+} from "./sdk/typescript/client/handler_types.ts";

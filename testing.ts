@@ -2,7 +2,7 @@
  * Tests of handlers, flows and schedules: `import { createTestNode } from "orrery/testing"`.
  *
  *     const node = createTestNode({ handlers: [charge] });
- *     const job = await node.client.submit("charge", { cents: 4200 });
+ *     const job = await node.client.submit(charge, { cents: 4200 });
  *     assert.deepEqual(await job.result(), { paid: 4200 });
  *     await node.pass("1d");
  *
@@ -84,7 +84,14 @@ export function createTestNode<
   const startMs = momentOf(now);
   const files = new TestFiles(handlers);
   const middleware = checkedMiddleware(options.middleware, "createTestNode");
-  const world = makeWorld({ handlers: files.definitions, middleware, strict, config, startMs });
+  const world = makeWorld({
+    handlers: files.definitions,
+    middleware,
+    strict,
+    config,
+    startMs,
+    isDefaultStart: options.now === undefined,
+  });
   const time = new TimeKeeper(world, { patienceMs });
   const connection: RequesterOptions = {
     url: "http://localhost",

@@ -239,7 +239,9 @@ class NodeExecutor implements Executor {
     const replaceable = this.#replaceable(name);
     const own = this.#builtins.get(name) ?? this.#programHandlers.get(name) ?? replaceable?.run;
     // The program's own handlers parse the payload's text where its digits matter.
-    const inline = own ? { run: own, bigint: false, strict: false } : trusted.get(name);
+    const inline = own
+      ? { run: own, bigint: false, strict: false, retry: undefined }
+      : trusted.get(name);
     const handler = placement.get(name);
     const { timeoutMs = null, graceMs, retry = replaceable?.retry } = modules.get(name)?.info ?? {};
     if (inline || handler) {
@@ -256,6 +258,7 @@ class NodeExecutor implements Executor {
         run,
         bigint,
         strict,
+        retry: inline.retry,
         graceMs,
         timeoutMs: order.timeoutMs ?? timeoutMs,
       });

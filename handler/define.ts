@@ -8,7 +8,19 @@
  * Not here: how definitions are checked when they are loaded (catalog/description.ts).
  * @module
  */
-import type { AsJson, SubmitArguments } from "../sdk/typescript/client/handler_types.ts";
+import type {
+  AnyDefinition,
+  AsJson,
+  DefinitionArguments,
+  Deliverable,
+  ForFakes,
+  PayloadArguments,
+  PayloadFor,
+  ResultOf,
+  Signal,
+  SubmitArguments,
+  Unchecked,
+} from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
 /** A span of time: ms, or text such as `"250ms" "30s" "5m" "2h" "7d"` or ISO 8601 `"PT30S"`. */
@@ -42,6 +54,19 @@ export interface HandlerRetry {
   /** These errors are never retried; names match as in `on`. */
   readonly notOn?: readonly string[];
 }
+
+/** In `on` and `notOn`, it matches its instances, whatever its name is. */
+export type ErrorClass = abstract new (...args: never) => object;
+
+interface RetryBy<Match> extends Omit<HandlerRetry, "on" | "notOn"> {
+  /** Only errors with these names, or of these classes, are retried. */
+  readonly on?: readonly Match[];
+  /** Errors with these names, or of these classes, are never retried. */
+  readonly notOn?: readonly Match[];
+}
+
+/** The rules of a handler or a step. Those of a job are JSON, so they have only names. */
+export type RetryWithClasses = RetryBy<string | ErrorClass>;
 
 /** A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with a payload instead of a job. */
 export interface HandlerSchedule<Payload = unknown> {
@@ -125,13 +150,32 @@ export interface SubmitOptions {
  */
 export interface Register extends Record<never, never> {}
 
-/**
- * The arguments of `ctx.submit`. It has no type parameter: so the compiler knows its result without looking at the
- * handlers, whose own results may depend on it.
- */
+/** The arguments of a call that names its handler. */
 type JobArguments<Options> = Register extends { readonly handlers: infer Handlers }
   ? SubmitArguments<Handlers, Options>
   : [name: string, payload?: unknown, options?: Options];
+
+type RegisteredArguments = Register extends { readonly handlers: infer Handlers }
+  ? JobArguments<SubmitOptions> | DefinitionArguments<Handlers, SubmitOptions>
+  : never;
+
+/** The forms of `ctx.submit`, without and with {@link Register}. */
+interface Submit {
+  open<Handler>(
+    handler: Handler & AnyDefinition,
+    ...rest: PayloadArguments<Handler, SubmitOptions>
+  ): Promise<string>;
+  open<_Handler>(...call: ForFakes): Promise<string>;
+  open<_Handler>(name: string, payload?: unknown, options?: SubmitOptions): Promise<string>;
+  /**
+   * It has no overload and no type parameter: so the compiler knows its result without looking at the handlers, whose
+   * own results may depend on it.
+   */
+  registered(...call: RegisteredArguments): Promise<string>;
+}
+
+/** A name of the type `any` passes for a definition; the type argument is then the result. */
+type ChildResult<Handler> = Handler extends AnyDefinition ? ResultOf<Handler> : Handler;
 
 /** A step's result as the handler gets it. */
 export type StepResult<Result> = unknown extends Result ? Result
@@ -167,7 +211,7 @@ export interface StepOptions<Result = unknown> {
   /** The longest run of one try, which then fails with a `StepTimeoutError`. */
   readonly timeout?: DurationLike | undefined;
   /** Tries the step again by these rules before its error is thrown. The job holds no slot in a long backoff. */
-  readonly retry?: HandlerRetry | undefined;
+  readonly retry?: RetryBy<Unchecked> | undefined;
   /** The handler that undoes the step if the job fails for good or is cancelled. Its payload is the step's result. */
   readonly undo?: string | UndoOptions<Result> | undefined;
 }
@@ -179,6 +223,37 @@ export interface UndoOptions<Result = unknown>
   readonly name: string;
   /** Makes its payload from the step's result. */
   readonly payload?: (result: Result) => unknown;
+  /** A definition isn't taken for these options, because its payload would go unchecked. */
+  readonly run?: never;
+}
+
+type UndoJob = Omit<UndoOptions, "name" | "payload">;
+
+/** `Handler`, if it takes `Result` as its payload. */
+type Taking<Handler, Result> =
+  & Handler
+  & AnyDefinition
+  & NoInfer<
+    unknown extends Result ? unknown
+      : [Result] extends [PayloadFor<Handler>] ? unknown
+      : { readonly "its payload must be the result that it undoes": Result }
+  >;
+
+/** An `undo` that gets `Result`: the definition `Undo`, or options with the definition `Named`. */
+type DefinedUndo<Result, Undo, Named> =
+  | Taking<Undo, Result>
+  | UndoJob & { readonly name: Taking<Named, Result>; readonly payload?: never };
+
+/** The options of a step, with classes and definitions. */
+interface CheckedStepOptions<Result, Undo, Named> extends Omit<StepOptions, "retry" | "undo"> {
+  readonly retry?: RetryWithClasses | undefined;
+  readonly undo?:
+    | StepOptions<Result>["undo"]
+    | DefinedUndo<Result, Undo, Named>
+    | UndoJob & {
+      readonly name: Named & AnyDefinition;
+      readonly payload: (result: Result) => NoInfer<PayloadFor<Named> | Promise<PayloadFor<Named>>>;
+    };
 }
 
 export interface WaitOptions {
@@ -203,6 +278,11 @@ export interface CallOptions extends ChildOptions {
   readonly detached?: boolean;
   /** The handler that undoes the completed child if this job fails for good or is cancelled. It gets the child's result. */
   readonly undo?: string | Omit<UndoOptions, "payload"> | undefined;
+}
+
+/** The options of a child, with definitions. */
+interface CheckedCallOptions<Result, Undo, Named> extends Omit<CallOptions, "undo"> {
+  readonly undo?: CallOptions["undo"] | DefinedUndo<Result, Undo, Named>;
 }
 
 export interface CallEachOptions extends ChildOptions {
@@ -275,10 +355,10 @@ export interface HandlerContext {
    * at once fail the job: give each a `key`. If its error fails the attempt, a retry calls `fn` again.
    * A crash between `fn`'s effect and the commit repeats `fn`.
    */
-  step<Result>(
+  step<Result, Undo = unknown, Named = unknown>(
     name: string,
     fn: () => Result | Promise<Result>,
-    options?: StepOptions<StepResult<NoInfer<Result>>>,
+    options?: CheckedStepOptions<StepResult<NoInfer<Result>>, Undo, Named>,
   ): Promise<StepResult<Result>>;
   /** The innermost step that is running. Throws outside of steps. */
   currentStep<Cursor = unknown>(): CurrentStep<Cursor>;
@@ -296,7 +376,7 @@ export interface HandlerContext {
    * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
    * that is refused fails the attempt.
    */
-  submit(...call: JobArguments<SubmitOptions>): Promise<string>;
+  submit: Submit["handlers" extends keyof Register ? "registered" : "open"];
   /**
    * Waits for a duration, or until a Date. Like all waits, it frees the job's slot and uses up no attempt: the handler is
    * called again later, and gets the stored results of its steps and waits. So do all work in steps. A step can't wait.
@@ -304,16 +384,31 @@ export interface HandlerContext {
   sleep(when: DurationLike | Date, options?: WaitOptions): Promise<void>;
   /** Waits for the next signal of this name, and resolves with its body; with undefined at the time-out. */
   waitFor<Body = unknown>(
-    signal: string,
+    signal: string | Signal<Body>,
     options: WaitForOptions & { readonly timeout: DurationLike | Date },
   ): Promise<Body | undefined>;
+  waitFor<Body = unknown>(signal: Signal<Body>, options?: WaitOptions): Promise<Body>;
+  waitFor<Body = unknown>(...call: ForFakes): Promise<Body>;
   waitFor<Body = unknown>(signal: string, options?: WaitOptions): Promise<Body>;
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
-  call<Result = unknown>(...call: JobArguments<CallOptions>): Promise<Result>;
+  call<Handler = unknown, Undo = unknown, Named = unknown>(
+    handler: Handler & AnyDefinition,
+    ...rest: PayloadArguments<Handler, CheckedCallOptions<ResultOf<NoInfer<Handler>>, Undo, Named>>
+  ): Promise<ChildResult<Handler>>;
+  call<Result = unknown, _Undo = unknown, _Named = unknown>(...call: ForFakes): Promise<Result>;
+  call<Result = unknown, Undo = unknown, Named = unknown>(
+    ...call: JobArguments<CheckedCallOptions<unknown, Undo, Named>>
+  ): Promise<Result>;
   /**
    * Runs a child job for each item, which is its payload, and waits until all have ended, however they end. The items
    * are read once and stored: up to 1,000,000.
    */
+  callEach<Handler = unknown>(
+    handler: Handler & AnyDefinition,
+    items: NoInfer<Iterable<PayloadFor<Handler>> | AsyncIterable<PayloadFor<Handler>>> & object,
+    options?: CallEachOptions,
+  ): Promise<FanOut<ChildResult<Handler>>>;
+  callEach<Result = unknown>(...call: ForFakes): Promise<FanOut<Result>>;
   callEach<Result = unknown>(
     name: string,
     items: Iterable<unknown> | AsyncIterable<unknown>,
@@ -321,9 +416,9 @@ export interface HandlerContext {
   ): Promise<FanOut<Result>>;
   /**
    * Return this from the handler: the job then runs again under its id, with this payload, a fresh history and its
-   * unread signals. For loops that would pass 1,000 steps and waits.
+   * unread signals. For loops that would pass 1,000 steps and waits. With a type argument, the payload is checked.
    */
-  continueAsNew(payload?: unknown): never;
+  continueAsNew<Payload = unknown>(payload?: NoInfer<Deliverable<Payload>>): never;
   /**
    * Ends the attempt, by throwing; the job runs again at `when`: after a duration, or at a Date or a time in ISO 8601,
    * but not within a second. No attempt is spent; steps, checkpoint and progress stay.
@@ -350,7 +445,7 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
   readonly permissions?: HandlerPermissions;
   /** `inline` runs in the node's own process, for trusted code only. Default: `worker`. */
   readonly isolation?: "worker" | "inline";
-  readonly retry?: HandlerRetry;
+  readonly retry?: RetryBy<Unchecked>;
   /**
    * `true`: whole numbers beyond ±(2^53 - 1) come as BigInt, in the payload and wherever else the handler reads JSON.
    * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.
@@ -367,6 +462,11 @@ export interface DefinedJob<Payload, Result, Name extends string, Input>
   extends JobDefinition<Payload, Result, Name> {
   readonly schema?: StandardSchema<Input, Payload>;
   readonly schedule?: HandlerSchedule<NoInfer<Input>> & RequiredPayload<NoInfer<Input>>;
+}
+
+interface CheckedJob<Payload, Result, Name extends string, Input>
+  extends DefinedJob<Payload, Result, Name, Input> {
+  readonly retry?: RetryWithClasses;
 }
 
 type RequiredPayload<Input> = undefined extends Input ? unknown
@@ -388,8 +488,13 @@ export function defineJob<
   Name extends string = string,
   Input = Payload,
 >(
-  definition: DefinedJob<Payload, Result, Name, Input>,
+  definition: CheckedJob<Payload, Result, Name, Input>,
 ): DefinedJob<Payload, Result, Name, Input> {
   Reflect.defineProperty(definition, DEFINED, { value: true });
   return definition;
+}
+
+/** Declares a signal. `ctx.waitFor` and `job.signal` take it in place of its name, and then know its body's type. */
+export function defineSignal<Body = null>(name: string): Signal<AsJson<Body>> {
+  return { kind: "signal", name };
 }

@@ -10,6 +10,7 @@
 import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";
 import { parseDuration, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
 import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
+import { withMarks } from "./attempt/retry_classes.ts";
 
 /** A default export as the sandbox copied it; the fields are untrusted. */
 export interface RawDescription {
@@ -65,6 +66,7 @@ const RETRY_FIELDS: ReadonlySet<string> = new Set([
   "on",
   "notOn",
 ]);
+const ERROR_LIST = "must be a list of error names; a handler or a step may also list classes";
 
 /** The handler, or every problem with it. */
 export type Described =
@@ -77,7 +79,8 @@ export function describe(raw: RawDescription): Described {
   if (raw.exportType !== "object") {
     return rejected([`its default export is a ${raw.exportType}, not an object`]);
   }
-  const { name, timeout, grace, permissions, isolation, retry, queue, schedule } = raw.fields;
+  const { name, timeout, grace, permissions, isolation, queue, schedule } = raw.fields;
+  const retry = withMarks(raw.fields.retry);
   const problems = [
     ...nameProblems(name),
     ...(raw.runType === "function" ? [] : ["`run` must be a function"]),
@@ -185,8 +188,8 @@ export function retryProblems(retry: unknown): string[] {
     ],
     ["`retry.max` must be a duration", max === undefined || parseDuration(max) !== undefined],
     ["`retry.jitter` must be a number from 0 to 1", jitter === undefined || within(jitter, [0, 1])],
-    ["`retry.on` must be a list of error names", on === undefined || isTextList(on)],
-    ["`retry.notOn` must be a list of error names", notOn === undefined || isTextList(notOn)],
+    [`\`retry.on\` ${ERROR_LIST}`, on === undefined || isTextList(on)],
+    [`\`retry.notOn\` ${ERROR_LIST}`, notOn === undefined || isTextList(notOn)],
   ];
   return [
     ...rules.filter(([, holds]) => !holds).map(([problem]) => problem),

@@ -48,7 +48,7 @@ export type InlineRun = (
 ) => unknown;
 
 /** A trusted handler and its limits. */
-export interface InlineCode extends Pick<ContextParts, "sha256"> {
+export interface InlineCode extends Pick<ContextParts, "sha256" | "retry"> {
   readonly run: InlineRun;
   readonly timeoutMs: number | null;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
@@ -159,7 +159,7 @@ export class InlineRunner {
 
   /** Never rejects. */
   async #call(attempt: InlineAttempt, code: InlineCode, lap: Lap): Promise<void> {
-    const { run, bigint } = code;
+    const { run, bigint, retry } = code;
     let outcome: AttemptOutcome;
     let ctx: HandlerContext | undefined;
     try {
@@ -175,14 +175,17 @@ export class InlineRunner {
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       attempt.ending.thrown = error;
-      const failure = failureOf(error, { log: ctx?.log, nowMs: this.#clock.wallMs() });
+      const failure = failureOf(error, { log: ctx?.log, nowMs: this.#clock.wallMs(), retry });
       outcome = ctx === undefined ? failure : await courseOf(ctx).threw(error, failure);
     }
     this.#end(attempt, endOf(attempt.postponed ?? this.#stopwatch.stop(lap, outcome), attempt));
   }
 
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
-  #contextOf(attempt: InlineAttempt, { bigint, strict, sha256 }: InlineCode): HandlerContext {
+  #contextOf(
+    attempt: InlineAttempt,
+    { bigint, strict, retry, sha256 }: InlineCode,
+  ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
     const reports = this.#reports;
@@ -211,6 +214,7 @@ export class InlineRunner {
       spans: trace && this.#spans,
       bigint,
       strict,
+      retry,
       sha256,
       now: () => this.#clock.wallMs(),
       after: (ms, run) => {

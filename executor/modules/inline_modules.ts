@@ -10,6 +10,7 @@
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
+import type { RetryWithClasses } from "../../handler/define.ts";
 import type { ModuleHandler } from "../catalog/catalog.ts";
 import { definitionOf, fileExports } from "../catalog/file_exports.ts";
 import type { HookedFile } from "../file_hooks.ts";
@@ -26,6 +27,7 @@ export interface InlineModule {
   /** Whether long whole numbers are passed as BigInt; absent: the handler does not declare it. */
   readonly bigint: boolean | undefined;
   readonly strict: boolean | undefined;
+  readonly retry: RetryWithClasses | undefined;
   /** Its file's hooks. */
   readonly file: HookedFile;
 }
@@ -53,11 +55,12 @@ export async function importInline(
       try {
         const exported = fileExports(await importAsRead(url, code));
         const definition = definitionOf<Definition>(exported, name);
-        const { bigint, strict } = definition;
+        const { bigint, strict, retry } = definition;
         modules.set(name, {
           code,
           bigint,
           strict,
+          retry,
           file: { ...exported, url },
           run: checkedRun(definition),
         });
@@ -73,6 +76,7 @@ interface Definition {
   run: InlineRun;
   readonly bigint?: boolean;
   readonly strict?: boolean;
+  readonly retry?: RetryWithClasses;
 }
 
 /** One evaluation of a module's text. */

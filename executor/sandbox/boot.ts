@@ -143,8 +143,8 @@ async function loadFile(
       try {
         const definition = definitionOf<Loaded>(exported, name);
         const run = afterStart(checkedRun(definition));
-        const { bigint, strict } = definition;
-        return { kind: "loaded", url: file[0], bigint, strict, run };
+        const { bigint, strict, retry } = definition;
+        return { kind: "loaded", url: file[0], bigint, strict, retry, run };
       } catch (error) {
         return { kind: "failed", error };
       }

@@ -11,6 +11,7 @@
 import { reportOf } from "../../handler/attempt/error_report.ts";
 import { encodeJson, scheduleAsJson } from "../../handler/attempt/json.ts";
 import { isSchema, SCHEMA_MARK } from "../../handler/attempt/payload_schema.ts";
+import { withMarks } from "../../handler/attempt/retry_classes.ts";
 import type { RawDescription } from "../../handler/description.ts";
 import { fileExports } from "../catalog/file_exports.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
@@ -95,6 +96,7 @@ function rawDescription(definition: unknown): RawDescription {
   for (const [field, value] of Object.entries(definition)) {
     if (field === "schema" && isSchema(value)) fields[field] = SCHEMA_MARK;
     else if (field === "schedule" && value !== undefined) fields[field] = scheduleAsJson(value);
+    else if (field === "retry" && value !== undefined) fields[field] = plain(withMarks(value));
     else if (field !== "run" && value !== undefined) fields[field] = plain(value);
   }
   return {

@@ -24,7 +24,7 @@ import { type BigIntChoice, parseForeignJson } from "../../handler/attempt/bigin
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
 import { decodedUrl } from "../stack_url.ts";
-import type { HandlerContext } from "../../handler/define.ts";
+import type { HandlerContext, RetryWithClasses } from "../../handler/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
 import type { AttemptReport, SandboxCommand, WireOrder } from "../pool/protocol.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
@@ -38,6 +38,7 @@ export type LoadedHandler =
     readonly url: string;
     readonly bigint?: BigIntChoice;
     readonly strict?: boolean | undefined;
+    readonly retry?: RetryWithClasses | undefined;
     run(ctx: HandlerContext, payload: unknown): unknown;
   }
   | { readonly kind: "failed"; readonly error: unknown };
@@ -162,7 +163,7 @@ export class Runner {
   uncaught(error: unknown, what: "unhandled rejection" | "uncaught error"): void {
     const attempt = this.#context.getStore() ?? this.#only() ?? this.#byStack(error);
     if (!attempt) return;
-    this.#end(attempt, failed(error, { where: `${what}: ` }));
+    this.#end(attempt, failed(error, { where: `${what}: `, retry: this.#retryOf(attempt) }));
     attempt.controller?.abort(error); // Its remaining code should stop, too.
   }
 
@@ -209,7 +210,7 @@ export class Runner {
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       const { ctx } = attempt;
-      const failure = failed(error, { log: ctx?.log });
+      const failure = failed(error, { log: ctx?.log, retry: this.#retryOf(attempt) });
       outcome = ctx === null ? failure : await courseOf(ctx).threw(error, failure);
     }
     this.#end(attempt, this.#stopwatch.stop(lap, outcome));
@@ -218,7 +219,7 @@ export class Runner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: LiveAttempt,
-    { bigint, strict }: LoadedHandler & { kind: "loaded" },
+    { bigint, strict, retry }: LoadedHandler & { kind: "loaded" },
   ): HandlerContext {
     const outbox = this.#reports;
     const facts: AttemptFacts = attempt.order;
@@ -227,6 +228,7 @@ export class Runner {
       spans: attempt.order.traceparent === undefined ? undefined : this.#spans,
       bigint,
       strict,
+      retry,
       sink: {
         progress: (percent) => attempt.over || outbox.progress(attempt, percent),
         log: (line) => attempt.over || outbox.log(attempt, line),
@@ -327,6 +329,11 @@ export class Runner {
     return named.length === 1 ? named[0] : undefined;
   }
 
+  #retryOf({ order }: LiveAttempt): RetryWithClasses | undefined {
+    const handler = this.#handlers.get(order.name);
+    return handler?.kind === "loaded" ? handler.retry : undefined;
+  }
+
   #attempts(): LiveAttempt[] {
     const attempts = new List<LiveAttempt>();
     this.#live.forEach((attempt) => attempt && attempts.push(attempt));
@@ -337,13 +344,14 @@ export class Runner {
 /** The report of a handler's error; it must work even if a handler has replaced the built-ins for text. */
 function failed(
   error: unknown,
-  { where = "", log }: {
+  { where = "", log, retry }: {
     readonly where?: string;
     readonly log?: HandlerContext["log"] | undefined;
+    readonly retry?: RetryWithClasses | undefined;
   } = {},
 ): AttemptOutcome & { kind: "error" } {
   try {
-    const failure = failureOf(error, { log });
+    const failure = failureOf(error, { log, retry });
     const message = cut(where + failure.error.message);
     return { ...failure, error: { ...failure.error, message } };
   } catch {

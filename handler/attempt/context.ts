@@ -7,10 +7,11 @@
  * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (sandbox/, inline.ts).
  * @module
  */
-import type { HandlerContext } from "../define.ts";
+import type { HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { Course } from "./course.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
+import { handlerName, signalName } from "./names.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
 import { createPostpone } from "./postpone.ts";
 import { parseForeignJson } from "./bigint_json.ts";
@@ -55,21 +56,16 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     parents: {},
     step: ((name, fn, options) => {
       course.warnOfUnit("the timeout of ctx.step", options?.timeout);
-      return steps.use(name, fn, options);
+      return steps.use(name, fn, options as StepOptions<never>);
     }) as HandlerContext["step"],
     currentStep: (() => course.currentStep()) as HandlerContext["currentStep"],
     patched: (id) => course.patched(id),
     sleep: (when, options) => course.waits.sleep(when, options),
-    waitFor: ((name, options) => course.waits.waitFor(name, options)) as HandlerContext["waitFor"],
-    call:
-      ((...[name, payload, options]) =>
-        course.waits.call(name, payload, options)) as HandlerContext[
-          "call"
-        ],
-    callEach:
-      ((name, items, options) => course.waits.callEach(name, items, options)) as HandlerContext[
-        "callEach"
-      ],
+    waitFor: (signal, options) => course.waits.waitFor(signalName(signal), options) as never,
+    call: (handler, payload, options) =>
+      course.waits.call(handlerName(handler), payload, options) as never,
+    callEach: (handler, items, options) =>
+      course.waits.callEach(handlerName(handler), items, options) as never,
     continueAsNew: (payload) => course.continueAsNew(payload) as never,
     async checkpoint(value) {
       const text = encodeJson(value, {

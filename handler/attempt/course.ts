@@ -93,6 +93,7 @@ export class Course implements StepHost, CheckpointHost {
       spans,
       bigint,
       strict,
+      retry: parts.retry,
       nextTurn,
       host: this,
       log: this.log,

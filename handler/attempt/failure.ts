@@ -10,8 +10,11 @@
 import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
 import { RETRY_NO_SOONER } from "../../actors/job/retry_after.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { ERROR_BASES_MAX } from "../../actors/job/attempt/error.ts";
+import type { RetryWithClasses } from "../define.ts";
 import { classesOf } from "./error_classes.ts";
 import { read, reportOf } from "./error_report.ts";
+import { marksByCopy, marksOf } from "./retry_classes.ts";
 
 /**
  * The outcome of an attempt whose handler threw `thrown`; honours `retryable: false` and `retryAfter`. `log` gets a
@@ -19,9 +22,11 @@ import { read, reportOf } from "./error_report.ts";
  */
 export function failureOf(
   thrown: unknown,
-  { log, nowMs = Date.now() }: {
+  { log, nowMs = Date.now(), retry }: {
     readonly log?: ((line: string) => void) | undefined;
     readonly nowMs?: number;
+    /** The handler's rules. */
+    readonly retry?: RetryWithClasses | undefined;
   } = {},
 ): AttemptOutcome & { kind: "error" } {
   const bound = read(thrown, RETRY_NO_SOONER);
@@ -30,7 +35,11 @@ export function failureOf(
     : readRetryAfter(read(thrown, "retryAfter"), nowMs);
   if (note !== undefined) log?.(note);
   const error = reportOf(thrown);
-  const bases = classesOf(thrown).filter((name) => name !== error.name);
+  const marks = retry ? marksByCopy.get(thrown as object) ?? marksOf(thrown, retry) : [];
+  const bases = marks.concat(classesOf(thrown)).filter((name) => name !== error.name).slice(
+    0,
+    ERROR_BASES_MAX,
+  );
   return {
     kind: "error",
     error: bases.length > 0 ? { ...error, bases } : error,

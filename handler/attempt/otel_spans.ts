@@ -15,6 +15,17 @@ interface Registry {
   readonly context?: Telemetry.ContextManager;
 }
 
+export type Span = Telemetry.Span;
+
+/** The part of a tracer that is used. */
+export interface Tracer {
+  startActiveSpan<Result>(
+    name: string,
+    options: Telemetry.SpanOptions,
+    run: (span: Span) => Result,
+  ): Result;
+}
+
 const REGISTRY = Symbol.for("opentelemetry.js.api.1");
 /** The key of the active span in a context. */
 export const ACTIVE_SPAN = Symbol.for("OpenTelemetry Context Key SPAN");
@@ -47,7 +58,7 @@ export function codeSpans(): CodeSpans | undefined {
 
 /** Runs a step in a span of its own, a child of the active one. */
 export function stepSpan<Result>(
-  tracer: Telemetry.Tracer,
+  tracer: Tracer,
   name: string,
   run: () => Promise<Result>,
 ): Promise<Result> {

@@ -9,6 +9,7 @@ import type {
 } from "../../actors/job/attempt/attempt.ts";
 import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type { RetryWithClasses } from "../define.ts";
 import type { BigIntChoice } from "./bigint_json.ts";
 import type { CodeSpans } from "./spans.ts";
 
@@ -69,4 +70,5 @@ export interface ContextParts {
   /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;
+  readonly retry?: RetryWithClasses | undefined;
 }

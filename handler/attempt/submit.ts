@@ -15,13 +15,15 @@ import type { HandlerContext } from "../define.ts";
 import type { Course } from "./course.ts";
 import { reportOf } from "./error_report.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
+import { handlerName } from "./names.ts";
 
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
   course: Pick<Course, "warnOfUnit" | "isRepeated">,
 ): HandlerContext["submit"] {
-  return (name, payload, options) => {
+  return (handler, payload, options) => {
+    const name = handlerName(handler);
     course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
     const submitted = submit(callOf({ name, payload, options, isRepeated: course.isRepeated }));
     submitted.catch(() => {}); // (executor.SU1)

@@ -11,6 +11,8 @@ import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
 import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
 import { PLUMBING } from "../attempt/plain_value.ts";
 import { Error, Object } from "../attempt/primordials.ts";
+import { marksByCopy, marksOf } from "../attempt/retry_classes.ts";
+import type { RetryWithClasses } from "../define.ts";
 import { takeClassesByName } from "../guesses/classes_by_name.ts";
 import { classByName, fieldNotStored, type Warn } from "../guesses/warnings.ts";
 import { errorOf } from "../waits/errors.ts";
@@ -32,16 +34,19 @@ export interface CopyOptions {
   readonly warn: Warn;
 }
 
-export function storedReportOf(thrown: unknown): ErrorReport {
+/** `retry`: the handler's rules. */
+export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefined): ErrorReport {
   const report = reportOf(thrown);
   if (!(thrown instanceof Error)) return report;
   const classes = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
+  const retryMarks = (marksByCopy.get(thrown) ?? marksOf(thrown, retry)).join();
   const fields = Object.keys(thrown)
     .filter((name) => !NOT_COPIED.includes(name) && !PLUMBING.has(name))
     .map((name) => [name, read(thrown, name)] as const)
     .filter((field) => field.every(isPlain));
   const all = {
     ...(classes && { classes }),
+    ...(retryMarks && { retryMarks }),
     ...(read(thrown, "response") !== undefined && { hasResponse: true }),
     ...report.details,
     ...redact(Object.fromEntries(fields)),
@@ -62,8 +67,9 @@ export function copyOf(
   report: ErrorReport,
   { step, retryable, isStrict, warn }: CopyOptions,
 ): Error {
-  const { classes, hasResponse, omittedFields, ...details } = report.details ?? {};
+  const { classes, retryMarks, hasResponse, omittedFields, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
+  marksByCopy.set(copy, typeof retryMarks === "string" ? retryMarks.split(",") : []);
   const { status, statusText } = details;
   if (typeof omittedFields === "string") {
     watch(copy, omittedFields.split(" "), (field) => warn(fieldNotStored(step, field)));

@@ -3,12 +3,14 @@
  * @module
  */
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
-import type { StepOptions, UndoOptions } from "../define.ts";
+import type { RetryWithClasses, StepOptions, UndoOptions } from "../define.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { encodeJson } from "../attempt/json.ts";
+import { handlerName } from "../attempt/names.ts";
 import { JSON, Object } from "../attempt/primordials.ts";
+import { withMarks } from "../attempt/retry_classes.ts";
 import { retryProblems } from "../description.ts";
 import { withKey } from "../../actors/job/attempt/keys.ts";
 
@@ -22,8 +24,14 @@ export interface StepRules {
   /** With its key. */
   readonly name: string;
   readonly timeoutMs?: number | undefined;
-  readonly retry?: RetryPolicy | undefined;
+  readonly retry?: StepRetry | undefined;
   readonly undo?: Undo | undefined;
+}
+
+export interface StepRetry {
+  readonly policy: RetryPolicy;
+  /** As they were given. */
+  readonly rules: RetryWithClasses;
 }
 
 interface Undo {
@@ -44,7 +52,8 @@ export function rulesOf(name: string, options: StepOptions<never>): StepRules {
       `there is no option ${JSON.stringify(unknown)}, only key, timeout, retry and undo`,
     );
   }
-  const [problem] = retryProblems(retry);
+  const marked = withMarks(retry);
+  const [problem] = retryProblems(marked);
   if (problem !== undefined) throw new TypeError(problem);
   const timeoutMs = parseDuration(timeout);
   if (timeout !== undefined && !timeoutMs) {
@@ -54,15 +63,17 @@ export function rulesOf(name: string, options: StepOptions<never>): StepRules {
     // An undefined key is most likely a misspelt field of an item.
     name: "key" in options ? withKey(name, key) : name,
     timeoutMs,
-    retry: retry && handlerPolicy(retry),
+    retry: retry && { policy: handlerPolicy(marked!), rules: retry },
     undo: undo === undefined ? undo : undoOf(undo),
   };
 }
 
 export function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
-  const { payload, ...job }: UndoOptions<never> = typeof undo === "string"
-    ? { name: undo }
-    : { ...undo };
+  const name = handlerName(undo);
+  const { payload, ...job } = typeof name === "string"
+    ? { name }
+    : { ...undo as UndoOptions<never> };
+  job.name = handlerName(job.name);
   if (typeof job.name !== "string" || job.name === "") {
     throw new TypeError(
       'undo must name the handler that undoes the step, as in { undo: "cancel-booking" }: it runs ' +

@@ -18,19 +18,20 @@
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
-import type { StepOptions } from "../define.ts";
+import type { RetryWithClasses, StepOptions } from "../define.ts";
 import {
   type KeptStep,
   RESULT_CHARS_MAX,
   type StepEffects,
 } from "../../actors/job/attempt/attempt.ts";
 import { decideRetry } from "../../actors/job/backoff.ts";
-import { PAYLOAD_BYTES_MAX, type RetryPolicy } from "../../actors/job/spec.ts";
+import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
 import { read, reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
+import { marksOf } from "../attempt/retry_classes.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
 import type { ReplayGuard } from "../replay/guard.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
@@ -48,7 +49,7 @@ import { Timeline } from "../waits/timeline.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
 import { copyOf, storedReportOf } from "./error_copies.ts";
 import { isOver, Ledger, type StepUses, type StoredStep, type StoredTry } from "./ledger.ts";
-import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
+import { rulesOf, StepRefusedError, type StepRetry, type StepRules } from "./options.ts";
 import { RunningSteps } from "./running.ts";
 import { type SentCall, StepScope } from "./scope.ts";
 import { StepErrors, type ThrownStep, type Verdict } from "./step_errors.ts";
@@ -115,6 +116,8 @@ export interface StepParts {
   readonly spans?: CodeSpans | undefined;
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;
+  /** The handler's rules. */
+  readonly retry?: RetryWithClasses | undefined;
   /** Absent: the job has had no waits and no signals. */
   readonly waits?: StoredWaits | undefined;
   /** See {@link Timeline}. */
@@ -206,7 +209,7 @@ export class Steps {
       const effects = {
         ...await scope.effects(),
         ...(retryable && { retryable }),
-        error: storedReportOf(thrown.error),
+        error: storedReportOf(thrown.error, this.#parts.retry),
         position: position + earlier,
       };
       this.#assertRoom();
@@ -566,12 +569,17 @@ export class Steps {
   async #storeFailure(
     scope: StepScope,
     error: unknown,
-    { retry, failures, stored }: { retry: RetryPolicy; failures: number; stored: () => void },
+    { retry, failures, stored }: { retry: StepRetry; failures: number; stored: () => void },
   ): Promise<number | undefined> {
-    const { error: { name, bases }, ...judged } = failureOf(error, { log: this.#parts.log });
-    const next = decideRetry(retry, { ...judged, errorName: name, bases, failures }, Math.random());
+    const { error: report, ...judged } = failureOf(error, { log: this.#parts.log });
+    const bases = [...report.bases ?? [], ...marksOf(error, retry.rules)];
+    const next = decideRetry(
+      retry.policy,
+      { ...judged, errorName: report.name, bases, failures },
+      Math.random(),
+    );
     const failure = {
-      error: storedReportOf(error),
+      error: storedReportOf(error, this.#parts.retry),
       ...(next.kind === "retry" && { backoffMs: next.delayMs }),
     };
     await this.#store(scope, "null", { failure, stored });

@@ -11,7 +11,7 @@ import { MiddlewareChain } from "../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../handler/description.ts";
-import type { HandlerRetry, JobDefinition } from "../../handler/define.ts";
+import type { HandlerRetry, JobDefinition, RetryWithClasses } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
 import {
@@ -29,6 +29,7 @@ import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import { withPatienceAdvice } from "./clock_advice.ts";
 
 interface TestHandler
   extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "schedule"> {
@@ -37,6 +38,8 @@ interface TestHandler
   readonly middleware?: readonly Middleware[];
   readonly bigint?: boolean | undefined;
   readonly strict?: boolean;
+  /** `retry` as it was given. */
+  readonly rules?: RetryWithClasses | undefined;
 }
 
 const PLAIN = { timeoutMs: null, graceMs: null, retry: null } as const;
@@ -53,6 +56,8 @@ export interface TestExecutorOptions {
   readonly readSubmission: ReadSubmission;
   /** An attempt is about to begin. */
   readonly began: (order: AttemptOrder) => void;
+  /** Gets the time until which a job waits. */
+  readonly onTime: ((atMs: number) => void) | undefined;
 }
 
 /** See the module's header. */
@@ -72,22 +77,30 @@ export class TestExecutor implements Executor {
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
-    { clock, handlers, middleware, strict, own, readSubmission, began }: TestExecutorOptions,
+    { clock, handlers, middleware, strict, own, readSubmission, began, onTime }:
+      TestExecutorOptions,
     reports: AttemptReports,
   ) {
-    this.#began = began;
+    this.#began = (order) => {
+      onTime?.(order.scheduledForMs);
+      began(order);
+    };
     this.#clock = clock;
     this.#own = own;
     for (const [name, run] of Object.entries(BUILT_IN)) this.#handlers.set(name, { run, ...PLAIN });
     for (const definition of handlers) this.#add(definition, { middleware, strict });
     this.#submissions = new Submissions(readSubmission);
-    this.#reports = this.#submissions.wrap(withEnds(reports, (key, outcome) => {
+    this.#reports = this.#submissions.wrap(withEnds(reports, (key, ended) => {
+      const outcome = withPatienceAdvice(ended);
       this.#endless.delete(key.token);
       const retry = this.#retries.get(key);
       const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
       reports.ended(key, hasFailed && retry !== undefined ? { ...outcome, retry } : outcome);
     }));
     const wait: AttemptReports["wait"] = async (key, request) => {
+      for (const begun of request.kind === "wait" ? request.begin : []) {
+        if ("untilMs" in begun && begun.untilMs !== undefined) onTime?.(begun.untilMs);
+      }
       const answer = await this.#reports.wait(key, request);
       if (answer.ended?.length) this.wakings++;
       return answer;
@@ -176,6 +189,7 @@ export class TestExecutor implements Executor {
       ...description,
       bigint,
       strict: definition.strict ?? strict,
+      rules: definition.retry,
       run: checkedRun(definition),
       ...(middleware.length > 0 && { middleware }),
     });
@@ -201,6 +215,7 @@ export class TestExecutor implements Executor {
       ended: (outcome) => void chain?.end(outcome),
       bigint: handler.bigint,
       strict: handler.strict,
+      retry: handler.rules,
       timeoutMs,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });

@@ -22,6 +22,7 @@ import { VERSION } from "../../runtime/version.ts";
 import { assemble, gatewayOptionsOf } from "../assembly.ts";
 import { useHandlers } from "../executor/handlers.ts";
 import { servicesOf } from "../services.ts";
+import { watchForRealTimes } from "./clock_advice.ts";
 import { TestClock } from "./test_clock.ts";
 import { TestExecutor } from "./test_executor.ts";
 
@@ -35,6 +36,8 @@ export interface TestParts {
   /** Fields of `cluster.json`. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly startMs: number;
+  /** The test hasn't chosen `startMs`, so it may not know it. */
+  readonly isDefaultStart?: boolean;
   /** The node's store, which has one shard; absent: an empty one. */
   readonly store?: MemoryStore;
   /** Absent: only errors are printed. */
@@ -95,6 +98,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     strict: parts.strict ?? false,
     readSubmission: submissions.read,
     began: submissions.began,
+    onTime: parts.isDefaultStart ? watchForRealTimes(startMs) : undefined,
     own: new Map([...alerts.handlers, ...submissions.handlers]),
   }, attempts);
   node.dispatcher.here.join(executor);

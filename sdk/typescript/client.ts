@@ -15,6 +15,7 @@
  * Not here: submitting (client/submitter.ts), what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
+import { handlerName } from "../../handler/attempt/names.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
@@ -23,11 +24,17 @@ import { Alerts, FailureInbox } from "./client/inbox.ts";
 import { MatchingJobs } from "./client/matching.ts";
 import { follow } from "./client/event_source.ts";
 import type {
+  AnyDefinition,
   AnyHandlers,
+  ForFakes,
   JobName,
+  JobOf,
   JobPayload,
   JobResult,
   NamedJob,
+  PayloadArguments,
+  PayloadOf,
+  ResultOf,
   SentPayload,
 } from "./client/handler_types.ts";
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
@@ -115,14 +122,17 @@ export type {
 /** One of many submissions: as the arguments of `submit`, in one object. */
 export type BulkJob<Handlers> =
   & NamedJob<Handlers, JobName<Handlers>>
-  & Omit<SubmitOptions, "idempotencyKey" | "signal">;
+  & BulkOptions;
+
+type BulkNames<Handlers> = readonly (AnyDefinition | JobName<Handlers>)[];
+type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
 
 /**
  * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
  * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key.
  */
-export type BulkOutcome =
-  | { readonly kind: "accepted"; readonly job: JobHandle }
+export type BulkOutcome<Payload = unknown, Result = unknown> =
+  | { readonly kind: "accepted"; readonly job: JobHandle<Payload, Result> }
   | { readonly kind: "exists" | "refused"; readonly problem: ItemProblem }
   | { readonly kind: "unknown"; readonly id: string | null; readonly problem: ItemProblem };
 
@@ -174,14 +184,24 @@ export class Client<Handlers extends object> {
 
   /**
    * Submits a job; it is durable when this resolves (client.C2). With a shared key the job may be an earlier one.
-   * Concurrent calls share requests, and each has its own outcome.
+   * Concurrent calls share requests, and each has its own outcome. Of a handler's definition, only the name is sent.
    */
-  async submit<Name extends JobName<Handlers>>(
+  submit<_Name extends JobName<Handlers>, Handler = unknown>(
+    handler: Handler & AnyDefinition,
+    ...rest: PayloadArguments<Handler, SubmitOptions>
+  ): Promise<JobHandle<PayloadOf<Handler>, ResultOf<Handler>>>;
+  submit<_Name extends JobName<Handlers>, _Handler = unknown>(...call: ForFakes): unknown;
+  submit<Name extends JobName<Handlers>, _Handler = unknown>(
     name: Name,
     payload: SentPayload<Handlers, Name>,
+    options?: SubmitOptions,
+  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
+  async submit(
+    handler: unknown,
+    payload?: unknown,
     options: SubmitOptions = {},
-  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>> {
-    const submission = await this.#submitter.submit(name, payload, options);
+  ): Promise<JobHandle> {
+    const submission = await this.#submitter.submit(handlerName(handler), payload, options);
     return new JobHandle(this.#requester, submission.id, submission);
   }
 
@@ -189,12 +209,25 @@ export class Client<Handlers extends object> {
    * Submits a job in a transaction of the PostgreSQL that is Orrery's store: the job exists if and only if that commits.
    * No node is asked. Use the handle after the commit.
    */
-  async submitIn<Name extends JobName<Handlers>>(
+  submitIn<_Name extends JobName<Handlers>, Handler = unknown>(
+    transaction: SqlTransaction,
+    handler: Handler & AnyDefinition,
+    ...rest: PayloadArguments<Handler, TransactionOptions>
+  ): Promise<JobHandle<PayloadOf<Handler>, ResultOf<Handler>>>;
+  submitIn<_Name extends JobName<Handlers>, _Handler = unknown>(...call: ForFakes): unknown;
+  submitIn<Name extends JobName<Handlers>, _Handler = unknown>(
     transaction: SqlTransaction,
     name: Name,
     payload: SentPayload<Handlers, Name>,
+    options?: TransactionOptions,
+  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
+  async submitIn(
+    transaction: SqlTransaction,
+    handler: unknown,
+    payload?: unknown,
     options: TransactionOptions = {},
-  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>> {
+  ): Promise<JobHandle> {
+    const name = handlerName(handler);
     const { bigint } = writeJob({ payload });
     const id = await submitInTransaction(transaction, { name, payload }, options);
     return new JobHandle(this.#requester, id, { bigint, deduplicated: null });
@@ -205,11 +238,32 @@ export class Client<Handlers extends object> {
    * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
    * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
    */
+  submitMany<_List extends BulkNames<Handlers>>(
+    jobs: readonly BulkJob<Handlers>[],
+    options?: CallOptions,
+  ): Promise<BulkOutcome[]>;
+  submitMany<List extends BulkNames<Handlers>>(
+    jobs: readonly [
+      ...{
+        [At in keyof List]:
+          & { readonly name: List[At] }
+          & NoInfer<JobOf<List[At], Handlers>>
+          & BulkOptions;
+      },
+    ],
+    options?: CallOptions,
+  ): Promise<{ [At in keyof List]: BulkOutcome<PayloadOf<List[At]>, ResultOf<List[At]>> }>;
+  // Again, because `Parameters` and the types of mocks see only the last overload.
+  submitMany<_List extends BulkNames<Handlers>>(
+    jobs: readonly BulkJob<Handlers>[],
+    options?: CallOptions,
+  ): Promise<BulkOutcome[]>;
   async submitMany(
-    typedJobs: readonly BulkJob<Handlers>[],
+    given: readonly object[],
     { signal }: CallOptions = {},
-  ): Promise<BulkOutcome[]> {
-    const jobs = typedJobs as readonly BulkJob<AnyHandlers>[];
+  ): Promise<readonly BulkOutcome[]> {
+    const jobs = (given as readonly BulkJob<AnyHandlers>[])
+      .map((job) => typeof job.name === "string" ? job : { ...job, name: handlerName(job.name) });
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());

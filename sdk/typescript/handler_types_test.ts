@@ -1,6 +1,11 @@
 /** Compiles a user's program whose types follow from its handlers, once as it should be and once with mistakes. */
-import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { definitionUses } from "../../tests/support/definition_uses.ts";
+import {
+  assertOnlyWrongUsesFail,
+  programsOf,
+  type TypeUses,
+} from "../../tests/support/type_uses.ts";
 import { checkProject } from "../../tools/compiler/type_check.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -20,7 +25,14 @@ export const invoice = defineJob({
 export const mail = defineJob({ name: "mail", run: (_ctx, { to }: { to: string }) => to.length });
 export const sweep = defineJob({ name: "sweep", schedule: { every: "1h" }, run() {} });
 export const done = defineJob({ name: "done", run(_ctx, _: { flow: object; order: number }) {} });
-export const handlers = [invoice, mail, sweep, done];
+export const parent = defineJob({
+  name: "parent",
+  async run(ctx) {
+    const id = await ctx.submit(mail, { to: "ada" });
+    return { id, size: await ctx.call(mail, { to: "ada" }, { undo: sweep }) };
+  },
+});
+export const handlers = [invoice, mail, sweep, done, parent];
 export const anyHandlers: readonly JobDefinition<never>[] = handlers;
 
 declare module "orrery" {
@@ -31,9 +43,9 @@ declare module "orrery" {
 
 const DECLARATIONS = `
 import { defineJob, type HandlerContext, type JobDefinition } from "orrery";
-import type { AnyHandlers, Client } from "${ROOT}sdk/typescript/client.ts";
+import type { AnyHandlers, Client } from "orrery/client";
 import { z } from "zod";
-import type * as jobs from "./jobs.ts";
+import * as jobs from "./jobs.ts";
 declare const ctx: HandlerContext;
 declare const untyped: Client<AnyHandlers>;
 declare const list: Client<typeof jobs.handlers>;
@@ -42,7 +54,6 @@ declare const module: Client<typeof jobs>;
 declare const map: Client<{ resize: JobDefinition<{ px: number }>; mail: { default: typeof jobs.mail } }>;
 const schema = z.object({ day: z.string().transform((text) => new Date(text)) });`;
 
-/** `«right|wrong»` marks the difference. */
 const LINES = [
   'list.submit("«send-invoice|send-invoices»", { cents: "1" })',
   'list.submit("send-invoice", { cents: «"1"|1» })',
@@ -60,6 +71,13 @@ const LINES = [
   'list.schedules.put("a", { every: "1h", job: { name: "«sweep|swept»" } })',
   'list.schedules.put("a", { every: "1h", job: { name: "mail", payload: { to: «"a"|1» } } })',
   'list.schedules.put("a", { every: "1h", flow: { jobs: [{ job: { name: "«sweep|mail»" } }] } })',
+  'ctx.submit(jobs.invoice, { cents: «"1"|1» })',
+  "ctx.submit(jobs.«sweep|mail»)",
+  'ctx.call("«sweep|swept»")',
+  "(await ctx.call(jobs.parent)).size.«toFixed|trim»()",
+  'list.submit(jobs.invoice, { cents: «"1"|1» })',
+  'list.submitMany([{ name: jobs.sweep }, { name: "«sweep|mail»" }])',
+  'untyped.submit(defineJob({ name: "a", schema: z.«coerce.|»date(), run() {} }), new Date())',
   'ctx.submit("«sweep|swept»")',
   'ctx.submit("send-invoice", { cents: «"1"|1» }, { delay: "1s" })',
   'ctx.submit("mail"«, { to: "a" }|»)',
@@ -72,12 +90,9 @@ const LINES = [
   "untyped.flows.submit({ jobs: [{ job: { name: «String(1)|1» } }], callback: { name: String(2) } })",
 ];
 
-Deno.test("a wrong name or payload fails the type check, wherever a job is submitted", async () => {
-  const program = (choice: string) =>
-    [
-      DECLARATIONS.replaceAll("\n", " "),
-      ...LINES.map((line) => `${line.replace(/«(.*)\|(.*)»/, choice)};`),
-    ].join("\n");
+/** Compiles the uses, and the files `beside` them. */
+async function check(uses: TypeUses, beside: Record<string, string> = {}): Promise<void> {
+  const files = { ...beside, ...programsOf(uses) };
   const { detail } = await checkProject({
     compilerOptions: {
       strict: true,
@@ -88,14 +103,21 @@ Deno.test("a wrong name or payload fails the type check, wherever a job is submi
       target: "esnext",
       module: "esnext",
       moduleResolution: "bundler",
-      paths: { orrery: [`${ROOT}mod.ts`], zod: [`${ROOT}node_modules/zod/index.d.ts`] },
+      paths: {
+        orrery: [`${ROOT}mod.ts`],
+        "orrery/client": [`${ROOT}sdk/typescript/client.ts`],
+        zod: [`${ROOT}node_modules/zod/index.d.ts`],
+      },
     },
-    files: ["jobs.ts", "right.ts", "wrong.ts"],
-  }, { "jobs.ts": JOBS, "right.ts": program("$1"), "wrong.ts": program("$2") });
-  const places = [...detail.matchAll(/(\w+\.ts)\((\d+),\d+\): error/g)];
-  assert.deepEqual(
-    [...new Set(places.map(([, file, line]) => `${file}:${line}`))],
-    LINES.map((_, at) => `wrong.ts:${at + 2}`),
-    detail,
-  );
+    files: Object.keys(files),
+  }, files);
+  assertOnlyWrongUsesFail(uses, detail);
+}
+
+Deno.test("a wrong name or payload fails the type check, wherever a job is submitted", async () => {
+  await check({ declarations: DECLARATIONS, lines: LINES }, { "jobs.ts": JOBS });
+});
+
+Deno.test("only the right uses of definitions, signals and classes compile", async () => {
+  await check(definitionUses("orrery"));
 });

@@ -13,6 +13,8 @@ import {
   type WorkerOptions,
 } from "../../sdk/typescript/worker.ts";
 import { bundleForNode } from "../../tools/sdk/bundle.ts";
+import { byClass } from "../handlers/by_class.ts";
+import { assertRetriesByClass } from "../scenarios/retry_classes.ts";
 import { eventually } from "../support/eventually.ts";
 import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 
@@ -132,6 +134,11 @@ nodeSuite("the hooks of the worker library", {}, {
     assert.deepEqual(app.events.map(({ kind, ctx }) => [kind, ctx?.maxAttempts]), [["failed", 3]]);
   },
 
+  "on and notOn tell classes of the same name apart": async (context) => {
+    await using app = await connect(context, { handlers: [byClass] });
+    await assertRetriesByClass(app.client, byClass.name);
+  },
+
   "tells of failures that no handler threw as an error, which harm no neighbour": async (
     context,
   ) => {
@@ -245,7 +252,6 @@ nodeSuite("the hooks of the worker library", {}, {
       assert.deepEqual(JSON.parse(output!), {
         found: Array(6).fill(null),
         stray: "completed",
-        sentry: [["first", "lost-cause", "broken"], ["second", "lost-cause", "broken"], "flushed"],
       });
       assert.match(
         errors!,

@@ -23,6 +23,7 @@ export class NewMachine implements AsyncDisposable {
       ...Object.fromEntries(
         Object.entries(Deno.env.toObject()).filter(([name]) => !OF_NPX.test(name)),
       ),
+      NEXT_TELEMETRY_DISABLED: "1",
       NO_COLOR: "1",
       npm_config_audit: "false",
       npm_config_fund: "false",

@@ -7,10 +7,16 @@ import assert from "node:assert/strict";
 import { freePort } from "../../bench/harness/redis.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { VERSION } from "../../runtime/version.ts";
-import { checkBundles, checkModuleKinds } from "../support/installed_library.ts";
+import {
+  checkBundles,
+  checkDefinitionUses,
+  checkModuleKinds,
+} from "../support/installed_library.ts";
 import { OtlpCollector } from "../support/otlp_collector.ts";
 import { brokenLinks, readPages } from "../../tools/manual_links.ts";
 import { NewMachine, readyUrl } from "./new_machine.ts";
+import { checkNextjs, NEXT_PACKAGES } from "./nextjs.ts";
+import { checkSentry, SENTRY_PACKAGE } from "./sentry.ts";
 
 const CLIENT = `import { createClient } from "orrery/client";
 const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
@@ -234,6 +240,7 @@ Deno.test({
         await run(app, "npm", "install", ...INSTALL, `orrery-sdk-${VERSION}.tgz`);
         assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
         await checkModuleKinds(library(app, "orrery-sdk"));
+        checkDefinitionUses(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));
         await Deno.writeTextFile(`${app}/workflow.mjs`, WORKFLOW_TEST);
         assert.equal(
@@ -245,6 +252,20 @@ Deno.test({
           COMMON_JS_TEST.replaceAll("orrery/", "orrery-sdk/"),
         );
         assert.equal(await run(app, "node", "common.cjs"), "true\n");
+      });
+      await test.step("orrery-sdk works with other packages", async (test) => {
+        const app = await machine.emptyFolder();
+        const packages = [
+          `${dir}/application/orrery-sdk-${VERSION}.tgz`,
+          SENTRY_PACKAGE,
+          ...NEXT_PACKAGES,
+        ];
+        await Deno.writeTextFile(`${app}/package.json`, "{}");
+        await run(app, "npm", "install", "--ignore-scripts", "--no-package-lock", ...packages);
+        await test.step("Sentry gets failures and spans, but not the worker's requests", () =>
+          checkSentry(library(app, "orrery-sdk")));
+        await test.step("a production build of Next.js retries, waits and stops", () =>
+          checkNextjs(machine, { dir: app, url }));
       });
       assert.equal(await stampsOf(machine, `${dir}/node_modules/orrery`), installed);
     } finally {

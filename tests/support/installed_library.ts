@@ -7,6 +7,8 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { esbuild } from "../../tools/bundle/deps.ts";
 import { ts } from "../../tools/rules/deps.ts";
+import { definitionUses } from "./definition_uses.ts";
+import { assertOnlyWrongUsesFail, programsOf } from "./type_uses.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -115,6 +117,26 @@ export async function checkModuleKinds({ dir, name, url, node }: InstalledLibrar
   }
   assert.equal(await node("node16.cjs", url, "0"), RESULT);
   assert.equal(await node("nodenext.mjs", url, "0"), RESULT);
+}
+
+/** Compiles right and wrong uses of definitions against the package's `.d.ts` files. */
+export function checkDefinitionUses({ dir, name }: Pick<InstalledLibrary, "dir" | "name">): void {
+  const uses = definitionUses(name);
+  const paths = Object.entries(programsOf(uses)).map(([file, text]) => {
+    Deno.writeTextFileSync(`${dir}/${file}`, text);
+    return `${dir}/${file}`;
+  });
+  const json = {
+    module: "preserve",
+    target: "es2022",
+    strict: true,
+    types: [],
+    skipLibCheck: true,
+  };
+  const { options } = ts.convertCompilerOptionsFromJson(json, dir);
+  const host = ts.createCompilerHost(options);
+  const problems = ts.getPreEmitDiagnostics(ts.createProgram(paths, options, host));
+  assertOnlyWrongUsesFail(uses, ts.formatDiagnostics(problems, host));
 }
 
 /** Runs bundles of applications: one blocks its event loop beyond its lease, and one has OpenTelemetry. */

@@ -107,7 +107,8 @@ class Reader {
       return shapeOf([type.symbol.name], Object.fromEntries(parts));
     }
     const parts: Record<string, Shape> = {};
-    const [call] = type.getCallSignatures();
+    // The overload that `Parameters` sees.
+    const call = type.getCallSignatures().at(-1);
     const [make] = type.getConstructSignatures();
     if (call !== undefined) Object.assign(parts, this.#signature(call));
     if (make !== undefined) parts["new"] = shapeOf(["function"], this.#signature(make));

@@ -99,7 +99,12 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "client",
     files: ["sdk/**"],
-    mayImport: ["sdk/**", "handler/attempt/json_writer.ts", "handler/attempt/plain_value.ts"],
+    mayImport: [
+      "sdk/**",
+      "handler/attempt/json_writer.ts",
+      "handler/attempt/names.ts",
+      "handler/attempt/plain_value.ts",
+    ],
   },
   {
     name: "imported files",

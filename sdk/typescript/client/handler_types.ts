@@ -11,6 +11,19 @@ interface HandlerLike {
   run(ctx: never, payload: never): unknown;
 }
 
+/** Any handler's definition, where it stands for its name. */
+export interface AnyDefinition extends HandlerLike {
+  readonly name: string;
+}
+
+/** A signal's name, with the type of its body as that arrives: what `defineSignal` returns. */
+export interface Signal<Body = unknown> {
+  readonly kind: "signal";
+  readonly name: string;
+  /** Exists only for the compiler. */
+  readonly types?: { readonly body: Body };
+}
+
 /** A handler, or the module whose default export it is. */
 type HandlerSource = HandlerLike | { readonly default: HandlerLike };
 
@@ -55,8 +68,18 @@ export type AsJson<Value> = unknown extends Value ? unknown
   : Value extends ReadonlySet<infer Item> ? AsJson<Item>[]
   : Value extends ReadonlyMap<infer Key, infer Item>
     ? Key extends string | number ? Record<string, AsJson<Item>> : [AsJson<Key>, AsJson<Item>][]
-  : Value extends readonly unknown[] ? { [Index in keyof Value]: AsJson<Value[Index]> }
+  : Value extends readonly unknown[] ? ListAsJson<Value>
   : { [Key in keyof Value as KeptKey<Value, Key>]: MemberAsJson<Value[Key]> };
+
+/** Only tuples are mapped: the compiler does that at once, which never ends for a type that contains itself. */
+type ListAsJson<List extends readonly unknown[]> = IsTuple<List> extends true
+  ? { [Index in keyof List]: AsJson<List[Index]> }
+  : List extends unknown[] ? AsJson<List[number]>[]
+  : readonly AsJson<List[number]>[];
+
+type IsTuple<List extends readonly unknown[]> = "0" extends keyof List ? true
+  : List[number][] extends List ? false
+  : true;
 
 type Refused =
   | symbol
@@ -101,6 +124,59 @@ export type Sendable<Value> = unknown extends Value ? unknown
         ? ReadonlySet<Sendable<Item>> | { readonly [Index in keyof Value]: Sendable<Value[Index]> }
       : Value extends object ? { readonly [Key in keyof Value]: Sendable<Value[Key]> }
       : never);
+
+/** Like {@link Sendable}, but nothing fits where `Value` has a part that JSON can't deliver, such as a Date. */
+export type Deliverable<Value> = unknown extends Value ? unknown
+  : Value extends string | number | boolean | null | undefined | void ? Sendable<Value>
+  : Value extends
+    bigint | Refused | ReadonlySet<unknown> | ReadonlyMap<unknown, unknown> | { toJSON(): unknown }
+    ? NotDeliveredByJson<Value>
+  : Value extends readonly unknown[]
+    ? IsTuple<Value> extends true ? Readonly<{ [Index in keyof Value]: Deliverable<Value[Index]> }>
+    : readonly Deliverable<Value[number]>[] | ReadonlySet<Deliverable<Value[number]>>
+  : { readonly [Key in keyof Value]: Deliverable<Value[Key]> };
+
+/** Unlike `never`, it explains itself in the compiler's message. */
+interface NotDeliveredByJson<Value> {
+  readonly "JSON can't deliver this type: let the handler take what arrives": Value;
+}
+
+/** What may be sent as the payload of a job of this definition. */
+export type PayloadFor<Handler> = Deliverable<PayloadOf<Handler>>;
+
+/** The arguments after a handler's definition. */
+export type PayloadArguments<Handler, Options> =
+  | ValueArguments<PayloadOf<NoInfer<Handler>>, Options>
+  | IfErased<Handler>;
+
+/** The arguments after a declared signal. */
+export type BodyArguments<Declared, Options> =
+  | ValueArguments<Declared extends Signal<infer Body> ? Body : unknown, Options>
+  | IfErased<Declared>;
+
+type ValueArguments<Value, Options> =
+  | [value: Deliverable<Value>, options?: Options]
+  | (IsOptional<Value> extends true ? [] : never);
+
+/** The compiler compares a mock with an overload whose type parameters are `any`. A mock that takes names must pass. */
+type IfErased<Parameter> = 0 extends 1 & Parameter ? Unchecked : never;
+
+/** Where a name may also be a class or a definition, but programs that have only names read it as text. */
+// deno-lint-ignore no-explicit-any
+export type Unchecked = any;
+
+/**
+ * The arguments of an overload that nobody can call. A test's own `ctx` or client, such as `{ submit: (name) => … }`, gets the
+ * types of its parameters from it, provided that all overloads have the same type parameters.
+ */
+export type ForFakes = [Unchecked, Unchecked, Unchecked, Unchecked, never];
+
+/** A job as an object, with a definition or with the name of one of `Handlers`. */
+export type JobOf<Handler, Handlers> = Handler extends AnyDefinition
+  ? IsOptional<PayloadOf<Handler>> extends true
+    ? { readonly name: Handler; readonly payload?: PayloadFor<Handler> }
+  : { readonly name: Handler; readonly payload: PayloadFor<Handler> }
+  : NamedJob<Handlers, JobName<Handlers>>;
 
 /** Every node has these; flows, schedules and `ctx.submit` may use them beside the handlers. */
 type BuiltinName = "http" | "command" | "echo" | "noop" | "sleep" | "fail";
@@ -160,3 +236,11 @@ export type SubmitArguments<Handlers, Options, Name = JobName<Handlers> | Builti
       ? [name: Name, payload?: SentPayload<Handlers, Name>, options?: Options]
     : [name: Name, payload: SentPayload<Handlers, Name>, options?: Options]
     : never;
+
+/** The same with the definition of one of `Handlers`. */
+export type DefinitionArguments<Handlers, Options, Name = JobName<Handlers>> = Name extends unknown
+  ? [
+    handler: Definition<HandlerNamed<Handlers, Name>>,
+    ...ValueArguments<JobPayload<Handlers, Name>, Options>,
+  ]
+  : never;

@@ -5,11 +5,13 @@
  * cut costs time, and polling takes its place.
  * @module
  */
+import { signalName } from "../../../handler/attempt/names.ts";
 import { segment, withQuery } from "./address.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, RefusedError } from "./failures.ts";
+import type { BodyArguments, ForFakes, Signal } from "./handler_types.ts";
 import { readJson } from "./json_text.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -29,6 +31,8 @@ const POLL_MS = 1_000;
 export interface CallOptions {
   readonly signal?: AbortSignal;
 }
+
+type SignalOptions = CallOptions & { readonly idempotencyKey?: string | undefined };
 
 /** What a submission knows of its job. */
 export interface Submission {
@@ -128,14 +132,18 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * Sends it a signal for `ctx.waitFor(name)`, now or later; resolves when that is durable. Calls with the same name and
    * `idempotencyKey` count once, and so do the client's own retries.
    */
+  signal<Declared>(
+    signal: Declared & Signal,
+    ...rest: BodyArguments<Declared, SignalOptions>
+  ): Promise<void>;
+  signal<_Declared>(...call: ForFakes): Promise<void>;
+  signal<_Declared>(name: string, body?: unknown, options?: SignalOptions): Promise<void>;
   async signal(
-    name: string,
+    name: string | Signal,
     body: unknown = null,
-    { idempotencyKey = newKey(), signal }: CallOptions & {
-      readonly idempotencyKey?: string | undefined;
-    } = {},
+    { idempotencyKey = newKey(), signal }: SignalOptions = {},
   ): Promise<void> {
-    const path = `${this.#path}/signal/${segment(name)}`;
+    const path = `${this.#path}/signal/${segment(signalName(name))}`;
     const headers = { "idempotency-key": idempotencyKey };
     await this.#requester.send({ method: "POST", path, json: body, headers, signal });
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createClient } from "../client.ts";
 import { type SqlTransaction, submitInTransaction } from "./transaction.ts";
 
 const submit = (transaction: unknown) =>
@@ -16,6 +17,15 @@ Deno.test("submitIn finds the id in the answer of each driver, or says that it c
       /job's id is unknown: roll the transaction back/,
     );
   }
+});
+
+Deno.test("submitIn sends the name of a definition", async () => {
+  const db = { query: (_text: string, [name]: unknown[]) => Promise.resolve([{ id: name }]) };
+  const job = await createClient({ url: "http://localhost" }).submitIn(db, {
+    name: "sweep",
+    run() {},
+  });
+  assert.equal(job.id, "sweep");
 });
 
 Deno.test("submitIn names the adapter for a transaction that it can't use", async () => {

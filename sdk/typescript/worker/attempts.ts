@@ -21,6 +21,7 @@ import {
 } from "../../../actors/job/attempt/waits.ts";
 import type { AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
+import { isMark } from "../../../handler/attempt/retry_classes.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import { CLOCK } from "./clock.ts";
@@ -128,6 +129,7 @@ export class Attempts {
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       strict: handler?.definition.strict ?? settings.strict,
+      retry: handler?.definition.retry,
       sha256,
     });
   }
@@ -234,6 +236,12 @@ export class Attempts {
   #sendEnd(attempt: HeldAttempt, end: End, isReplacement = false): void {
     // A node of 0.3.0 refuses `bases`.
     if (end.kind === "failed" && !attempt.hasRevision) {
+      if (end.error.bases?.some(isMark)) {
+        this.#parts.settings.warn(
+          `the error of job ${attempt.jobId} can't match the classes in its retry rules: ` +
+            "upgrade all nodes to 0.4.0 or later, or list error names",
+        );
+      }
       end = { ...end, error: withoutBases(end.error) };
     }
     if ("runMs" in end && (attempt.call.attempt.revision ?? 1) < LATEST_REVISION) {

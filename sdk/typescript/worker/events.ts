@@ -34,7 +34,6 @@ export class Events {
   readonly #running = new Set<Promise<unknown>>();
   /** By handler: the replay warnings that were logged. */
   readonly #warnings = new Map<string, Set<string>>();
-  #hasFailures = false;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -110,7 +109,7 @@ export class Events {
     return new Promise((resolve) => {
       const timer = CLOCK.after(timeoutMs, resolve);
       void Promise.all(this.#running)
-        .then(() => this.#hasFailures ? flushSentry(timeoutMs) : undefined)
+        .then(() => flushSentry(timeoutMs))
         .catch(() => {})
         .then(() => (timer.cancel(), resolve()));
     });
@@ -141,7 +140,6 @@ export class Events {
     }
     log("error", "won't be retried");
     this.#emit("failed", event, attempt);
-    this.#hasFailures = true;
     try {
       captureFailure(event.error, attempt);
     } catch (error) {

@@ -1,8 +1,9 @@
 /**
- * The application's own Sentry, of version 8 or later, if it has set one up. No package is imported for this: every copy
- * of Sentry's SDK finds the others through the global `__SENTRY__`, and so does this file.
+ * The application's own Sentry, of version 8 or later, if it has set one up. The library doesn't depend on it: every copy
+ * of Sentry's SDK finds the others through the global `__SENTRY__`, and so does this file. Only spans need its package.
  * @module
  */
+import type { Span, Tracer } from "../../../handler/attempt/otel_spans.ts";
 import type { Attempt } from "./protocol.ts";
 
 interface Scope {
@@ -12,12 +13,29 @@ interface Scope {
   setFingerprint(parts: readonly string[]): void;
   addEventProcessor(change: (event: { fingerprint?: string[] | undefined }) => object): void;
   captureException(error: unknown, hint: object): void;
-  getClient(): { flush(timeoutMs: number): PromiseLike<unknown> } | undefined;
+  setSDKProcessingMetadata(data: object): void;
+  getClient(): Client | undefined;
+}
+
+interface Client {
+  flush(timeoutMs: number): PromiseLike<unknown>;
+  getOptions(): { readonly tracesSampleRate?: number; readonly tracesSampler?: unknown };
+  getSdkMetadata():
+    | { readonly sdk?: { readonly packages?: { readonly name: string }[] } }
+    | undefined;
+}
+
+/** The exports of `@sentry/node` and its relatives. */
+interface Package {
+  getClient(): Client | undefined;
+  startNewTrace<Result>(run: () => Result): Result;
+  startSpanManual<Result>(options: object, run: (span: Span) => Result): Result;
 }
 
 /** Sentry's "async context strategy". */
 interface Strategy {
   withIsolationScope<Result>(run: (scope: Scope) => Result): Result;
+  withScope<Result>(run: (scope: Scope) => Result): Result;
   getCurrentScope(): Scope;
 }
 
@@ -44,6 +62,34 @@ export function inSentryScope(attempt: Attempt, run: () => void): void {
     });
     run();
   });
+}
+
+/** The requests that `run` makes leave no breadcrumbs and no spans. */
+export function hiddenFromSentry<Result>(run: () => Result): Result {
+  const sentry = strategy();
+  if (sentry === undefined) return run();
+  return sentry.withScope((scope) => {
+    scope.setSDKProcessingMetadata({ __SENTRY_SUPPRESS_TRACING__: true });
+    return run();
+  });
+}
+
+/** Undefined: Sentry doesn't trace. Rejects if the package that set it up can't be imported, as in a bundle. */
+export async function loadSentryTracer(): Promise<Tracer | undefined> {
+  const client = strategy()?.getCurrentScope().getClient();
+  const { tracesSampleRate, tracesSampler } = client?.getOptions() ?? {};
+  if (!tracesSampleRate && !tracesSampler) return undefined;
+  const name = client?.getSdkMetadata()?.sdk?.packages?.[0]?.name.replace(/^npm:/, "") ??
+    "@sentry/node";
+  const sentry: Package = await import(/* webpackIgnore: true */ /* @vite-ignore */ name);
+  if (sentry.getClient() !== client) throw new Error(`another version of ${name} was found`);
+  return {
+    startActiveSpan(name, { kind, attributes }, run) {
+      const start = (op: string) => sentry.startSpanManual({ name, op, attributes }, run);
+      const isStep = kind === undefined;
+      return isStep ? start("function") : sentry.startNewTrace(() => start("queue.process"));
+    },
+  };
 }
 
 /** Sends an event, unless the application has already sent one for this error. Call it in the job's scope. */

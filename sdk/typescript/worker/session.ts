@@ -26,6 +26,7 @@ import { Holdings } from "./holdings.ts";
 import { Outbox } from "./outbox.ts";
 import { type Answer, POLL_ATTEMPTS_MAX } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
+import { findSentryTracer } from "./spans.ts";
 import { watchRejections } from "./stray_rejections.ts";
 
 /** Less than the 15 s after which some proxies give up. */
@@ -99,6 +100,7 @@ export class Session {
   async start(): Promise<void> {
     try {
       await this.#introduce();
+      await findSentryTracer(this.#settings.warn);
       await this.#heartbeats.start(this.#connection.digest);
     } catch (error) {
       this.#state = "stopped";

@@ -1,9 +1,9 @@
 /**
- * Spans of jobs in the application's own OpenTelemetry, if it has registered one. No package is imported for this.
+ * Spans of jobs in the application's own OpenTelemetry, if it has registered one, or else in its Sentry.
  * @module
  */
 import { POSTPONED_NAME } from "../../../actors/job/attempt/postponement.ts";
-import { read } from "../../../handler/attempt/error_report.ts";
+import { read, reportOf } from "../../../handler/attempt/error_report.ts";
 import type { CodeSpans } from "../../../handler/attempt/spans.ts";
 import {
   ACTIVE_SPAN,
@@ -11,12 +11,31 @@ import {
   registry,
   remoteSpan,
   stepSpan,
+  type Tracer,
 } from "../../../handler/attempt/otel_spans.ts";
 import type { Attempt } from "./protocol.ts";
+import { hiddenFromSentry, loadSentryTracer } from "./sentry.ts";
 
 const SUPPRESS_TRACING = Symbol.for("OpenTelemetry SDK Context Key SUPPRESS_TRACING");
 const KIND_INTERNAL = 0;
 const KIND_CONSUMER = 4;
+
+let sentryTracer: Tracer | undefined;
+
+/** Since version 11, Sentry traces without OpenTelemetry by default. */
+export async function findSentryTracer(warn: (message: string) => void): Promise<void> {
+  if (registry().trace !== undefined) return;
+  try {
+    sentryTracer = await loadSentryTracer();
+  } catch (error) {
+    warn(
+      `Sentry gets no spans of jobs, because its package can't be imported (${
+        reportOf(error).message
+      }): ` +
+        "give Sentry.init `enableOpenTelemetrySetup: true`",
+    );
+  }
+}
 
 /** The providers are looked up at each call, because an application may register them after the worker's start. */
 export const APPLICATION_SPANS: CodeSpans = {
@@ -30,7 +49,7 @@ export const APPLICATION_SPANS: CodeSpans = {
     );
   },
   step(name, run) {
-    const tracer = registry().trace?.getTracer("orrery");
+    const tracer = registry().trace?.getTracer("orrery") ?? sentryTracer;
     return tracer === undefined ? run() : stepSpan(tracer, name, run);
   },
 };
@@ -43,7 +62,8 @@ export function inJobSpan(
   begun: (end: () => void) => void,
 ): unknown {
   const { trace, context } = registry();
-  if (trace === undefined || context === undefined) return run();
+  const tracer = trace && context ? trace.getTracer("orrery") : sentryTracer;
+  if (tracer === undefined) return run();
   const kind = attempt.traceparent === undefined ? KIND_CONSUMER : KIND_INTERNAL;
   const attributes = {
     "messaging.system": "orrery",
@@ -52,7 +72,6 @@ export function inJobSpan(
     "orrery.job.name": attempt.name,
     "orrery.job.attempt": attempt.attempt,
   };
-  const tracer = trace.getTracer("orrery");
   return tracer.startActiveSpan(`run ${attempt.name}`, { kind, attributes }, async (span) => {
     begun(() => span.end());
     try {
@@ -69,6 +88,9 @@ export function inJobSpan(
 /** Keeps the worker's own requests out of the application's traces. */
 export function untraced<Result>(run: () => Result): Result {
   const { context } = registry();
-  if (context === undefined) return run();
-  return context.with(context.active().setValue(SUPPRESS_TRACING, true), run);
+  if (context === undefined) return hiddenFromSentry(run);
+  return context.with(
+    context.active().setValue(SUPPRESS_TRACING, true),
+    () => hiddenFromSentry(run),
+  );
 }

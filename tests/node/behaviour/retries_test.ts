@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { createClient } from "../../../sdk/typescript/client.ts";
+import { assertRetriesByClass } from "../../scenarios/retry_classes.ts";
 import { eventually } from "../../support/eventually.ts";
 import { nodeSuite } from "../../support/suite.ts";
 
-nodeSuite("failed attempts", { handlers: ["flaky", "modest"] }, {
+nodeSuite("failed attempts", { handlers: ["flaky", "modest", "by_class"] }, {
   "are repeated after the backoff, and each one is recorded": async ({ client }) => {
     const plan = [{ name: "FirstError" }, { name: "SecondError", message: "again" }];
     const { id } = await client.submit({
@@ -57,6 +59,11 @@ nodeSuite("failed attempts", { handlers: ["flaky", "modest"] }, {
     const { id } = await client.submit({ name: "flaky", payload: { plan }, retry: { base: 1 } });
     const failed = await client.finish(id);
     assert.deepEqual([failed.state, failed.attempts.length], ["failed", 1]);
+  },
+
+  "are repeated by class, in a sandbox and inline": async ({ node }) => {
+    const client = createClient({ url: node().url });
+    for (const name of ["by-class", "by-class-inline"]) await assertRetriesByClass(client, name);
   },
 
   "are repeated by name: notOn excludes, on includes": async ({ client }) => {
