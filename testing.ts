@@ -10,7 +10,7 @@
  * needs no permissions and leaves no files behind.
  * @module
  */
-import type { JobDefinition } from "./handler/define.ts";
+import type { AnyJob } from "./handler/define.ts";
 import type { Middleware } from "./handler/middleware.ts";
 import { checkedMiddleware } from "./handler/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
@@ -29,8 +29,7 @@ export type HandlerFile = Readonly<Record<string, unknown>> & { readonly run?: n
 
 export interface TestNodeOptions {
   /** Handlers, lists of them, or whole handler files (`import * as file`), whose hooks then run, too. */
-  readonly handlers?:
-    readonly (JobDefinition<never> | readonly JobDefinition<never>[] | HandlerFile)[];
+  readonly handlers?: readonly (AnyJob | readonly AnyJob[] | HandlerFile)[];
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
   /** Makes the handlers strict, as in a worker. */
@@ -55,7 +54,7 @@ export interface TestNode<Handlers extends object> {
    */
   pass(time: string | number | Date): Promise<void>;
   /** Tries other versions of its handlers on its waiting jobs, as `worker.replay()` does. */
-  replay(handlers: readonly JobDefinition<never>[], options?: ReplayOptions): Promise<ReplayReport>;
+  replay(handlers: readonly AnyJob[], options?: ReplayOptions): Promise<ReplayReport>;
   /** Runs the `onStop` of its handler files, and rejects if one fails. Without such hooks it is not needed. */
   stop(): Promise<void>;
 }

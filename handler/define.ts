@@ -13,13 +13,12 @@ import type {
   AsJson,
   DefinitionArguments,
   Deliverable,
-  ForFakes,
+  InPlaceOfName,
   PayloadArguments,
   PayloadFor,
   ResultOf,
   Signal,
   SubmitArguments,
-  Unchecked,
 } from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
@@ -58,15 +57,13 @@ export interface HandlerRetry {
 /** In `on` and `notOn`, it matches its instances, whatever its name is. */
 export type ErrorClass = abstract new (...args: never) => object;
 
-interface RetryBy<Match> extends Omit<HandlerRetry, "on" | "notOn"> {
-  /** Only errors with these names, or of these classes, are retried. */
-  readonly on?: readonly Match[];
-  /** Errors with these names, or of these classes, are never retried. */
-  readonly notOn?: readonly Match[];
-}
-
 /** The rules of a handler or a step. Those of a job are JSON, so they have only names. */
-export type RetryWithClasses = RetryBy<string | ErrorClass>;
+export interface RetryWithClasses extends Omit<HandlerRetry, "on" | "notOn"> {
+  /** Only errors with these names, or of these classes, are retried. */
+  readonly on?: readonly (string | ErrorClass)[];
+  /** Errors with these names, or of these classes, are never retried. */
+  readonly notOn?: readonly (string | ErrorClass)[];
+}
 
 /** A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with a payload instead of a job. */
 export interface HandlerSchedule<Payload = unknown> {
@@ -161,11 +158,10 @@ type RegisteredArguments = Register extends { readonly handlers: infer Handlers 
 
 /** The forms of `ctx.submit`, without and with {@link Register}. */
 interface Submit {
-  open<Handler>(
-    handler: Handler & AnyDefinition,
+  open<Handler extends unknown>(
+    handler: InPlaceOfName<Handler>,
     ...rest: PayloadArguments<Handler, SubmitOptions>
   ): Promise<string>;
-  open<_Handler>(...call: ForFakes): Promise<string>;
   open<_Handler>(name: string, payload?: unknown, options?: SubmitOptions): Promise<string>;
   /**
    * It has no overload and no type parameter: so the compiler knows its result without looking at the handlers, whose
@@ -176,6 +172,7 @@ interface Submit {
 
 /** A name of the type `any` passes for a definition; the type argument is then the result. */
 type ChildResult<Handler> = Handler extends AnyDefinition ? ResultOf<Handler> : Handler;
+type BodyOf<Declared> = Declared extends Signal<infer Body> ? Body : Declared;
 
 /** A step's result as the handler gets it. */
 export type StepResult<Result> = unknown extends Result ? Result
@@ -211,7 +208,7 @@ export interface StepOptions<Result = unknown> {
   /** The longest run of one try, which then fails with a `StepTimeoutError`. */
   readonly timeout?: DurationLike | undefined;
   /** Tries the step again by these rules before its error is thrown. The job holds no slot in a long backoff. */
-  readonly retry?: RetryBy<Unchecked> | undefined;
+  readonly retry?: HandlerRetry | undefined;
   /** The handler that undoes the step if the job fails for good or is cancelled. Its payload is the step's result. */
   readonly undo?: string | UndoOptions<Result> | undefined;
 }
@@ -269,6 +266,8 @@ export interface WaitForOptions extends WaitOptions {
   /** How long to wait at most: a duration, or until a Date. */
   readonly timeout?: DurationLike | Date;
 }
+
+type TimedWaitOptions = WaitForOptions & { readonly timeout: DurationLike | Date };
 
 /** How a child job runs. Its `delay` counts from its creation. */
 type ChildOptions = WaitOptions & Omit<SubmitOptions, "key" | "id" | "unique">;
@@ -383,19 +382,21 @@ export interface HandlerContext {
    */
   sleep(when: DurationLike | Date, options?: WaitOptions): Promise<void>;
   /** Waits for the next signal of this name, and resolves with its body; with undefined at the time-out. */
-  waitFor<Body = unknown>(
-    signal: string | Signal<Body>,
-    options: WaitForOptions & { readonly timeout: DurationLike | Date },
-  ): Promise<Body | undefined>;
-  waitFor<Body = unknown>(signal: Signal<Body>, options?: WaitOptions): Promise<Body>;
-  waitFor<Body = unknown>(...call: ForFakes): Promise<Body>;
+  waitFor<Declared extends unknown = unknown>(
+    signal: InPlaceOfName<Declared, Signal>,
+    options: TimedWaitOptions,
+  ): Promise<BodyOf<Declared> | undefined>;
+  waitFor<Declared extends unknown = unknown>(
+    signal: InPlaceOfName<Declared, Signal>,
+    options?: WaitOptions,
+  ): Promise<BodyOf<Declared>>;
+  waitFor<Body = unknown>(signal: string, options: TimedWaitOptions): Promise<Body | undefined>;
   waitFor<Body = unknown>(signal: string, options?: WaitOptions): Promise<Body>;
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
-  call<Handler = unknown, Undo = unknown, Named = unknown>(
-    handler: Handler & AnyDefinition,
+  call<Handler extends unknown = unknown, Undo = unknown, Named = unknown>(
+    handler: InPlaceOfName<Handler>,
     ...rest: PayloadArguments<Handler, CheckedCallOptions<ResultOf<NoInfer<Handler>>, Undo, Named>>
   ): Promise<ChildResult<Handler>>;
-  call<Result = unknown, _Undo = unknown, _Named = unknown>(...call: ForFakes): Promise<Result>;
   call<Result = unknown, Undo = unknown, Named = unknown>(
     ...call: JobArguments<CheckedCallOptions<unknown, Undo, Named>>
   ): Promise<Result>;
@@ -403,12 +404,11 @@ export interface HandlerContext {
    * Runs a child job for each item, which is its payload, and waits until all have ended, however they end. The items
    * are read once and stored: up to 1,000,000.
    */
-  callEach<Handler = unknown>(
-    handler: Handler & AnyDefinition,
+  callEach<Handler extends unknown = unknown>(
+    handler: InPlaceOfName<Handler>,
     items: NoInfer<Iterable<PayloadFor<Handler>> | AsyncIterable<PayloadFor<Handler>>> & object,
     options?: CallEachOptions,
   ): Promise<FanOut<ChildResult<Handler>>>;
-  callEach<Result = unknown>(...call: ForFakes): Promise<FanOut<Result>>;
   callEach<Result = unknown>(
     name: string,
     items: Iterable<unknown> | AsyncIterable<unknown>,
@@ -445,7 +445,7 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
   readonly permissions?: HandlerPermissions;
   /** `inline` runs in the node's own process, for trusted code only. Default: `worker`. */
   readonly isolation?: "worker" | "inline";
-  readonly retry?: RetryBy<Unchecked>;
+  readonly retry?: HandlerRetry;
   /**
    * `true`: whole numbers beyond ±(2^53 - 1) come as BigInt, in the payload and wherever else the handler reads JSON.
    * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.
@@ -464,8 +464,14 @@ export interface DefinedJob<Payload, Result, Name extends string, Input>
   readonly schedule?: HandlerSchedule<NoInfer<Input>> & RequiredPayload<NoInfer<Input>>;
 }
 
-interface CheckedJob<Payload, Result, Name extends string, Input>
-  extends DefinedJob<Payload, Result, Name, Input> {
+/** A definition as it is written. Its own type lists only names, so that its `retry` can be given to a job. */
+interface WrittenJob<Payload, Result, Name extends string, Input>
+  extends Omit<DefinedJob<Payload, Result, Name, Input>, "retry"> {
+  readonly retry?: RetryWithClasses;
+}
+
+/** What a worker or a test node runs. */
+export interface AnyJob extends Omit<JobDefinition<never>, "retry"> {
   readonly retry?: RetryWithClasses;
 }
 
@@ -488,10 +494,10 @@ export function defineJob<
   Name extends string = string,
   Input = Payload,
 >(
-  definition: CheckedJob<Payload, Result, Name, Input>,
+  definition: WrittenJob<Payload, Result, Name, Input>,
 ): DefinedJob<Payload, Result, Name, Input> {
   Reflect.defineProperty(definition, DEFINED, { value: true });
-  return definition;
+  return definition as DefinedJob<Payload, Result, Name, Input>;
 }
 
 /** Declares a signal. `ctx.waitFor` and `job.signal` take it in place of its name, and then know its body's type. */

@@ -11,7 +11,7 @@ import { MiddlewareChain } from "../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../handler/description.ts";
-import type { HandlerRetry, JobDefinition, RetryWithClasses } from "../../handler/define.ts";
+import type { AnyJob, HandlerRetry, RetryWithClasses } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
 import {
@@ -25,6 +25,7 @@ import type {
   AttemptOutcome,
   AttemptReports,
 } from "../../actors/job/attempt/attempt.ts";
+import type { WaitReport } from "../../actors/job/attempt/waits.ts";
 import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
@@ -47,7 +48,7 @@ const BUILT_IN: Readonly<Record<string, InlineRun>> = { noop, echo, fail };
 
 export interface TestExecutorOptions {
   readonly clock: Clock;
-  readonly handlers: readonly JobDefinition<never>[];
+  readonly handlers: readonly AnyJob[];
   readonly middleware: readonly Middleware[];
   /** The default of the handlers. */
   readonly strict: boolean;
@@ -90,17 +91,19 @@ export class TestExecutor implements Executor {
     for (const [name, run] of Object.entries(BUILT_IN)) this.#handlers.set(name, { run, ...PLAIN });
     for (const definition of handlers) this.#add(definition, { middleware, strict });
     this.#submissions = new Submissions(readSubmission);
+    const noteTimes = ({ begin }: WaitReport) => {
+      for (const wait of begin) if ("untilMs" in wait && wait.untilMs) onTime?.(wait.untilMs);
+    };
     this.#reports = this.#submissions.wrap(withEnds(reports, (key, ended) => {
       const outcome = withPatienceAdvice(ended);
+      if (outcome.kind === "interrupted" && outcome.waits) noteTimes(outcome.waits);
       this.#endless.delete(key.token);
       const retry = this.#retries.get(key);
       const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
       reports.ended(key, hasFailed && retry !== undefined ? { ...outcome, retry } : outcome);
     }));
     const wait: AttemptReports["wait"] = async (key, request) => {
-      for (const begun of request.kind === "wait" ? request.begin : []) {
-        if ("untilMs" in begun && begun.untilMs !== undefined) onTime?.(begun.untilMs);
-      }
+      if (request.kind === "wait") noteTimes(request);
       const answer = await this.#reports.wait(key, request);
       if (answer.ended?.length) this.wakings++;
       return answer;
@@ -167,7 +170,7 @@ export class TestExecutor implements Executor {
   }
 
   #add(
-    definition: JobDefinition<never>,
+    definition: AnyJob,
     { middleware, strict }: Pick<TestExecutorOptions, "middleware" | "strict">,
   ): void {
     const { run, bigint, ...fields } = definition;

@@ -5,12 +5,12 @@
  * test's call, because a test has no log to look at.
  * @module
  */
-import type { JobDefinition } from "../../handler/define.ts";
+import type { AnyJob } from "../../handler/define.ts";
 import { type FileExports, fileExports } from "../../executor/catalog/file_exports.ts";
 import { FileHooks, realTimers } from "../../executor/file_hooks.ts";
 
 export class TestFiles {
-  readonly definitions: readonly JobDefinition<never>[];
+  readonly definitions: readonly AnyJob[];
   readonly #files: readonly FileExports[];
   readonly #errors: unknown[] = [];
   readonly #hooks = new FileHooks({
@@ -27,7 +27,7 @@ export class TestFiles {
       return isFile ? file : fileExports({ default: Array.isArray(one) ? one : [one] });
     });
     const all = this.#files.flatMap(({ handlers }) => handlers.map(({ definition }) => definition));
-    this.definitions = all as JobDefinition<never>[];
+    this.definitions = all as AnyJob[];
   }
 
   /** Calls `then` once every `onStart` has succeeded. */

@@ -7,7 +7,7 @@
  * @module
  */
 import type { Slots } from "../../dispatch/slots.ts";
-import type { JobDefinition } from "../../handler/define.ts";
+import type { AnyJob } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { describeProblems, loadConfig } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";
@@ -30,7 +30,7 @@ import { TestExecutor } from "./test_executor.ts";
 export interface TestParts {
   /** A replay's mismatch holds its job, as on a real node; absent: it fails it. */
   readonly holdsJobs?: boolean;
-  readonly handlers: readonly JobDefinition<never>[];
+  readonly handlers: readonly AnyJob[];
   readonly middleware?: readonly Middleware[];
   readonly strict?: boolean;
   /** Fields of `cluster.json`. */

@@ -1,12 +1,11 @@
 /**
  * Client: the API as typed calls, for Deno, Node and browsers.
  *
- * Intuition: whoever submits a job knows its handler. Give the handlers' types once, and payloads are checked and
- * results typed; no code of theirs is loaded.
+ * Intuition: whoever submits a job knows its handler. With its definition, or the handlers' types as the argument of
+ * `createClient`, payloads are checked and results typed.
  *
- *     import type { handlers } from "./jobs.ts"; // export const handlers = [sendInvoice, sendMail];
- *     const client = createClient<typeof handlers>({ url: "http://127.0.0.1:8080" });
- *     const job = await client.submit("send-invoice", { customer: "c-17", cents: 4200 });
+ *     const client = createClient({ url: "http://127.0.0.1:8080" });
+ *     const job = await client.submit(sendInvoice, { customer: "c-17", cents: 4200 });
  *     const { charge } = await job.result();
  *
  * Invariants: client.C1. It uses `fetch`, streams, timers and abort signals, and one package, eventsource-parser.
@@ -26,7 +25,7 @@ import { follow } from "./client/event_source.ts";
 import type {
   AnyDefinition,
   AnyHandlers,
-  ForFakes,
+  InPlaceOfName,
   JobName,
   JobOf,
   JobPayload,
@@ -186,11 +185,10 @@ export class Client<Handlers extends object> {
    * Submits a job; it is durable when this resolves (client.C2). With a shared key the job may be an earlier one.
    * Concurrent calls share requests, and each has its own outcome. Of a handler's definition, only the name is sent.
    */
-  submit<_Name extends JobName<Handlers>, Handler = unknown>(
-    handler: Handler & AnyDefinition,
+  submit<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+    handler: InPlaceOfName<Handler>,
     ...rest: PayloadArguments<Handler, SubmitOptions>
   ): Promise<JobHandle<PayloadOf<Handler>, ResultOf<Handler>>>;
-  submit<_Name extends JobName<Handlers>, _Handler = unknown>(...call: ForFakes): unknown;
   submit<Name extends JobName<Handlers>, _Handler = unknown>(
     name: Name,
     payload: SentPayload<Handlers, Name>,
@@ -209,12 +207,11 @@ export class Client<Handlers extends object> {
    * Submits a job in a transaction of the PostgreSQL that is Orrery's store: the job exists if and only if that commits.
    * No node is asked. Use the handle after the commit.
    */
-  submitIn<_Name extends JobName<Handlers>, Handler = unknown>(
+  submitIn<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
     transaction: SqlTransaction,
-    handler: Handler & AnyDefinition,
+    handler: InPlaceOfName<Handler>,
     ...rest: PayloadArguments<Handler, TransactionOptions>
   ): Promise<JobHandle<PayloadOf<Handler>, ResultOf<Handler>>>;
-  submitIn<_Name extends JobName<Handlers>, _Handler = unknown>(...call: ForFakes): unknown;
   submitIn<Name extends JobName<Handlers>, _Handler = unknown>(
     transaction: SqlTransaction,
     name: Name,

@@ -73,6 +73,8 @@ const LINES = [
   'list.schedules.put("a", { every: "1h", flow: { jobs: [{ job: { name: "«sweep|mail»" } }] } })',
   'ctx.submit(jobs.invoice, { cents: «"1"|1» })',
   "ctx.submit(jobs.«sweep|mail»)",
+  'list.submit<"mail">("mail", { to: «"a"|1» })',
+  'ctx.call<unknown>("«sweep|swept»")',
   'ctx.call("«sweep|swept»")',
   "(await ctx.call(jobs.parent)).size.«toFixed|trim»()",
   'list.submit(jobs.invoice, { cents: «"1"|1» })',

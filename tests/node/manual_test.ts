@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createWorker, type Middleware, type Worker } from "../../sdk/typescript/worker.ts";
 import { eventually } from "../support/eventually.ts";
-import { ManualExamples } from "../support/manual_examples.ts";
+import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
 import { Receiver } from "../support/receiver.ts";
 import { Workspace } from "../support/workspace.ts";
@@ -76,13 +76,17 @@ Deno.test("the manual's examples work on a real node", async (test) => {
   await test.step("docs/client.md", async () => {
     const page = new ManualExamples("client.md", url);
     const run = (_ctx: unknown, { cents }: { cents: number }) => ({ charge: cents });
-    const worker = createWorker({ url, handlers: [{ name: "send-invoice", run }] });
+    const sendInvoice = { name: "send-invoice", run };
+    const worker = createWorker({ url, handlers: [sendInvoice] });
     const printed: unknown[] = [];
     const console = { log: (first: unknown) => printed.push(first) };
     await worker.start();
     try {
-      const { charge } = await page.import<{ charge: number }>("send-invoice", {
+      const { charge } = await page.import<{ charge: number }>("sendInvoice", {
         scope: { console },
+        imports: {
+          "./jobs.ts": moduleUrl("", { scope: { sendInvoice }, exports: ["sendInvoice"] }),
+        },
         exports: ["charge"],
       });
       assert.deepEqual([charge, printed.at(-1)], [4200, "completed"]);

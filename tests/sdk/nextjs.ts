@@ -42,6 +42,11 @@ function writeRecipe(dir: string, url: string): void {
   const page = new ManualExamples("nextjs.md", url);
   Deno.mkdirSync(`${dir}/app/orders`, { recursive: true });
   Deno.writeTextFileSync(`${dir}/bank.js`, BANK);
+  // The build would look for upgrades on the internet.
+  Deno.writeTextFileSync(
+    `${dir}/next.config.mjs`,
+    "export default { experimental: { agentUpgrade: false } };",
+  );
   for (const file of ["jobs", "app/orders/route", "instrumentation", "worker"]) {
     const code = ts.transpile(page.block(`// ${file}.ts`), { target: ts.ScriptTarget.ESNext });
     Deno.writeTextFileSync(`${dir}/${file}.js`, code);

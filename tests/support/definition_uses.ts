@@ -95,7 +95,7 @@ o.defineJob({ name: "a", retry: { on: [Declined, "TimeoutError"], notOn: [«Refu
 ctx.step("a", () => 1, { retry: { notOn: [«Declined|new Declined(1)»] } })
 ctx.submit(sweep, null, { retry: { notOn: [«"Declined"|Declined»] } })
 client.submit(sweep, null, { retry: { notOn: [«"Declined"|Declined»] } })
-const all: o.JobDefinition<never>[] = [render, { name: "a", retry: { on: [Declined] }, run() {} }]`;
+const all: o.JobDefinition<never>[] = [render, o.defineJob({ name: "a", retry: { on: [Declined] }, run() {} })]`;
 
 /** Programs that know only names, and their mocks. */
 const WITH_NAMES = `
@@ -124,6 +124,11 @@ const fake: Pick<typeof client, "submitIn"> = { submitIn: async (_db, name) => a
 const fake: Pick<typeof client, "submitMany"> = { submitMany: async (jobs) => jobs.map(({ id }) => anything(id)) }
 const fake: Pick<typeof job, "signal"> = { signal: async (name) => void names.push(name) }
 const fake: Pick<typeof job, "signal"> = { signal: mock(job.signal) }
+const fake: o.HandlerContext = { ...ctx, submit: async (name, _payload, options) => options?.queue ?? name }
+const fake: o.HandlerContext = { ...ctx, waitFor: async (name: string) => anything[name] }
+<Name extends string, T>(name: Name, value: T): Promise<T> => (ctx.submit(name, value), job.signal(name, value), ctx.call(name, value))
+<T>(): Promise<T>[] => [ctx.call<T>("a"), ctx.waitFor<T>("a"), ctx.waitFor("a")]
+(old: o.JobDefinition<number, string>) => o.defineJob({ name: "a", run: old.run }).run(ctx, 1)
 const port: { submit(name: string, payload: unknown): Promise<{ id: string }> } = client`;
 
 /** `name` is the package's. */

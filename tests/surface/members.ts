@@ -107,8 +107,10 @@ class Reader {
       return shapeOf([type.symbol.name], Object.fromEntries(parts));
     }
     const parts: Record<string, Shape> = {};
-    // The overload that `Parameters` sees.
-    const call = type.getCallSignatures().at(-1);
+    // The overloads for definitions come before those for names, and have type tests.
+    const call = type.getCallSignatures().find((one) =>
+      !one.declaration?.getText().includes("InPlaceOfName<")
+    );
     const [make] = type.getConstructSignatures();
     if (call !== undefined) Object.assign(parts, this.#signature(call));
     if (make !== undefined) parts["new"] = shapeOf(["function"], this.#signature(make));

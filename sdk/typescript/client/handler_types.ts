@@ -159,17 +159,19 @@ type ValueArguments<Value, Options> =
   | (IsOptional<Value> extends true ? [] : never);
 
 /** The compiler compares a mock with an overload whose type parameters are `any`. A mock that takes names must pass. */
-type IfErased<Parameter> = 0 extends 1 & Parameter ? Unchecked : never;
-
-/** Where a name may also be a class or a definition, but programs that have only names read it as text. */
-// deno-lint-ignore no-explicit-any
-export type Unchecked = any;
+type IfErased<Parameter> = 0 extends 1 & Parameter ? Parameter & [] : never;
 
 /**
- * The arguments of an overload that nobody can call. A test's own `ctx` or client, such as `{ submit: (name) => … }`, gets the
- * types of its parameters from it, provided that all overloads have the same type parameters.
+ * A definition in an overload of a call that also takes names. A test's fake, such as `{ submit: (name) => … }`, sees a
+ * string here, provided that the overloads have the same type parameters, and `Given` is declared `extends unknown`.
  */
-export type ForFakes = [Unchecked, Unchecked, Unchecked, Unchecked, never];
+export type InPlaceOfName<Given, Kind = AnyDefinition> =
+  & Given
+  & Kind
+  & {
+    fake: string;
+    call: unknown;
+  }[Given extends unknown ? "name" extends keyof Given | "" ? "call" : "fake" : never];
 
 /** A job as an object, with a definition or with the name of one of `Handlers`. */
 export type JobOf<Handler, Handlers> = Handler extends AnyDefinition

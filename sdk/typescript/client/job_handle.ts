@@ -11,7 +11,7 @@ import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, RefusedError } from "./failures.ts";
-import type { BodyArguments, ForFakes, Signal } from "./handler_types.ts";
+import type { BodyArguments, InPlaceOfName, Signal } from "./handler_types.ts";
 import { readJson } from "./json_text.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -132,11 +132,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * Sends it a signal for `ctx.waitFor(name)`, now or later; resolves when that is durable. Calls with the same name and
    * `idempotencyKey` count once, and so do the client's own retries.
    */
-  signal<Declared>(
-    signal: Declared & Signal,
+  signal<Declared extends unknown>(
+    signal: InPlaceOfName<Declared, Signal>,
     ...rest: BodyArguments<Declared, SignalOptions>
   ): Promise<void>;
-  signal<_Declared>(...call: ForFakes): Promise<void>;
   signal<_Declared>(name: string, body?: unknown, options?: SignalOptions): Promise<void>;
   async signal(
     name: string | Signal,

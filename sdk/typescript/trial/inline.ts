@@ -4,7 +4,7 @@
  */
 import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../../handler/attempt/payload_schema.ts";
-import type { JobDefinition } from "../../../handler/define.ts";
+import type { AnyJob } from "../../../handler/define.ts";
 import { type InlineCode, InlineRunner } from "../../../handler/inline_runner.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import { CLOCK } from "../worker/clock.ts";
@@ -12,7 +12,7 @@ import type { ReplayReport } from "./report.ts";
 import type { Trial, TrialCode } from "./trial.ts";
 
 interface InlineHandlers extends Pick<TrialCode, "queues">, Pick<InlineCode, "around"> {
-  readonly definitions: readonly JobDefinition<never>[];
+  readonly definitions: readonly AnyJob[];
   readonly middleware: readonly Middleware[];
   readonly strict: boolean;
 }

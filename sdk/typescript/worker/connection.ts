@@ -147,7 +147,8 @@ export class Connection {
       });
     });
     const worker = digest === undefined ? declaration : JSON.stringify({ id, declaration: digest });
-    outgoing.end(`{"worker":${worker}${open.fields}}`);
+    // In Node.js 20, Sentry sees a request only when its headers are written.
+    untraced(() => outgoing.end(`{"worker":${worker}${open.fields}}`));
   }
 
   #fail(open: OpenRequest, error: unknown): void {

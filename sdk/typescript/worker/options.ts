@@ -2,7 +2,7 @@
  * The types that users of the worker see.
  * @module
  */
-import type { DurationLike, HandlerContext, JobDefinition } from "../../../handler/define.ts";
+import type { AnyJob, DurationLike, HandlerContext } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import type { ReplayOptions, ReplayReport } from "../trial/report.ts";
 
@@ -12,7 +12,7 @@ export interface WorkerOptions {
   /** An API key with the scope `work`. */
   readonly key?: string | undefined;
   /** What `defineJob` returned, for each name of jobs that this worker runs. */
-  readonly handlers: readonly JobDefinition<never>[];
+  readonly handlers: readonly AnyJob[];
   /** How many jobs run at once, 1 to 10,000. Default: 10. */
   readonly concurrency?: number | undefined;
   /** Takes jobs only from these queues. Default: from every queue that the key allows. */

@@ -2,7 +2,7 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
-import type { HandlerContext, JobDefinition } from "../../../handler/define.ts";
+import type { AnyJob, HandlerContext } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import { scheduleAsJson } from "../../../handler/attempt/json.ts";
 import { checkedMiddleware } from "../../../handler/attempt/middleware_chain.ts";
@@ -32,7 +32,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
 
 /** A checked handler. */
 export interface Handler {
-  readonly definition: JobDefinition<never>;
+  readonly definition: AnyJob;
   readonly description: Description;
   /** Checks the payload against the handler's schema, and calls the handler. */
   readonly run: (ctx: HandlerContext, payload: unknown) => unknown;
