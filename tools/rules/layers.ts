@@ -102,6 +102,7 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       "sdk/**",
       "handler/attempt/json_writer.ts",
+      "handler/attempt/names.ts",
       "handler/attempt/plain_value.ts",
       "runtime/duration.ts",
     ],
