@@ -91,6 +91,13 @@ function spawnNode(layout: Layout, onDrain: () => void): SupervisedProcess {
     }),
     hasStarted: () => started,
     drain: () => void (child.connected && child.disconnect()),
-    signal: (name) => void child.kill(name),
+    signal(name) {
+      try {
+        // Deno's `child.kill` also disconnects, which would drain the process.
+        Deno.kill(child.pid!, name);
+      } catch {
+        // It has just ended.
+      }
+    },
   };
 }

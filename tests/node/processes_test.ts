@@ -42,6 +42,13 @@ Deno.test(
       assert.match(other.texts.join(), /cannot listen on/);
     });
 
+    await t.step("SIGHUP reaches both, and stops neither", async () => {
+      node.signal("SIGHUP");
+      await eventually(() => lines("node.signal")[2], { what: "the signal in all three" });
+      await ask("/healthz");
+      assert.deepEqual(lines("node.draining"), []);
+    });
+
     await t.step("a killed one comes back", async () => {
       const killed = await untilReady(1);
       Deno.kill(Number(killed["process.pid"]), "SIGKILL");
