@@ -8,7 +8,18 @@
  * Not here: how definitions are checked when they are loaded (catalog/description.ts).
  * @module
  */
-import type { AsJson, SubmitArguments } from "../sdk/typescript/client/handler_types.ts";
+import type {
+  AnyDefinition,
+  AsJson,
+  DefinitionArguments,
+  Deliverable,
+  InPlaceOfName,
+  PayloadArguments,
+  PayloadFor,
+  ResultOf,
+  Signal,
+  SubmitArguments,
+} from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
 /** A span of time: ms, or text such as `"250ms" "30s" "5m" "2h" "7d"` or ISO 8601 `"PT30S"`. */
@@ -41,6 +52,17 @@ export interface HandlerRetry {
   readonly on?: readonly string[];
   /** These errors are never retried; names match as in `on`. */
   readonly notOn?: readonly string[];
+}
+
+/** In `on` and `notOn`, it matches its instances, whatever its name is. */
+export type ErrorClass = abstract new (...args: never) => object;
+
+/** The rules of a handler or a step. Those of a job are JSON, so they have only names. */
+export interface RetryWithClasses extends Omit<HandlerRetry, "on" | "notOn"> {
+  /** Only errors with these names, or of these classes, are retried. */
+  readonly on?: readonly (string | ErrorClass)[];
+  /** Errors with these names, or of these classes, are never retried. */
+  readonly notOn?: readonly (string | ErrorClass)[];
 }
 
 /** A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with a payload instead of a job. */
@@ -125,13 +147,32 @@ export interface SubmitOptions {
  */
 export interface Register extends Record<never, never> {}
 
-/**
- * The arguments of `ctx.submit`. It has no type parameter: so the compiler knows its result without looking at the
- * handlers, whose own results may depend on it.
- */
+/** The arguments of a call that names its handler. */
 type JobArguments<Options> = Register extends { readonly handlers: infer Handlers }
   ? SubmitArguments<Handlers, Options>
   : [name: string, payload?: unknown, options?: Options];
+
+type RegisteredArguments = Register extends { readonly handlers: infer Handlers }
+  ? JobArguments<SubmitOptions> | DefinitionArguments<Handlers, SubmitOptions>
+  : never;
+
+/** The forms of `ctx.submit`, without and with {@link Register}. */
+interface Submit {
+  open<Handler extends unknown>(
+    handler: InPlaceOfName<Handler>,
+    ...rest: PayloadArguments<Handler, SubmitOptions>
+  ): Promise<string>;
+  open<_Handler>(name: string, payload?: unknown, options?: SubmitOptions): Promise<string>;
+  /**
+   * It has no overload and no type parameter: so the compiler knows its result without looking at the handlers, whose
+   * own results may depend on it.
+   */
+  registered(...call: RegisteredArguments): Promise<string>;
+}
+
+/** A name of the type `any` passes for a definition; the type argument is then the result. */
+type ChildResult<Handler> = Handler extends AnyDefinition ? ResultOf<Handler> : Handler;
+type BodyOf<Declared> = Declared extends Signal<infer Body> ? Body : Declared;
 
 /** A step's result as the handler gets it. */
 export type StepResult<Result> = unknown extends Result ? Result
@@ -179,6 +220,37 @@ export interface UndoOptions<Result = unknown>
   readonly name: string;
   /** Makes its payload from the step's result. */
   readonly payload?: (result: Result) => unknown;
+  /** A definition isn't taken for these options, because its payload would go unchecked. */
+  readonly run?: never;
+}
+
+type UndoJob = Omit<UndoOptions, "name" | "payload">;
+
+/** `Handler`, if it takes `Result` as its payload. */
+type Taking<Handler, Result> =
+  & Handler
+  & AnyDefinition
+  & NoInfer<
+    unknown extends Result ? unknown
+      : [Result] extends [PayloadFor<Handler>] ? unknown
+      : { readonly "its payload must be the result that it undoes": Result }
+  >;
+
+/** An `undo` that gets `Result`: the definition `Undo`, or options with the definition `Named`. */
+type DefinedUndo<Result, Undo, Named> =
+  | Taking<Undo, Result>
+  | UndoJob & { readonly name: Taking<Named, Result>; readonly payload?: never };
+
+/** The options of a step, with classes and definitions. */
+interface CheckedStepOptions<Result, Undo, Named> extends Omit<StepOptions, "retry" | "undo"> {
+  readonly retry?: RetryWithClasses | undefined;
+  readonly undo?:
+    | StepOptions<Result>["undo"]
+    | DefinedUndo<Result, Undo, Named>
+    | UndoJob & {
+      readonly name: Named & AnyDefinition;
+      readonly payload: (result: Result) => NoInfer<PayloadFor<Named> | Promise<PayloadFor<Named>>>;
+    };
 }
 
 export interface WaitOptions {
@@ -195,6 +267,8 @@ export interface WaitForOptions extends WaitOptions {
   readonly timeout?: DurationLike | Date;
 }
 
+type TimedWaitOptions = WaitForOptions & { readonly timeout: DurationLike | Date };
+
 /** How a child job runs. Its `delay` counts from its creation. */
 type ChildOptions = WaitOptions & Omit<SubmitOptions, "key" | "id" | "unique">;
 
@@ -203,6 +277,11 @@ export interface CallOptions extends ChildOptions {
   readonly detached?: boolean;
   /** The handler that undoes the completed child if this job fails for good or is cancelled. It gets the child's result. */
   readonly undo?: string | Omit<UndoOptions, "payload"> | undefined;
+}
+
+/** The options of a child, with definitions. */
+interface CheckedCallOptions<Result, Undo, Named> extends Omit<CallOptions, "undo"> {
+  readonly undo?: CallOptions["undo"] | DefinedUndo<Result, Undo, Named>;
 }
 
 export interface CallEachOptions extends ChildOptions {
@@ -275,10 +354,10 @@ export interface HandlerContext {
    * at once fail the job: give each a `key`. If its error fails the attempt, a retry calls `fn` again.
    * A crash between `fn`'s effect and the commit repeats `fn`.
    */
-  step<Result>(
+  step<Result, Undo = unknown, Named = unknown>(
     name: string,
     fn: () => Result | Promise<Result>,
-    options?: StepOptions<StepResult<NoInfer<Result>>>,
+    options?: CheckedStepOptions<StepResult<NoInfer<Result>>, Undo, Named>,
   ): Promise<StepResult<Result>>;
   /** The innermost step that is running. Throws outside of steps. */
   currentStep<Cursor = unknown>(): CurrentStep<Cursor>;
@@ -296,24 +375,40 @@ export interface HandlerContext {
    * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
    * that is refused fails the attempt.
    */
-  submit(...call: JobArguments<SubmitOptions>): Promise<string>;
+  submit: Submit["handlers" extends keyof Register ? "registered" : "open"];
   /**
    * Waits for a duration, or until a Date. Like all waits, it frees the job's slot and uses up no attempt: the handler is
    * called again later, and gets the stored results of its steps and waits. So do all work in steps. A step can't wait.
    */
   sleep(when: DurationLike | Date, options?: WaitOptions): Promise<void>;
   /** Waits for the next signal of this name, and resolves with its body; with undefined at the time-out. */
-  waitFor<Body = unknown>(
-    signal: string,
-    options: WaitForOptions & { readonly timeout: DurationLike | Date },
-  ): Promise<Body | undefined>;
+  waitFor<Declared extends unknown = unknown>(
+    signal: InPlaceOfName<Declared, Signal>,
+    options: TimedWaitOptions,
+  ): Promise<BodyOf<Declared> | undefined>;
+  waitFor<Declared extends unknown = unknown>(
+    signal: InPlaceOfName<Declared, Signal>,
+    options?: WaitOptions,
+  ): Promise<BodyOf<Declared>>;
+  waitFor<Body = unknown>(signal: string, options: TimedWaitOptions): Promise<Body | undefined>;
   waitFor<Body = unknown>(signal: string, options?: WaitOptions): Promise<Body>;
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
-  call<Result = unknown>(...call: JobArguments<CallOptions>): Promise<Result>;
+  call<Handler extends unknown = unknown, Undo = unknown, Named = unknown>(
+    handler: InPlaceOfName<Handler>,
+    ...rest: PayloadArguments<Handler, CheckedCallOptions<ResultOf<NoInfer<Handler>>, Undo, Named>>
+  ): Promise<ChildResult<Handler>>;
+  call<Result = unknown, Undo = unknown, Named = unknown>(
+    ...call: JobArguments<CheckedCallOptions<unknown, Undo, Named>>
+  ): Promise<Result>;
   /**
    * Runs a child job for each item, which is its payload, and waits until all have ended, however they end. The items
    * are read once and stored: up to 1,000,000.
    */
+  callEach<Handler extends unknown = unknown>(
+    handler: InPlaceOfName<Handler>,
+    items: NoInfer<Iterable<PayloadFor<Handler>> | AsyncIterable<PayloadFor<Handler>>> & object,
+    options?: CallEachOptions,
+  ): Promise<FanOut<ChildResult<Handler>>>;
   callEach<Result = unknown>(
     name: string,
     items: Iterable<unknown> | AsyncIterable<unknown>,
@@ -321,9 +416,9 @@ export interface HandlerContext {
   ): Promise<FanOut<Result>>;
   /**
    * Return this from the handler: the job then runs again under its id, with this payload, a fresh history and its
-   * unread signals. For loops that would pass 1,000 steps and waits.
+   * unread signals. For loops that would pass 1,000 steps and waits. With a type argument, the payload is checked.
    */
-  continueAsNew(payload?: unknown): never;
+  continueAsNew<Payload = unknown>(payload?: NoInfer<Deliverable<Payload>>): never;
   /**
    * Ends the attempt, by throwing; the job runs again at `when`: after a duration, or at a Date or a time in ISO 8601,
    * but not within a second. No attempt is spent; steps, checkpoint and progress stay.
@@ -369,6 +464,17 @@ export interface DefinedJob<Payload, Result, Name extends string, Input>
   readonly schedule?: HandlerSchedule<NoInfer<Input>> & RequiredPayload<NoInfer<Input>>;
 }
 
+/** A definition as it is written. Its own type lists only names, so that its `retry` can be given to a job. */
+interface WrittenJob<Payload, Result, Name extends string, Input>
+  extends Omit<DefinedJob<Payload, Result, Name, Input>, "retry"> {
+  readonly retry?: RetryWithClasses;
+}
+
+/** What a worker or a test node runs. */
+export interface AnyJob extends Omit<JobDefinition<never>, "retry"> {
+  readonly retry?: RetryWithClasses;
+}
+
 type RequiredPayload<Input> = undefined extends Input ? unknown
   : null extends Input ? unknown
   : { readonly payload: unknown };
@@ -388,8 +494,13 @@ export function defineJob<
   Name extends string = string,
   Input = Payload,
 >(
-  definition: DefinedJob<Payload, Result, Name, Input>,
+  definition: WrittenJob<Payload, Result, Name, Input>,
 ): DefinedJob<Payload, Result, Name, Input> {
   Reflect.defineProperty(definition, DEFINED, { value: true });
-  return definition;
+  return definition as DefinedJob<Payload, Result, Name, Input>;
+}
+
+/** Declares a signal. `ctx.waitFor` and `job.signal` take it in place of its name, and then know its body's type. */
+export function defineSignal<Body = null>(name: string): Signal<AsJson<Body>> {
+  return { kind: "signal", name };
 }

@@ -11,17 +11,20 @@ import {
   SUBMIT_REQUEST_CHARS_MAX,
   type SubmitCall,
 } from "../../actors/job/submitting/submit_call.ts";
+import { withWholeDelay } from "../../runtime/duration.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Course } from "./course.ts";
 import { reportOf } from "./error_report.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
+import { handlerName } from "./names.ts";
 
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
   course: Pick<Course, "warnOfUnit" | "isRepeated">,
 ): HandlerContext["submit"] {
-  return (name, payload, options) => {
+  return (handler, payload, options) => {
+    const name = handlerName(handler);
     course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
     const submitted = submit(callOf({ name, payload, options, isRepeated: course.isRepeated }));
     submitted.catch(() => {}); // (executor.SU1)
@@ -47,7 +50,7 @@ function callOf(
         lost,
         digits: true,
       }),
-      request: encodeJson({ ...options as object, name }, {
+      request: encodeJson({ ...withWholeDelay(options) as object, name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
         lost,

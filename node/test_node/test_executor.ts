@@ -11,7 +11,7 @@ import { MiddlewareChain } from "../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../handler/description.ts";
-import type { HandlerRetry, JobDefinition } from "../../handler/define.ts";
+import type { AnyJob, HandlerRetry, RetryWithClasses } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
 import {
@@ -25,10 +25,12 @@ import type {
   AttemptOutcome,
   AttemptReports,
 } from "../../actors/job/attempt/attempt.ts";
+import type { WaitReport } from "../../actors/job/attempt/waits.ts";
 import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import { withPatienceAdvice } from "./clock_advice.ts";
 
 interface TestHandler
   extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "schedule"> {
@@ -37,6 +39,8 @@ interface TestHandler
   readonly middleware?: readonly Middleware[];
   readonly bigint?: boolean | undefined;
   readonly strict?: boolean;
+  /** `retry` as it was given. */
+  readonly rules?: RetryWithClasses | undefined;
 }
 
 const PLAIN = { timeoutMs: null, graceMs: null, retry: null } as const;
@@ -44,7 +48,7 @@ const BUILT_IN: Readonly<Record<string, InlineRun>> = { noop, echo, fail };
 
 export interface TestExecutorOptions {
   readonly clock: Clock;
-  readonly handlers: readonly JobDefinition<never>[];
+  readonly handlers: readonly AnyJob[];
   readonly middleware: readonly Middleware[];
   /** The default of the handlers. */
   readonly strict: boolean;
@@ -53,6 +57,8 @@ export interface TestExecutorOptions {
   readonly readSubmission: ReadSubmission;
   /** An attempt is about to begin. */
   readonly began: (order: AttemptOrder) => void;
+  /** Gets the time until which a job waits. */
+  readonly onTime: ((atMs: number) => void) | undefined;
 }
 
 /** See the module's header. */
@@ -72,22 +78,32 @@ export class TestExecutor implements Executor {
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
-    { clock, handlers, middleware, strict, own, readSubmission, began }: TestExecutorOptions,
+    { clock, handlers, middleware, strict, own, readSubmission, began, onTime }:
+      TestExecutorOptions,
     reports: AttemptReports,
   ) {
-    this.#began = began;
+    this.#began = (order) => {
+      onTime?.(order.scheduledForMs);
+      began(order);
+    };
     this.#clock = clock;
     this.#own = own;
     for (const [name, run] of Object.entries(BUILT_IN)) this.#handlers.set(name, { run, ...PLAIN });
     for (const definition of handlers) this.#add(definition, { middleware, strict });
     this.#submissions = new Submissions(readSubmission);
-    this.#reports = this.#submissions.wrap(withEnds(reports, (key, outcome) => {
+    const noteTimes = ({ begin }: WaitReport) => {
+      for (const wait of begin) if ("untilMs" in wait && wait.untilMs) onTime?.(wait.untilMs);
+    };
+    this.#reports = this.#submissions.wrap(withEnds(reports, (key, ended) => {
+      const outcome = withPatienceAdvice(ended);
+      if (outcome.kind === "interrupted" && outcome.waits) noteTimes(outcome.waits);
       this.#endless.delete(key.token);
       const retry = this.#retries.get(key);
       const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
       reports.ended(key, hasFailed && retry !== undefined ? { ...outcome, retry } : outcome);
     }));
     const wait: AttemptReports["wait"] = async (key, request) => {
+      if (request.kind === "wait") noteTimes(request);
       const answer = await this.#reports.wait(key, request);
       if (answer.ended?.length) this.wakings++;
       return answer;
@@ -154,7 +170,7 @@ export class TestExecutor implements Executor {
   }
 
   #add(
-    definition: JobDefinition<never>,
+    definition: AnyJob,
     { middleware, strict }: Pick<TestExecutorOptions, "middleware" | "strict">,
   ): void {
     const { run, bigint, ...fields } = definition;
@@ -176,6 +192,7 @@ export class TestExecutor implements Executor {
       ...description,
       bigint,
       strict: definition.strict ?? strict,
+      rules: definition.retry,
       run: checkedRun(definition),
       ...(middleware.length > 0 && { middleware }),
     });
@@ -201,6 +218,7 @@ export class TestExecutor implements Executor {
       ended: (outcome) => void chain?.end(outcome),
       bigint: handler.bigint,
       strict: handler.strict,
+      retry: handler.rules,
       timeoutMs,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
