@@ -160,7 +160,16 @@ type RegisteredArguments = Register extends { readonly handlers: infer Handlers 
 interface Submit {
   open<Handler extends unknown>(
     handler: InPlaceOfName<Handler>,
-    ...rest: PayloadArguments<Handler, SubmitOptions>
+    payload: NoInfer<PayloadFor<Handler>>,
+    options?: SubmitOptions,
+  ): Promise<string>;
+  // Not `PayloadArguments`, with which a spy couldn't pass its `...arguments` on.
+  open<Handler extends unknown>(
+    handler:
+      & InPlaceOfName<Handler>
+      & ([] extends PayloadArguments<Handler, never> ? unknown : never),
+    payload?: undefined,
+    options?: SubmitOptions,
   ): Promise<string>;
   open<_Handler>(name: string, payload?: unknown, options?: SubmitOptions): Promise<string>;
   /**
@@ -280,8 +289,8 @@ export interface CallOptions extends ChildOptions {
 }
 
 /** The options of a child, with definitions. */
-interface CheckedCallOptions<Result, Undo, Named> extends Omit<CallOptions, "undo"> {
-  readonly undo?: CallOptions["undo"] | DefinedUndo<Result, Undo, Named>;
+interface CheckedCallOptions<Undo> extends Omit<CallOptions, "undo"> {
+  readonly undo?: CallOptions["undo"] | Undo;
 }
 
 export interface CallEachOptions extends ChildOptions {
@@ -395,10 +404,15 @@ export interface HandlerContext {
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
   call<Handler extends unknown = unknown, Undo = unknown, Named = unknown>(
     handler: InPlaceOfName<Handler>,
-    ...rest: PayloadArguments<Handler, CheckedCallOptions<ResultOf<NoInfer<Handler>>, Undo, Named>>
+    ...rest: PayloadArguments<
+      Handler,
+      CheckedCallOptions<DefinedUndo<ResultOf<NoInfer<Handler>>, Undo, Named>>
+    >
   ): Promise<ChildResult<Handler>>;
-  call<Result = unknown, Undo = unknown, Named = unknown>(
-    ...call: JobArguments<CheckedCallOptions<unknown, Undo, Named>>
+  call<Result = unknown, _Undo = unknown, _Named = unknown>(
+    ...call: JobArguments<
+      CheckedCallOptions<AnyDefinition | UndoJob & { readonly name: AnyDefinition }>
+    >
   ): Promise<Result>;
   /**
    * Runs a child job for each item, which is its payload, and waits until all have ended, however they end. The items

@@ -7,7 +7,7 @@
  * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (sandbox/, inline.ts).
  * @module
  */
-import type { HandlerContext, StepOptions } from "../define.ts";
+import type { CallOptions, HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { Course } from "./course.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
@@ -63,7 +63,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     sleep: (when, options) => course.waits.sleep(when, options),
     waitFor: (signal, options) => course.waits.waitFor(signalName(signal), options) as never,
     call: (handler, payload, options) =>
-      course.waits.call(handlerName(handler), payload, options) as never,
+      course.waits.call(handlerName(handler), payload, options as CallOptions) as never,
     callEach: (handler, items, options) =>
       course.waits.callEach(handlerName(handler), items, options) as never,
     continueAsNew: (payload) => course.continueAsNew(payload) as never,

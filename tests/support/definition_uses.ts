@@ -56,6 +56,7 @@ const money = { cents: 1, format: () => "" }; client.submit(taking<«{ cents: nu
 client.submit(taking<[string, number]>(), ["a"«, 1|»] as const)
 client.submit(taking<{ kind: "a"; a: 1 } | { kind: "b" }>(), { kind: "«b|a»" })
 client.submit(taking<Record<string, number>>(), { a: «1|"1"» })
+client.submit(taking<{ a: object; b: typeof anything; c?: string | null }>(), { a: { n: 1 }, b: 1, c: «null|1» })
 client.submit(taking<Tree>(), { at: "a", children: [{ at: «new Date()|1», children: [] }] })
 (await ctx.call(taking<Json>(), { a: [1, { b: «null|Symbol()» }] })) satisfies Json`;
 
@@ -80,6 +81,7 @@ ctx.step("a", () => 1, { undo: { name: mail, payload: async (id) => ({ to: id.«
 ctx.step("a", () => ({ id: 1 }), { undo: { name: render, payload: ({ id }) => «({ id })|id» } })
 ctx.call(render, { id: 1 }, { undo: «render|mail» })
 ctx.call(render, { id: 1 }, { undo: { name: «render|mail», queue: "q" } })
+ctx.step<number>("a", () => 1, { undo: «sweep|1» })
 ctx.call("other", 1, { undo: «render|1» })
 ctx.continueAsNew<{ total: number }>({ total: «1|"1"» })
 (await ctx.waitFor(approval)).at?.«trim|getTime»()
@@ -129,6 +131,12 @@ const fake: o.HandlerContext = { ...ctx, waitFor: async (name: string) => anythi
 <Name extends string, T>(name: Name, value: T): Promise<T> => (ctx.submit(name, value), job.signal(name, value), ctx.call(name, value))
 <T>(): Promise<T>[] => [ctx.call<T>("a"), ctx.waitFor<T>("a"), ctx.waitFor("a")]
 (old: o.JobDefinition<number, string>) => o.defineJob({ name: "a", run: old.run }).run(ctx, 1)
+const spy: o.HandlerContext = { ...ctx, submit: (...call) => ctx.submit(...call) }
+const spy: o.HandlerContext = { ...ctx, submit: (name, payload, options) => ctx.submit(name, payload, options) }
+const spy: o.HandlerContext = { ...ctx, call: (name, payload, options) => ctx.call(name, payload, options) }
+const spy: o.HandlerContext = { ...ctx, step: (name, fn, options) => ctx.step(name, fn, options) }
+const fake: o.HandlerContext = { ...ctx, step: <T>(_name: string, fn: () => T | Promise<T>, _options?: o.StepOptions<o.StepResult<T>>) => anything(fn) }
+<P, R>(old: o.DefinedJob<P, R, string, P>) => o.defineJob({ ...old, timeout: 1 })
 const port: { submit(name: string, payload: unknown): Promise<{ id: string }> } = client`;
 
 /** `name` is the package's. */
