@@ -57,7 +57,7 @@ export function forgottenOf({ spec, nodes }: FlowState): string | undefined {
 
 /** Its name and its queue stay, because they are shown and decide who may see the flow. */
 function blanked({ text, relative }: FlowJob, createdAtMs: number): FlowJob {
-  const job = decodeBody(text, createdAtMs);
+  const { metadata: _, traceContext: _context, ...job } = decodeBody(text, createdAtMs);
   const blank = { ...job, payload: "null", tags: [], concurrencyKey: null };
   return { text: encodeBody(blank, createdAtMs), relative, forgotten: true };
 }

@@ -59,7 +59,7 @@ export function nextSpec(
     readonly beginTrace: BeginTrace | undefined;
   },
 ): JobSpec {
-  const { parentSpanId: _, ...untraced } = spec;
+  const { parentSpanId: _, traceContext: _context, ...untraced } = spec;
   const { name, queue } = spec;
   const cause = traceparentOf(spec);
   const trace = beginTrace?.({ operation: "continue", jobId, name, queue, cause });

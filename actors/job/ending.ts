@@ -68,6 +68,8 @@ import {
 export const HISTORY_ERROR_CHARS_MAX = 500;
 /** The name of a time-out in the policy's lists, and for users. */
 const TIMEOUT_ERROR_NAME = "TimeoutError";
+/** Those lists also know it by a name that the time-outs of sockets and requests don't have. */
+const TIMEOUT_BASES = ["AttemptTimeoutError"];
 
 const LOST_ERROR_NAME = "AttemptLost";
 const INTERRUPTED_ERROR_NAME = "AttemptInterrupted";
@@ -298,7 +300,7 @@ function cancelled(ending: Ending, outcome: Exclude<AttemptOutcome, { kind: "ok"
 }
 
 function timedOut(ending: Ending, outcome: End<"timeout">): JobStep {
-  const error = { ...outcome.error, name: TIMEOUT_ERROR_NAME };
+  const error = { ...outcome.error, name: TIMEOUT_ERROR_NAME, bases: TIMEOUT_BASES };
   return attemptFailed(ending, "timeout", { ...outcome, error, retryable: true });
 }
 

@@ -90,6 +90,7 @@ Deno.test("ended() obeys the policy's lists of errors", () => {
   assert.equal(end(ERROR, listed({ on: ["Error"] })).state, "retrying");
   assert.equal(end(TIMEOUT, listed({ notOn: ["TimeoutError"] })).state, "failed");
   assert.equal(end(TIMEOUT, listed({ on: ["TimeoutError"] })).state, "retrying");
+  assert.equal(end(TIMEOUT, listed({ notOn: ["AttemptTimeoutError"] })).state, "failed");
 });
 
 Deno.test("ended() by time-out retries like an error, under the name TimeoutError", () => {

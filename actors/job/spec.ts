@@ -75,6 +75,10 @@ export interface JobSpec {
   readonly traceId: string | null;
   /** The span of its submission (16 hex digits), the parent of its attempts' spans; absent: they are not traced. */
   readonly parentSpanId?: string;
+  /** The headers of the submitter's tracing library, for that of a worker; absent: none. */
+  readonly traceContext?: NamedTexts;
+  /** The application's own values, such as a request's id; absent: none. */
+  readonly metadata?: NamedTexts;
   /** SHA-256 of the canonical request, hex, when it came with an Idempotency-Key; else null. */
   readonly fingerprint: string | null;
   /** The recurring schedule that created it; absent: none. */
@@ -98,6 +102,8 @@ export interface JobSpec {
   /** Who submitted it: a key's name, or `jwt:` and a subject; absent: no authentication was required. */
   readonly submitter?: string;
 }
+
+export type NamedTexts = Readonly<Record<string, string>>;
 
 /** Changes of a job; absent fields stay. */
 export interface JobChanges {

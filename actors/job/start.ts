@@ -141,6 +141,8 @@ export function orderOf(
   };
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
+  if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;
+  if (spec.metadata !== undefined) order.metadata = spec.metadata;
   if (beginByMs !== undefined) order.beginByMs = beginByMs;
   if (spec.parents !== undefined) order.parents = spec.parents;
   if (job.run !== undefined) order.run = job.run;

@@ -2,6 +2,7 @@
  * Protocol: what remote workers and nodes tell each other, after validation. See docs/worker-protocol.md.
  * @module
  */
+import type { NamedTexts } from "../../actors/job/spec.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -69,6 +70,8 @@ export interface HandedAttempt {
   readonly parents: string | undefined;
   readonly run: number | undefined;
   readonly traceparent: string | undefined;
+  readonly traceContext?: NamedTexts | undefined;
+  readonly metadata?: NamedTexts | undefined;
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
   readonly hasSteps: true | undefined;
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
@@ -101,6 +104,8 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     parents: order.parents,
     run: order.run,
     traceparent: order.trace?.parent,
+    traceContext: order.traceContext,
+    metadata: order.metadata,
     hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
     historyChars: order.historyChars || undefined,
     waitSummary: order.waitSummary,

@@ -26,6 +26,8 @@ const OPTION_NAMES: Readonly<Record<string, string>> = {
 };
 /** Operands, not options. */
 const OPERANDS: readonly string[] = ["name", "payload"];
+/** Columns with these names are about the payload. */
+const NO_COLUMNS: readonly string[] = ["payload", "metadata", "traceContext"];
 
 interface Field {
   readonly path: string;
@@ -55,7 +57,7 @@ export function jobFieldsText(): string {
       const field = { path, form, schema: { ...schema, ...one } } as const;
       return [field, ...isLeaf ? [] : fieldsOf(schema, `${path}.`)];
     });
-  const fields = fieldsOf(root, "").filter(({ path }) => path !== "payload");
+  const fields = fieldsOf(root, "").filter(({ path }) => !NO_COLUMNS.includes(path));
   const columns = fields.map(({ path, form }) => `  "${path}": "${form}",\n`);
   const options = fields.filter(isOption).map(optionText);
   return `${HEADER}

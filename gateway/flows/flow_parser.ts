@@ -21,7 +21,12 @@ import { fingerprintsOf, namingOf } from "../../services/jobs/submit/fingerprint
 import { invalid, Problem } from "../http/problem.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 import { type FlowJobRequest, type FlowRequest, flowRequestSchema } from "./flow_request.ts";
-import { type JobDefaults, jobTemplate, type Submitter } from "../jobs/job_request.ts";
+import {
+  comparedPart,
+  type JobDefaults,
+  jobTemplate,
+  type Submitter,
+} from "../jobs/job_request.ts";
 import { mayBeDeleted } from "../http/retry_age.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
 
@@ -62,7 +67,7 @@ export class FlowParser {
     if (shape instanceof Problem) return shape;
     const made = this.#jobs(checked.value, { ...this.defaults, caller });
     if (made instanceof Problem) return made;
-    const prints = idempotencyKey === null ? undefined : fingerprintsOf(value);
+    const prints = idempotencyKey === null ? undefined : fingerprintsOf(comparedFlow(value));
     const plan: FlowPlan = {
       nodes: shape.map((node, at) => ({ ...node, ...made.jobs[at]! })),
       onFailure,
@@ -186,4 +191,13 @@ function cycleText(ring: readonly string[]): string {
 
 function flowProblem(errors: readonly FieldError[]): Problem {
   return invalid(errors.slice(0, FIELD_ERRORS_MAX), "unsound-flow");
+}
+
+function comparedFlow(sent: unknown): object {
+  const flow = sent as FlowRequest;
+  return {
+    ...flow,
+    jobs: flow.jobs.map((node) => ({ ...node, job: comparedPart(node.job) })),
+    ...(flow.callback && { callback: comparedPart(flow.callback) }),
+  };
 }

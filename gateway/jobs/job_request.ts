@@ -64,6 +64,18 @@ const retrySchema = z.strictObject({
   }
 }).meta({ id: "RetryRequest" });
 
+/** Of a job's `metadata`, and of its `traceContext`, as JSON: what servers commonly allow a header. */
+const NAMED_TEXTS_BYTES_MAX = 8_192;
+const namedTexts = z.record(
+  z.string(),
+  z.string("must be a string"),
+  "must be an object of strings",
+)
+  .refine(
+    (texts) => !exceedsBytes(JSON.stringify(texts), NAMED_TEXTS_BYTES_MAX),
+    `must be at most ${NAMED_TEXTS_BYTES_MAX} bytes of JSON`,
+  );
+
 /** A job's priority, without a default. */
 export const priority = whole(0, 9).optional().meta({ description: "Priority; 9 runs first." });
 
@@ -111,6 +123,12 @@ export const jobShape = {
   }).optional(),
   concurrencyKey: tagText.optional().meta({
     description: "Key for the queue's per-key limits, such as a tenant id.",
+  }),
+  metadata: namedTexts.optional().meta({
+    description: "Your own values, such as a request id. Jobs that this one submits inherit them.",
+  }),
+  traceContext: namedTexts.optional().meta({
+    description: "Tracing headers for the job's worker, such as `traceparent` and `baggage`.",
   }),
 };
 
@@ -334,8 +352,16 @@ export function jobTemplate(request: JobTemplateRequest, defaults: JobDefaults):
     },
     concurrencyKey: request.concurrencyKey ?? null,
     ...(request.expires !== undefined && { expiry: request.expires }),
+    ...(request.metadata !== undefined && { metadata: request.metadata }),
+    ...(request.traceContext !== undefined && { traceContext: request.traceContext }),
   };
   return { ok: true, template };
+}
+
+/** A valid request as it came, without the fields in which its repetition under an Idempotency-Key may differ. */
+export function comparedPart(sent: unknown): object {
+  const { metadata: _, traceContext: _context, ...compared } = sent as JobTemplateRequest;
+  return compared;
 }
 
 function defaultQueue(name: string, { queueOf, caller }: JobDefaults): string {

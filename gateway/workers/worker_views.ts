@@ -64,6 +64,8 @@ export const workAnswerSchema = z.object({
     parents: jsonText.optional(),
     run: z.int().optional(),
     traceparent: z.string().optional(),
+    traceContext: z.record(z.string(), z.string()).optional(),
+    metadata: z.record(z.string(), z.string()).optional(),
   })),
   verdicts: z.array(z.object({
     verdict: z.enum(["ok", "retry", "stale", "refused"]),

@@ -3,7 +3,7 @@
  * told to stop. They may never return, so that is settled at once.
  * @module
  */
-import { errorOf, read } from "../attempt/error_report.ts";
+import { read } from "../attempt/error_report.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
 import type { StepScope } from "./scope.ts";
 
@@ -63,11 +63,17 @@ export class RunningSteps {
       if (storeFailure === undefined || read(reason, "reason") !== "timeout") continue;
       const message = `the job's timeout ran out during the step ${JSON.stringify(scope.name)}`;
       const storing: Promise<unknown> = new Promise<void>((stored) =>
-        storeFailure(errorOf({ name: "TimeoutError", message }), stored).catch(() => stored())
+        storeFailure(new AttemptTimeoutError(message), stored).catch(() => stored())
       ).then(() => this.#storing.delete(storing));
       this.#storing.add(storing);
       // A result that still comes takes the place of that failure.
       scope.tries++;
     }
   }
+}
+
+/** A step's retry rules know it by both names, like a job's. */
+class AttemptTimeoutError extends Error {
+  static override readonly name = "AttemptTimeoutError";
+  override readonly name = "TimeoutError";
 }

@@ -27,7 +27,8 @@ import { parseJson } from "../../gateway/http/body.ts";
 import { Problem } from "../../gateway/http/problem.ts";
 import { JSON_DEPTH_MAX } from "../../gateway/limits.ts";
 import { jobId, userDefinedName } from "../../gateway/schemas/fields.ts";
-import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
+import { traceIdOf } from "../../gateway/http/request_headers.ts";
+import { type JobDefaults, jobShape } from "../../gateway/jobs/job_request.ts";
 import { SubmissionParser } from "../../gateway/jobs/submit/submission_parser.ts";
 
 /** What a row asks for. `id` is the one that its caller was given. */
@@ -82,7 +83,7 @@ export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   if (!covers(namespaces, queue)) { // (sql.Q3)
     return refused(`queue: ${queue} is outside the namespaces of the role ${row.submitter}`);
   }
-  const spec = { ...parsed.spec, ...callerOf(row) };
+  const spec = { ...parsed.spec, ...callerOf(row), ...traceIn(fields) };
   const naming = namespaces === null ? parsed.naming : namespaceKey(parsed.naming, [queue]);
   if (naming.kind === "own") return { kind: "job", row, spec, naming, id: actorId(naming.id) };
   if (naming.kind === "idempotent") {
@@ -135,6 +136,16 @@ function keptPayload(text: string): string {
   const isValid = !(parseJson(text, JSON_DEPTH_MAX - 1, JSON.parse) instanceof Problem);
   const kept = isValid ? inOneLine(text) : JSON.stringify(text);
   return exceedsBytes(kept, PAYLOAD_BYTES_MAX) ? "null" : kept;
+}
+
+/** See runtime/store/postgres/sql/metadata.sql. A trace context that can't be read costs no job. */
+function traceIn({ payload: text }: Fields): Partial<JobSpec> {
+  if (typeof text !== "string") return {};
+  const parsed = parseJson(text, JSON_DEPTH_MAX);
+  if (parsed instanceof Problem) return {};
+  const traceContext = jobShape.traceContext.safeParse(parsed.value).data;
+  if (traceContext === undefined) return {};
+  return { traceContext, traceId: traceIdOf(traceContext["traceparent"] ?? null) };
 }
 
 function callerOf({ submitter, namespaces }: InboxRow): Pick<JobSpec, "submitter" | "namespaces"> {

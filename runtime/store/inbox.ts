@@ -16,7 +16,7 @@ export interface InboxRow {
   readonly n: number;
   /** The id that the caller was given. */
   readonly id: string;
-  /** The body of `POST /job` without the payload, JSON text. */
+  /** The body of `POST /job` as JSON text. In the payload's place, it may have the text of a trace context. */
   readonly request: string;
   /** JSON text. */
   readonly payload: string;

@@ -28,15 +28,20 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 		err = Named(v.Error.Name, errors.New(v.Error.Message))
 	}
 	isCompleted := end.Kind == "completed" && v.isStored() && w.listeners.completed != nil
-	if err == nil && !isCompleted {
+	isInterrupted := end.Kind == "interrupted" && end.Begun == nil
+	if err == nil && !isCompleted && !isInterrupted {
 		return
 	}
 	w.telling++
 	go func() {
 		defer w.endTelling(a)
+		if isInterrupted {
+			message := "orrery: a job was interrupted, because the worker stops; it will run again, unless its delivery is at-most-once"
+			w.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name)
+		}
 		if err != nil {
 			w.tellFailure(a, err, a.stateAfter(end, v))
-		} else {
+		} else if isCompleted {
 			w.listeners.completed(a.contextAfterEnd(), json.RawMessage(end.Result))
 		}
 	}()

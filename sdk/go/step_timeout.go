@@ -57,7 +57,8 @@ func (a *attempt) storeTimedOutTries() {
 		steps := slices.DeleteFunc(slices.Clone(a.running), func(step *runningStep) bool { return !step.isInTry || step.isAbandoned })
 		a.mu.Unlock()
 		for _, step := range steps {
-			err := Named("TimeoutError", fmt.Errorf("%w while the step %q was running", ErrTimeout, step.name))
+			cause := fmt.Errorf("%w while the step %q was running", ErrTimeout, step.name)
+			err := &markedError{error: cause, name: "TimeoutError", bases: []string{"AttemptTimeoutError"}}
 			if a.storeTry(step, a.failTry(step, err)) == nil {
 				a.mu.Lock()
 				step.try++ // for a result that comes in the grace period

@@ -16,7 +16,7 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 					must(attemptIn(ctx, "")).stop(ErrTimeout)
 					<-finish
 					return 7, nil
-				}, &StepOptions[int]{Retry: &Retry{Attempts: attempts}})
+				}, &StepOptions[int]{Retry: &Retry{Attempts: attempts, On: []string{"AttemptTimeoutError"}}})
 			})
 			node.start(WorkerOptions{Handlers: []Handler{handler}})
 			failed := node.expect("step")

@@ -142,6 +142,7 @@ export class ReplayService {
       ...read.history,
       revision: LATEST_REVISION,
       traceparent: undefined,
+      traceContext: undefined,
       hasSteps: undefined,
       waitSummary: undefined,
     };

@@ -233,6 +233,11 @@ const TABLE = {
     title: "a pause of a handler, a tenant or a worker",
     queue: ({ pauses }) => pauses !== undefined,
   },
+  "metadata": {
+    since: "0.5.0",
+    title: "a job's metadata",
+    job: ({ metadata }) => metadata !== undefined,
+  },
   "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",

@@ -95,6 +95,19 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     }
   },
 
+  async "a job has its metadata, and the trace context of its transaction"({ app, client }) {
+    const traceId = "ab".repeat(16);
+    const context = JSON.stringify({ traceparent: `00-${traceId}-${"cd".repeat(8)}-01` });
+    for (const [setting, wanted] of [[context, traceId], ["no JSON", null]]) {
+      await app.run("begin");
+      await app.run("select set_config('orrery.trace_context', $1, true)", setting);
+      const id = await app.submit(`'payload', '7', options => '{"metadata": {"a_b": "c"}}'`);
+      await app.run("commit");
+      const job = await client.reach(id, "completed") as Job;
+      assert.deepEqual([job.result, job["metadata"], job["traceId"]], [7, { a_b: "c" }, wanted]);
+    }
+  },
+
   async "what SQL can check fails in the caller's transaction"({ app }) {
     for (
       const [args, message] of [
@@ -103,6 +116,8 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
         ["'a', queue => 'orrery.alerts'", /queue must not begin with/],
         ["'a', 'not json'", /invalid input syntax for type json/],
         ["'a', to_json(repeat('x', 262144))", /payload must be at most/],
+        [`'a', options => '{"metadata": {"a": ["b"]}}'`, /metadata must be an object of strings/],
+        [`'a', options => '{"metadata": 1}'`, /metadata must be an object of strings/],
         ["'a', priority => 10", /priority must be a whole number/],
         ["'a', delay => '-1 minute'", /delay must be a duration/],
         ["'a', delay => '1 minute', run_at => now()", /can't be used together/],

@@ -3,6 +3,7 @@
  * the code around handlers share these types.
  * @module
  */
+import type { NamedTexts } from "../spec.ts";
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
@@ -112,6 +113,8 @@ export interface AttemptOrder {
   readonly idempotencyKey?: string;
   /** Absent: it is not traced. */
   readonly trace?: AttemptTrace;
+  readonly traceContext?: NamedTexts;
+  readonly metadata?: NamedTexts;
   /** Absent: it can submit no jobs, because the version of its job's owner does not support that. */
   readonly submitter?: SubmissionScope;
 }

@@ -10,7 +10,7 @@
  */
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
-import type { Expiry, JobLimits, JobSpec, RetryPolicy } from "../spec.ts";
+import type { Expiry, JobLimits, JobSpec, NamedTexts, RetryPolicy } from "../spec.ts";
 import { QUEUE_DEFAULT, RETENTION_DEFAULT, RETRY_DEFAULT } from "../spec.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { corrupt, Fields } from "./fields.ts";
@@ -25,7 +25,7 @@ const WHAT = "job body";
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
  * L limits of the key that asked for it [waiting jobs, handlers].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
- * read as fields.
+ * read as fields. Only annotations: d metadata · t trace context.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
 /**
@@ -67,6 +67,8 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     m: spec.namespaces,
     j: spec.submitter,
     h: retry.asked === false ? 1 : undefined,
+    d: spec.metadata,
+    t: spec.traceContext,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
@@ -87,6 +89,8 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const namespaces = namespacesIn(annotations) ?? namespacesIn(fields);
   const submitter = annotations.text("j", fields.text("j", undefined));
   const limits = decodeLimits(fields);
+  const metadata = namedTextsIn(annotations, "d");
+  const traceContext = namedTextsIn(annotations, "t");
   const runAtMs = createdAtMs + fields.number("r", 0);
   const lateMs = fields.number("d", undefined);
   const spec: Mutable<JobSpec> = {
@@ -116,11 +120,22 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (namespaces !== undefined) spec.namespaces = namespaces;
   if (submitter !== undefined) spec.submitter = submitter;
   if (limits !== undefined) spec.limits = limits;
+  if (metadata !== undefined) spec.metadata = metadata;
+  if (traceContext !== undefined) spec.traceContext = traceContext;
   return spec;
 }
 
 function namespacesIn(fields: Fields): readonly string[] | undefined {
   return fields.raw("m") === undefined ? undefined : fields.texts("m");
+}
+
+function namedTextsIn(fields: Fields, key: string): NamedTexts | undefined {
+  const value = fields.raw(key);
+  if (value === undefined) return undefined;
+  const isRead = typeof value === "object" && value !== null &&
+    Object.values(value).every((text) => typeof text === "string");
+  if (!isRead) throw fields.wrong(key, "object of texts");
+  return value as NamedTexts;
 }
 
 /** Only the payload of a body; throws a `corrupt` fault. */

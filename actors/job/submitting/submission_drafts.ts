@@ -39,8 +39,10 @@ export function specOfSubmission(
   { parent: { id, spec: parent }, nowMs }: { readonly parent: Parent; readonly nowMs: number },
 ): JobSpec {
   const { traceId, parentSpanId } = trace ?? parent;
-  const { namespaces, limits } = parent;
+  const { namespaces, limits, metadata, traceContext } = parent;
   return {
+    ...(metadata !== undefined && { metadata }),
+    ...(traceContext !== undefined && { traceContext }),
     ...job,
     runAtMs: runAtMs ?? nowMs + delayMs,
     traceId,

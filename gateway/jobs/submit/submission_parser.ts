@@ -12,6 +12,7 @@ import { mayBeDeleted, untraceable } from "../../http/retry_age.ts";
 import { whyReserved } from "../../../services/jobs/submit/job_ids.ts";
 import {
   checkJobRequest,
+  comparedPart,
   dedupRuleOf,
   type JobDefaults,
   type JobRequest,
@@ -68,7 +69,7 @@ export class SubmissionParser {
     }
     const why = id === undefined ? null : whyReserved(id);
     if (why !== null) return invalid([{ path: "id", message: why }], "reserved");
-    const prints = idempotencyKey === null ? undefined : fingerprintsOf(sent);
+    const prints = idempotencyKey === null ? undefined : fingerprintsOf(comparedPart(sent));
     const nowMs = this.clock.wallMs();
     const made = jobSpec(request, {
       nowMs,

@@ -19,6 +19,7 @@ import FIND_IDS from "./sql/find_ids.sql" with { type: "text" };
 import FOLD from "./sql/fold.sql" with { type: "text" };
 import INBOX from "./sql/inbox.sql" with { type: "text" };
 import LOCKS from "./sql/locks.sql" with { type: "text" };
+import METADATA from "./sql/metadata.sql" with { type: "text" };
 import MIGRATION_BEGIN from "./sql/migration_begin.sql" with { type: "text" };
 import MIGRATION_STATE from "./sql/migration_state.sql" with { type: "text" };
 import MOVES from "./sql/moves.sql" with { type: "text" };
@@ -44,7 +45,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [TABLES, SESSIONS, WRITE, FOLD, READ, FIND, DUE], isRequired: true },
   { parts: [INBOX, SUBMIT], isRequired: true },
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
-  { parts: [FIND_IDS], isRequired: false },
+  { parts: [FIND_IDS, METADATA], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

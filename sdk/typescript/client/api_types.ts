@@ -1997,6 +1997,9 @@ export interface components {
                 readonly failed: number;
             };
             readonly concurrencyKey: string | null;
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
             /** @description Increases with every change. */
             readonly version: number;
             /** @description Warnings about settings that may not behave as you expect. */
@@ -2236,6 +2239,9 @@ export interface components {
                 readonly failed: number;
             };
             readonly concurrencyKey?: string;
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
             /**
              * Format: int64
              * @description Milliseconds.
@@ -2303,6 +2309,14 @@ export interface components {
             };
             /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
+            /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
             /** @description Custom id. */
             readonly id?: components["schemas"]["JobId"];
             /** @description Start at this time, such as 2027-01-01T00:00:00Z. */
@@ -3124,6 +3138,14 @@ export interface components {
             };
             /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
+            /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
             readonly id?: never;
             readonly runAt?: never;
             readonly delay?: never;
@@ -3457,6 +3479,14 @@ export interface components {
             };
             /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
+            /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
             readonly runAt?: components["schemas"]["Instant"];
             /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly delay?: number | string;
@@ -4308,6 +4338,12 @@ export interface components {
                 readonly parents?: string;
                 readonly run?: number;
                 readonly traceparent?: string;
+                readonly traceContext?: {
+                    readonly [key: string]: string;
+                };
+                readonly metadata?: {
+                    readonly [key: string]: string;
+                };
             }[];
             readonly verdicts: readonly {
                 /** @enum {string} */
@@ -4788,6 +4824,12 @@ export interface components {
                 readonly parents?: string;
                 readonly run?: number;
                 readonly traceparent?: string;
+                readonly traceContext?: {
+                    readonly [key: string]: string;
+                };
+                readonly metadata?: {
+                    readonly [key: string]: string;
+                };
             }[];
             /** @description Unfinished jobs with a history that can't be replayed safely. */
             readonly skipped: readonly {

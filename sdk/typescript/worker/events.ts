@@ -56,6 +56,13 @@ export class Events {
     const { attempt, begun, ending } = call;
     const report = verdict.error ?? failureIn(end, attempt);
     if (begun === undefined) return;
+    if (end.kind === "interrupted") {
+      this.#settings.log(
+        "warn",
+        `${jobOf(attempt)} was interrupted, because the worker stops; it will run again, ` +
+          "unless its delivery is at-most-once",
+      );
+    }
     const { ctx, payload, context } = begun;
     const isStored = verdict.verdict === "ok" || verdict.state !== undefined;
     if (report === undefined) {

@@ -207,6 +207,8 @@ export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     worker.signal("SIGTERM");
     assert.equal(await worker.exit(), 0);
     await worker.says(ids[0]!, "stopped");
+    const lines = worker.errors.split("\n").filter((line) => line.includes("was interrupted"));
+    for (const id of ids) assert.ok(lines.some((line) => line.includes(id)), worker.errors);
     await scene.worker();
     for (const id of ids) assert.deepEqual(outcomes(await scene.ends(id)), ["interrupted", "ok"]);
   },
