@@ -13,6 +13,7 @@ from ._default_client import configure, default_client
 from ._discovery import discover
 from ._durations import Duration
 from ._errors import (
+    AttemptTimeoutError,
     ChildError,
     ContinueRefusedError,
     InvalidPayloadError,
@@ -36,6 +37,7 @@ from ._fan_out import AsyncFanOut, Child, FanOut
 from ._group import Group, GroupError, group
 from ._handler import Handler, handler
 from ._job import Job, JobState
+from ._metadata import job_metadata
 from ._middleware import Middleware
 from ._options import NewJob, Retry, SubmitOptions
 from ._step_options import Undo
@@ -54,6 +56,7 @@ __all__ = [
     "AsyncFanOut",
     "AsyncJobHandle",
     "AsyncTask",
+    "AttemptTimeoutError",
     "BaseContext",
     "Child",
     "ChildError",
@@ -108,6 +111,7 @@ __all__ = [
     "from_json",
     "group",
     "handler",
+    "job_metadata",
     "submit_in",
     "submit_in_async",
     "task",

@@ -154,6 +154,8 @@ class Batcher:
 def _item(request: Request) -> bytes:
     key = request.headers.get("idempotency-key")
     more = b"" if key is None else b',"idempotencyKey":' + json.dumps(key.strip()).encode()
+    if parent := request.headers.get("traceparent"):
+        more += b',"traceparent":' + json.dumps(parent).encode()
     return b'{"job":%b%b}' % (request.body or b"", more)
 
 

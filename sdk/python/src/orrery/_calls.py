@@ -4,12 +4,13 @@ Each call is a generator that yields a request, an end or seconds to wait for, a
 response. So the synchronous and the asynchronous client share them.
 """
 
+import functools
 import json
 import random
 import re
 import secrets
 import time
-from collections.abc import Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from email.utils import parsedate_to_datetime
@@ -27,7 +28,8 @@ from ._errors import (
 from ._http import Response, check_header
 from ._job import Job, read_job
 from ._json import to_bytes, to_text
-from ._options import NewJob, for_api, job_request
+from ._options import NewJob, for_api, job_request, with_caller
+from ._trace_context import may_refuse_trace, trace_header, untraced
 
 T = TypeVar("T")
 
@@ -145,6 +147,30 @@ def _is_final(error: Exception) -> bool:
     return isinstance(error, RefusedError) and error.problem.get("repeatable") is False
 
 
+def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
+    """Takes the trace context from those that may have been refused for it."""
+    left = [one for one in items if one.outcome.problem and "traceContext" in one.request]
+    if not any(may_refuse_trace(one.outcome.problem or {}) for one in left):
+        return []
+    for item in left:
+        item.body = to_bytes(untraced(item.request))
+    return left
+
+
+def _with_each_job(
+    flow: Mapping[str, Any], change: Callable[[dict[str, Any]], object]
+) -> Mapping[str, Any]:
+    """What has a wrong shape stays as it is, for the node to refuse."""
+
+    def changed(owner: Any, field: str) -> Any:
+        is_job = isinstance(owner, Mapping) and isinstance(owner.get(field), Mapping)
+        return {**owner, field: change(dict(owner[field]))} if is_job else owner
+
+    if not isinstance(flow.get("jobs"), list | tuple):
+        return flow
+    return {**changed(flow, "callback"), "jobs": [changed(one, "job") for one in flow["jobs"]]}
+
+
 class Calls:
     def __init__(self, attempts: int) -> None:
         self._attempts = max(1, attempts)
@@ -179,16 +205,17 @@ class Calls:
     def _submit(
         self, request: Mapping[str, Any], key: str | None, compares: bool = True
     ) -> Call[Submitted]:
-        headers = {"prefer": "return=minimal"}
+        headers = {"prefer": "return=minimal", **trace_header(request)}
         if key is not None:
             headers["idempotency-key"] = check_header(key, "the idempotency key")
         # With these options, a repetition would count as another submission.
         replaces = request.get("unique", {}).get("onConflict") in ("replace", "queue-one")
         repeatable = not (replaces or "debounce" in request or "throttle" in request)
         body = to_bytes(request, "the payload")
+        plain = (lambda: untraced(request)) if "traceContext" in request else None
         try:
             response, _ = yield from self._send(
-                "POST", "/job", body, headers, repeatable, [Doubt()]
+                "POST", "/job", body, headers, repeatable, [Doubt()], plain
             )
         except RefusedError as error:
             if (
@@ -229,12 +256,17 @@ class Calls:
                 batch[0].outcome = yield from self._submit_alone(batch[0].request)
             else:
                 yield from self._submit_batch(batch)
+                if again := _to_repeat_untraced(batch):
+                    yield from self._submit_batch(again)
         return [item.outcome for batch in batches for item in batch]
 
     def submit_flow(self, flow: Mapping[str, Any]) -> Call[Any]:
         headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
+        headers |= trace_header(with_caller({}))
+        flow = _with_each_job(flow, with_caller)
+        plain = functools.partial(_with_each_job, flow, untraced)
         response, _ = yield from self._send(
-            "POST", "/flow", to_bytes(flow), headers, bool(headers), [Doubt()]
+            "POST", "/flow", to_bytes(flow), headers, "id" not in flow, [Doubt()], plain
         )
         return response.body
 
@@ -315,10 +347,12 @@ class Calls:
         headers: Mapping[str, str] | None = None,
         repeatable: bool = False,
         doubts: Sequence[Doubt] = (),
+        plain: Callable[[], object] | None = None,
     ) -> Call[tuple[Response, bool]]:
         """Returns the response, and whether an earlier attempt may have been applied too.
 
-        `doubts` has one for each job or flow that the request submits.
+        `doubts` has one for each job or flow that the request submits. `plain` gives the body
+        without trace contexts.
         """
         repeatable = repeatable or method in ("GET", "PUT", "DELETE")
         doubtful = False
@@ -342,6 +376,9 @@ class Calls:
                 # "Nothing was accepted" would be wrong after an attempt without an answer.
                 hides_doubt = untouched and doubtful
                 error = RefusedError(504, _UNKNOWN) if hides_doubt else response.refusal(doubtful)
+                if plain and may_refuse_trace(error.problem):
+                    body, plain, attempt = to_bytes(plain()), None, attempt - 1
+                    continue
             if _is_final(error):
                 raise error
             if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
@@ -378,7 +415,7 @@ class Calls:
             doubts = [item.doubt for item in items]
             try:
                 response, doubtful = yield from self._send(
-                    "POST", "/jobs", body, None, True, doubts
+                    "POST", "/jobs", body, trace_header(items[0].request), True, doubts
                 )
             except RefusedError as error:
                 if attempt == 1 and not error.doubtful:

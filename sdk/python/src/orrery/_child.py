@@ -59,6 +59,7 @@ class Child:
         strict: bool,
     ) -> None:
         self.lock = threading.RLock()
+        link.setblocking(True)  # The application may have set a default timeout.
         self._worker = Connection(link.detach())
         self._handlers = handlers
         self._hooks = hooks

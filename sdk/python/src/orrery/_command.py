@@ -13,6 +13,7 @@ from typing import Any
 from ._default_client import configure, configured
 from ._discovery import discover, load_middleware
 from ._errors import OrreryError
+from ._spawning import is_fork_unsafe
 from ._task import declared_tasks
 from ._trial.report import ReplayReport
 from ._worker import Worker
@@ -35,6 +36,10 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "metavar": "N",
         "type": int,
         "help": "replaces a child process after N jobs",
+    },
+    "start_method": {
+        "choices": ("fork", "spawn"),
+        "help": "of child processes (default: spawn on macOS, otherwise fork)",
     },
     "middleware": {
         "metavar": "CLASS",
@@ -79,9 +84,11 @@ def report_text(report: ReplayReport, as_json: bool) -> str:
     return json.dumps(dataclasses.asdict(report)) if as_json else str(report)
 
 
-def worker_options(namespace: argparse.Namespace) -> dict[str, Any]:
-    """The arguments of `Worker` that were given."""
+def worker_options(namespace: argparse.Namespace, is_whole_program: bool = True) -> dict[str, Any]:
+    """The arguments of `Worker` that were given. Only a whole program is safe to run again."""
     options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
+    if is_whole_program and is_fork_unsafe():
+        options.setdefault("start_method", "spawn")
     if "url" in options:
         options["url"] = _urls(options["url"])
     if "middleware" in options:

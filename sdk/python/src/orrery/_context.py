@@ -12,9 +12,10 @@ from ._attempt import Attempt, current_attempt
 from ._durations import Duration, milliseconds, with_time_zone
 from ._errors import Stopped
 from ._keys import Key, stored_name
-from ._options import JobOptions
+from ._options import JobOptions, child_text
 from ._outbox import Verdict
 from ._steps import current_step
+from ._trace_context import with_trace
 from ._values.parsing import parse
 from ._wait_calls import WaitCall
 from ._waits import Wait
@@ -105,6 +106,11 @@ class BaseContext:
         }
 
     @property
+    def metadata(self) -> dict[str, str]:
+        """The values of `job_metadata` and of the option `metadata` at the job's submission."""
+        return dict(self._data.get("metadata", {}))
+
+    @property
     def traceparent(self) -> str | None:
         """The W3C trace context of the attempt's span."""
         return self._data.get("traceparent")
@@ -171,6 +177,9 @@ class BaseContext:
         try:
             call = describe()
             call.name = stored_name(call.name, key)
+            if "request" in call.terms:
+                request = with_trace(parse(call.terms["request"]))
+                call.terms["request"] = child_text(request, attempt.has_revision_3)
         except ValueError as error:
             raise attempt.refuse_wait(f"{title}: {error}") from None
         with attempt.lock:

@@ -28,7 +28,7 @@ def submit(connection: Any, schema: str, values: Values) -> str:
         if driver == "sqlalchemy":
             return str(connection.scalar(_clause(schema, values)))
         with connection.cursor() as cursor:
-            cursor.execute(_statement(schema.replace("%", "%%"), ["%s"] * 4), values)
+            cursor.execute(_statement(schema.replace("%", "%%"), ["%s"] * 5), values)
             return _id_in(cursor.fetchone())
 
 
@@ -38,10 +38,10 @@ async def submit_async(connection: Any, schema: str, values: Values) -> str:
         if driver == "sqlalchemy":
             return str(await connection.scalar(_clause(schema, values)))
         if driver == "asyncpg":
-            statement = _statement(schema, ["$1", "$2", "$3", "$4"])
+            statement = _statement(schema, ["$1", "$2", "$3", "$4", "$5"])
             return str(await connection.fetchval(statement, *values))
         async with connection.cursor() as cursor:
-            await cursor.execute(_statement(schema.replace("%", "%%"), ["%s"] * 4), values)
+            await cursor.execute(_statement(schema.replace("%", "%%"), ["%s"] * 5), values)
             return _id_in(await cursor.fetchone())
 
 
@@ -79,15 +79,16 @@ def _driver(connection: Any, call: str) -> str:
 
 
 def _statement(schema: str, marks: list[str]) -> str:
-    name, payload, key, options = (f"cast({mark} as text)" for mark in marks)
+    name, payload, key, options, trace = (f"cast({mark} as text)" for mark in marks)
     arguments = f"{name}, {payload}, idempotency_key => {key}, options => cast({options} as jsonb)"
     quoted = schema.replace('"', '""')
-    return f'select "{quoted}".submit({arguments}) as id'
+    setting = f"set_config('orrery.trace_context', {trace}, true)"
+    return f'select "{quoted}".submit({arguments}) as id from {setting}'
 
 
 def _clause(schema: str, values: Values) -> Any:
     """It goes through SQLAlchemy, which begins its transaction only with the first statement."""
-    names = ("name", "payload", "key", "options")
+    names = ("name", "payload", "key", "options", "trace")
     statement = _statement(schema.replace(":", "\\:"), [f":{name}" for name in names])
     clause = sys.modules["sqlalchemy"].text(statement)
     return clause.bindparams(**dict(zip(names, values, strict=True)))

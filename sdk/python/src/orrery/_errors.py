@@ -99,6 +99,10 @@ class StepRefusedError(JobError):
     """A step doesn't match those of earlier attempts, its name is in use, or an option is wrong."""
 
 
+class AttemptTimeoutError(TimeoutError):
+    """An attempt has run longer than its `timeout`. Its job shows the name `TimeoutError`."""
+
+
 class StepTimeoutError(JobError, TimeoutError):
     """One try of a step has run longer than the step's `timeout`."""
 

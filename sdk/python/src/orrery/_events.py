@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from ._attempt import Attempt
 from ._context import BaseContext
 from ._errors import JobError
+from ._metadata import current_metadata
 from ._outbox import Verdict
 
 logger = logging.getLogger("orrery")
@@ -35,6 +36,16 @@ def announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
         variables.run(_announce, attempt, verdict, wait_for)
 
 
+def log_interruption(attempt: Attempt) -> None:
+    """At once, because the process may be killed before the attempt has ended."""
+    job_id, name = attempt.data["jobId"], attempt.handler.name
+    message = (
+        "Job %s (%s) was interrupted, because the worker stops. It will run again, unless its"
+        " delivery is at-most-once. To let jobs finish, raise stop_timeout"
+    )
+    logger.warning(message, job_id, name, extra={"orrery_job_id": job_id, "orrery_job_name": name})
+
+
 def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
     ctx = attempt.ctx or BaseContext(attempt)
     kind, hooks = attempt.end_report["kind"], attempt.hooks
@@ -42,6 +53,18 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
     job = {"orrery_job_id": ctx.job_id, "orrery_job_name": ctx.name}
     is_stored = verdict["verdict"] == "ok" or state is not None
     value: object
+    if attempt.variables is None:
+        current_metadata.set(ctx.metadata)
+
+    def tell(listeners: list[Callable[..., object]], value: object) -> None:
+        for listener in listeners:
+            try:
+                if inspect.isawaitable(returned := listener(ctx, value)):
+                    wait_for(returned)
+            except BaseException:
+                name = getattr(listener, "__qualname__", "A listener")
+                logger.exception("%s failed for job %s", name, ctx.job_id, extra=job)
+
     if kind == "stale":
         message = "Job %s (%s) was stopped, because this worker no longer holds it"
         return logger.warning(message, ctx.job_id, ctx.name, extra=job)
@@ -62,16 +85,18 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
         }.get(state, (logging.WARNING, "and will be retried", hooks.on_retry))
         if attempt.is_mismatched and state not in ("failed", "cancelled", "unknown"):
             message = "and the job is held until its code fits its history"
+        if kind == "timeout" and not attempt.has_revision_3 and _lists_overruns(attempt):
+            message += " (retry rules know AttemptTimeoutError only on nodes of 0.5.0 or later)"
+        if state == "failed":
+            tell(hooks._before_failure_log, error)
         facts = (ctx.job_id, ctx.name, ctx.attempt)
         message = f"Job %s (%s) failed in attempt %d, {message}"
         logger.log(level, message, *facts, exc_info=error, extra=job)
-    for listener in listeners:
-        try:
-            if inspect.isawaitable(returned := listener(ctx, value)):
-                wait_for(returned)
-        except BaseException:
-            name = getattr(listener, "__qualname__", "A listener")
-            logger.exception("%s failed for job %s", name, ctx.job_id, extra=job)
+    tell(listeners, value)
+
+
+def _lists_overruns(attempt: Attempt) -> bool:
+    return "AttemptTimeoutError" in str(attempt.handler.declaration.get("retry"))
 
 
 def _error_of(attempt: Attempt, verdict: Verdict) -> BaseException:

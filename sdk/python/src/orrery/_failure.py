@@ -10,9 +10,15 @@ from types import FrameType, TracebackType
 from typing import Any
 
 from ._durations import milliseconds
-from ._errors import ChildError, JobError, ReplayMismatchError
+from ._errors import AttemptTimeoutError, ChildError, JobError, ReplayMismatchError
 
 TEXT_MAX = 8_192
+OVERRUN = {
+    "name": "TimeoutError",
+    "message": "the attempt timed out",
+    "bases": ["AttemptTimeoutError"],
+}
+"""An attempt's time-out, as retry rules see it."""
 _DEPTH_MAX = 3
 _BASES_MAX = 32
 _NAME_MAX = 200
@@ -43,13 +49,16 @@ def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> Timeou
     for frame in reversed(list(frames)):
         stack = TracebackType(stack, frame, frame.f_lasti, frame.f_lineno or 0)
     limit = "" if timeout_ms is None else f" of {timeout_ms / 1000:g} s"
-    return TimeoutError(f"the attempt ran longer than its timeout{limit}").with_traceback(stack)
+    error = AttemptTimeoutError(f"the attempt ran longer than its timeout{limit}")
+    return error.with_traceback(stack)
 
 
 def error_name(error: object) -> object:
     """What stands in `on` and `not_on` for a class. Two libraries' `ConnectionError`s differ."""
     if error is TimeoutError or error is asyncio.TimeoutError:
         return "TimeoutError"  # The node's name for an attempt that has timed out.
+    if error is AttemptTimeoutError:
+        return "AttemptTimeoutError"
     is_class = isinstance(error, type) and issubclass(error, BaseException)
     return path_of(error) if is_class else error  # type: ignore[arg-type]
 
@@ -82,6 +91,8 @@ def _retry_after_ms(error: BaseException) -> int | None:
 
 
 def _name_of(error: BaseException) -> str:
+    if isinstance(error, AttemptTimeoutError):
+        return "TimeoutError"
     return str((isinstance(error, JobError) and attribute(error, "name")) or type(error).__name__)
 
 

@@ -39,7 +39,7 @@ class Forker:
         self._pid = os.fork()
         if self._pid == 0:
             self._socket.close()
-            _run_and_exit(lambda: _obey(other_end, serve))
+            run_and_exit(lambda: _obey(other_end, serve))
         other_end.close()
 
     def fork(self) -> tuple[int, socket.socket]:
@@ -122,17 +122,17 @@ def _fork(
         return -(error.errno or 1)
     if pid == 0:
         worker.close()
-        _run_and_exit(lambda: serve(link))
+        run_and_exit(lambda: serve(link))
     return pid
 
 
-def _run_and_exit(main: Callable[[], None]) -> NoReturn:
+def run_and_exit(main: Callable[[], None]) -> NoReturn:
     """Never returns into the application, and runs none of its exit handlers."""
     code = 1
     try:
         # Ctrl-C and systemd signal all processes, but it is the worker that ends the others.
         with handling_stop_signals(lambda: None):
-            os.setpgid(0, 0)
+            _leave_terminal()
             main()
             code = 0
     except BaseException:
@@ -140,3 +140,12 @@ def _run_and_exit(main: Callable[[], None]) -> NoReturn:
     finally:
         flush_output()
         os._exit(code)
+
+
+def _leave_terminal() -> None:
+    """A terminal would stop a program that uses it from another process group, such as ffmpeg."""
+    if os.getsid(0) != os.getpid():
+        os.setsid()
+    if os.isatty(0):
+        with open(os.devnull) as nothing:
+            os.dup2(nothing.fileno(), 0)

@@ -20,11 +20,13 @@ from ._async_context import AsyncContext
 from ._atomic_blocks import AtomicBlocks
 from ._attempt import Attempt, current_attempt
 from ._errors import JobError
+from ._metadata import current_metadata
 from ._sync_context import Context
 
 
 def run_def(attempt: Attempt) -> None:
     current_attempt.set(attempt)
+    current_metadata.set(attempt.data.get("metadata"))
     ctx = attempt.ctx = Context(attempt)
     thread = attempt.thread = threading.get_ident()
     attempt.frames = lambda: _frames_of_thread(thread)
@@ -51,6 +53,7 @@ async def run_async(attempt: Attempt) -> None:
     loop, task = asyncio.get_running_loop(), asyncio.current_task()
     assert task is not None
     current_attempt.set(attempt)
+    current_metadata.set(attempt.data.get("metadata"))
     ctx = attempt.ctx = AsyncContext(attempt)
     attempt.frames = lambda: _frames_of_coroutine(task.get_coro())
 

@@ -43,6 +43,9 @@ class Middleware:
     def on_process_stop(self) -> None:
         """With `processes`: runs in a child process that ends in order."""
 
+    def _before_failure_log(self, ctx: BaseContext, error: BaseException) -> None:
+        """As `on_failed`, but before the failure is logged."""
+
 
 class Hooks:
     """The methods that a list of middleware overrides, in its order."""
@@ -59,6 +62,7 @@ class Hooks:
         self.on_completed = methods("on_completed")
         self.on_retry = methods("on_retry")
         self.on_failed = methods("on_failed")
+        self._before_failure_log = methods("_before_failure_log")
         self.on_process_start = methods("on_process_start")
         self.on_process_stop = methods("on_process_stop")
 

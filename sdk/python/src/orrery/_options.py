@@ -7,7 +7,11 @@ from typing import Any, Literal, Protocol, TypedDict
 
 from . import _stand_in
 from ._durations import Duration, milliseconds, with_time_zone
+from ._errors import UnsendableError
 from ._failure import error_name
+from ._json import to_text
+from ._metadata import Metadata, metadata_for
+from ._trace_context import untraced, with_trace
 
 
 class Named(Protocol):
@@ -80,6 +84,7 @@ class JobOptions(JobSettings, total=False):
     delivery: Literal["at-least-once", "at-most-once"]
     retention: Retention
     unique: Unique
+    metadata: Metadata
 
 
 class SubmitOptions(JobOptions, total=False):
@@ -117,7 +122,7 @@ def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
 
 
 def _value(name: str, value: Any, within: str) -> object:
-    if name == "payload" or value is None or isinstance(value, str):
+    if name in ("payload", "metadata") or value is None or isinstance(value, str):
         return value
     if within == "retry" and name in ("on", "not_on") and isinstance(value, Sequence | Set):
         return [error_name(one) for one in value]
@@ -146,4 +151,18 @@ def job_request(
     request["name"] = job if isinstance(job, str) else job.name
     if not isinstance(job, str) and job.queue is not None:
         request.setdefault("queue", job.queue)
-    return request
+    return request if "schedule" in request else with_caller(request)
+
+
+def with_caller(request: dict[str, Any]) -> dict[str, Any]:
+    """Adds the metadata and the trace of the calling code. It may change `request`."""
+    if (metadata := metadata_for(request.pop("metadata", None))) is not None:
+        request["metadata"] = metadata
+    return with_trace(request)
+
+
+def child_text(request: Mapping[str, Any], has_revision_3: bool) -> str:
+    """The request of a job that an attempt submits or calls."""
+    if not has_revision_3 and "metadata" in request:
+        raise UnsendableError("a job's metadata needs version 0.5.0 on all nodes")
+    return to_text(request if has_revision_3 else untraced(request), "an option")

@@ -10,20 +10,19 @@ import functools
 import logging
 import queue
 import signal
+import socket
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from concurrent.futures import Future
 from multiprocessing.connection import Connection, wait
 from typing import Any, Protocol
 
 from ._attempt import Attempt, AttemptHost
-from ._child import Child, Message
+from ._child import Message
 from ._errors import OrreryError, ProcessDiedError
 from ._failure import failure_report
 from ._forker import Forker, ForkerGoneError, kill
-from ._handler import Handler
-from ._middleware import Hooks
 from ._outbox import Report, Verdict, pending_verdict
 from ._runners import LISTENER_SECONDS_AT_STOP, Threads
 
@@ -35,8 +34,6 @@ _RESTART_SECONDS = 1
 
 class SlotHost(AttemptHost, Protocol):
     """A worker's session, or a trial replay."""
-
-    strict: bool
 
     def close_slots(self, count: int) -> None: ...
 
@@ -93,8 +90,7 @@ class Processes:
     def __init__(
         self,
         session: SlotHost,
-        handlers: Mapping[str, Handler[Any, Any]],
-        hooks: Hooks,
+        serve: Callable[[socket.socket], None],
         threads: Threads,
         count: int,
         attempts_max: int | None,
@@ -110,7 +106,7 @@ class Processes:
         self._orphans: dict[Attempt, Future[Verdict]] = {}
         """Those of them whose own children have ended."""
         self._closed = threading.Event()
-        self._forker = Forker(lambda link: Child(link, handlers, hooks, session.strict).serve())
+        self._forker = Forker(serve)
         self._slots = [
             threading.Thread(target=self._serve, args=[one], name="orrery-slot", daemon=True)
             for one in self._start_first(count)

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from ._attempt import SHUTDOWN_GRACE_SECONDS_MAX, Attempt
 from ._errors import JobError, RefusedError, UnreachableError
+from ._events import log_interruption
 from ._failure import failure_report
 from ._guesses.warnings import WorkerWarnings
 from ._handler import Handler
@@ -134,8 +135,11 @@ class Session:
 
     def interrupt(self) -> None:
         with self.lock:
-            for attempt in list(self._running.values()):
+            cut = [one for one in self._running.values() if not (one.stop_report or one.end_report)]
+            for attempt in cut:
                 attempt.stop({"kind": "interrupted"})
+        for attempt in cut:
+            log_interruption(attempt)
 
     def close_slots(self, count: int) -> None:
         """Takes no jobs for so many slots. A negative count opens them again."""

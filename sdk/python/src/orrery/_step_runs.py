@@ -22,7 +22,7 @@ from ._errors import (
     Stopped,
     UnsendableError,
 )
-from ._failure import failure_report
+from ._failure import OVERRUN, failure_report
 from ._guard import Guard
 from ._guesses.checkpoint_loops import Visit
 from ._guesses.error_copies import is_cancellation, step_error_report
@@ -200,7 +200,7 @@ class StepRuns:
             self._warn_of_stop(step)
             if timeout is not None and step.retry is not None:
                 fields = step.report("null") | {"error": step_error_report(timeout)}
-                delay_ms = step.retry.backoff_ms(failure_report(timeout), step.failures + 1)
+                delay_ms = step.retry.backoff_ms({"error": OVERRUN}, step.failures + 1)
                 backoff = {} if delay_ms is None else {"backoffMs": delay_ms}
                 self._waits.store_try(step, fields | {"retryable": True} | backoff)
                 step.try_number += 1  # It may still return.

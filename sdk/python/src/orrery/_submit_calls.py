@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING, Any
 from ._errors import JobError
 from ._guesses.kept_submissions import Call
 from ._json import to_text
-from ._options import payload_for
+from ._options import child_text, payload_for
 from ._outbox import Verdict
 from ._rules import broken_by_submission
 from ._steps import Step, current_step
+from ._trace_context import untraced
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
@@ -35,9 +36,12 @@ class SubmitCalls:
 
     def send(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
         attempt, step = self._attempt, current_step.get()
+        if step is not None:
+            # The call is stored, and must survive a rollback. Its job inherits the trace instead.
+            request = untraced(request)
         try:
             call: Call = {
-                "request": to_text(request, "an option"),
+                "request": child_text(request, attempt.has_revision_3),
                 "payload": to_text(payload_for(job, payload), "the payload"),
             }
         except ValueError as error:

@@ -218,7 +218,7 @@ def _own_name(function: Callable[..., Any]) -> str:
 def _default_name(function: Callable[..., Any]) -> str:
     """A script's tasks have the same names as when it is imported."""
     module = function.__module__
-    if module == "__main__":
+    if module in ("__main__", "__mp_main__"):
         main = sys.modules[module]
         if main.__spec__ is not None:
             module = main.__spec__.name

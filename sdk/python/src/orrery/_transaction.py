@@ -111,9 +111,11 @@ def _values(
 ) -> _databases.Values:
     request = job_request(job, options)
     name = request.pop("name")
+    trace = request.pop("traceContext", None)
     return (
         name,
         to_text(payload_for(job, payload), "the payload"),
         idempotency_key,
         to_text(request, "the options"),
+        to_text(trace, "the trace context") if trace else "",
     )

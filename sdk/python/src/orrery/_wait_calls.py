@@ -14,9 +14,11 @@ from ._errors import ChildError, SignalTimeoutError, UnsendableError
 from ._handler import Handler
 from ._json import to_text
 from ._keys import NAME_MAX
+from ._metadata import Metadata
 from ._options import JobSettings, Retention, Sla, job_request, payload_for
 from ._sets import in_stable_order
 from ._task_results import read_any_result
+from ._trace_context import untraced
 from ._values.parsing import parse
 from ._waits import PAYLOAD_CHARS_MAX
 
@@ -27,6 +29,7 @@ _YEAR_END = 2200
 
 
 class ChildOptions(JobSettings, total=False):
+    metadata: Metadata
     sla: Sla
     delivery: Literal["at-least-once", "at-most-once"]
     retention: Retention
@@ -110,7 +113,7 @@ def child_request(job: Handler[Any, Any] | str, options: ChildOptions) -> tuple[
     if not isinstance(job, Handler | str):
         raise ValueError(f"the child must be a handler or a name, not {job!r}")
     request = job_request(job, options)
-    return request["name"], to_text(request, "an option")
+    return request["name"], to_text(untraced(request), "an option")
 
 
 def payload_text(payload: object, what: str) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import multiprocessing
 import os
 import queue
 import secrets
@@ -14,20 +15,25 @@ import threading
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from ._after_fork import repairs_after_fork
+from ._child import Child
 from ._client import Client
 from ._default_client import configured
 from ._durations import Duration, milliseconds
 from ._errors import OrreryError
+from ._forker import run_and_exit
 from ._handler import Handler, by_name
 from ._http import Transport
 from ._link import Endpoint
 from ._middleware import Hooks, Middleware
+from ._opentelemetry import opentelemetry_middleware
 from ._per_process import PerProcess
 from ._processes import Processes, SlotHost
 from ._runners import Runners, Threads
 from ._sentry import sentry_middleware
 from ._session import HELD_MAX, Session
 from ._signals import handling_stop_signals
+from ._spawning import StartMethod, is_fork_unsafe, link_to_worker, run_command_again
 from ._tls import TlsSettings, context_of, worker_tls
 from ._trial.report import ReplayReport
 from ._trial.source import Source
@@ -58,6 +64,8 @@ class Worker:
         concurrency: how many jobs run at once, in this process. Default: 10.
         processes: instead of `concurrency`: so many child processes run one job at a time each.
         max_jobs_per_process: a child process is replaced after so many attempts.
+        start_method: of child processes. Default: `fork`. With `spawn`, each runs this program
+            again, up to the worker's start.
         middleware: runs around each attempt, the first one outermost, and is told how it ended.
         strict: the default of the handlers' `strict`.
         timezone: of the handlers' schedules that name none. Default: UTC.
@@ -81,6 +89,7 @@ class Worker:
         concurrency: int | None = None,
         processes: int | None = None,
         max_jobs_per_process: int | None = None,
+        start_method: StartMethod | None = None,
         middleware: Iterable[Middleware] = (),
         strict: bool = False,
         timezone: str | None = None,
@@ -103,6 +112,9 @@ class Worker:
         _check_count(concurrency, "concurrency", HELD_MAX)
         _check_count(processes, "processes", _PROCESSES_MAX)
         _check_count(max_jobs_per_process, "max_jobs_per_process", 1_000_000_000)
+        if start_method not in (None, "fork", "spawn"):
+            raise ValueError(f'start_method must be "fork" or "spawn", not {start_method!r}')
+        self._start_method = start_method
         self._strict = strict
         self._processes = processes
         self._jobs_per_process = max_jobs_per_process
@@ -147,6 +159,10 @@ class Worker:
         Raises `RefusedError` for a wrong key or declaration. If no node answers, it logs that and
         keeps trying. Async handlers run on `loop`, or else on a loop in a thread of the worker.
         """
+        if self._may_start():
+            self._start(loop)
+
+    def _start(self, loop: asyncio.AbstractEventLoop | None) -> None:
         if os.name != "posix":
             raise OrreryError("workers need Linux or macOS; on Windows, use WSL or a container")
         with self._lock:
@@ -154,7 +170,7 @@ class Worker:
                 raise OrreryError("the worker is already running")
             worker_id = f"{secrets.token_hex(8)}_in_{_process_mark()}"
             worker = {"id": worker_id, "pid": os.getpid(), **self._description}
-            hooks = Hooks([*sentry_middleware(), *self._middleware])
+            hooks = self._hooks()
             # By default, `logging.config` switches off the loggers that it isn't told about.
             logger.disabled = False
 
@@ -180,10 +196,12 @@ class Worker:
 
     def run(self) -> None:
         """Works until SIGTERM, SIGINT or `stop()`. A second signal interrupts the running jobs."""
+        if not self._may_start():
+            return
         signals = self._signals = queue.SimpleQueue()
         try:
             with handling_stop_signals(lambda: signals.put(None)):
-                self.start()
+                self._start(None)
                 _wait_for(signals)
                 logger.info("The worker takes no more jobs, and stops when its jobs have ended")
                 stopping = threading.Thread(target=self.stop, name="orrery-stop")
@@ -205,6 +223,7 @@ class Worker:
         """
         urls, key, tls = self._endpoint
         hooks = Hooks(self._middleware)
+        self._serve_if_spawned(hooks)
         with contextlib.ExitStack() as stack:
             nodes = [
                 stack.enter_context(Client(url, key, ssl_context=context_of(tls))) for url in urls
@@ -220,6 +239,41 @@ class Worker:
             )
             return trial.run(self._runners(trial, hooks, Threads(None), trial.break_down))
 
+    def _hooks(self) -> Hooks:
+        return Hooks([*sentry_middleware(), *opentelemetry_middleware(), *self._middleware])
+
+    def _may_start(self) -> bool:
+        if getattr(multiprocessing.current_process(), "_inheriting", False):
+            # After an exception, a pool would start new processes without end.
+            logger.error(
+                "A second worker was not started: multiprocessing is importing your script in a"
+                ' new process. Put the worker\'s start under if __name__ == "__main__":'
+            )
+            return False
+        self._serve_if_spawned(self._hooks())
+        return True
+
+    def _serve_if_spawned(self, hooks: Hooks) -> None:
+        if (link := link_to_worker(self._handlers)) is not None:
+            logger.disabled = False
+            run_and_exit(Child(link, self._handlers, hooks, self._strict).serve)
+
+    def _child_main(self, hooks: Hooks) -> Callable[[socket.socket], None]:
+        if self._start_method == "spawn":
+            return lambda link: run_command_again(link, self._handlers)
+        if self._start_method is None and is_fork_unsafe():
+            logger.warning(
+                "On macOS, system libraries can crash a forked process: use orrery-worker, or pass"
+                ' start_method="spawn", with which each child runs this program again'
+            )
+        repair = repairs_after_fork(bool(Hooks(self._middleware).on_process_start))
+
+        def serve(link: socket.socket) -> None:
+            repair()
+            Child(link, self._handlers, hooks, self._strict).serve()
+
+        return serve
+
     def _runners(
         self,
         host: SlotHost,
@@ -230,7 +284,7 @@ class Worker:
         if self._processes is None:
             return threads
         counts = (self._processes, self._jobs_per_process)
-        return Processes(host, self._handlers, hooks, threads, *counts, on_breakdown)
+        return Processes(host, self._child_main(hooks), threads, *counts, on_breakdown)
 
     def _break_down(self, error: OrreryError) -> None:
         if self._breakdown is None:

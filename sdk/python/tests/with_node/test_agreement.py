@@ -243,3 +243,15 @@ def test_a_window_a_debounce_a_throttle_and_an_expiry(shared_rig: Rig) -> None:
 
     expired = client.submit("nobody", expires="1ms").wait(60)
     assert (expired.state, (expired.error or {})["name"]) == ("cancelled", "JobExpired")
+
+
+def test_an_overrun_is_told_from_other_time_outs(shared_rig: Rig) -> None:
+    def hang(ctx: orrery.Context, _: object) -> None:
+        ctx.pause(60)
+
+    def read(ctx: orrery.Context, _: object) -> None:
+        raise TimeoutError("of a socket")
+
+    retry = {**QUICKLY, "not_on": [orrery.AttemptTimeoutError]}
+    assert failure_of(shared_rig.start_strict(hang, "plain", retry=retry, timeout="20ms"))[0] == 1
+    assert failure_of(shared_rig.start_strict(read, "plain", retry=retry))[0] == 3

@@ -1,5 +1,6 @@
 """`orrery-worker` as its own process, with threads and with `--processes`."""
 
+import argparse
 import gzip
 import json
 import os
@@ -18,6 +19,7 @@ from rig import HANGS_AFTER_SECONDS, failure_of, log_of, result_of, until, until
 from shop import tasks
 
 import orrery
+from orrery._command import add_worker_arguments, worker_options
 
 A = ParamSpec("A")
 R = TypeVar("R")
@@ -29,13 +31,13 @@ JOURNAL = ("--middleware", "shop.journal.Journal")
 class Command:
     """A worker with a queue of its own."""
 
-    def __init__(self, folder: Path, *arguments: str, **env: str) -> None:
+    def __init__(self, folder: Path, *arguments: str, main: str = "orrery", **env: str) -> None:
         self.queue = uuid.uuid4().hex
         self._output = folder / self.queue
         source = str(Path(orrery.__file__).parent.parent)
         with self._output.open("w") as output:
             self.process = subprocess.Popen(
-                [sys.executable, "-m", "orrery", *arguments, "--queues", f"{self.queue},default"],
+                [sys.executable, "-m", main, *arguments, "--queues", f"{self.queue},default"],
                 cwd=HERE,
                 env={**os.environ, "PYTHONPATH": source, **env},
                 stdout=output,
@@ -98,7 +100,11 @@ both_modes = pytest.mark.parametrize(
 )
 
 
-@both_modes
+@pytest.mark.parametrize(
+    "mode",
+    [(), ("--processes", "1"), ("--processes", "1", "--start-method", "spawn")],
+    ids=["threads", "processes", "spawned"],
+)
 def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> None:
     urls = ",".join([os.environ["ORRERY_URL"]] * 2)
     worker = start("shop", *JOURNAL, *mode, "--url", urls, ORRERY_URL="none")
@@ -132,12 +138,12 @@ def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> Non
 @both_modes
 @pytest.mark.parametrize("logs", ["", "yes"])
 def test_sentry_gets_each_final_failure(start: Start, mode: tuple[str, ...], logs: str) -> None:
-    events: list[Any] = []
+    items: list[Any] = []
 
     class Sentry(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             envelope = gzip.decompress(self.rfile.read(int(self.headers["content-length"])))
-            events.extend(one for one in map(json.loads, envelope.splitlines()) if "tags" in one)
+            items.extend(map(json.loads, envelope.splitlines()))
             self.send_response(200)
             self.end_headers()
 
@@ -152,14 +158,34 @@ def test_sentry_gets_each_final_failure(start: Start, mode: tuple[str, ...], log
         }
         for job in jobs.values():
             failure_of(job)
+        child = result_of(orrery.default_client().submit("with_sentry.delegate"))
+        names["mir"], jobs["mir"] = "charge", orrery.default_client().job(child)
+        failure_of(jobs["mir"])
+        if mode:
+            failure_of(crash := orrery.default_client().submit("with_sentry.crash"))
         worker.process.terminate()
         assert worker.exit_code() == 0
         server.shutdown()
-    assert len(events) == len(jobs)
+    events = [one for one in items if "exception" in one]
+    # Version 2 sends transactions, and version 3 lists of spans.
+    spans = [(one["transaction"], one["contexts"]["trace"]) for one in items if "spans" in one]
+    spans += [
+        (span["name"], span) for one in items for span in one.get("items", ()) if "name" in span
+    ]
+    assert len(spans) == 2 * len(jobs) + 1, [name for name, _ in spans]
+    ((_, parent),) = (one for one in spans if one[1]["status"] == "ok")
+    assert [span["trace_id"] for _, span in spans].count(parent["trace_id"]) == 3
+    assert len(events) == len(jobs) + bool(mode)
+    assert not any(one["exception"]["values"][-1]["mechanism"]["handled"] for one in events)
+    if mode:
+        (event,) = (one for one in events if one["transaction"] == "with_sentry.crash")
+        assert event["tags"] == {"shop": "north", "job_id": crash.id}
     for card, job in jobs.items():
         (event,) = (one for one in events if one["tags"]["job_id"] == job.id)
         assert event["tags"] == {"shop": "north", "job_id": job.id, card: "yes"}
         assert event["transaction"] == f"with_sentry.{names[card]}"
+        trace_id = event["contexts"]["trace"]["trace_id"]
+        assert event["transaction"] in [name for name, one in spans if one["trace_id"] == trace_id]
         (error,) = event["exception"]["values"]
         assert error["value"] == f"{card} was declined"
         assert error["stacktrace"]["frames"][-1]["function"] == "_decline"
@@ -179,7 +205,7 @@ def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> No
 
     for loop in loops:
         assert "timeout" in failure_of(loop)[1].lower()
-        worker.prints(f"failed {loop.id} TimeoutError")
+        worker.prints(f"failed {loop.id} AttemptTimeoutError")
     for note in filter(Path.exists, notes.values()):  # A very slow machine may not get so far.
         until(lambda: not any(is_running(int(pid)) for pid in note.read_text().split()))  # noqa: B023
     exited = (2, "ProcessDiedError: the job's process exited with code 3")
@@ -249,6 +275,29 @@ def test_the_worker_exits_if_it_can_start_no_more_processes(start: Start) -> Non
     assert result_of(worker.of(tasks.process_id).delay())
     assert worker.exit_code() == 1
     assert "the process that starts its child processes was killed" in worker.output
+
+
+@pytest.mark.parametrize("method", ["fork", "spawn"])
+def test_a_child_has_a_log_and_its_own_seed_but_no_terminal(start: Start, method: str) -> None:
+    flags = ("--processes", "1", "--max-jobs-per-process", "1", "--start-method", method)
+    worker = start("with_state", *flags)
+    first, second = (result_of(orrery.default_client().submit("with_state.draw")) for _ in range(2))
+    assert first[0] != second[0]
+    assert first[1] == second[1] == (method == "spawn")
+    worker.prints("drawing")
+
+
+def test_multiprocessing_starts_no_second_worker(start: Start) -> None:
+    worker = start(main="without_guard")
+    assert result_of(orrery.default_client().submit("without_guard.use_pool")) == [1]
+    assert 'under if __name__ == "__main__"' in worker.output
+
+
+def test_the_command_spawns_on_macos(monkeypatch: pytest.MonkeyPatch) -> None:
+    add_worker_arguments(parser := argparse.ArgumentParser())
+    monkeypatch.setattr(sys, "platform", "darwin")
+    assert worker_options(parser.parse_args([])) == {"start_method": "spawn"}
+    assert worker_options(parser.parse_args(["--start-method=fork"])) == {"start_method": "fork"}
 
 
 def test_a_mistake_ends_the_command_with_its_cause(start: Start) -> None:

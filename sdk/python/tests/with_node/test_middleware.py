@@ -160,7 +160,8 @@ def test_a_time_out_shows_where_the_handler_was() -> None:
     for function in (stuck_in_thread, stuck_in_task):
         run(function, recorder := Recorder(), timeout="700ms", grace="1ms", retry={"attempts": 1})
         ((_, error, _),) = recorder.of("failed")
-        assert repr(error) == "TimeoutError('the attempt ran longer than its timeout of 0.7 s')"
+        assert isinstance(error, orrery.AttemptTimeoutError)
+        assert str(error) == "the attempt ran longer than its timeout of 0.7 s"
         if recorder.of("before"):  # A very slow machine may not get so far.
             assert traceback.extract_tb(error.__traceback__)[0].name == function.__name__
     release.set()

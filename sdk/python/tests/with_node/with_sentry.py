@@ -10,7 +10,7 @@ import orrery
 
 # Version 2 makes events of logged errors by default.
 logs = [LoggingIntegration(event_level=logging.ERROR)] if os.environ["LOGS_TO_SENTRY"] else []
-sentry_sdk.init(integrations=logs)
+sentry_sdk.init(integrations=logs, traces_sample_rate=1, shutdown_timeout=60)
 sentry_sdk.set_tag("shop", "north")
 
 
@@ -27,3 +27,14 @@ def charge(card: str) -> None:
 @orrery.task(retry={"attempts": 2, "base": "1ms"})
 async def charge_async(card: str) -> None:
     _decline(card)
+
+
+@orrery.task
+def delegate() -> str:
+    return charge.delay("mir").id
+
+
+@orrery.task(retry={"attempts": 1})
+def crash() -> None:
+    sentry_sdk.flush(60)  # What earlier jobs have left.
+    os._exit(3)

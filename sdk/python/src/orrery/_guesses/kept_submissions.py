@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from .._keys import SUBMITTED_MARKER, key_of, stored_name, without_key
 from .._outbox import Verdict
 from .._steps import Step
+from .._trace_context import untraced
 from .warnings import Warn, submission_after_resuming
 
 Call = dict[str, Any]
@@ -109,7 +110,8 @@ class KeptSubmissions:
 
 
 def _look_of(call: Call) -> _Look:
-    request = json.loads(call["request"])
+    request = untraced(json.loads(call["request"]))
+    request.pop("metadata", None)
     job, key = request["name"], request.get("key", request.get("id"))
     identity = [request, call["payload"]] if key is None else key
     return _Look(job, key is not None, json.dumps(identity))

@@ -6,7 +6,7 @@ from typing import Any
 
 from .._handler import Handler
 from ._jobs import derived_id, outcome_of
-from ._requests import Refusal, check, moment_ms
+from ._requests import OF_CALLER, Refusal, check, moment_ms
 from ._stored_job import StoredJob
 
 _REVISION = 3
@@ -32,6 +32,7 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         "fence": job.fence,
         "scheduledForMs": job.first_due_ms,
         "revision": _REVISION,
+        **{name: job.request[name] for name in OF_CALLER if name in job.request},
         **job.history.for_attempt(),
     }
     if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):

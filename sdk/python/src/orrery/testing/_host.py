@@ -12,6 +12,7 @@ from typing import Any
 
 from .._attempt import Attempt
 from .._checks import chars
+from .._failure import OVERRUN
 from .._handler import Handler
 from .._keys import BACKOFF_SUFFIX
 from .._middleware import Hooks
@@ -179,9 +180,7 @@ class Host:
         elif kind == "failed":
             self._fail(end)
         elif kind == "timeout":
-            self._fail(
-                {"error": {"name": "TimeoutError", "message": "the attempt timed out"}} | end
-            )
+            self._fail({"error": OVERRUN} | end)
         elif kind == "continued":
             self._create_submitted(end.get("submitted", []))
             jobs.continue_as_new(job, end["payload"], end.get("unread", []))

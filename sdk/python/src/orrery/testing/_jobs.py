@@ -16,7 +16,7 @@ from .._handler import Handler
 from .._job import JobState
 from ._agenda import Agenda
 from ._history import History, OpenWait, Signal
-from ._requests import Refusal, is_time, moment_ms, not_modelled
+from ._requests import OF_CALLER, Refusal, is_time, moment_ms, not_modelled
 from ._stored_job import StoredJob
 
 FINISHED_KEPT_MAX = 10_000
@@ -60,6 +60,8 @@ class Jobs:
     ) -> StoredJob:
         agenda = by if isinstance(by, Agenda) else by.agenda
         queue = "default" if isinstance(by, Agenda) else by.queue
+        if isinstance(by, StoredJob):
+            request = {name: by.request[name] for name in OF_CALLER if name in by.request} | request
         job = StoredJob(job_id, request, payload, queue, agenda, agenda.now_ms)
         job.submitted_by = None if isinstance(by, Agenda) else by.id
         self.by_id[job_id] = job
@@ -161,6 +163,7 @@ class Jobs:
         signals = [Signal(one["name"], one["body"], 0) for one in unread]
         job.history = History(signals + earlier.mailbox)
         job.run, job.payload = job.run + 1, payload
+        job.request.pop("traceContext", None)
         job.counted = job.spent_before = 0
         job.error = job.progress = None
         job.signal_keys = dict(list(job.signal_keys.items())[-1_000:])

@@ -13,6 +13,7 @@ from .._client import Client
 from .._durations import Duration, milliseconds, with_time_zone
 from .._handler import Handler, by_name
 from .._middleware import Hooks, Middleware
+from .._opentelemetry import opentelemetry_middleware
 from .._task import Submitter
 from .._trial.report import ReplayReport
 from .._trial.source import Source
@@ -60,7 +61,7 @@ class TestNode:
     ) -> None:
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
-        self._hooks, self._strict = Hooks(middleware), strict
+        self._hooks, self._strict = Hooks([*opentelemetry_middleware(), *middleware]), strict
         self._driver = Driver(self._jobs, self._hooks, eager, raise_failures, strict)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)

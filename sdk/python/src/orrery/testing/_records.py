@@ -96,6 +96,8 @@ class Expected:
         else:
             raise TypeError(f"{self.name} is not a task, so it takes one payload, and options")
         self._options = _read_options(job_request(self.name, options))
+        if "metadata" not in options:  # Not that of a block around the assertion.
+            self._options.pop("metadata", None)
 
     def __str__(self) -> str:
         return describe(self.name, self._handler, self._payload, self._options)
@@ -134,11 +136,12 @@ def _arguments(task: Task[..., Any], args: Any, kwargs: Any) -> dict[str, Any]:
 def _read_options(request: Mapping[str, Any], within: str = "") -> dict[str, Any]:
     options = {snake_case(key): value for key, value in request.items()}
     for key, value in options.items():
-        if isinstance(value, Mapping):
+        if isinstance(value, Mapping) and key != "metadata":
             options[key] = _read_options(value, key)
         elif key == "run_at" or (key == "expires" and is_time(value)):
             options[key] = time_of(moment_ms(value, 0))
         elif key in _DURATIONS or (within, key) in _DURATIONS_WITHIN:
             options[key] = timedelta(milliseconds=milliseconds(value, key))
     options.pop("name", None)
+    options.pop("trace_context", None)
     return options

@@ -14,7 +14,7 @@ from .._options import SubmitOptions, camel_case
 from .._step_options import RetryPolicy
 from .._waits import PAYLOAD_CHARS_MAX
 
-_FIELDS = {"name", *map(camel_case, SubmitOptions.__annotations__)}
+_FIELDS = {"name", "traceContext", *map(camel_case, SubmitOptions.__annotations__)}
 _NAME = (
     r"(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}",
     'must be 1 to 100 characters from A-Z a-z 0-9 . _ : -, and not begin with "orrery."',
@@ -27,6 +27,8 @@ _TEXTS = {
     "tags": (r"[\w.:@/~+=-]{1,100}", f"must be 1 to 100 characters from {_OF_IDS}"),
 }
 _ON_CONFLICT = ("reject", "keep", "replace", "queue-one")
+OF_CALLER = ("metadata", "traceContext")
+"""Child jobs inherit these fields, and a repeated request may differ in them."""
 SHARED_KEYS = ("unique", "debounce", "throttle")
 _DECODER = json.JSONDecoder(parse_int=str)
 _BETWEEN = re.compile(r"[\s,:]*")

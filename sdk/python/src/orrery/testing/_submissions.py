@@ -8,7 +8,7 @@ from typing import Any
 from .._calls import _new_id
 from ._agenda import Agenda
 from ._jobs import Jobs
-from ._requests import SHARED_KEYS, Refusal, moment_ms
+from ._requests import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
 from ._stored_job import StoredJob
 
 
@@ -32,7 +32,8 @@ def submit(
     earlier = None if job_key is None else jobs.by_key.get(job_key)
 
     if earlier is not None and kind is None:
-        if (earlier.request, earlier.payload) != (request, payload):
+        blank = dict.fromkeys(OF_CALLER)
+        if (earlier.request | blank, earlier.payload) != (request | blank, payload):
             raise Refusal(422, "the idempotency key was used for another request")
         return earlier, None
     if earlier is not None and (how := _deduplicate(jobs, earlier, request, payload)):

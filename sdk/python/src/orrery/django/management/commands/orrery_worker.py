@@ -46,7 +46,8 @@ class Command(BaseCommand):
             )
         log_to_console(flags["log_level"].upper())
         try:
-            options = _options(worker_options(argparse.Namespace(**flags)))
+            is_whole_program = getattr(self, "_called_from_command_line", False)
+            options = _options(worker_options(argparse.Namespace(**flags), is_whole_program))
             worker = Worker(handlers, **options)
         except (TypeError, ValueError) as error:
             raise CommandError(str(error)) from error
