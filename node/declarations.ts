@@ -13,7 +13,7 @@ import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
 import type { QueueOf } from "../gateway/jobs/job_request.ts";
-import { readDeclaredSchedule } from "../gateway/schedules/declared_schedule.ts";
+import { readDeclaredSchedules } from "../gateway/schedules/declared_schedule.ts";
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
 import { withDeclarations } from "../services/declarations/declared_schedules.ts";
@@ -52,7 +52,7 @@ export class NodeDeclarations {
       log,
       system,
       declarations: this.#declarations,
-      scheduleOf: (declared) => this.#scheduleOf(declared),
+      schedulesOf: (declared) => this.#schedulesOf(declared),
       mayWrite: () =>
         this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
@@ -126,19 +126,24 @@ export class NodeDeclarations {
     return [this.#own, ...this.#peers?.all() ?? [], ...workers];
   }
 
-  #scheduleOf({ handler, key }: LiveVersion) {
+  #schedulesOf({ handler, key }: LiveVersion) {
     const { config, calendars, versions } = this.#options;
     const queue = scheduleQueueOf(handler, key);
-    const read = readDeclaredSchedule({ ...handler, queue }, config.retention);
-    if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`).join("; ");
-    const { id, spec, paused } = read.value;
-    const refusal = paused && versions.refusal("declared-pause");
-    if (refusal) return refusal.message;
-    const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
-    if (missing !== undefined) {
-      return `there is no calendar ${missing}: create it with PUT /calendar/${missing}`;
-    }
-    return { id, paused, spec: { ...spec, job: { ...spec.job, ...(key && restrictionsOf(key)) } } };
+    const read = readDeclaredSchedules({ ...handler, queue }, config.retention);
+    if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`);
+    return read.value.map(({ id, spec, paused }) => {
+      const refusal = paused && versions.refusal("declared-pause");
+      if (refusal) return refusal.message;
+      const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
+      if (missing !== undefined) {
+        return `there is no calendar ${missing}: create it with PUT /calendar/${missing}`;
+      }
+      return {
+        id,
+        paused,
+        spec: { ...spec, job: { ...spec.job, ...(key && restrictionsOf(key)) } },
+      };
+    });
   }
 }
 

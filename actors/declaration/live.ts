@@ -4,7 +4,7 @@
  */
 import { fingerprint } from "../alert/ids.ts";
 import { NOTHING_DECLARED, type Owner, ownerKey, type Version } from "./declaration.ts";
-import type { WorkerHandler, WorkerKey } from "./worker_handler.ts";
+import { scheduleList, type WorkerHandler, type WorkerKey } from "./worker_handler.ts";
 
 const VERSION_CHARS = 12;
 
@@ -56,10 +56,9 @@ export function liveDeclarations(declarers: readonly Declarer[]): Map<string, Li
   return live;
 }
 
-/** The id of the schedule that a handler declares. */
-export function declaredScheduleId({ name, schedule }: DeclaringHandler): string | undefined {
-  if (schedule === undefined) return undefined;
-  return (schedule as { readonly id?: string }).id ?? name;
+/** The ids of the schedules that a handler declares. */
+export function declaredScheduleIds({ name, schedule }: DeclaringHandler): string[] {
+  return scheduleList(schedule).map((one) => (one as { readonly id?: string }).id ?? name);
 }
 
 const versions = new WeakMap<DeclaringHandler, string>();

@@ -12,10 +12,15 @@ export interface WorkerHandler {
   readonly retry?: HandlerRetry;
   readonly timeoutMs?: number;
   readonly graceMs?: number;
-  /** The schedule that it declares, as it was sent. */
+  /** The schedule that it declares, or a list of them, as it was sent. */
   readonly schedule?: unknown;
-  /** That schedule's payload as JSON text; absent: parsing it has changed nothing. */
-  readonly schedulePayload?: string;
+  /** That schedule's payload as JSON text, or one for each; absent or null: parsing it has changed nothing. */
+  readonly schedulePayload?: string | readonly (string | null)[];
+}
+
+/** A handler's `schedule` as a list. */
+export function scheduleList(schedule: unknown): readonly unknown[] {
+  return schedule === undefined ? [] : [schedule].flat();
 }
 
 /** The key that a worker uses. */

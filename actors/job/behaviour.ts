@@ -24,7 +24,7 @@ import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { StartingJob } from "./attempt/attempt.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
-import { cancel, hurry, runNow, supersede } from "./commands/commands.ts";
+import { cancel, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
@@ -152,14 +152,15 @@ function withAftermath(step: JobStep, before: JobState, context: ReducerContext)
 
 /** Records the user behind a change. */
 function withChangedBy(step: JobStep, message: JobMessage): JobStep {
+  const cancels = message.kind === "cancel" || message.kind === "revoke";
   if (!("by" in message) || message.by === undefined) {
     // Otherwise this would pass for a cancellation by the parent.
-    if (message.kind !== "cancel" || step.state.cancelledBy !== BY_PARENT) return step;
+    if (!cancels || step.state.cancelledBy !== BY_PARENT) return step;
     const { cancelledBy: _earlier, ...state } = step.state;
     return { ...step, state };
   }
-  const { kind, by } = message;
-  const name = kind === "cancel" ? { cancelledBy: by } : { changedBy: by };
+  const { by } = message;
+  const name = cancels ? { cancelledBy: by } : { changedBy: by };
   return { ...step, state: { ...step.state, ...name } };
 }
 
@@ -243,6 +244,8 @@ function receive(
       return handlerKnown(job);
     case "cancel":
       return cancel(job, context);
+    case "revoke":
+      return revoke(job, context);
     case "retry":
       return outdatedRetry(job, message, context) ?? retry(job, context, message);
     case "run-now":

@@ -143,6 +143,8 @@ type JobOrder =
   | Signed & { readonly kind: "dismiss" | "restore" }
   /** A user cancels it. */
   | Signed & { readonly kind: "cancel" }
+  /** A user cancels it, unless it has started. */
+  | Signed & { readonly kind: "revoke" }
   /**
    * A user, or its flow, runs a failed, cancelled or held job again; `parents`: the present results from its flow;
    * `fromStart`: without its stored steps and checkpoint, and also if it completed.

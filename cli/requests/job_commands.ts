@@ -135,6 +135,11 @@ export const JOB_COMMANDS: Commands = {
     request: (_, { queue }) => ({ path: `/jobs/counts${queryText({ queue })}`, show: countTable }),
   },
   "cancel": onOne("cancel a job", { method: "DELETE", suffix: "", example: "cancel order-7" }),
+  "revoke": onOne("cancel a job unless it has started", {
+    method: "POST",
+    suffix: "/revoke",
+    example: "revoke order-7",
+  }),
   "run": onOne("start a scheduled or retrying job now", {
     method: "POST",
     suffix: "/run",

@@ -70,6 +70,7 @@ export const MUTATIONS: RestFields = {
       return post(`${one("job", id)}/retry`, Object.keys(edit).length === 0 ? undefined : edit);
     },
   },
+  revokeJob: { request: ({ id }) => post(`${one("job", id)}/revoke`) },
   runJob: { request: ({ id }) => post(`${one("job", id)}/run`) },
   updateJob: {
     request: ({ id, changes }) => ({ method: "PATCH", path: one("job", id), body: changes }),

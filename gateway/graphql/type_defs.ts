@@ -213,6 +213,7 @@ const ROOTS = /* GraphQL */ `
     "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code."
     retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean): Job
     runJob(id: ID!): Job
+    revokeJob(id: ID!): Job
     "Updates a waiting job."
     updateJob(id: ID!, changes: JobUpdateInput!): Job
     "Permanently deletes a finished job and returns its id."

@@ -1,5 +1,5 @@
 /**
- * Job: the routes of one job: get, cancel, retry, run now, update, purge, logs, steps.
+ * Job: the routes of one job: get, cancel, revoke, retry, run now, update, purge, logs, steps.
  *
  * Intuition: what a job's state allows is decided by the job, and every outcome has one status: done 200, begun 202;
  * the rest is in http/refusals.ts. `DELETE /job/{id}` cancels, and refuses what is over, so deleting for good has a path
@@ -31,11 +31,12 @@ const READ = { scope: "read", over: "queues" } as const;
 const NOT_ALLOWED = { 409: { description: "Not allowed in the job's current state" } };
 const DONE = { 200: { description: "Done", schema: jobResponseSchema }, ...NOT_ALLOWED };
 
-/** `GET|PATCH|DELETE /job/{id}`, `POST /job/{id}/retry|run|purge`, `GET /job/{id}/logs|steps`. */
+/** `GET|PATCH|DELETE /job/{id}`, `POST /job/{id}/revoke|retry|run|purge`, `GET /job/{id}/logs|steps`. */
 export function jobRoutes(clock: Clock): Route[] {
   return [
     getRoute(clock),
     cancelRoute(clock),
+    revokeRoute(clock),
     retryRoute(clock),
     runRoute(clock),
     logsRoute(),
@@ -80,6 +81,27 @@ function cancelRoute(clock: Clock): Route {
       return outcome.kind === "stopping"
         ? new Reply(202, jobJson(outcome.record, clock.wallMs()))
         : commandResult(outcome, { id, nowMs: clock.wallMs() });
+    },
+  });
+}
+
+function revokeRoute(clock: Clock): Route {
+  return route({
+    method: "POST",
+    path: "/job/{id}/revoke",
+    access: WRITE,
+    id: "revokeJob",
+    tag: "jobs",
+    summary: "Cancel a job unless it has started",
+    description:
+      "A job that has started or finished stays as it is. Its state tells what happened.",
+    params: jobParams,
+    responses: {
+      200: { description: "The job, cancelled or unchanged", schema: jobResponseSchema },
+    },
+    handle: async ({ params: { id } }, { jobs }) => {
+      const outcome = await jobs.command(id, "revoke", {});
+      return commandResult(outcome, { id, nowMs: clock.wallMs() });
     },
   });
 }

@@ -6,13 +6,14 @@
  * @module
  */
 import type { DeclaringHandler } from "../../actors/declaration/live.ts";
+import { scheduleList } from "../../actors/declaration/worker_handler.ts";
 import { InvalidRuleError } from "../../actors/schedule/recurrence/occurrence.ts";
 import { recurrenceOf } from "../../actors/schedule/recurrence/recurrence.ts";
-import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
+import type { DeclaredSchedule } from "../../services/declarations/declaration_writer.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
@@ -31,25 +32,48 @@ const handlerSchema = z.object({
       `must be nested at most ${JSON_DEPTH_MAX} levels deep`,
     ),
     paused: z.boolean("must be true or false").optional(),
+    delivery: jobShape.delivery,
     ...timingShape,
   }, "must be an object").superRefine(checkTiming),
 });
 
-/** The schedule of a handler that declares one. The paths of errors begin at the handler. */
-export function readDeclaredSchedule(
+/** The schedules that a handler declares. The paths of errors begin at the handler. */
+export function readDeclaredSchedules(
   handler: ScheduledHandler,
   retention = RETENTION_DEFAULT,
-): Checked<{ readonly id: string; readonly spec: ScheduleSpec; readonly paused: boolean }> {
+): Checked<DeclaredSchedule[]> {
+  const payloads = [handler.schedulePayload].flat();
+  const value: DeclaredSchedule[] = [];
+  for (const [at, schedule] of scheduleList(handler.schedule).entries()) {
+    const place = Array.isArray(handler.schedule) ? `schedule[${at}]` : "schedule";
+    const read = readOne({ ...handler, schedule }, { written: payloads[at] ?? null, retention });
+    if (!read.ok) {
+      const errors = read.errors.map((one) => ({
+        ...one,
+        path: one.path.replace(/^schedule/, place),
+      }));
+      return { ...read, errors };
+    }
+    if (value.some(({ id }) => id === read.value.id)) {
+      return refused(`${place}.id`, "each schedule of a handler needs an id of its own");
+    }
+    value.push(read.value);
+  }
+  return { ok: true, value };
+}
+
+function readOne(
+  handler: ScheduledHandler,
+  { written, retention }: { written: string | null; retention: typeof RETENTION_DEFAULT },
+): Checked<DeclaredSchedule> {
   const checked = check(handlerSchema, handler);
   if (!checked.ok) return checked;
-  const { name, queue, schedule: { id = name, payload: parsed, paused = false, ...timing } } =
-    checked.value;
-  const payload = handler.schedulePayload === undefined
-    ? parsed
-    : new JsonPart(handler.schedulePayload);
+  const { name, queue, schedule } = checked.value;
+  const { id = name, payload: parsed, paused = false, delivery, ...timing } = schedule;
+  const payload = written === null ? parsed : new JsonPart(written);
   // Its jobs have no retry rules of their own, so they follow the handler's.
   const defaults = { retention, retryOf: () => undefined };
-  const made = scheduleSpec({ timing, job: { name, queue, payload } }, defaults);
+  const made = scheduleSpec({ timing, job: { name, queue, payload, delivery } }, defaults);
   if (!made.ok) return made;
   try {
     recurrenceOf(made.spec, { anchorMs: 0, excluded: () => false });
@@ -62,8 +86,7 @@ export function readDeclaredSchedule(
 
 /** What is wrong with a handler's schedule, if it has one. */
 export function declaredScheduleErrors(handler: ScheduledHandler): readonly FieldError[] {
-  if (handler.schedule === undefined) return [];
-  const read = readDeclaredSchedule(handler);
+  const read = readDeclaredSchedules(handler);
   return read.ok ? [] : read.errors;
 }
 

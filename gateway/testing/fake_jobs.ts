@@ -43,10 +43,11 @@ import { countMatches, type MatchQuery } from "../../services/jobs/find/matches.
 import { FakeSystem } from "./fake_system.ts";
 import { FakeFeed } from "./fake_feed.ts";
 
-type Command = "cancel" | "retry" | "run-now" | BulkRequest["command"];
+type Command = "cancel" | "revoke" | "retry" | "run-now" | BulkRequest["command"];
 
 const ALLOWED: Readonly<Record<Command, readonly JobStateName[]>> = {
   "cancel": ["scheduled", "pending", "retrying"],
+  "revoke": ["scheduled", "pending"],
   "retry": ["failed", "cancelled"],
   run: ["retrying"],
   "run-now": ["scheduled", "retrying"],
@@ -172,7 +173,7 @@ export class FakeJobService implements JobService {
 
   command(
     id: string,
-    command: "cancel" | "retry" | "run-now",
+    command: "cancel" | "revoke" | "retry" | "run-now",
     { payload, fromStart }: RetryOptions = {},
   ): Promise<CommandOutcome> {
     return this.#reach(() => {
@@ -303,11 +304,14 @@ export class FakeJobService implements JobService {
     if (record === undefined) return { kind: "missing" };
     const { state } = record.job;
     if (!ALLOWED[command].includes(state) && !(fromStart && state === "completed")) {
+      if (command === "revoke") return { kind: "done", record };
       return { kind: "refused", state, why: `a ${state} job takes no ${command}` };
     }
     return {
       kind: "done",
-      record: this.change(id, { state: command === "cancel" ? "cancelled" : "pending" }),
+      record: this.change(id, {
+        state: command === "cancel" || command === "revoke" ? "cancelled" : "pending",
+      }),
     };
   }
 

@@ -3,7 +3,7 @@
  * that `POST /work` doesn't carry in a string.
  * @module
  */
-import type { WorkerHandler } from "../../actors/declaration/worker_handler.ts";
+import { scheduleList, type WorkerHandler } from "../../actors/declaration/worker_handler.ts";
 import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
 
 interface Schedule {
@@ -19,18 +19,31 @@ interface Work {
 export function parseWork(text: string): unknown {
   const work: Work | null = JSON.parse(text);
   const handlers = work?.worker?.handlers;
-  if (!Array.isArray(handlers) || handlers.every((one) => one?.schedule?.payload === undefined)) {
+  if (!Array.isArray(handlers) || !handlers.some((one) => hasPayload(one?.schedule))) {
     return work;
   }
   return { ...work, worker: (parseWithParts(text, "payload") as Work).worker };
 }
 
-/** The fields for a valid schedule from such a request, in a form that can be sent to other nodes. */
+function hasPayload(schedule: unknown): boolean {
+  return scheduleList(schedule).some((one) => (one as Schedule | null)?.payload !== undefined);
+}
+
+/** The fields for a valid `schedule` from such a request, in a form that can be sent to other nodes. */
 export function scheduleFields(
   schedule: unknown,
 ): Pick<WorkerHandler, "schedule" | "schedulePayload"> {
   if (schedule === undefined) return {};
-  const written = (schedule as Schedule).payload;
+  if (!Array.isArray(schedule)) return fieldsOfOne(schedule as Schedule);
+  const each = schedule.map(fieldsOfOne);
+  return {
+    schedule: each.map((one) => one.schedule),
+    schedulePayload: each.map((one) => one.schedulePayload ?? null),
+  };
+}
+
+function fieldsOfOne(schedule: Schedule): { schedule: Schedule; schedulePayload?: string } {
+  const written = schedule.payload;
   if (!(written instanceof JsonPart)) return { schedule };
   const payload: unknown = JSON.parse(written.text);
   return {

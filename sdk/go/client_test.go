@@ -183,3 +183,10 @@ func TestPrintingAClientDoesNotShowItsKey(t *testing.T) {
 	client := must(NewClient(ClientOptions{URL: "http://node.test", Key: "secret-key"}))
 	equal(t, strings.Contains(fmt.Sprintf("%+v %#v", client, client), "secret-key"), false)
 }
+
+func TestRevokeIsRepeatedAfterALostAnswer(t *testing.T) {
+	client, api := scripted(`202 {"id":"j"}`, "lost", `200 {"id":"j","state":"cancelled"}`)
+	job := must(JobType[string, any]{Name: "mail"}.Submit(t.Context(), client, "", nil))
+	equal(t, must(job.Revoke(t.Context())).State, StateCancelled)
+	equal(t, api.requests[2].Method+" "+api.requests[2].URL.Path, "POST /api/job/j/revoke")
+}

@@ -177,6 +177,12 @@ func (h *JobHandle[R]) Cancel(ctx context.Context) (*Job, error) {
 	return job, err
 }
 
+// Revoke cancels the job unless it has started or finished, and returns it either way.
+func (h *JobHandle[R]) Revoke(ctx context.Context) (*Job, error) {
+	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true})
+	return job, err
+}
+
 // Retry continues a failed, cancelled or held job, with its stored steps and its checkpoint.
 func (h *JobHandle[R]) Retry(ctx context.Context) (*Job, error) {
 	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/retry"})

@@ -65,7 +65,7 @@ function limitedJobs(
       return { ...submission, spec: { ...submission.spec, limits } };
     }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
     command: async (id, command, terms) => {
-      if (command !== "cancel") await demandOf(id);
+      if (command !== "cancel" && command !== "revoke") await demandOf(id);
       return await jobs.command(id, command, terms);
     },
     update: async (id, changes, asked) => {

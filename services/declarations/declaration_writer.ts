@@ -40,15 +40,20 @@ const RETRY_AFTER_MS = 1_000;
 /** How often a schedule is tried again that lacks something, such as a calendar, ms. */
 const UNUSABLE_RETRY_MS = 10_000;
 
+/** One schedule of a handler. */
+export interface DeclaredSchedule {
+  readonly id: string;
+  readonly spec: ScheduleSpec;
+  readonly paused: boolean;
+}
+
 export interface DeclarationWriterDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "readAll">;
   readonly declarations: Declarations;
-  /** The schedule of a handler that has one, or why it can't be used now. */
-  readonly scheduleOf: (
-    declared: LiveVersion,
-  ) => { id: string; spec: ScheduleSpec; paused: boolean } | string;
+  /** Each schedule of a handler, or why it can't be used now. */
+  readonly schedulesOf: (declared: LiveVersion) => readonly (DeclaredSchedule | string)[];
   /** False while the cluster has older nodes, or nodes whose handlers aren't known yet. */
   readonly mayWrite: () => boolean;
   /** True: there are no other nodes. */
@@ -106,7 +111,7 @@ export class DeclarationWriter {
     for (const one of live) {
       try {
         const stored = await this.#store(one);
-        if (stored !== undefined) await this.#applySchedule(stored, one);
+        if (stored !== undefined) await this.#applySchedules(stored, one);
       } catch (error) {
         this.#report(one, error instanceof Error ? error.message : String(error));
         this.#writeIn(RETRY_AFTER_MS);
@@ -144,30 +149,31 @@ export class DeclarationWriter {
     return stored;
   }
 
-  async #applySchedule({ version, revision }: Declaration, live: LiveDeclaration): Promise<void> {
+  async #applySchedules({ version, revision }: Declaration, live: LiveDeclaration): Promise<void> {
     const declared = live.versions.find((one) => one.version === version);
     const notes = this.#notes.get(ownerKey(live)) ?? {};
     if (declared?.handler.schedule === undefined || notes.applied === revision) return;
-    const schedule = this.#deps.scheduleOf(declared);
-    if (typeof schedule === "string") {
-      this.#report(live, schedule);
-      return this.#writeIn(UNUSABLE_RETRY_MS);
+    const schedules = this.#deps.schedulesOf(declared);
+    const problems = schedules.filter((one) => typeof one === "string");
+    if (problems.length > 0) this.#writeIn(UNUSABLE_RETRY_MS);
+    let applied = 0;
+    for (const { id, paused, ...schedule } of schedules.filter((one) => typeof one !== "string")) {
+      const spec = {
+        ...schedule.spec,
+        declared: { handler: live.handler, revision, ...(paused && { paused }) },
+      };
+      const outcome = await this.#put(id, { spec, revision, live });
+      if (outcome === "done") applied++;
+      if (outcome === "retry") this.#writeIn(RETRY_AFTER_MS);
+      if (outcome === "taken") {
+        problems.push(
+          `the schedule ${id} was made through the API or by another handler: delete ` +
+            "it, or declare another id",
+        );
+      }
     }
-    const { paused } = schedule;
-    const spec = {
-      ...schedule.spec,
-      declared: { handler: live.handler, revision, ...(paused && { paused }) },
-    };
-    const outcome = await this.#put(schedule.id, { spec, revision, live });
-    if (outcome === "done") notes.applied = revision;
-    if (outcome === "retry") this.#writeIn(RETRY_AFTER_MS);
-    if (outcome === "taken") {
-      this.#report(
-        live,
-        `the schedule ${schedule.id} was made through the API or by another handler: delete ` +
-          "it, or declare another id",
-      );
-    }
+    if (applied === schedules.length) notes.applied = revision;
+    if (problems.length > 0) this.#report(live, problems.join("; "));
   }
 
   async #put(

@@ -24,7 +24,7 @@ import {
   type Standing,
 } from "../../actors/declaration/declaration.ts";
 import {
-  declaredScheduleId,
+  declaredScheduleIds,
   type Declarer,
   type LiveDeclaration,
   liveDeclarations,
@@ -171,9 +171,8 @@ export class Declarations {
       const before = this.#stored.get(key) ?? firstDeclaration(one, sinceMs);
       const after = decide(before, { live: one.versions }, sinceMs);
       append(byHandler, one.handler, { ...after, isLive: true });
-      for (const id of new Set(one.versions.map(({ handler }) => declaredScheduleId(handler)))) {
-        if (id !== undefined) append(bySchedule, id, one);
-      }
+      const ids = one.versions.flatMap(({ handler }) => declaredScheduleIds(handler));
+      for (const id of new Set(ids)) append(bySchedule, id, one);
     }
     return { live, byHandler, bySchedule };
   }

@@ -198,7 +198,7 @@ class Jobs implements JobService {
 
   async command(
     id: string,
-    command: "cancel" | "retry" | "run-now" | "dismiss" | "restore",
+    command: "cancel" | "revoke" | "retry" | "run-now" | "dismiss" | "restore",
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
     const asked = askedBy(terms);

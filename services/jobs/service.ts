@@ -220,7 +220,7 @@ export interface JobService {
   failures(query: FailureQuery): Promise<FailureGroups>;
   command(
     id: string,
-    command: "cancel" | "retry" | "run-now",
+    command: "cancel" | "revoke" | "retry" | "run-now",
     terms?: RetryOptions,
   ): Promise<CommandOutcome>;
   /** Changes a job that waits. */

@@ -233,6 +233,7 @@ const TABLE = {
     title: "a pause of a handler, a tenant or a worker",
     queue: ({ pauses }) => pauses !== undefined,
   },
+  "revoke": { since: "0.5.0", title: "revoking a job" },
   "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",

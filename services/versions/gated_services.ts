@@ -91,6 +91,7 @@ export function withVersionGate(
         return requireUsed(deps, isUsed).then(() => submitOne(jobs, submission));
       }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
       command: async (id, command, terms) => {
+        if (command === "revoke") await requireFeature(deps, "revoke");
         if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
         if (terms?.fromStart) await requireFeature(deps, "from-start");
         return await jobs.command(id, command, terms);

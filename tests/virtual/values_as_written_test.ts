@@ -34,6 +34,8 @@ for (const [what, value] of Object.entries(VALUES)) {
     const job = `{"name":"greet","payload":${value}}`;
     const once = '"every":"5s","count":1';
     const declaring = `{"name":"greet","schedule":{${once},"payload":${value}}}`;
+    const listing =
+      `{"name":"greet","schedule":[{"every":"9d"},{"id":"c",${once},"payload":${value}}]}`;
     await send("POST /job", '{"name":"greet","id":"late","delay":"1h"}');
     for (
       const [line, body] of [
@@ -44,6 +46,7 @@ for (const [what, value] of Object.entries(VALUES)) {
         ["PUT /schedule/a", `{${once},"job":${job}}`],
         ["PUT /schedule/b", `{${once},"flow":{"jobs":[{"job":${job}}]}}`],
         ["POST /work", `{"worker":{"id":"two","leaseMs":3600000,"handlers":[${declaring}]}}`],
+        ["POST /work", `{"worker":{"id":"three","leaseMs":3600000,"handlers":[${listing}]}}`],
         ["POST /flow", `{"jobs":[{"job":${job}},{"key":"b","dependsOn":["greet"],"job":${job}}]}`],
       ] as const
     ) {

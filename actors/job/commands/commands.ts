@@ -44,6 +44,11 @@ export function cancel(job: JobState, context: CommandContext): JobStep {
   });
 }
 
+/** `revoke`: cancels a job that has never started, and leaves any other as it is. */
+export function revoke(job: JobState, context: CommandContext): JobStep {
+  return isUntouched(job) ? cancel(job, context) : unchanged(job);
+}
+
 /** `run-now`: see the table. */
 export function runNow(job: JobState, { nowMs }: CommandContext, atMs = 0): JobStep {
   if (job.state === "pending") return unchanged(job);

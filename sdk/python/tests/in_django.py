@@ -1,6 +1,9 @@
 """Jobs reach the thread that has Django's connection. test_testing.py runs this in a process."""
 
 import contextlib
+import secrets
+import uuid
+from typing import Any
 
 import django
 import pytest
@@ -8,6 +11,7 @@ from asgiref.sync import async_to_sync, sync_to_async
 from django.conf import settings
 from django.core.management import CommandError, call_command
 from django.db import connection, transaction
+from django.test import override_settings
 
 import orrery
 import orrery.django.testing
@@ -59,6 +63,56 @@ def test_the_fixture_is_the_projects_and_gets_a_job_on_commit(orrery_node: TestN
         read.delay_on_commit()
         orrery_node.assert_not_submitted()
     assert orrery_node.assert_submitted(read).result() == 7
+
+
+@orrery.task
+def store(text: str) -> None: ...
+
+
+def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None:
+    mistakes: list[Any] = [
+        {"priority": 10},
+        {"queue": "a b"},
+        {"delay": "soon"},
+        {"retry": {"attempts": 0}},
+        {"concurrency_key": ""},
+        {"unique": {"key": ""}},
+        {"unique": {"key": "a"}, "idempotency_key": "a"},
+    ]
+    with transaction.atomic():
+        for options in mistakes:
+            with pytest.raises(orrery.UnsendableError, match="would be refused"):
+                store.options(**options).delay_on_commit("")
+        with pytest.raises(orrery.UnsendableError, match="262144 bytes"):
+            store.delay_on_commit(secrets.token_urlsafe(250_000))
+    orrery_node.assert_not_submitted()
+
+
+def test_a_refusal_after_the_commit_spares_the_other_jobs(
+    orrery_node: TestNode, caplog: pytest.LogCaptureFixture
+) -> None:
+    unique = store.options(unique={"key": "a"})
+    with transaction.atomic():
+        unique.delay_on_commit("first")
+        unique.delay_on_commit("second")
+        store.apply_async_on_commit(["third"], countdown=1)
+    assert [job.payload["text"] for job in orrery_node.submitted()] == ["first", "third"]
+    assert "store was refused after its transaction" in caplog.text
+    with pytest.raises(orrery.RefusedError, match="409"):
+        unique.delay_on_commit("without a transaction")
+
+
+def test_the_settings_that_keep_celerys_behaviour(orrery_node: TestNode) -> None:
+    untyped: Any = store
+    like_celery = {"IDS": "uuid", "ARGUMENT_CHECKS": "warn", "DELIVERY": "at-most-once"}
+    with override_settings(ORRERY=like_celery):
+        assert uuid.UUID(untyped.delay(7).id).version == 7
+    orrery_node.assert_submitted(store.options(delivery="at-most-once"), 7)
+    with pytest.raises(TypeError, match="annotation"):
+        untyped.delay(7)
+    for wrong in ({"IDS": "UUID"}, {**like_celery, "RETRY": {"attempts": 2}}):
+        with override_settings(ORRERY=wrong), pytest.raises(CommandError, match="E002"):
+            call_command("check")
 
 
 def test_a_wait_that_would_roll_back_a_step_is_refused() -> None:

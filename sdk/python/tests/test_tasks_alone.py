@@ -62,8 +62,8 @@ def test_mistakes_are_refused_at_the_call() -> None:
         untyped.delay(width=1)
     with pytest.raises(TypeError, match=r"has no option countdown, only .*delay"):
         untyped.options(countdown=5)
-    with pytest.raises(AttributeError, match=r"write task\.options"):
-        untyped.apply_async(("a.png",), countdown=5)
+    with pytest.raises(AttributeError, match="call the task"):
+        untyped.apply(("a.png",))
     with pytest.raises(TypeError, match=r"Mailer\.send is a method"):
 
         class Mailer:

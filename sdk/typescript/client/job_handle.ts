@@ -158,6 +158,16 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     }
   }
 
+  /** Cancels it unless it has started or finished; resolves with the job either way. */
+  async revoke({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
+    return await this.#ask({
+      method: "POST",
+      path: `${this.#path}/revoke`,
+      repeatable: true,
+      signal,
+    });
+  }
+
   /**
    * Runs a failed or cancelled job again, under another payload when one is given. `fromStart`: without what it has
    * kept, and also a completed one. A held job is tried now; `acceptChange` lets it go on with its new code.

@@ -6,6 +6,7 @@ PYTEST_DONT_REWRITE: so pytest, which finds fixtures here, doesn't warn if this 
 from ._async_client import AsyncClient, AsyncJobHandle
 from ._async_context import AsyncContext
 from ._calls import Outcome
+from ._celery_results import AsyncResult, revoke
 from ._client import Client, JobHandle
 from ._context import BaseContext, JobLogHandler, Parent, current_context
 from ._current_step import AsyncCurrentStep, CurrentStep
@@ -42,6 +43,8 @@ from ._step_options import Undo
 from ._step_types import Json, from_json
 from ._sync_context import Context, Pending
 from ._task import AsyncTask, Submitter, Task, task
+from ._task_base import TaskBase
+from ._task_settings import configure_tasks
 from ._transaction import submit_in, submit_in_async
 from ._trial.report import ReplayedJob, ReplayReport
 from ._version import __version__
@@ -53,6 +56,7 @@ __all__ = [
     "AsyncCurrentStep",
     "AsyncFanOut",
     "AsyncJobHandle",
+    "AsyncResult",
     "AsyncTask",
     "BaseContext",
     "Child",
@@ -95,6 +99,7 @@ __all__ = [
     "Submitter",
     "Suspended",
     "Task",
+    "TaskBase",
     "Undo",
     "UnreachableError",
     "UnsendableError",
@@ -102,12 +107,14 @@ __all__ = [
     "Worker",
     "__version__",
     "configure",
+    "configure_tasks",
     "current_context",
     "default_client",
     "discover",
     "from_json",
     "group",
     "handler",
+    "revoke",
     "submit_in",
     "submit_in_async",
     "task",

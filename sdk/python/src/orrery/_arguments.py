@@ -4,16 +4,22 @@ The payload has them by the names of their parameters, with a list for `*args` a
 `**kwargs`. Its field `$types` has a note for each that no annotation brings back.
 """
 
+import contextlib
 import functools
+import logging
 from collections.abc import Callable, Mapping, Sequence
 from inspect import Parameter
 from typing import Any
 
 from ._errors import UnsendableError
+from ._task_settings import task_settings
 from ._values.annotations import shape_in, shape_of, signature_of
 from ._values.crossing import read, why_refused, write_exactly
 from ._values.problems import Problem
 from ._values.shapes import ANY, Entries, Items, Shape
+from ._values.writing import to_data
+
+logger = logging.getLogger("orrery")
 
 NOTES = "$types"
 
@@ -54,6 +60,7 @@ class Arguments:
             name for name, one in parameters.items() if one.kind is one.POSITIONAL_OR_KEYWORD
         ]
         self._takes_any_name = False
+        self._warned_of: set[str] = set()
         self._required = [
             name
             for name, one in parameters.items()
@@ -98,7 +105,13 @@ class Arguments:
         given = self._by_parameter(payload)
         notes = notes_of(given)
         for name, data in given.items():
-            given[name] = read(data, self._shape(name, data), f"payload.{name}", notes.get(name))
+            note = notes.get(name)
+            try:
+                given[name] = read(data, self._shape(name, data), f"payload.{name}", note)
+            except ValueError as error:
+                if note is not None or task_settings.argument_checks == "raise":
+                    raise
+                self._warn(name, str(error))
         return given
 
     def _in_places(self, given: Mapping[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
@@ -138,12 +151,29 @@ class Arguments:
                 payload[name], note = write(name, value)
             except Problem as problem:
                 reason = why_refused(problem, "an argument", name)
-                raise ArgumentError(f"{self._title}: {reason}") from None
+                payload[name], note = self._despite(reason, name, value)
             if note is not None:
                 notes[name] = note
         if notes:
             payload[NOTES] = notes
         return payload
+
+    def _despite(self, reason: str, name: str, value: Any) -> tuple[Any, Any]:
+        """Writes an argument that has failed its check, if checks only warn and it is JSON."""
+        if task_settings.argument_checks == "warn":
+            with contextlib.suppress(Problem, RecursionError):
+                try:
+                    data, note = write_exactly(list(value) if name == self._args else value, ANY)
+                except Problem:
+                    data, note = to_data(value), None
+                self._warn(name, reason)
+                return data, note or "json"
+        raise ArgumentError(f"{self._title}: {reason}") from None
+
+    def _warn(self, name: str, reason: str) -> None:
+        if name not in self._warned_of:
+            self._warned_of.add(name)
+            logger.warning("%s: %s. It is passed on all the same", self._title, reason)
 
     def _by_parameter(self, payload: object) -> dict[str, Any]:
         """With `**kwargs`, fields that no parameter names go there."""

@@ -228,6 +228,10 @@ class AsyncJobHandle(Generic[R]):
         """Cancels it. A running attempt is stopped afterwards."""
         return await self._client._run(self._calls.cancel(self.id))
 
+    async def revoke(self) -> Job:
+        """Cancels it unless it has started or finished, and returns it either way."""
+        return await self._client._run(self._calls.revoke(self.id))
+
     async def retry(
         self, payload: object = ..., *, from_start: bool = False, accept_change: bool = False
     ) -> Job:

@@ -82,7 +82,7 @@ class Attempt:
         """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()
         self.handler = handler
-        self.hooks = hooks
+        self.hooks = hooks if handler._middleware is None else hooks.plus(handler._middleware)
         self.data = data
         self.token: str = data["token"]
         self.deadline = math.inf

@@ -25,6 +25,7 @@ from ._errors import (
     is_outcome_unknown,
 )
 from ._http import Response, check_header
+from ._ids import ID_PATTERN, new_id
 from ._job import Job, read_job
 from ._json import to_bytes, to_text
 from ._options import NewJob, for_api, job_request
@@ -38,12 +39,8 @@ _BULK_BYTES_MAX = 1_000_000
 _SHARED_KEYS = ("unique", "debounce", "throttle")
 _UNKNOWN = {"status": 504, "detail": "an answer was lost, so the request may have been applied"}
 _UNLISTED = {"status": 422, "detail": "more jobs were refused than the answer lists"}
-_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
-_ID_AS_KEY = re.compile(f"orrery-job-([{_DIGITS}]{{26}})")
+_ID_AS_KEY = re.compile(f"orrery-job-({ID_PATTERN})")
 """The `idempotency_key` of an error, for a job whose id was generated."""
-
-_last_order = 0
-"""The start of the latest id: milliseconds since 1970, and a counter in the low 15 bits."""
 
 
 class Request(NamedTuple):
@@ -126,14 +123,6 @@ def _retry_after(response: Response) -> float:
         return 0
 
 
-def _new_id() -> str:
-    """An id that sorts after all earlier ones, as jobs of equal due time start."""
-    global _last_order
-    order = _last_order = max(_last_order + 1, time.time_ns() // 1_000_000 << 15)
-    number = order << 70 | secrets.randbits(70)
-    return "".join([_DIGITS[number >> shift & 31] for shift in range(125, -1, -5)])
-
-
 def _is_id_taken(problem: Mapping[str, Any]) -> bool:
     """Whether a job of this team has the id. Other things can conflict too."""
     paths = [error.get("path") for error in problem.get("errors", ())]
@@ -159,7 +148,7 @@ class Calls:
         if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
             return (yield from self._submit(request, key))
         # A job whose id the client chose can't be made twice, and costs the store less than a key.
-        job_id = earlier[1] if earlier else _new_id()
+        job_id = earlier[1] if earlier else new_id()
         try:
             return (yield from self._submit({**request, "id": job_id}, None, compares=False))
         except (RefusedError, UnreachableError) as error:
@@ -217,7 +206,7 @@ class Calls:
             has_own_id = "id" in request
             alone = any(name in request for name in _SHARED_KEYS)
             if not has_own_id and not alone:
-                request["id"] = _new_id()
+                request["id"] = new_id()
             item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"))
             size += len(item.body) + 1
             if not batches or alone or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
@@ -268,6 +257,11 @@ class Calls:
                 if job.state == "cancelled":
                     return job
             raise
+
+    def revoke(self, job_id: str) -> Call[Job]:
+        path = f"{job_path(job_id)}/revoke"
+        response, _ = yield from self._send("POST", path, None, repeatable=True)
+        return read_job(response.body)
 
     def signal(self, job_id: str, name: str, body: object, key: str | None) -> Call[None]:
         if not isinstance(name, str) or name in ("", ".", ".."):

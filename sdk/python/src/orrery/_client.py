@@ -218,6 +218,10 @@ class JobHandle(Generic[R]):
         """Cancels it. A running attempt is stopped afterwards."""
         return self._client._run(self._calls.cancel(self.id))
 
+    def revoke(self) -> Job:
+        """Cancels it unless it has started or finished, and returns it either way."""
+        return self._client._run(self._calls.revoke(self.id))
+
     def retry(
         self, payload: object = ..., *, from_start: bool = False, accept_change: bool = False
     ) -> Job:

@@ -1,14 +1,20 @@
 """Submits many jobs of tasks together."""
 
+from __future__ import annotations
+
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from ._calls import Outcome, Submitted
+from ._celery_options import CeleryOptions, from_celery
 from ._client import JobHandle
 from ._default_client import default_client
 from ._errors import OrreryError
 from ._handler import Handler
 from ._options import NewJob
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 
 class GroupError(OrreryError):
@@ -43,8 +49,12 @@ class Group:
             for outcome, handler in zip(outcomes, handlers, strict=True)
         ]
 
-    apply_async = delay
-    """Its name in Celery."""
+    def apply_async(self, **options: Unpack[CeleryOptions]) -> list[JobHandle[Any]]:
+        """As `delay`, with the options of a task's `apply_async` for each job."""
+        shared = from_celery(options)
+        if "id" in shared:
+            raise TypeError("a group has no task_id: give each job its own with task.options(id=…)")
+        return Group([cast(NewJob, {**job, **shared}) for job in self._jobs]).delay()
 
 
 def group(*jobs: NewJob | Iterable[NewJob]) -> Group:

@@ -7,7 +7,7 @@ import functools
 import inspect
 import logging
 import typing
-from collections.abc import Callable, Coroutine, Iterable, Mapping
+from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from ._durations import Duration, milliseconds
@@ -15,6 +15,7 @@ from ._errors import UnsendableError
 from ._options import Retry, for_api
 from ._sets import in_stable_order
 from ._task_results import read_any_result
+from ._task_settings import Delivery, checked_choice, task_settings
 from ._values.annotations import shape_in, signature_of
 from ._values.crossing import for_handler, read, why_refused, write
 from ._values.problems import Change, Problem
@@ -23,6 +24,7 @@ from ._values.shapes import Shape
 
 if TYPE_CHECKING:
     from ._async_context import AsyncContext
+    from ._middleware import Middleware
     from ._sync_context import Context
 
 logger = logging.getLogger("orrery")
@@ -30,11 +32,15 @@ logger = logging.getLogger("orrery")
 P = TypeVar("P")
 R = TypeVar("R")
 
+Schedules = Mapping[str, Any] | Sequence[Mapping[str, Any]]
+
 
 class Handler(Generic[P, R]):
     """A function that runs jobs with a payload `P` and a result `R`. Made by `handler`."""
 
     _is_task = False
+    _middleware: Middleware | None = None
+    """For its own jobs, after the worker's."""
 
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
@@ -49,6 +55,12 @@ class Handler(Generic[P, R]):
         self.declaration = for_api({"name": self.name, **declared})
         self.strict: bool | None = self.declaration.pop("strict", None)
         """`None`: as its worker says."""
+        self._delivery: str | None = self.declaration.pop("delivery", None)
+        self._has_retries = allows_retries(declared.get("retry"))
+        if self._delivery is not None:
+            checked_choice("delivery", self._delivery)
+        if self._delivery == "at-most-once" and self._has_retries:
+            raise ValueError(f"{self.name} is at-most-once, so it is never retried: remove retry")
         self._has_warned = False
         self._read_signature()
 
@@ -76,6 +88,26 @@ class Handler(Generic[P, R]):
     def read_result(self, value: object) -> R:
         """Parsed JSON as the function's return type."""
         return typing.cast(R, for_handler(read_any_result, value, self._result_shape))
+
+    def _delivery_for(self, retry: object = None) -> str | None:
+        """That of a job with these retry rules of its own. `None`: the node's default."""
+        if self._delivery is None and self._is_task and task_settings.delivery == "at-most-once":
+            return None if self._has_retries or allows_retries(retry) else "at-most-once"
+        return self._delivery
+
+    def _announced(self, timezone: str | None) -> dict[str, Any]:
+        """Its declaration for a worker whose schedules have this time zone by default."""
+
+        def completed(one: Mapping[str, Any]) -> dict[str, Any]:
+            zone = timezone if "cron" in one or "rrule" in one else None
+            return {**declared_of(timezone=zone, delivery=self._delivery_for()), **one}
+
+        schedule = self.declaration.get("schedule")
+        if isinstance(schedule, Mapping):
+            return {**self.declaration, "schedule": completed(schedule)}
+        if isinstance(schedule, list):
+            return {**self.declaration, "schedule": [completed(one) for one in schedule]}
+        return self.declaration
 
     def _write_payload(self, payload: object, what: str) -> object:
         """Raises an `UnsendableError` unless `read_payload` would give it back."""
@@ -129,6 +161,10 @@ class Handler(Generic[P, R]):
         return shape_in(self.function, "return")
 
 
+def allows_retries(retry: object) -> bool:
+    return isinstance(retry, Mapping) and retry.get("attempts") != 1
+
+
 def declared_of(**arguments: object) -> dict[str, Any]:
     """The arguments that a decorator was given."""
     return {key: value for key, value in arguments.items() if value is not None}
@@ -161,8 +197,9 @@ def handler(
     retry: Retry | None = None,
     timeout: Duration | None = None,
     grace: Duration | None = None,
-    schedule: Mapping[str, Any] | None = None,
+    schedule: Schedules | None = None,
     strict: bool | None = None,
+    delivery: Delivery | None = None,
 ) -> _Decorator: ...
 def handler(
     name: str | Callable[..., Any] | None = None,
@@ -171,8 +208,9 @@ def handler(
     retry: Retry | None = None,
     timeout: Duration | None = None,
     grace: Duration | None = None,
-    schedule: Mapping[str, Any] | None = None,
+    schedule: Schedules | None = None,
     strict: bool | None = None,
+    delivery: Delivery | None = None,
 ) -> Handler[Any, Any] | _Decorator:
     """Makes a handler of a function `(ctx, payload)`, with `def` or `async def`.
 
@@ -182,13 +220,21 @@ def handler(
         retry: the retry rules of jobs without their own.
         timeout: the longest that one attempt may run, for jobs without their own.
         grace: the time to clean up after an attempt was told to stop. Default: 5 s.
-        schedule: when it runs by itself, such as `{"cron": "0 2 * * *"}`.
+        schedule: when it runs by itself, such as `{"cron": "0 2 * * *"}`. In a list of
+            several, each has an `id`.
         strict: its replays follow fixed rules and never guess. Default: as the worker says.
+        delivery: of the jobs that are submitted with this object, and those of its schedules.
     """
     if callable(name):
         return Handler(name, None, {})
     declared = declared_of(
-        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule, strict=strict
+        queue=queue,
+        retry=retry,
+        timeout=timeout,
+        grace=grace,
+        schedule=schedule,
+        strict=strict,
+        delivery=delivery,
     )
     return _Decorator(name, declared)
 

@@ -62,6 +62,12 @@ class Hooks:
         self.on_process_start = methods("on_process_start")
         self.on_process_stop = methods("on_process_stop")
 
+    def plus(self, last: Middleware) -> Hooks:
+        joined = Hooks([last])
+        for name, methods in vars(joined).items():
+            methods[:0] = getattr(self, name)
+        return joined
+
 
 NO_HOOKS = Hooks()
 

@@ -8,6 +8,7 @@ from typing import Any, Literal, Protocol, TypedDict
 from . import _stand_in
 from ._durations import Duration, milliseconds, with_time_zone
 from ._failure import error_name
+from ._task_settings import Delivery
 
 
 class Named(Protocol):
@@ -77,7 +78,7 @@ class JobChanges(JobSettings, total=False):
 class JobOptions(JobSettings, total=False):
     id: str
     sla: Sla
-    delivery: Literal["at-least-once", "at-most-once"]
+    delivery: Delivery
     retention: Retention
     unique: Unique
 
@@ -121,6 +122,8 @@ def _value(name: str, value: Any, within: str) -> object:
         return value
     if within == "retry" and name in ("on", "not_on") and isinstance(value, Sequence | Set):
         return [error_name(one) for one in value]
+    if name == "schedule" and isinstance(value, Sequence):
+        return [_value(name, one, within) for one in value]
     if isinstance(value, datetime):
         return with_time_zone(value, name).isoformat()
     if name in _DURATIONS or (within, name) in _DURATIONS_WITHIN or isinstance(value, timedelta):
@@ -137,7 +140,7 @@ def payload_for(job: object, payload: object, what: str = "the payload") -> obje
 def job_request(
     job: str | Named, options: Mapping[str, Any], what: str = "the payload"
 ) -> dict[str, Any]:
-    """The body of a submission. A handler supplies its name and its queue."""
+    """The body of a submission. A handler supplies its name, queue and delivery."""
     if "payload" in options:
         options = {**options, "payload": payload_for(job, options["payload"], what)}
     if (node := _stand_in.active) is not None:
@@ -146,4 +149,7 @@ def job_request(
     request["name"] = job if isinstance(job, str) else job.name
     if not isinstance(job, str) and job.queue is not None:
         request.setdefault("queue", job.queue)
+    delivery_for = getattr(job, "_delivery_for", None)
+    if delivery_for is not None and (delivery := delivery_for(request.get("retry"))):
+        request.setdefault("delivery", delivery)
     return request

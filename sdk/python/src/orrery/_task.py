@@ -6,27 +6,34 @@
 from __future__ import annotations
 
 import functools
-import importlib
 import inspect
 import logging
 import sys
 import weakref
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, ParamSpec, TypeVar, cast, overload
 
+from ._arguments import Arguments
 from ._async_client import AsyncJobHandle
 from ._attempt import current_attempt
+from ._celery_options import CeleryOptions, from_celery
+from ._celery_results import AsyncResult
 from ._client import JobHandle
+from ._compression import compressed, expanded
 from ._default_client import default_async_client, default_client
 from ._durations import Duration
 from ._errors import JobError
-from ._handler import Handler, declared_of
-from ._json import to_text
-from ._options import NewJob, Retry, SubmitOptions, job_request
+from ._handler import Handler, Schedules, declared_of
+from ._ids import new_id
+from ._job_rules import SHARED_KEYS
+from ._on_commit import submit_on_commit
+from ._options import NewJob, Retry, SubmitOptions
+from ._task_base import BaseEvents, TaskBase, base_for
 from ._task_results import read_any_result, write_task_result
+from ._task_settings import Delivery, task_settings
 from ._transaction import submit_in, submit_in_async
-from ._wrapped_arguments import arguments_of
+from ._wrapped_arguments import WrappedArguments, arguments_of
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -43,7 +50,8 @@ class TaskOptions(SubmitOptions, total=False):
 
 _OPTIONS = frozenset(TaskOptions.__annotations__)
 _INSTEAD_OF_CELERY = {
-    "apply_async": 'write task.options(delay="5m").delay(…)',
+    "apply": "call the task, or use orrery.testing.TestNode(eager=True)",
+    "AsyncResult": "use orrery.AsyncResult",
     "request": "call orrery.current_context()",
     "retry": 'raise orrery.JobError("…", retry_after="2m")',
 }
@@ -58,6 +66,11 @@ class Submitter(Generic[A, R]):
 
     def delay(self, /, *args: A.args, **kwargs: A.kwargs) -> JobHandle[R]:
         """Submits a job that calls the function so, and returns when it is stored."""
+        # Tests that were written for Celery rely on its `delay` calling `apply_async`. Undoing a
+        # patch may leave the real method here.
+        mocked = self.__dict__.get("apply_async")
+        if mocked is not None and getattr(mocked, "__self__", None) is not self:
+            return cast("JobHandle[R]", mocked(args, kwargs))
         payload = self._task.payload(*args, **kwargs)
         self._warn_in_replay()
         return default_client().submit(self._task, payload, **self._options)
@@ -70,22 +83,35 @@ class Submitter(Generic[A, R]):
 
     def delay_on_commit(self, /, *args: A.args, **kwargs: A.kwargs) -> None:
         """As `delay`, once Django's transaction has committed; at once, if there is none."""
-        payload = self._task.payload(*args, **kwargs)
-        # A mistake must raise while the transaction can still roll back.
-        to_text(job_request(self._task, {**self._options, "payload": payload}), "the job")
-        importlib.import_module("django.db.transaction").on_commit(
-            lambda: default_client().submit(self._task, payload, **self._options)
-        )
+        submit_on_commit(self._task, self._task.payload(*args, **kwargs), self._options)
+
+    def apply_async(
+        self,
+        args: Sequence[Any] | None = None,
+        kwargs: Mapping[str, Any] | None = None,
+        **options: Unpack[CeleryOptions],
+    ) -> AsyncResult[R]:
+        """As `delay`, with the options and the result that it has in Celery."""
+        return AsyncResult(self._with(options).delay(*_listed(args), **kwargs or {}))
+
+    def apply_async_on_commit(
+        self,
+        args: Sequence[Any] | None = None,
+        kwargs: Mapping[str, Any] | None = None,
+        **options: Unpack[CeleryOptions],
+    ) -> None:
+        """As `delay_on_commit`, with the options of `apply_async`."""
+        self._with(options).delay_on_commit(*_listed(args), **kwargs or {})
 
     def delay_in(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
         """Submits the job in the connection's transaction, as `submit_in`, and returns its id."""
         payload = self._task.payload(*args, **kwargs)
-        return submit_in(connection, self._task, payload, **self._options)
+        return submit_in(connection, self._task, payload, **self._for_sql())
 
     async def delay_in_async(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
         """As `delay_in`, for the connections of `submit_in_async`."""
         payload = self._task.payload(*args, **kwargs)
-        return await submit_in_async(connection, self._task, payload, **self._options)
+        return await submit_in_async(connection, self._task, payload, **self._for_sql())
 
     def s(self, /, *args: A.args, **kwargs: A.kwargs) -> NewJob:
         """Describes the job for `group` or `submit_many`, without submitting it."""
@@ -93,6 +119,16 @@ class Submitter(Generic[A, R]):
             raise TypeError("a job of a group has no idempotency_key: use id or unique")
         payload = self._task.payload(*args, **kwargs)
         return cast(NewJob, {**self._options, "name": self._task, "payload": payload})
+
+    def _with(self, options: CeleryOptions) -> Submitter[..., R]:
+        return Submitter(self._task, cast(TaskOptions, {**self._options, **from_celery(options)}))
+
+    def _for_sql(self) -> TaskOptions:
+        """The ids that the database generates are no UUIDs."""
+        has_key = self._options.keys() & {"id", "idempotency_key", *SHARED_KEYS}
+        if task_settings.ids != "uuid" or has_key:
+            return self._options
+        return {**self._options, "id": new_id()}
 
     def _warn_in_replay(self) -> None:
         attempt = current_attempt.get()
@@ -110,6 +146,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     """A function with the parameters `A` and a result `R` that can run as a job. Made by `task`."""
 
     _is_task = True
+    _base: TaskBase | None = None
 
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
@@ -122,8 +159,15 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
                 " make it a function, or a @staticmethod"
             )
         functools.update_wrapper(self, function, updated=())
+        declared = dict(declared)
+        base = declared.pop("base", None)
         Handler.__init__(self, function, name or _default_name(function), declared)
         Submitter.__init__(self, self, {})
+        if base is not None:
+            self._base = base_for(self, base)
+            self._middleware = BaseEvents(self, self._base)
+            # Its hooks see which arguments were keywords.
+            self._arguments: Arguments = WrappedArguments(function, self.name)
         _declared[self] = None
 
     def __repr__(self) -> str:
@@ -154,12 +198,14 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         return self._arguments.payload(args, kwargs)
 
     def read_payload(self, value: object) -> Any:
-        return self._arguments.read(value)
+        return self._arguments.read(expanded(value))
 
     def read_result(self, value: object) -> R:
         return cast(R, read_any_result(value, self._result_shape))
 
-    def run(self, ctx: object, payload: Any) -> Any:
+    def run(self, ctx: Any, payload: Any) -> Any:
+        if self._base is not None:
+            self._base.before_start(ctx.job_id, *payload)
         return self.function(*payload[0], **payload[1])
 
     def listed_names(self, error: BaseException) -> list[str]:
@@ -168,7 +214,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         return list(self.declaration.get("retry", {}).get("on") or ())[:1] if asks else []
 
     def _write_payload(self, payload: object, what: str) -> object:
-        return self._arguments.check(payload)
+        return compressed(self._arguments.check(expanded(payload)))
 
     def _payload_of_one(self, value: object) -> object:
         return self._arguments.payload([value], {})
@@ -203,6 +249,13 @@ _declared: weakref.WeakKeyDictionary[Task[..., Any], None] = weakref.WeakKeyDict
 def declared_tasks() -> list[Task[..., Any]]:
     """All tasks of this process, wherever they are defined."""
     return list(_declared)
+
+
+def _listed(args: Sequence[Any] | None) -> Sequence[Any]:
+    """`("text")` lacks a comma, and would be passed letter by letter."""
+    if args is not None and not isinstance(args, list | tuple):
+        raise TypeError(f"args must be a list or a tuple, such as (7,), not {type(args).__name__}")
+    return args or ()
 
 
 def _is_method(function: Callable[..., Any]) -> bool:
@@ -253,8 +306,10 @@ def task(
     retry: Retry | None = None,
     timeout: Duration | None = None,
     grace: Duration | None = None,
-    schedule: Mapping[str, Any] | None = None,
+    schedule: Schedules | None = None,
     strict: bool | None = None,
+    delivery: Delivery | None = None,
+    base: type[TaskBase] | None = None,
 ) -> _Decorator: ...
 def task(
     name: str | Callable[..., Any] | None = None,
@@ -263,17 +318,27 @@ def task(
     retry: Retry | None = None,
     timeout: Duration | None = None,
     grace: Duration | None = None,
-    schedule: Mapping[str, Any] | None = None,
+    schedule: Schedules | None = None,
     strict: bool | None = None,
+    delivery: Delivery | None = None,
+    base: type[TaskBase] | None = None,
 ) -> Task[..., Any] | _Decorator:
     """Makes a task of a function with any parameters, with `def` or `async def`.
 
     It can still be called, and `.delay(…)` submits a job that calls it in a worker. The arguments
-    are those of `handler`, but the default name is `module.function`.
+    are those of `handler`, but the default name is `module.function`. `base` is a class with
+    hooks for its jobs.
     """
     if callable(name):
         return cast("Task[..., Any]", _Decorator(None, {})(name))
     declared = declared_of(
-        queue=queue, retry=retry, timeout=timeout, grace=grace, schedule=schedule, strict=strict
+        queue=queue,
+        retry=retry,
+        timeout=timeout,
+        grace=grace,
+        schedule=schedule,
+        strict=strict,
+        delivery=delivery,
+        base=base,
     )
     return _Decorator(name, declared)

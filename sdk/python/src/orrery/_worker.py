@@ -116,7 +116,7 @@ class Worker:
         self._slots = processes or concurrency or 10
         self._queues = None if queues is None else list(queues)
         description = {
-            "handlers": [_in_zone(one.declaration, timezone) for one in self._handlers.values()],
+            "handlers": [one._announced(timezone) for one in self._handlers.values()],
             "queues": self._queues,
             "leaseMs": lease_ms,
             "concurrency": self._slots,
@@ -256,13 +256,6 @@ class Worker:
 def _check_count(count: object, what: str, most: int) -> None:
     if count is not None and (not isinstance(count, int) or not 1 <= count <= most):
         raise ValueError(f"{what} must be from 1 to {most}, not {count!r}")
-
-
-def _in_zone(declaration: dict[str, Any], timezone: str | None) -> dict[str, Any]:
-    schedule = declaration.get("schedule")
-    if timezone is None or schedule is None or not {"cron", "rrule"} & schedule.keys():
-        return declaration
-    return {**declaration, "schedule": {"timezone": timezone, **schedule}}
 
 
 def _wait_for(signals: queue.SimpleQueue[None]) -> None:

@@ -1,4 +1,4 @@
-"""The arguments of a task whose function has a decorator.
+"""The arguments of a task whose function has a decorator, or that has a `base`.
 
 The decorator may read, add or remove arguments, so the signature that it shows is only a hint. The
 payload's field `$args` lists the fields that were positional, and all others were keywords. An

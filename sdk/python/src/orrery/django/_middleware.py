@@ -11,6 +11,7 @@ from django.utils import timezone, translation
 
 from .._async_context import AsyncContext
 from .._context import BaseContext
+from .._handler import Handler
 from .._middleware import Hooks, Middleware
 from ._connections import close_connections, fresh_connections, own_connections
 
@@ -19,6 +20,13 @@ _EVENTS = ("on_completed", "on_retry", "on_failed")
 
 def worker_middleware(others: Iterable[Middleware]) -> list[Middleware]:
     return [_Connections(), DefaultLocale(), *map(_WithConnections, others)]
+
+
+def give_bases_connections(handlers: Iterable[Handler[Any, Any]]) -> None:
+    """The hooks of a task's base are events, too."""
+    for handler in handlers:
+        if handler._middleware is not None:
+            handler._middleware = _WithConnections(handler._middleware)
 
 
 class DefaultLocale(Middleware):

@@ -17,9 +17,10 @@ from django.core.exceptions import ImproperlyConfigured
 from .._default_client import configure, configured
 from .._discovery import load_middleware
 from .._durations import milliseconds
-from .._handler import Handler
+from .._handler import Handler, allows_retries
 from .._middleware import Hooks, Middleware
 from .._options import Retry, for_api
+from .._task_settings import CHOICES
 
 _own_declarations: weakref.WeakKeyDictionary[Handler[Any, Any], Any] = weakref.WeakKeyDictionary()
 
@@ -74,6 +75,10 @@ def _zone(value: Any) -> str | None:
     return 'the name of a time zone, such as "Europe/Berlin"'
 
 
+def _one_of(choices: tuple[str, ...]) -> Rule:
+    return lambda value: None if value in choices else " or ".join(f'"{one}"' for one in choices)
+
+
 _WORKER: dict[str, Rule] = {
     "URL": _url,
     "KEY": _text,
@@ -92,6 +97,7 @@ _WORKER: dict[str, Rule] = {
 }
 _RULES: dict[str, Rule] = {
     **_WORKER,
+    **{name.upper(): _one_of(choices) for name, choices in CHOICES.items()},
     "RETRY": _retry,
     "TIMEOUT": _duration,
     "EAGER": _flag,
@@ -167,5 +173,9 @@ def check_settings(**_: object) -> list[checks.CheckMessage]:
     if all(unchecked(name) is not None for name in ("CONCURRENCY", "PROCESSES")):
         message = 'ORRERY has both "CONCURRENCY" and "PROCESSES".'
         hint = "Remove one: jobs run either in threads or in processes."
+        errors.append(checks.Error(message, hint, id="orrery.E002"))
+    if unchecked("DELIVERY") == "at-most-once" and allows_retries(unchecked("RETRY")):
+        message = 'ORRERY["RETRY"] has no effect on tasks, because "DELIVERY" is "at-most-once".'
+        hint = "Remove one, or declare retry on the tasks that may repeat."
         errors.append(checks.Error(message, hint, id="orrery.E002"))
     return errors

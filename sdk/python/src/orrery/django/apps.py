@@ -7,6 +7,7 @@ from django.core import checks
 from django.core.signals import setting_changed
 
 from .._default_client import configure
+from .._task_settings import CHOICES, configure_tasks, task_settings
 from ._settings import check_settings, configured_arguments, unchecked
 
 
@@ -18,6 +19,7 @@ class OrreryConfig(AppConfig):
     def ready(self) -> None:
         self._eager = contextlib.ExitStack()
         self._configured = configured_arguments()
+        self._task_settings = dict(vars(task_settings))
         checks.register(check_settings, "orrery")
         setting_changed.connect(self._follow)
         self._apply()
@@ -31,6 +33,9 @@ class OrreryConfig(AppConfig):
         self._eager.close()
         given = {name: unchecked(name.upper()) for name in ("url", "key", "ca_file")}
         configure(**self._configured | {name: value for name, value in given.items() if value})
+        chosen = {name: unchecked(name.upper()) for name in CHOICES}
+        valid = {name: value for name, value in chosen.items() if value in CHOICES[name]}
+        configure_tasks(**self._task_settings | valid)
         if unchecked("EAGER") is True:
             from .testing import TestNode
 

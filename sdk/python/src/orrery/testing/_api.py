@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from copy import deepcopy
 from http.client import HTTPMessage
 from typing import Any, TypeVar, cast
 from urllib.parse import parse_qsl, unquote
@@ -12,12 +13,15 @@ from .._calls import Call, End, Request
 from .._client import Client
 from .._errors import JobNotCompletedError
 from .._http import Response
+from .._job_rules import Refusal, check
+from .._json import to_text
 from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
 from ._jobs import Jobs
 from ._replays import replay_page, replay_verdict
-from ._requests import Refusal, check, not_modelled, parts_of, read_body
+from ._requests import not_modelled, parts_of, read_body
+from ._schedules import Schedules
 from ._stored_job import StoredJob
 from ._submissions import submit
 
@@ -31,6 +35,7 @@ class Api:
     def __init__(self, jobs: Jobs, driver: Driver) -> None:
         self._jobs = jobs
         self._driver = driver
+        self._schedules = Schedules()
 
     def answer(self, call: Call[T]) -> Work[T]:
         """Eager jobs run when the call has its answers, so that their errors aren't the node's."""
@@ -82,6 +87,13 @@ class Api:
             case ["GET", "jobs"] if query == {"waitingFor": "any"}:
                 shown = [parse(job.text()) for job in jobs.unfinished if job.awaited]
                 return {"jobs": shown, "cursor": None}
+            case ["GET", "schedules"]:
+                return deepcopy(self._schedules.page(query))
+            case ["POST", "schedule", schedule_id, "trigger"]:
+                template = to_text(self._schedules.find(schedule_id)["job"], "the job")
+                return {"jobId": self._submit(template, None, next(iter(touched)))[0].id}
+            case [method, "schedule", *rest]:
+                return deepcopy(self._schedules.answer(method, rest, parse(body) or {}))
             case ["GET", "replays"]:
                 return replay_page(jobs, query["name"])
             case ["POST", "replays"]:
@@ -97,6 +109,9 @@ class Api:
                 return {"entries": self._find(job_id).history.timeline()}
             case ["DELETE", "job", job_id]:
                 jobs.cancel(job := self._find(job_id))
+            case ["POST", "job", job_id, "revoke"]:
+                if (job := self._find(job_id)).started_ms is None and not job.is_finished:
+                    jobs.cancel(job)
             case ["POST", "job", job_id, "run"]:
                 jobs.run_now(job := self._find(job_id))
             case ["POST", "job", job_id, "retry"]:
@@ -119,7 +134,9 @@ class Api:
 
     def _submit(self, body: str, key: str | None, agenda: Agenda) -> tuple[StoredJob, str | None]:
         request, payload = read_body(body)
-        check(request, payload or "null")
+        if "schedule" in request:
+            raise not_modelled("option schedule in a job")
+        check(request, payload or "null", key)
         return submit(self._jobs, request, payload or "null", key, agenda)
 
     def _submit_many(self, body: str, agenda: Agenda) -> dict[str, Any]:

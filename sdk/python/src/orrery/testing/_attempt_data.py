@@ -5,8 +5,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._handler import Handler
+from .._job_rules import Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
-from ._requests import Refusal, check, moment_ms
 from ._stored_job import StoredJob
 
 _REVISION = 3

@@ -13,6 +13,7 @@ from typing import Any
 from .._attempt import Attempt
 from .._checks import chars
 from .._handler import Handler
+from .._job_rules import Refusal, check, retry_policy
 from .._keys import BACKOFF_SUFFIX
 from .._middleware import Hooks
 from .._outbox import Report, Verdict, pending_verdict
@@ -20,7 +21,6 @@ from .._waits import PAYLOAD_CHARS_MAX
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._history import wait_id
 from ._jobs import Jobs
-from ._requests import Refusal, check, retry_policy
 from ._stored_job import StoredJob
 from ._submissions import submit
 

@@ -14,9 +14,10 @@ from typing import Any
 from .._guesses.warnings import WorkerWarnings
 from .._handler import Handler
 from .._job import JobState
+from .._job_rules import Refusal, is_time, moment_ms
 from ._agenda import Agenda
 from ._history import History, OpenWait, Signal
-from ._requests import Refusal, is_time, moment_ms, not_modelled
+from ._requests import not_modelled
 from ._stored_job import StoredJob
 
 FINISHED_KEPT_MAX = 10_000

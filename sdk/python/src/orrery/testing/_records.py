@@ -12,11 +12,11 @@ from .._client import Client, JobHandle
 from .._durations import milliseconds
 from .._handler import Handler
 from .._job import JobState
+from .._job_rules import is_time, moment_ms, snake_case
 from .._json import to_text
 from .._options import _DURATIONS, _DURATIONS_WITHIN, job_request
 from .._task import Submitter, Task
 from .._values.parsing import parse
-from ._requests import is_time, moment_ms, snake_case
 from ._stored_job import StoredJob, time_of
 
 Named = Handler[Any, Any] | Submitter[..., Any] | str

@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._attempt import Attempt
+from .._job_rules import Refusal
 from .._outbox import Verdict
 from ._attempt_data import answer_to, attempt_data
 from ._jobs import Jobs
-from ._requests import Refusal
 from ._running import run_without_events
 from ._stored_job import StoredJob
 

@@ -1,45 +1,14 @@
-"""Reads and checks submissions, as far as the test node does."""
+"""Reads the bodies of requests."""
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
-from datetime import datetime
+from collections.abc import Iterator
 from typing import Any
 
-from .._checks import chars
-from .._durations import milliseconds
-from .._options import SubmitOptions, camel_case
-from .._step_options import RetryPolicy
-from .._waits import PAYLOAD_CHARS_MAX
-
-_FIELDS = {"name", *map(camel_case, SubmitOptions.__annotations__)}
-_NAME = (
-    r"(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}",
-    'must be 1 to 100 characters from A-Z a-z 0-9 . _ : -, and not begin with "orrery."',
-)
-_OF_IDS = "A-Z a-z 0-9 . _ : @ / ~ + = -"
-_TEXTS = {
-    "name": _NAME,
-    "queue": _NAME,
-    "id": (r"[\w.:@/~+=-]{1,200}", f"must be 1 to 200 characters from {_OF_IDS}"),
-    "tags": (r"[\w.:@/~+=-]{1,100}", f"must be 1 to 100 characters from {_OF_IDS}"),
-}
-_ON_CONFLICT = ("reject", "keep", "replace", "queue-one")
-SHARED_KEYS = ("unique", "debounce", "throttle")
 _DECODER = json.JSONDecoder(parse_int=str)
 _BETWEEN = re.compile(r"[\s,:]*")
-
-
-class Refusal(Exception):
-    """What a node would answer with a problem document or the verdict `refused`."""
-
-    def __init__(self, status: int, detail: str, path: str | None = None, **more: object) -> None:
-        super().__init__(detail if path is None else f"{path}: {detail}")
-        errors = [] if path is None else [{"path": path, "message": detail}]
-        self.status = status
-        self.problem = {"status": status, "detail": str(self), "errors": errors, **more}
 
 
 def not_modelled(what: str) -> NotImplementedError:
@@ -60,56 +29,3 @@ def read_body(text: str) -> tuple[dict[str, Any], str | None]:
     texts = {json.loads(key): next(parts) for key in parts}
     payload = texts.pop("payload", None)
     return {key: json.loads(value) for key, value in texts.items()}, payload
-
-
-def check(request: Mapping[str, Any], payload: str) -> None:
-    if "schedule" in request:
-        raise not_modelled("schedules")
-    for key in request.keys() - _FIELDS:
-        raise Refusal(400, "there is no such option", key)
-    for key, (pattern, rule) in _TEXTS.items():
-        for text in request.get(key, ()) if key == "tags" else [request.get(key, "none")]:
-            if not (isinstance(text, str) and re.fullmatch(pattern, text, re.ASCII)):
-                raise Refusal(400, rule, key)
-    if request.get("priority", 0) not in range(10):
-        raise Refusal(400, "must be a whole number from 0 to 9", "priority")
-    if request.get("delivery", "at-most-once") not in ("at-least-once", "at-most-once"):
-        raise Refusal(400, "must be at-least-once or at-most-once", "delivery")
-    if request.get("unique", {}).get("onConflict", "keep") not in _ON_CONFLICT:
-        raise Refusal(400, f"must be one of {', '.join(_ON_CONFLICT)}", "unique.onConflict")
-    if "delay" in request and "runAt" in request:
-        raise Refusal(400, "can't be combined with runAt", "delay")
-    if len(keys := [key for key in ("id", *SHARED_KEYS) if key in request]) > 1:
-        raise Refusal(400, f"can't be combined with {keys[1]}", keys[0])
-    if chars(payload) > PAYLOAD_CHARS_MAX:
-        raise Refusal(413, f"can have {PAYLOAD_CHARS_MAX} characters at most", "payload")
-    try:
-        retry_policy(request.get("retry", {}))
-        for key in request.keys() & {"delay", "timeout"}:
-            milliseconds(request[key], key)
-        for kind, key in [("debounce", "wait"), ("throttle", "every")]:
-            milliseconds(request.get(kind, {key: "0s"}).get(key), f"{kind}.{key}")
-        for key in request.keys() & {"runAt", "expires"}:
-            moment_ms(request[key], 0)
-    except ValueError as error:
-        raise Refusal(400, str(error)) from None
-
-
-def retry_policy(rules: Mapping[str, Any]) -> RetryPolicy:
-    """Without jitter, so that a test knows when the next attempt is due."""
-    return RetryPolicy({snake_case(key): value for key, value in rules.items()} | {"jitter": 0})
-
-
-def snake_case(name: str) -> str:
-    return re.sub("[A-Z]", lambda capital: f"_{capital[0].lower()}", name)
-
-
-def is_time(text: str) -> bool:
-    return "T" in text and not text.lstrip().startswith("P")
-
-
-def moment_ms(text: str, from_ms: int) -> int:
-    """A time, or a duration from `from_ms` on."""
-    if is_time(text):
-        return round(datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp() * 1000)
-    return from_ms + milliseconds(text, "the time")

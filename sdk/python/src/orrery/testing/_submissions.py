@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from .._calls import _new_id
+from .. import _ids
+from .._job_rules import SHARED_KEYS, Refusal, moment_ms
 from ._agenda import Agenda
 from ._jobs import Jobs
-from ._requests import SHARED_KEYS, Refusal, moment_ms
 from ._stored_job import StoredJob
 
 
@@ -22,13 +22,9 @@ def submit(
 ) -> tuple[StoredJob, str | None]:
     """Returns the job, and how the submission was deduplicated. The request has been checked."""
     kind = next((kind for kind in SHARED_KEYS if kind in request), None)
-    if kind is not None and key is not None:
-        raise Refusal(400, "can't be combined with an idempotency key", kind)
     job_key = None if key is None else ("idempotency", key)
     if kind is not None:
-        job_key = kind, request[kind].get("key")
-        if not isinstance(job_key[1], str) or not job_key[1]:
-            raise Refusal(400, "must be text of 1 to 255 characters", f"{kind}.key")
+        job_key = kind, request[kind]["key"]
     earlier = None if job_key is None else jobs.by_key.get(job_key)
 
     if earlier is not None and kind is None:
@@ -41,7 +37,7 @@ def submit(
         raise Refusal(409, f"a job with the id {request['id']} exists", "id", id=request["id"])
 
     follows = earlier is not None and kind == "unique" and _has_key(earlier)
-    job_id = request.get("id") or new_id or _new_id()
+    job_id = request.get("id") or new_id or _ids.new_id()
     job = jobs.create(job_id, request, payload, earlier.agenda if earlier and follows else by)
     if job_key is not None:
         jobs.by_key[job_key] = job

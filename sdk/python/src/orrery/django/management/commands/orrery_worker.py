@@ -12,7 +12,7 @@ from ...._worker import Worker
 from ..._connections import prepare_connections
 from ..._discovery import find_handlers, task_signals
 from ..._logging import log_to_console
-from ..._middleware import worker_middleware
+from ..._middleware import give_bases_connections, worker_middleware
 from ..._settings import (
     configured_arguments,
     project_middleware,
@@ -55,6 +55,7 @@ class Command(BaseCommand):
         if flags["url"] is not None:
             node["url"] = options["url"][0]
         configure(**configured_arguments() | node)
+        give_bases_connections(handlers)
         prepare_connections()
         return worker
 

@@ -1,0 +1,47 @@
+"""Submits a job when Django's transaction has committed."""
+
+import importlib
+import json
+import logging
+from collections.abc import Mapping
+from typing import Any
+
+from ._default_client import default_client
+from ._errors import RefusedError, UnsendableError
+from ._handler import Handler
+from ._job_rules import Refusal, check
+from ._json import to_text
+from ._options import job_request
+
+logger = logging.getLogger("orrery")
+
+
+def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
+    transaction = importlib.import_module("django.db.transaction")
+    is_deferred = transaction.get_connection().in_atomic_block
+    if is_deferred:
+        _check(job, payload, options)
+
+    def submit() -> None:
+        try:
+            default_client().submit(job, payload, **options)
+        except RefusedError as error:
+            # If this raises, Django drops the transaction's later callbacks.
+            concerns_all = error.status == 401 or error.status >= 500
+            if concerns_all or not is_deferred:
+                raise
+            message = "A job of %s was refused after its transaction had committed, and won't run"
+            logger.exception(message, job.name, extra={"orrery_job_name": job.name})
+
+    transaction.on_commit(submit)
+
+
+def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
+    """A mistake must raise while the transaction can still roll back."""
+    request = job_request(job, {**options, "payload": payload})
+    text = to_text(request.pop("payload"), "the payload")
+    key = request.pop("idempotencyKey", None)
+    try:
+        check(json.loads(to_text(request, "an option")), text, key)
+    except Refusal as refusal:
+        raise UnsendableError(f"the job of {job.name} would be refused: {refusal}") from None

@@ -1,0 +1,251 @@
+"""What applications bring along from Celery, on a real node and on the test node."""
+
+import os
+import secrets
+import subprocess
+import sys
+import uuid
+from collections.abc import Iterator
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import pytest
+from rig import HANGS_AFTER_SECONDS, failure_of, result_of, until
+
+import orrery
+from orrery.testing import TestNode
+
+NEVER_SOON = {"cron": "0 0 29 2 *", "paused": True}
+hooks: list[tuple[Any, ...]] = []
+
+
+class Recorded(orrery.TaskBase):
+    def before_start(self, *call: Any) -> None:  # type: ignore[override]
+        hooks.append(("start", *call))
+
+    def on_retry(self, exc: Any, task_id: str, args: Any, kwargs: Any, einfo: Any) -> None:
+        hooks.append(("retry", str(exc)))
+
+    def on_failure(self, exc: Any, task_id: str, args: Any, kwargs: Any, einfo: Any) -> None:
+        hooks.append(("failure", "in hooked" in einfo.traceback))
+
+    def on_success(self, retval: Any, task_id: str, args: Any, kwargs: Any) -> None:
+        hooks.append(("success", retval, args, kwargs))
+
+    def after_return(self, status: str, *_: Any) -> None:  # type: ignore[override]
+        hooks.append((status, self.name))
+
+
+@orrery.task(base=Recorded, retry={"attempts": 2, "base": "1ms"})
+def hooked(dividend: int, divisor: int) -> float:
+    return dividend / divisor
+
+
+@orrery.task
+def show(text: str, *more: str, end: str = "") -> str:
+    return f"{[text, *more]}{end}"
+
+
+@orrery.task
+def count(inboxes: set[str]) -> int:
+    return len(inboxes)
+
+
+@orrery.task(retry={"attempts": 4, "on": ["Retry"]})
+def fail(asks: bool) -> None:
+    raise orrery.JobError("later", retry_after="1ms") if asks else OSError("no")
+
+
+@orrery.task
+def revoke_itself() -> str:
+    ctx = orrery.current_context()
+    assert ctx is not None
+    return orrery.default_client().job(ctx.job_id).revoke().state
+
+
+@orrery.task(
+    delivery="at-most-once",
+    schedule=[
+        {"id": "report-eu", "payload": {"region": "eu"}, **NEVER_SOON},
+        {"id": "report-us", "payload": {"region": "us"}, "jitter": timedelta(0), **NEVER_SOON},
+    ],
+)
+def report(region: str) -> str:
+    return region
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker() -> Iterator[None]:
+    tasks: list[Any] = [hooked, show, count, fail, revoke_itself, report]
+    with orrery.Worker(tasks, timezone="Asia/Tokyo"):
+        yield
+
+
+@pytest.fixture(autouse=True)
+def settings() -> Iterator[None]:
+    yield
+    orrery.configure_tasks(ids="ulid", argument_checks="raise", delivery="at-least-once")
+
+
+@pytest.fixture(params=["real node", "test node"])
+def node(request: pytest.FixtureRequest) -> Iterator[None]:
+    if request.param == "real node":
+        yield
+    else:
+        with TestNode(raise_failures=False):
+            yield
+
+
+on_both = pytest.mark.usefixtures("node")
+
+
+@on_both
+def test_apply_async_returns_a_result_like_celerys() -> None:
+    task_id = uuid.uuid4()
+    sent = show.apply_async(["a"], {"end": "!"}, countdown=-0.5, task_id=task_id, retry=False)
+    assert sent.get(HANGS_AFTER_SECONDS) == orrery.AsyncResult(task_id).result == "['a']!"
+    assert (sent.status, sent.ready(), sent.successful()) == ("SUCCESS", True, True)
+    failed = fail.apply_async((False,))
+    with pytest.raises(orrery.JobNotCompletedError, match="OSError: no"):
+        failed.get(HANGS_AFTER_SECONDS)
+    assert failed.failed()
+    assert isinstance(failed.result, orrery.JobNotCompletedError)
+    assert "in fail" in str(failed.traceback)
+    unknown = orrery.AsyncResult("unknown")
+    assert (unknown.state, unknown.result) == ("PENDING", None)
+    with pytest.raises(orrery.JobNotCompletedError, match="JobExpired"):
+        show.apply_async(["a"], expires=-60).get(HANGS_AFTER_SECONDS)
+
+
+def test_the_options_of_apply_async() -> None:
+    with TestNode() as node:
+        show.options(tags=["t"]).apply_async(
+            ("a",), countdown=1.5, expires=60, queue="q", priority=3, time_limit=9, eta=None
+        )
+        assert node.assert_submitted(show, "a").options == {
+            "tags": ["t"],
+            "delay": timedelta(seconds=1.5),
+            "expires": node.now + timedelta(minutes=1),
+            "queue": "q",
+            "priority": 3,
+            "timeout": timedelta(seconds=9),
+        }
+        orrery.group(show.s("b")).apply_async(eta=datetime(2100, 1, 1))
+        node.assert_submitted(show.options(run_at=datetime(2100, 1, 1, tzinfo=timezone.utc)), "b")
+    with pytest.raises(TypeError, match="no option link: submit the next"):
+        show.apply_async(["a"], link=show.s("b"))  # type: ignore[call-arg]
+    with pytest.raises(TypeError, match="list or a tuple"):
+        show.apply_async("ab")
+
+
+def test_a_mock_of_apply_async_also_gets_delay(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(show, "apply_async", mocked := mock.Mock())
+    show.delay("a", end="!")
+    mocked.assert_called_once_with(("a",), {"end": "!"})
+    monkeypatch.undo()
+    assert result_of(show.delay("a")) == "['a']"
+
+
+@on_both
+def test_revoke_cancels_only_what_has_not_started() -> None:
+    waiting, started = show.apply_async(["a"], countdown=3600), revoke_itself.apply_async()
+    assert started.get(HANGS_AFTER_SECONDS) == "running"
+    for terminate in (False, True):
+        orrery.revoke([started.id, None, uuid.uuid4(), waiting.id], terminate=terminate)
+        assert (waiting.state, started.state) == ("REVOKED", "SUCCESS")
+
+
+def test_revoke_raises_if_the_node_lacks_the_route() -> None:
+    job = orrery.Client(os.environ["ORRERY_URL"] + "/elsewhere").job("a")
+    with pytest.raises(orrery.RefusedError, match="404"):
+        orrery.AsyncResult(job).revoke()
+
+
+@on_both
+def test_ids_can_be_uuids_that_keep_their_order() -> None:
+    orrery.configure_tasks(ids="uuid")
+    jobs = [show.delay("a"), *orrery.group(show.s("b") for _ in range(10)).delay()]
+    ids = [uuid.UUID(job.id) for job in jobs]
+    assert [str(one) for one in sorted(ids) if one.version == 7] == [job.id for job in jobs]
+    assert show.options(idempotency_key=f"orrery-job-{ids[0]}").delay("a").id == jobs[0].id
+
+
+def test_argument_checks_can_only_warn(caplog: pytest.LogCaptureFixture) -> None:
+    untyped: Any = show
+    with pytest.raises(TypeError, match="annotation"):
+        untyped.delay(7)
+    orrery.configure_tasks(argument_checks="warn")
+    assert result_of(untyped.delay(7)) == "[7]"
+    assert result_of(untyped.delay(None, (1, 2))) == "[None, (1, 2)]"
+    assert result_of(orrery.default_client().submit(show.name, {"text": 8})) == "[8]"
+    assert caplog.text.count("passed on all the same") == 2
+    for args in [(object(),), ()]:
+        with pytest.raises(TypeError, match="text"):
+            untyped.delay(*args)
+
+
+@on_both
+def test_the_hooks_of_a_base() -> None:
+    hooks.clear()
+    assert result_of(job := hooked.delay(6, divisor=3)) == 2
+    until(lambda: len(hooks) == 3)
+    call = (6,), {"divisor": 3}
+    assert hooks == [("start", job.id, *call), ("success", 2, *call), ("SUCCESS", hooked.name)]
+    hooks.clear()
+    failure_of(hooked.delay(1, 0))
+    until(lambda: len(hooks) == 5)
+    ends = {one for one in hooks if one[0] != "start"}
+    assert ends == {("retry", "division by zero"), ("failure", True), ("FAILURE", hooked.name)}
+
+
+def test_declarations_without_an_effect_are_refused() -> None:
+    class Patient(orrery.TaskBase):
+        max_retries = 5
+
+    with pytest.raises(TypeError, match=r"Patient\.max_retries would have no effect"):
+        orrery.task(base=Patient)(show.function)
+    with pytest.raises(ValueError, match="never retried"):
+        orrery.task(delivery="at-most-once", retry={"attempts": 2})(show.function)
+
+
+@on_both
+def test_large_arguments_are_compressed() -> None:
+    inboxes = {f"https://books-{n}.example/user/reader/inbox" for n in range(7000)}
+    assert result_of(count.delay(inboxes)) == 7000
+    with pytest.raises(orrery.RefusedError, match="413"):
+        count.delay({secrets.token_urlsafe(250_000)})
+    damaged = orrery.default_client().submit(count.name, {"$types": "zlib", "$data": "eJw="})
+    assert "is cut off" in failure_of(damaged)[1]
+
+
+@on_both
+def test_a_task_can_be_retried_only_when_it_asks() -> None:
+    orrery.configure_tasks(delivery="at-most-once")
+    assert [failure_of(fail.delay(asks))[0] for asks in (True, False)] == [4, 1]
+
+
+def test_the_delivery_of_a_task_and_of_all() -> None:
+    def is_once(task: orrery.Submitter[..., Any]) -> bool:
+        return bool(task.delay("a").get().raw["delivery"] == "at-most-once")
+
+    assert (is_once(report), is_once(show)) == (True, False)
+    assert not is_once(report.options(delivery="at-least-once"))
+    orrery.configure_tasks(delivery="at-most-once")
+    assert (is_once(show), is_once(show.options(retry={"attempts": 2}))) == (True, False)
+
+
+def test_a_task_has_several_schedules() -> None:
+    client, path = orrery.default_client(), f"/schedules?name={report.name}"
+    until(lambda: len(client.request("GET", path)["schedules"]) == 2)
+    for one in client.request("GET", path)["schedules"]:
+        assert (one["timezone"], one["job"]["delivery"]) == ("Asia/Tokyo", "at-most-once")
+        job = client.job(client.request("POST", f"/schedule/{one['id']}/trigger")["jobId"])
+        assert f"report-{result_of(job)}" == one["id"]
+
+
+def test_the_import_of_django_celery_beat() -> None:
+    command = [sys.executable, "-m", "pytest", "-q", str(Path(__file__).with_name("with_beat.py"))]
+    ran = subprocess.run(command, capture_output=True, text=True)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
