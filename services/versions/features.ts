@@ -238,6 +238,7 @@ const TABLE = {
     title: "a job's metadata",
     job: ({ metadata }) => metadata !== undefined,
   },
+  "revoke": { since: "0.5.0", title: "revoking a job" },
   "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
   "rate-burst": {
     since: "0.5.0",

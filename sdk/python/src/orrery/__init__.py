@@ -6,6 +6,7 @@ PYTEST_DONT_REWRITE: so pytest, which finds fixtures here, doesn't warn if this 
 from ._async_client import AsyncClient, AsyncJobHandle
 from ._async_context import AsyncContext
 from ._calls import Outcome
+from ._celery_results import AsyncResult, revoke
 from ._client import Client, JobHandle
 from ._context import BaseContext, JobLogHandler, Parent, current_context
 from ._current_step import AsyncCurrentStep, CurrentStep
@@ -44,6 +45,8 @@ from ._step_options import Undo
 from ._step_types import Json, from_json
 from ._sync_context import Context, Pending
 from ._task import AsyncTask, Submitter, Task, task
+from ._task_base import TaskBase
+from ._task_settings import configure_tasks
 from ._transaction import submit_in, submit_in_async
 from ._trial.report import ReplayedJob, ReplayReport
 from ._version import __version__
@@ -55,6 +58,7 @@ __all__ = [
     "AsyncCurrentStep",
     "AsyncFanOut",
     "AsyncJobHandle",
+    "AsyncResult",
     "AsyncTask",
     "AttemptTimeoutError",
     "BaseContext",
@@ -98,6 +102,7 @@ __all__ = [
     "Submitter",
     "Suspended",
     "Task",
+    "TaskBase",
     "Undo",
     "UnreachableError",
     "UnsendableError",
@@ -105,6 +110,7 @@ __all__ = [
     "Worker",
     "__version__",
     "configure",
+    "configure_tasks",
     "current_context",
     "default_client",
     "discover",
@@ -112,6 +118,7 @@ __all__ = [
     "group",
     "handler",
     "job_metadata",
+    "revoke",
     "submit_in",
     "submit_in_async",
     "task",
