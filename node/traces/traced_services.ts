@@ -6,7 +6,6 @@
  * @module
  */
 import type { JobTrace } from "../../actors/job/job_trace.ts";
-import { traceIdOf } from "../../gateway/http/request_headers.ts";
 import { errorOf } from "../../runtime/fault.ts";
 import { decorate } from "../../services/decorate.ts";
 import type { FlowService } from "../../services/flows/service.ts";
@@ -59,14 +58,7 @@ function spanOfSubmission(traces: SpanMaker, { spec, traceparent }: Submission):
   const more = { "orrery.job.name": spec.name };
   const begin = () =>
     beginSpan(traces, { type: "send", operation: "submit", queue: spec.queue, more });
-  const parent = traceparent ?? (traces.tracer.active() ? undefined : parentIn(spec));
-  return parent === undefined ? begin() : traces.tracer.runInSpan(parent, begin);
-}
-
-/** For a job that came without a request, as from SQL. */
-function parentIn({ traceContext }: Submission["spec"]): string | undefined {
-  const parent = traceContext?.["traceparent"];
-  return traceIdOf(parent ?? null) === null ? undefined : parent;
+  return traceparent === undefined ? begin() : traces.tracer.runInSpan(traceparent, begin);
 }
 
 /** Every job of a flow is part of the trace of its submission. */

@@ -1,8 +1,10 @@
 """A request's own values and its trace go with its jobs."""
 
+import json
 import os
 import subprocess
 import sys
+import uuid
 from pathlib import Path
 from typing import Any
 
@@ -10,6 +12,7 @@ import pytest
 from rig import Effects, Rig, result_of
 
 import orrery
+from orrery._http import Transport
 
 
 def test_every_way_of_submitting_keeps_the_trace_and_the_metadata() -> None:
@@ -47,3 +50,15 @@ def test_metadata_is_merged_and_lasts(rig: Rig, effects: Effects) -> None:
 def test_wrong_metadata_is_refused_at_the_call(metadata: Any, reason: str) -> None:
     with orrery.Client() as client, pytest.raises(orrery.UnsendableError, match=reason):
         client.submit("echo", metadata=metadata)
+
+
+def test_a_repeated_flow_may_come_from_another_request() -> None:
+    node, headers = Transport(None, None, None), {"idempotency-key": uuid.uuid4().hex}
+    responses = []
+    for texts in ({"request": "1"}, {"request": "2"}):
+        job = {"name": "echo", "metadata": texts, "traceContext": texts}
+        body = json.dumps({"jobs": [{"key": "a", "job": job}], "callback": job}).encode()
+        responses.append(node.send("POST", "/flow", body, 60, headers))
+    node.close()
+    assert responses[1].ok
+    assert responses[0].body["id"] == responses[1].body["id"]

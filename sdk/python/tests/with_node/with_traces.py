@@ -92,7 +92,7 @@ def check(has_flows: bool) -> None:
     for job_id, own in asyncio.run(requests()):
         assert result_of(client.job(job_id)) == own
     context.detach(token)
-    assert result_of(look.apply_async(headers={"a_b": "c"}))["metadata"] == {"a_b": "c"}
+    assert look.apply_async(headers={"a_b": "c"}).get(60)["metadata"] == {"a_b": "c"}
     alone = result_of(look.delay())
     assert (alone["parent"], alone["plan"], alone["metadata"]) == (None, None, {})
 
