@@ -120,7 +120,7 @@ def test_apply_async_returns_a_result_like_celerys() -> None:
 
 
 def test_the_options_of_apply_async() -> None:
-    with TestNode() as node:
+    with TestNode(now=datetime(2030, 1, 1, tzinfo=timezone.utc)) as node:
         show.options(tags=["t"]).apply_async(
             ("a",), countdown=1.5, expires=60, queue="q", priority=3, time_limit=9, eta=None
         )
