@@ -115,3 +115,19 @@ def test_only_the_jobs_in_doubt_have_an_age() -> None:
 def test_a_job_that_is_deleted_before_it_is_compared_leaves_the_outcome_unknown() -> None:
     error, _, _ = play(Calls(6).submit({"name": "a", "id": "a"}), LOST, answer(409), answer(404))
     assert (error.status, error.doubtful) == (504, True)
+
+
+def test_an_older_node_gets_jobs_without_their_trace(monkeypatch: pytest.MonkeyPatch) -> None:
+    trace = {"traceContext": {"traceparent": "t"}}
+    monkeypatch.setattr("orrery._options.with_trace", lambda request: request | trace)
+    problem = {"status": 400, "index": 0, "errors": [{"path": "traceContext"}]}
+    accepted = answer(202, {"id": "a", "jobs": [{"index": 0}], "errors": []})
+    cases: list[tuple[Call[Any], Response]] = [
+        (Calls(1).submit({"name": "a", **trace}), answer(400, problem)),
+        (Calls(1).submit_flow({"jobs": [{"job": {"name": "a"}}]}), answer(400, problem)),
+        (Calls(1).submit_many([{"name": "a"}]), answer(200, {"jobs": [], "errors": [problem]})),
+    ]
+    for call, refusal in cases:
+        _, requests, _ = play(call, refusal, accepted)
+        assert [b"traceContext" in (one.body or b"") for one in requests] == [True, False]
+        assert requests[1].headers["traceparent"] == "t"

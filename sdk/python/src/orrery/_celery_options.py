@@ -20,6 +20,7 @@ class CeleryOptions(TypedDict, total=False):
     task_id: str | UUID | None
     time_limit: float | None
     soft_time_limit: float | None
+    headers: Mapping[str, str | None] | None
     # These concern Celery's broker and result backend, and have no effect.
     retry: bool | None
     retry_policy: Mapping[str, Any] | None
@@ -33,7 +34,6 @@ _INSTEAD = {
     "link_error": "use on_failure of the task's base, or middleware",
     "routing_key": "pass queue",
     "exchange": "pass queue",
-    "headers": "pass the values as arguments, or through middleware",
 }
 _OWN_OPTIONS = "Orrery's own options go into task.options(…).apply_async(…)"
 
@@ -48,6 +48,8 @@ def from_celery(options: CeleryOptions) -> SubmitOptions:
     own = {name: given[name] for name in ("queue", "priority") if name in given}
     if task_id := given.get("task_id"):
         own["id"] = str(task_id)
+    if headers := given.get("headers"):
+        own["metadata"] = headers
     if countdown := given.get("countdown"):
         own["delay"] = max(_seconds(countdown, "countdown"), timedelta())
     elif "eta" in given:

@@ -11,7 +11,7 @@ from ._durations import milliseconds
 from ._options import SubmitOptions, camel_case
 from ._step_options import RetryPolicy
 
-_FIELDS = {"name", *map(camel_case, SubmitOptions.__annotations__)}
+_FIELDS = {"name", "traceContext", *map(camel_case, SubmitOptions.__annotations__)}
 _NAME = (
     r"(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}",
     'must be 1 to 100 characters from A-Z a-z 0-9 . _ : -, and not begin with "orrery."',
@@ -26,6 +26,8 @@ _TEXTS = {
     "concurrencyKey": _TAG,
 }
 _ON_CONFLICT = ("reject", "keep", "replace", "queue-one")
+OF_CALLER = ("metadata", "traceContext")
+"""Child jobs inherit these fields, and a repeated request may differ in them."""
 SHARED_KEYS = ("unique", "debounce", "throttle")
 PAYLOAD_BYTES_MAX = 256 * 1024
 _TAGS_MAX = 20

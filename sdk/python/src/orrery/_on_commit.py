@@ -1,5 +1,6 @@
 """Submits a job when Django's transaction has committed."""
 
+import contextvars
 import importlib
 import json
 import logging
@@ -21,10 +22,11 @@ def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[s
     is_deferred = transaction.get_connection().in_atomic_block
     if is_deferred:
         _check(job, payload, options)
+    variables = contextvars.copy_context()  # With the trace and the metadata of this call.
 
     def submit() -> None:
         try:
-            default_client().submit(job, payload, **options)
+            variables.run(lambda: default_client().submit(job, payload, **options))
         except RefusedError as error:
             # If this raises, Django drops the transaction's later callbacks.
             concerns_all = error.status == 401 or error.status >= 500

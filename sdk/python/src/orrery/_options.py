@@ -7,8 +7,12 @@ from typing import Any, Literal, Protocol, TypedDict
 
 from . import _stand_in
 from ._durations import Duration, milliseconds, with_time_zone
+from ._errors import UnsendableError
 from ._failure import error_name
+from ._json import to_text
+from ._metadata import Metadata, metadata_for
 from ._task_settings import Delivery
+from ._trace_context import untraced, with_trace
 
 
 class Named(Protocol):
@@ -81,6 +85,7 @@ class JobOptions(JobSettings, total=False):
     delivery: Delivery
     retention: Retention
     unique: Unique
+    metadata: Metadata
 
 
 class SubmitOptions(JobOptions, total=False):
@@ -118,7 +123,7 @@ def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
 
 
 def _value(name: str, value: Any, within: str) -> object:
-    if name == "payload" or value is None or isinstance(value, str):
+    if name in ("payload", "metadata") or value is None or isinstance(value, str):
         return value
     if within == "retry" and name in ("on", "not_on") and isinstance(value, Sequence | Set):
         return [error_name(one) for one in value]
@@ -152,4 +157,18 @@ def job_request(
     delivery_for = getattr(job, "_delivery_for", None)
     if delivery_for is not None and (delivery := delivery_for(request.get("retry"))):
         request.setdefault("delivery", delivery)
-    return request
+    return request if "schedule" in request else with_caller(request)
+
+
+def with_caller(request: dict[str, Any]) -> dict[str, Any]:
+    """Adds the metadata and the trace of the calling code. It may change `request`."""
+    if (metadata := metadata_for(request.pop("metadata", None))) is not None:
+        request["metadata"] = metadata
+    return with_trace(request)
+
+
+def child_text(request: Mapping[str, Any], has_revision_3: bool) -> str:
+    """The request of a job that an attempt submits or calls."""
+    if not has_revision_3 and "metadata" in request:
+        raise UnsendableError("a job's metadata needs version 0.5.0 on all nodes")
+    return to_text(request if has_revision_3 else untraced(request), "an option")

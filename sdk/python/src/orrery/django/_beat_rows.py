@@ -10,6 +10,7 @@ from django.utils import timezone
 from .._handler import Handler
 from .._options import job_request
 from .._task import Task
+from .._trace_context import untraced
 
 
 def schedule_of(row: Any, handlers: Mapping[str, Handler[Any, Any]]) -> dict[str, Any]:
@@ -36,7 +37,7 @@ def _job(row: Any, task: object) -> dict[str, Any]:
         "priority": row.priority,
         "expires": timedelta(seconds=row.expire_seconds) if row.expire_seconds else None,
     }
-    return job_request(task, options)
+    return untraced(job_request(task, options))
 
 
 def _rule(row: Any) -> dict[str, Any]:
