@@ -45,7 +45,7 @@ def from_celery(options: CeleryOptions) -> SubmitOptions:
         raise TypeError(f"apply_async has no option {name}: {_INSTEAD.get(name, _OWN_OPTIONS)}")
     if isinstance(given.get("retry"), Mapping):
         raise TypeError(f"retry of apply_async is True or False: {_OWN_OPTIONS}")
-    own = {name: given[name] for name in ("queue", "priority") if name in given}
+    own: dict[str, Any] = {name: given[name] for name in ("queue", "priority") if name in given}
     if task_id := given.get("task_id"):
         own["id"] = str(task_id)
     if headers := given.get("headers"):

@@ -22,7 +22,7 @@ hooks: list[tuple[Any, ...]] = []
 
 
 class Recorded(orrery.TaskBase):
-    def before_start(self, *call: Any) -> None:  # type: ignore[override]
+    def before_start(self, *call: Any) -> None:
         hooks.append(("start", *call))
 
     def on_retry(self, exc: Any, task_id: str, args: Any, kwargs: Any, einfo: Any) -> None:
@@ -34,7 +34,7 @@ class Recorded(orrery.TaskBase):
     def on_success(self, retval: Any, task_id: str, args: Any, kwargs: Any) -> None:
         hooks.append(("success", retval, args, kwargs))
 
-    def after_return(self, status: str, *_: Any) -> None:  # type: ignore[override]
+    def after_return(self, status: str, *_: Any) -> None:
         hooks.append((status, self.name))
 
 
