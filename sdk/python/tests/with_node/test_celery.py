@@ -22,7 +22,7 @@ hooks: list[tuple[Any, ...]] = []
 
 
 class Recorded(orrery.TaskBase):
-    def before_start(self, *call: Any) -> None:  # type: ignore[override]
+    def before_start(self, *call: Any) -> None:
         hooks.append(("start", *call))
 
     def on_retry(self, exc: Any, task_id: str, args: Any, kwargs: Any, einfo: Any) -> None:
@@ -34,7 +34,7 @@ class Recorded(orrery.TaskBase):
     def on_success(self, retval: Any, task_id: str, args: Any, kwargs: Any) -> None:
         hooks.append(("success", retval, args, kwargs))
 
-    def after_return(self, status: str, *_: Any) -> None:  # type: ignore[override]
+    def after_return(self, status: str, *_: Any) -> None:
         hooks.append((status, self.name))
 
 
@@ -120,7 +120,7 @@ def test_apply_async_returns_a_result_like_celerys() -> None:
 
 
 def test_the_options_of_apply_async() -> None:
-    with TestNode() as node:
+    with TestNode(now=datetime(2030, 1, 1, tzinfo=timezone.utc)) as node:
         show.options(tags=["t"]).apply_async(
             ("a",), countdown=1.5, expires=60, queue="q", priority=3, time_limit=9, eta=None
         )
