@@ -13,6 +13,7 @@ from rig import Effects, Rig, result_of
 
 import orrery
 from orrery._http import Transport
+from orrery._tls import TlsSettings
 
 
 def test_every_way_of_submitting_keeps_the_trace_and_the_metadata() -> None:
@@ -53,7 +54,7 @@ def test_wrong_metadata_is_refused_at_the_call(metadata: Any, reason: str) -> No
 
 
 def test_a_repeated_flow_may_come_from_another_request() -> None:
-    node, headers = Transport(None, None, None), {"idempotency-key": uuid.uuid4().hex}
+    node, headers = Transport(None, None, TlsSettings()), {"idempotency-key": uuid.uuid4().hex}
     responses = []
     for texts in ({"request": "1"}, {"request": "2"}):
         job = {"name": "echo", "metadata": texts, "traceContext": texts}
