@@ -91,7 +91,7 @@ export const termsShape = {
   timeout: ms.nullable(),
   retention: z.strictObject({ completed: ms, failed: ms }),
   concurrencyKey: z.string().nullable(),
-  metadata: z.record(z.string(), z.string()).optional(),
+  metadata: z.record(z.string(), z.string()).nullable(),
 };
 
 /** The same of `job`. */
@@ -112,7 +112,7 @@ export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsSh
     timeout: job.timeoutMs,
     retention: { completed: job.retention.completedMs, failed: job.retention.failedMs },
     concurrencyKey: job.concurrencyKey,
-    ...(job.metadata !== undefined && { metadata: job.metadata }),
+    metadata: job.metadata ?? null,
   };
 }
 

@@ -30,7 +30,7 @@ const SCHEDULE =
 
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
-  const { state, createdAt, maxAttempts, runAt, expiresAt, concurrencyKey, sla, metadata } = job;
+  const { state, createdAt, maxAttempts, runAt, expiresAt, concurrencyKey, sla, metadata = null } = job;
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }
@@ -40,7 +40,7 @@ export function jobRequestOf(job: Document): Document | string {
     ...withUnits(job),
     ...(expiresAt !== null && { expires: expiresAt }),
     ...(concurrencyKey !== null && { concurrencyKey }),
-    ...(metadata !== undefined && { metadata }),
+    ...(metadata !== null && { metadata }),
     sla: spansOf(sla as Document, Date.parse(String(runAt))),
   };
 }

@@ -190,6 +190,17 @@ Deno.test("a result within the grace period replaces the try that the job's time
   assert.equal(await (await node.client.submit("pay", null, { timeout: "2s" })).result(), 1);
 });
 
+Deno.test("a step's rules know the job's timeout as AttemptTimeoutError", async () => {
+  let tries = 0;
+  const retry = { notOn: ["AttemptTimeoutError"] };
+  const { node } = await start({
+    main: () => {},
+    pay: (ctx) => ctx.step("pay", () => new Promise(() => tries++), { retry }),
+  });
+  await assert.rejects((await node.client.submit("pay", null, { timeout: "2s" })).result());
+  assert.equal(tries, 1);
+});
+
 Deno.test("a short backoff leaves no finally block out, unless the timeout has no room for it", async () => {
   for (const [timeout, expected] of [["1m", 1], ["3s", 3]] as const) {
     const { effect } = effects();

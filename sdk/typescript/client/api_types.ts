@@ -2017,9 +2017,9 @@ export interface components {
                 readonly failed: number;
             };
             readonly concurrencyKey: string | null;
-            readonly metadata?: {
+            readonly metadata: {
                 readonly [key: string]: string;
-            };
+            } | null;
             /** @description Increases with every change. */
             readonly version: number;
             /** @description Warnings about settings that may not behave as you expect. */

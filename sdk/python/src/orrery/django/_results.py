@@ -17,7 +17,7 @@ from django.tasks import Task, TaskResult, TaskResultStatus
 from django.tasks.base import TaskError
 from django.utils import timezone
 
-from .._errors import UnsendableError
+from .._errors import AttemptTimeoutError, UnsendableError
 from .._job import Job
 from .._task_results import read_any_result
 
@@ -158,7 +158,7 @@ def result_of_job(task: Task[..., Any], job: Job, backend: str) -> TaskResult[..
 
 def with_error(notes: Sequence[Any] | None, attempt: int, error: BaseException) -> list[Any]:
     """The checkpoint after this attempt has failed."""
-    kind = type(error)
+    kind = TimeoutError if isinstance(error, AttemptTimeoutError) else type(error)
     note = {
         "attempt": attempt,
         "class": f"{kind.__module__}.{kind.__qualname__}",

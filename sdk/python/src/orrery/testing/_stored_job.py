@@ -93,7 +93,7 @@ class StoredJob:
             "state": self.shown_state,
             "priority": self.request.get("priority", 0),
             "tags": self.request.get("tags", []),
-            **({"metadata": self.request["metadata"]} if "metadata" in self.request else {}),
+            "metadata": self.request.get("metadata"),
             "error": self.error,
             "progress": self.progress,
             "attempt": self.counted + (self.state == "running"),
