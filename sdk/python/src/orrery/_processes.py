@@ -188,7 +188,9 @@ class Processes:
             else:
                 if process.receive() is not None:
                     return process
-                logger.error("A new child process %s", _how_it_ended(process.end()))
+                how = _how_it_ended(process.end())
+                if not self._closed.is_set():
+                    logger.error("A new child process %s", how)
             self._closed.wait(_RESTART_SECONDS)
         return None
 
