@@ -84,6 +84,7 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     [/from the start/, jobs.command("a", "retry", { fromStart: true })],
     [/accepted change/, jobs.command("a", "retry", { acceptChange: true })],
     [/accepted change/, jobs.bulk({ command: "retry", filter: {}, limit: 1, acceptChange: true })],
+    [/revoking/, jobs.command("a", "revoke")],
     [/purging/, jobs.purge("a")],
     [/purging/, jobs.bulk({ command: "purge", filter: {}, limit: 1 })],
   ] as const;

@@ -80,10 +80,11 @@ def test_another_import_follows_edits(node: Any) -> None:
         path = add("clean", "interval", {"every": 9, "period": "days"}, args="[7]", enabled=False)
         assert actions(dry_run=True) + actions() + actions() == ["created", "created", "unchanged"]
         assert ask(path)["state"] == "paused"
-        rows.update(enabled=True, kwargs='{"dry": true}')
+        rows.update(enabled=True, kwargs='{"dry": true}', headers='{"tenant": "a"}')
         assert (actions(), ask(path)["state"]) == (["updated"], "active")
         job = orrery.default_client().job(ask(f"{path}/trigger", "POST")["jobId"]).cancel()
         assert (job.queue, job.payload) == ("beat", {"days": 7, "dry": True})
+        assert ask(path)["job"]["metadata"] == {"tenant": "a"}
         ask(f"{path}/pause", "POST")
         assert (actions(), ask(path)["state"]) == (["unchanged"], "paused")
         rows.update(args="[7, 8]")

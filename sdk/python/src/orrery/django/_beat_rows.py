@@ -26,8 +26,8 @@ def schedule_of(row: Any, handlers: Mapping[str, Handler[Any, Any]]) -> dict[str
 def _job(row: Any, task: object) -> dict[str, Any]:
     if not isinstance(task, Task):
         raise ValueError(f"this project has no task {row.task}")
-    if json.loads(row.headers or "{}") or ((row.exchange or row.routing_key) and not row.queue):
-        raise ValueError("it has headers, or routing without a queue: use arguments and a queue")
+    if (row.exchange or row.routing_key) and not row.queue:
+        raise ValueError("it has an exchange or a routing key, but no queue: give it one")
     args, kwargs = json.loads(row.args or "[]"), json.loads(row.kwargs or "{}")
     if not (isinstance(args, list) and isinstance(kwargs, dict)):
         raise ValueError("its args must be a JSON list, and its kwargs a JSON object")
@@ -37,7 +37,10 @@ def _job(row: Any, task: object) -> dict[str, Any]:
         "priority": row.priority,
         "expires": timedelta(seconds=row.expire_seconds) if row.expire_seconds else None,
     }
-    return untraced(job_request(task, options))
+    job = untraced(job_request(task, options))
+    job.pop("metadata", None)  # That of whoever runs the import.
+    headers = json.loads(row.headers or "{}")
+    return job | {"metadata": headers} if headers else job
 
 
 def _rule(row: Any) -> dict[str, Any]:
