@@ -9,6 +9,7 @@ import { contextOf, jobIn, NOW_MS, specOf } from "./testing/samples.ts";
 
 const COMMANDS: readonly JobMessage[] = [
   { kind: "cancel" },
+  { kind: "revoke" },
   { kind: "retry" },
   { kind: "retry", fromStart: true },
   { kind: "run-now" },
