@@ -32,7 +32,10 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["GET /sign-in", "GET /sign-in/callback", "POST /sign-out"],
   ],
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
-  "for client libraries": ["POST /jobs/batch", "POST /jobs/wait"],
+  "for client libraries": [
+    ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
+    ...["POST /schedule job metadata", "POST /schedule job traceContext"],
+  ],
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],
   "another way to do what a command does": [
     ...["POST /graphql", "GET /healthz", "POST /job schedule"],

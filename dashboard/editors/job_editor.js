@@ -23,6 +23,7 @@ const COPIED = [
   "concurrencyKey",
   "delivery",
   "retention",
+  "metadata",
 ];
 
 /** @param {import("../app.js").Page} page */
