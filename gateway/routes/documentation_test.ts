@@ -51,9 +51,30 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
   const job = components.schemas.JobRequest;
   assert.ok(job?.properties !== undefined);
   assert.deepEqual(Object.keys(job.properties).sort(), [
-    ...["concurrencyKey", "debounce", "delay", "delivery", "expires", "id", "name", "payload"],
+    ...[
+      "concurrencyKey",
+      "debounce",
+      "delay",
+      "delivery",
+      "expires",
+      "id",
+      "metadata",
+      "name",
+      "payload",
+    ],
     "priority",
-    ...["queue", "retention", "retry", "runAt", "schedule", "sla", "tags", "throttle", "timeout"],
+    ...[
+      "queue",
+      "retention",
+      "retry",
+      "runAt",
+      "schedule",
+      "sla",
+      "tags",
+      "throttle",
+      "timeout",
+      "traceContext",
+    ],
     "unique",
   ]);
   assert.match(JSON.stringify(job), /"additionalProperties":false/);

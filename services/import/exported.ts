@@ -30,7 +30,8 @@ const SCHEDULE =
 
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
-  const { state, createdAt, maxAttempts, runAt, expiresAt, concurrencyKey, sla, metadata = null } = job;
+  const { state, createdAt, maxAttempts, runAt, expiresAt, concurrencyKey, sla, metadata = null } =
+    job;
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }
