@@ -266,6 +266,26 @@ export interface paths {
         readonly patch: operations["updateJob"];
         readonly trace?: never;
     };
+    readonly "/job/{id}/revoke": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Cancel a job unless it has started
+         * @description A job that has started or finished stays as it is. Its state tells what happened.
+         */
+        readonly post: operations["revokeJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/job/{id}/retry": {
         readonly parameters: {
             readonly query?: never;
@@ -1997,6 +2017,9 @@ export interface components {
                 readonly failed: number;
             };
             readonly concurrencyKey: string | null;
+            readonly metadata: {
+                readonly [key: string]: string;
+            } | null;
             /** @description Increases with every change. */
             readonly version: number;
             /** @description Warnings about settings that may not behave as you expect. */
@@ -2236,6 +2259,9 @@ export interface components {
                 readonly failed: number;
             };
             readonly concurrencyKey?: string;
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
             /**
              * Format: int64
              * @description Milliseconds.
@@ -2303,6 +2329,14 @@ export interface components {
             };
             /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
+            /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
             /** @description Custom id. */
             readonly id?: components["schemas"]["JobId"];
             /** @description Start at this time, such as 2027-01-01T00:00:00Z. */
@@ -3124,6 +3158,14 @@ export interface components {
             };
             /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
+            /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
             readonly id?: never;
             readonly runAt?: never;
             readonly delay?: never;
@@ -3457,6 +3499,14 @@ export interface components {
             };
             /** @description Key for the queue's per-key limits, such as a tenant id. */
             readonly concurrencyKey?: string;
+            /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
             readonly runAt?: components["schemas"]["Instant"];
             /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly delay?: number | string;
@@ -4314,6 +4364,12 @@ export interface components {
                 readonly parents?: string;
                 readonly run?: number;
                 readonly traceparent?: string;
+                readonly traceContext?: {
+                    readonly [key: string]: string;
+                };
+                readonly metadata?: {
+                    readonly [key: string]: string;
+                };
             }[];
             readonly verdicts: readonly {
                 /** @enum {string} */
@@ -4794,6 +4850,12 @@ export interface components {
                 readonly parents?: string;
                 readonly run?: number;
                 readonly traceparent?: string;
+                readonly traceContext?: {
+                    readonly [key: string]: string;
+                };
+                readonly metadata?: {
+                    readonly [key: string]: string;
+                };
             }[];
             /** @description Unfinished jobs with a history that can't be replayed safely. */
             readonly skipped: readonly {
@@ -5796,6 +5858,37 @@ export interface operations {
                 };
                 content: {
                     readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly revokeJob: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The job, cancelled or unchanged */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
                 };
             };
             /** @description Refused */

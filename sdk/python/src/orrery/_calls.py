@@ -4,12 +4,13 @@ Each call is a generator that yields a request, an end or seconds to wait for, a
 response. So the synchronous and the asynchronous client share them.
 """
 
+import functools
 import json
 import random
 import re
 import secrets
 import time
-from collections.abc import Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from email.utils import parsedate_to_datetime
@@ -25,9 +26,11 @@ from ._errors import (
     is_outcome_unknown,
 )
 from ._http import Response, check_header
+from ._ids import ID_PATTERN, new_id
 from ._job import Job, read_job
 from ._json import to_bytes, to_text
-from ._options import NewJob, for_api, job_request
+from ._options import NewJob, for_api, job_request, with_caller
+from ._trace_context import may_refuse_trace, trace_header, untraced
 
 T = TypeVar("T")
 
@@ -38,12 +41,8 @@ _BULK_BYTES_MAX = 1_000_000
 _SHARED_KEYS = ("unique", "debounce", "throttle")
 _UNKNOWN = {"status": 504, "detail": "an answer was lost, so the request may have been applied"}
 _UNLISTED = {"status": 422, "detail": "more jobs were refused than the answer lists"}
-_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
-_ID_AS_KEY = re.compile(f"orrery-job-([{_DIGITS}]{{26}})")
+_ID_AS_KEY = re.compile(f"orrery-job-({ID_PATTERN})")
 """The `idempotency_key` of an error, for a job whose id was generated."""
-
-_last_order = 0
-"""The start of the latest id: milliseconds since 1970, and a counter in the low 15 bits."""
 
 
 class Request(NamedTuple):
@@ -126,14 +125,6 @@ def _retry_after(response: Response) -> float:
         return 0
 
 
-def _new_id() -> str:
-    """An id that sorts after all earlier ones, as jobs of equal due time start."""
-    global _last_order
-    order = _last_order = max(_last_order + 1, time.time_ns() // 1_000_000 << 15)
-    number = order << 70 | secrets.randbits(70)
-    return "".join([_DIGITS[number >> shift & 31] for shift in range(125, -1, -5)])
-
-
 def _is_id_taken(problem: Mapping[str, Any]) -> bool:
     """Whether a job of this team has the id. Other things can conflict too."""
     paths = [error.get("path") for error in problem.get("errors", ())]
@@ -143,6 +134,30 @@ def _is_id_taken(problem: Mapping[str, Any]) -> bool:
 def _is_final(error: Exception) -> bool:
     """Whether the outcome is unknown, and a repetition can't settle it."""
     return isinstance(error, RefusedError) and error.problem.get("repeatable") is False
+
+
+def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
+    """Takes the trace context from those that may have been refused for it."""
+    left = [one for one in items if one.outcome.problem and "traceContext" in one.request]
+    if not any(may_refuse_trace(one.outcome.problem or {}) for one in left):
+        return []
+    for item in left:
+        item.body = to_bytes(untraced(item.request))
+    return left
+
+
+def _with_each_job(
+    flow: Mapping[str, Any], change: Callable[[dict[str, Any]], object]
+) -> Mapping[str, Any]:
+    """What has a wrong shape stays as it is, for the node to refuse."""
+
+    def changed(owner: Any, field: str) -> Any:
+        is_job = isinstance(owner, Mapping) and isinstance(owner.get(field), Mapping)
+        return {**owner, field: change(dict(owner[field]))} if is_job else owner
+
+    if not isinstance(flow.get("jobs"), list | tuple):
+        return flow
+    return {**changed(flow, "callback"), "jobs": [changed(one, "job") for one in flow["jobs"]]}
 
 
 class Calls:
@@ -159,7 +174,7 @@ class Calls:
         if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
             return (yield from self._submit(request, key))
         # A job whose id the client chose can't be made twice, and costs the store less than a key.
-        job_id = earlier[1] if earlier else _new_id()
+        job_id = earlier[1] if earlier else new_id()
         try:
             return (yield from self._submit({**request, "id": job_id}, None, compares=False))
         except (RefusedError, UnreachableError) as error:
@@ -179,16 +194,17 @@ class Calls:
     def _submit(
         self, request: Mapping[str, Any], key: str | None, compares: bool = True
     ) -> Call[Submitted]:
-        headers = {"prefer": "return=minimal"}
+        headers = {"prefer": "return=minimal", **trace_header(request)}
         if key is not None:
             headers["idempotency-key"] = check_header(key, "the idempotency key")
         # With these options, a repetition would count as another submission.
         replaces = request.get("unique", {}).get("onConflict") in ("replace", "queue-one")
         repeatable = not (replaces or "debounce" in request or "throttle" in request)
         body = to_bytes(request, "the payload")
+        plain = (lambda: untraced(request)) if "traceContext" in request else None
         try:
             response, _ = yield from self._send(
-                "POST", "/job", body, headers, repeatable, [Doubt()]
+                "POST", "/job", body, headers, repeatable, [Doubt()], plain
             )
         except RefusedError as error:
             if (
@@ -217,7 +233,7 @@ class Calls:
             has_own_id = "id" in request
             alone = any(name in request for name in _SHARED_KEYS)
             if not has_own_id and not alone:
-                request["id"] = _new_id()
+                request["id"] = new_id()
             item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"))
             size += len(item.body) + 1
             if not batches or alone or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
@@ -229,12 +245,17 @@ class Calls:
                 batch[0].outcome = yield from self._submit_alone(batch[0].request)
             else:
                 yield from self._submit_batch(batch)
+                if again := _to_repeat_untraced(batch):
+                    yield from self._submit_batch(again)
         return [item.outcome for batch in batches for item in batch]
 
     def submit_flow(self, flow: Mapping[str, Any]) -> Call[Any]:
         headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
+        headers |= trace_header(with_caller({}))
+        flow = _with_each_job(flow, with_caller)
+        plain = functools.partial(_with_each_job, flow, untraced)
         response, _ = yield from self._send(
-            "POST", "/flow", to_bytes(flow), headers, bool(headers), [Doubt()]
+            "POST", "/flow", to_bytes(flow), headers, "id" not in flow, [Doubt()], plain
         )
         return response.body
 
@@ -268,6 +289,11 @@ class Calls:
                 if job.state == "cancelled":
                     return job
             raise
+
+    def revoke(self, job_id: str) -> Call[Job]:
+        path = f"{job_path(job_id)}/revoke"
+        response, _ = yield from self._send("POST", path, None, repeatable=True)
+        return read_job(response.body)
 
     def signal(self, job_id: str, name: str, body: object, key: str | None) -> Call[None]:
         if not isinstance(name, str) or name in ("", ".", ".."):
@@ -315,10 +341,12 @@ class Calls:
         headers: Mapping[str, str] | None = None,
         repeatable: bool = False,
         doubts: Sequence[Doubt] = (),
+        plain: Callable[[], object] | None = None,
     ) -> Call[tuple[Response, bool]]:
         """Returns the response, and whether an earlier attempt may have been applied too.
 
-        `doubts` has one for each job or flow that the request submits.
+        `doubts` has one for each job or flow that the request submits. `plain` gives the body
+        without trace contexts.
         """
         repeatable = repeatable or method in ("GET", "PUT", "DELETE")
         doubtful = False
@@ -342,6 +370,9 @@ class Calls:
                 # "Nothing was accepted" would be wrong after an attempt without an answer.
                 hides_doubt = untouched and doubtful
                 error = RefusedError(504, _UNKNOWN) if hides_doubt else response.refusal(doubtful)
+                if plain and may_refuse_trace(error.problem):
+                    body, plain, attempt = to_bytes(plain()), None, attempt - 1
+                    continue
             if _is_final(error):
                 raise error
             if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
@@ -378,7 +409,7 @@ class Calls:
             doubts = [item.doubt for item in items]
             try:
                 response, doubtful = yield from self._send(
-                    "POST", "/jobs", body, None, True, doubts
+                    "POST", "/jobs", body, trace_header(items[0].request), True, doubts
                 )
             except RefusedError as error:
                 if attempt == 1 and not error.doubtful:

@@ -12,7 +12,7 @@ from ...._worker import Worker
 from ..._connections import prepare_connections
 from ..._discovery import find_handlers, task_signals
 from ..._logging import log_to_console
-from ..._middleware import worker_middleware
+from ..._middleware import give_bases_connections, worker_middleware
 from ..._settings import (
     configured_arguments,
     project_middleware,
@@ -46,7 +46,8 @@ class Command(BaseCommand):
             )
         log_to_console(flags["log_level"].upper())
         try:
-            options = _options(worker_options(argparse.Namespace(**flags)))
+            is_whole_program = getattr(self, "_called_from_command_line", False)
+            options = _options(worker_options(argparse.Namespace(**flags), is_whole_program))
             worker = Worker(handlers, **options)
         except (TypeError, ValueError) as error:
             raise CommandError(str(error)) from error
@@ -55,6 +56,7 @@ class Command(BaseCommand):
         if flags["url"] is not None:
             node["url"] = options["url"][0]
         configure(**configured_arguments() | node)
+        give_bases_connections(handlers)
         prepare_connections()
         return worker
 
