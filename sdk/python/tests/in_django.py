@@ -4,6 +4,7 @@ import contextlib
 import secrets
 import uuid
 from typing import Any
+from unittest import mock
 
 import django
 import pytest
@@ -74,6 +75,10 @@ def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None
         {"priority": 10},
         {"queue": "a b"},
         {"delay": "soon"},
+        {"timeout": "8d"},
+        {"tags": "mail"},
+        {"delay": "1s", "debounce": {"key": "a", "wait": "1s"}},
+        {"run_at": "2090-01-02T00:00:00Z", "expires": "2090-01-01T00:00:00Z"},
         {"retry": {"attempts": 0}},
         {"concurrency_key": ""},
         {"unique": {"key": ""}},
@@ -85,7 +90,24 @@ def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None
                 store.options(**options).delay_on_commit("")
         with pytest.raises(orrery.UnsendableError, match="262144 bytes"):
             store.delay_on_commit(secrets.token_urlsafe(250_000))
+        with pytest.raises(orrery.UnsendableError, match="idempotency key"):
+            store.options(idempotency_key="a\nb").delay_on_commit("")
     orrery_node.assert_not_submitted()
+
+
+def test_a_time_as_text_passes_that_check(orrery_node: TestNode) -> None:
+    times: list[Any] = [" 00:00:00.5 UTC", "t00:00:00.500000001z", "T01:00:00,5+0100"]
+    with transaction.atomic():
+        for time in times:
+            store.options(run_at="2090-01-01" + time).delay_on_commit("")
+    read_as = [job.options["run_at"].isoformat() for job in orrery_node.submitted()]
+    assert read_as == ["2090-01-01T00:00:00.500000+00:00"] * 3
+
+
+def test_a_wrong_url_raises_after_the_commit(orrery_node: TestNode) -> None:
+    no_node = mock.patch.object(orrery.Client, "submit", side_effect=orrery.RefusedError(404, {}))
+    with no_node, pytest.raises(orrery.RefusedError), transaction.atomic():
+        store.delay_on_commit("")
 
 
 def test_a_refusal_after_the_commit_spares_the_other_jobs(

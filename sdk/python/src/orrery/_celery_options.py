@@ -6,6 +6,7 @@ from typing import Any, TypedDict, cast
 from uuid import UUID
 
 from . import _stand_in
+from ._durations import parse_time
 from ._options import SubmitOptions
 
 
@@ -72,7 +73,7 @@ def _seconds(value: object, what: str) -> timedelta:
 
 def _time(value: object, what: str) -> datetime:
     if isinstance(value, str):
-        value = datetime.fromisoformat(value.replace("Z", "+00:00"))
+        value = parse_time(value)
     if not isinstance(value, datetime):
         raise TypeError(f"{what} must be a datetime, not {value!r}")
     return value.replace(tzinfo=timezone.utc) if value.utcoffset() is None else value

@@ -44,6 +44,15 @@ def _parts(text: str) -> list[tuple[str, str]]:
     return re.findall(_PART, text) if re.fullmatch(f"(?:{_PART})+", text) else []
 
 
+def parse_time(text: str) -> datetime:
+    """As a node reads it. Python 3.10 by itself reads only what `isoformat` writes."""
+    text = re.sub(r"[.,](\d+)", lambda found: f".{found[1]:0<6.6}", text.strip().upper())
+    text = re.sub("(Z|UTC|GMT)$", "+00", text)
+    if parts := re.fullmatch(r"(.*:[\d.]+) ?([+-]\d\d):?(\d\d)?", text):
+        text = f"{parts[1]}{parts[2]}:{parts[3] or '00'}"
+    return datetime.fromisoformat(text)
+
+
 def with_time_zone(time: datetime, what: str) -> datetime:
     if time.utcoffset() is None:
         raise UnsendableError(f"{what} needs a time zone, as in datetime.now(timezone.utc)")

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from datetime import datetime
 from typing import Any
 
-from ._durations import milliseconds
+from ._durations import milliseconds, parse_time
 from ._options import SubmitOptions, camel_case
 from ._step_options import RetryPolicy
 
@@ -31,6 +30,7 @@ OF_CALLER = ("metadata", "traceContext")
 SHARED_KEYS = ("unique", "debounce", "throttle")
 PAYLOAD_BYTES_MAX = 256 * 1024
 _TAGS_MAX = 20
+_TIMEOUT_MS_MAX = 7 * 86_400_000
 _KEY_CHARS_MAX = 255
 _PROBLEM_TYPES = {404: "not-found", 409: "conflict"}
 
@@ -60,28 +60,29 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
         raise Refusal(400, "must be at-least-once or at-most-once", "delivery")
     if request.get("unique", {}).get("onConflict", "keep") not in _ON_CONFLICT:
         raise Refusal(400, f"must be one of {', '.join(_ON_CONFLICT)}", "unique.onConflict")
-    if "delay" in request and "runAt" in request:
-        raise Refusal(400, "can't be combined with runAt", "delay")
-    if len(keys := [key for key in ("id", *SHARED_KEYS) if key in request]) > 1:
-        raise Refusal(400, f"can't be combined with {keys[1]}", keys[0])
+    for rivals in [("id", *SHARED_KEYS), ("delay", "runAt", "debounce", "throttle")]:
+        if len(keys := [key for key in rivals if key in request]) > 1:
+            raise Refusal(400, f"can't be combined with {keys[1]}", keys[0])
     for kind in request.keys() & SHARED_KEYS:
         if idempotency_key is not None:
             raise Refusal(400, "can't be combined with an idempotency key", kind)
         shared = request[kind].get("key")
         if not (isinstance(shared, str) and 0 < len(shared) <= _KEY_CHARS_MAX):
             raise Refusal(400, f"must be text of 1 to {_KEY_CHARS_MAX} characters", f"{kind}.key")
-    if len(request.get("tags", ())) > _TAGS_MAX:
-        raise Refusal(400, f"must be at most {_TAGS_MAX} tags", "tags")
+    if isinstance(tags := request.get("tags", ()), str) or len(tags) > _TAGS_MAX:
+        raise Refusal(400, f"must be a list of at most {_TAGS_MAX} tags", "tags")
     if len(payload.encode("utf-8", "backslashreplace")) > PAYLOAD_BYTES_MAX:
         raise Refusal(413, f"must be at most {PAYLOAD_BYTES_MAX} bytes of JSON", "payload")
     try:
         retry_policy(request.get("retry", {}))
-        for key in request.keys() & {"delay", "timeout"}:
-            milliseconds(request[key], key)
+        milliseconds(request.get("delay", "0s"), "delay")
+        if not 0 < milliseconds(request.get("timeout", "1s"), "timeout") <= _TIMEOUT_MS_MAX:
+            raise Refusal(400, "must be from 1 ms to 7 days", "timeout")
         for kind, key in [("debounce", "wait"), ("throttle", "every")]:
             milliseconds(request.get(kind, {key: "0s"}).get(key), f"{kind}.{key}")
-        for key in request.keys() & {"runAt", "expires"}:
-            moment_ms(request[key], 0)
+        due_ms = moment_ms(request.get("runAt", "0s"), 0)
+        if moment_ms(request.get("expires", "1s"), due_ms) <= due_ms and "runAt" in request:
+            raise Refusal(400, "must be later than runAt, or the job would never run", "expires")
     except ValueError as error:
         raise Refusal(400, str(error)) from None
 
@@ -96,11 +97,11 @@ def snake_case(name: str) -> str:
 
 
 def is_time(text: str) -> bool:
-    return "T" in text and not text.lstrip().startswith("P")
+    return re.match(r"\s*\d{4}-\d\d-\d\d[Tt ]", text) is not None
 
 
 def moment_ms(text: str, from_ms: int) -> int:
     """A time, or a duration from `from_ms` on."""
     if is_time(text):
-        return round(datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp() * 1000)
+        return round(parse_time(text).timestamp() * 1000)
     return from_ms + milliseconds(text, "the time")

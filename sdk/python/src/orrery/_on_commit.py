@@ -10,11 +10,14 @@ from typing import Any
 from ._default_client import default_client
 from ._errors import RefusedError, UnsendableError
 from ._handler import Handler
+from ._http import check_header
 from ._job_rules import Refusal, check
 from ._json import to_text
 from ._options import job_request
 
 logger = logging.getLogger("orrery")
+
+_ABOUT_ONE_JOB = (400, 403, 409, 413, 422, 429)
 
 
 def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
@@ -29,8 +32,7 @@ def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[s
             variables.run(lambda: default_client().submit(job, payload, **options))
         except RefusedError as error:
             # If this raises, Django drops the transaction's later callbacks.
-            concerns_all = error.status == 401 or error.status >= 500
-            if concerns_all or not is_deferred:
+            if error.status not in _ABOUT_ONE_JOB or not is_deferred:
                 raise
             message = "A job of %s was refused after its transaction had committed, and won't run"
             logger.exception(message, job.name, extra={"orrery_job_name": job.name})
@@ -42,7 +44,8 @@ def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) 
     """A mistake must raise while the transaction can still roll back."""
     request = job_request(job, {**options, "payload": payload})
     text = to_text(request.pop("payload"), "the payload")
-    key = request.pop("idempotencyKey", None)
+    if (key := request.pop("idempotencyKey", None)) is not None:
+        check_header(key, "the idempotency key")
     try:
         check(json.loads(to_text(request, "an option")), text, key)
     except Refusal as refusal:

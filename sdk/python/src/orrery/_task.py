@@ -66,10 +66,10 @@ class Submitter(Generic[A, R]):
 
     def delay(self, /, *args: A.args, **kwargs: A.kwargs) -> JobHandle[R]:
         """Submits a job that calls the function so, and returns when it is stored."""
-        # Tests that were written for Celery rely on its `delay` calling `apply_async`. Undoing a
-        # patch may leave the real method here.
-        mocked = self.__dict__.get("apply_async")
-        if mocked is not None and getattr(mocked, "__self__", None) is not self:
+        # Tests that were written for Celery rely on its `delay` calling `apply_async`. Anything
+        # but a mock may be the application's own adapter, which calls `delay`.
+        mocked: Any = self.__dict__.get("apply_async")
+        if hasattr(mocked, "assert_called"):
             return cast("JobHandle[R]", mocked(args, kwargs))
         payload = self._task.payload(*args, **kwargs)
         self._warn_in_replay()

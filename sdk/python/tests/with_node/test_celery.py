@@ -1,10 +1,12 @@
 """What applications bring along from Celery, on a real node and on the test node."""
 
+import base64
 import os
 import secrets
 import subprocess
 import sys
 import uuid
+import zlib
 from collections.abc import Iterator
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -144,7 +146,7 @@ def test_a_mock_of_apply_async_also_gets_delay(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(show, "apply_async", mocked := mock.Mock())
     show.delay("a", end="!")
     mocked.assert_called_once_with(("a",), {"end": "!"})
-    monkeypatch.undo()
+    monkeypatch.setattr(show, "apply_async", lambda args, kwargs=None: show.delay(*args))
     assert result_of(show.delay("a")) == "['a']"
 
 
@@ -155,6 +157,14 @@ def test_revoke_cancels_only_what_has_not_started() -> None:
     for terminate in (False, True):
         orrery.revoke([started.id, None, uuid.uuid4(), waiting.id], terminate=terminate)
         assert (waiting.state, started.state) == ("REVOKED", "SUCCESS")
+
+
+def test_only_terminate_revokes_a_retry_that_waits() -> None:
+    sent = fail.options(retry={"attempts": 2, "base": "1h", "on": ["OSError"]}).apply_async([False])
+    until(lambda: sent.state == "RETRY")
+    for terminate, state in [(False, "RETRY"), (True, "REVOKED")]:
+        sent.revoke(terminate=terminate)
+        assert sent.state == state
 
 
 def test_revoke_raises_if_the_node_lacks_the_route() -> None:
@@ -218,6 +228,9 @@ def test_large_arguments_are_compressed() -> None:
         count.delay({secrets.token_urlsafe(250_000)})
     damaged = orrery.default_client().submit(count.name, {"$types": "zlib", "$data": "eJw="})
     assert "is cut off" in failure_of(damaged)[1]
+    huge = base64.b64encode(zlib.compress(b'{"inboxes": []}'.ljust(9 << 20))).decode()
+    with pytest.raises(ValueError, match="over 8388608 bytes"):
+        count.read_payload({"$types": "zlib", "$data": huge})
 
 
 @on_both
