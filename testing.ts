@@ -10,7 +10,7 @@
  * needs no permissions and leaves no files behind.
  * @module
  */
-import type { AnyJob } from "./handler/define.ts";
+import type { GivenJob, JobDefinition } from "./handler/define.ts";
 import type { Middleware } from "./handler/middleware.ts";
 import { checkedMiddleware } from "./handler/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
@@ -27,9 +27,9 @@ import { parseInstant } from "./runtime/instant.ts";
 /** The exports of a handler file. */
 export type HandlerFile = Readonly<Record<string, unknown>> & { readonly run?: never };
 
-export interface TestNodeOptions {
+export interface TestNodeOptions<Job = JobDefinition<never>> {
   /** Handlers, lists of them, or whole handler files (`import * as file`), whose hooks then run, too. */
-  readonly handlers?: readonly (AnyJob | readonly AnyJob[] | HandlerFile)[];
+  readonly handlers?: readonly (Job | readonly Job[] | HandlerFile)[];
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
   /** Makes the handlers strict, as in a worker. */
@@ -54,7 +54,10 @@ export interface TestNode<Handlers extends object> {
    */
   pass(time: string | number | Date): Promise<void>;
   /** Tries other versions of its handlers on its waiting jobs, as `worker.replay()` does. */
-  replay(handlers: readonly AnyJob[], options?: ReplayOptions): Promise<ReplayReport>;
+  replay<Use extends unknown = "call">(
+    handlers: readonly GivenJob<Use>[],
+    options?: ReplayOptions,
+  ): Promise<ReplayReport>;
   /** Runs the `onStop` of its handler files, and rejects if one fails. Without such hooks it is not needed. */
   stop(): Promise<void>;
 }
@@ -77,7 +80,8 @@ function momentOf(now: Date | string): number {
 /** Creates a node that works within this process, on a clock of its own. */
 export function createTestNode<
   Handlers extends object = AnyHandlers,
->(options: TestNodeOptions = {}): TestNode<Handlers> {
+  Use extends unknown = "call",
+>(options: TestNodeOptions<GivenJob<Use>> = {}): TestNode<Handlers> {
   const { handlers = [], strict = false, config = {}, now = START, patienceMs = PATIENCE_MS } =
     options;
   const startMs = momentOf(now);

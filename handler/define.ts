@@ -11,14 +11,20 @@
 import type {
   AnyDefinition,
   AsJson,
+  BodyOf,
+  ByUse,
   DefinitionArguments,
   Deliverable,
+  Forwarded,
+  IfOptional,
   InPlaceOfName,
-  PayloadArguments,
+  OnlyInCalls,
   PayloadFor,
+  PayloadOf,
   ResultOf,
   Signal,
   SubmitArguments,
+  ValueFor,
 } from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
@@ -144,44 +150,66 @@ export interface SubmitOptions {
  *     declare module "orrery" {
  *       interface Register { handlers: typeof handlers }
  *     }
+ *
+ * With `definitions: true` beside `handlers`, `ctx.submit` also takes their definitions.
  */
 export interface Register extends Record<never, never> {}
 
 /** The arguments of a call that names its handler. */
 type JobArguments<Options> = Register extends { readonly handlers: infer Handlers }
   ? SubmitArguments<Handlers, Options>
-  : [name: string, payload?: unknown, options?: Options];
+  : [name: string, payload?: unknown, options?: Options | undefined];
 
-type RegisteredArguments = Register extends { readonly handlers: infer Handlers }
+/** Definitions must be asked for, because here they can't be hidden from a fake that expects names. */
+type RegisteredArguments = Register extends
+  { readonly handlers: infer Handlers; readonly definitions: true }
   ? JobArguments<SubmitOptions> | DefinitionArguments<Handlers, SubmitOptions>
-  : never;
+  : JobArguments<SubmitOptions>;
 
-/** The forms of `ctx.submit`, without and with {@link Register}. */
-interface Submit {
-  open<Handler extends unknown>(
+/** What both `ctx.submit` and `ctx.call` take. With {@link Register}: what a wrapper of `ctx.call` passes on. */
+type CommonArguments<Use> = "handlers" extends keyof Register ? [
+    name: Forwarded<never, Use> | ByUse<Use, never, JobArguments<never>[0]>,
+    payload?: JobArguments<never>[1],
+    options?: CallOptions | undefined,
+    ...none: unknown[],
+  ]
+  : JobArguments<OnlyInCalls<Use, Omit<SubmitOptions, "id" | "unique">>>;
+
+interface OpenSubmit {
+  /**
+   * Submits a job that is created together with this one's successful end, or not at all: an attempt that fails, is
+   * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
+   * that is refused fails the attempt.
+   */
+  submit<Handler extends unknown, _Undo extends unknown, _Named>(
     handler: InPlaceOfName<Handler>,
-    payload: NoInfer<PayloadFor<Handler>>,
+    payload: ValueFor<Handler>,
     options?: SubmitOptions,
   ): Promise<string>;
-  // Not `PayloadArguments`, with which a spy couldn't pass its `...arguments` on.
-  open<Handler extends unknown>(
-    handler:
-      & InPlaceOfName<Handler>
-      & ([] extends PayloadArguments<Handler, never> ? unknown : never),
+  submit<Handler extends unknown, _Undo, _Named>(
+    handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
     payload?: undefined,
     options?: SubmitOptions,
   ): Promise<string>;
-  open<_Handler>(name: string, payload?: unknown, options?: SubmitOptions): Promise<string>;
-  /**
-   * It has no overload and no type parameter: so the compiler knows its result without looking at the handlers, whose
-   * own results may depend on it.
-   */
-  registered(...call: RegisteredArguments): Promise<string>;
+  submit<_Handler, _Undo, _Named>(...call: JobArguments<SubmitOptions>): Promise<string>;
+  // Only for `ctx[wait ? "call" : "submit"](…)`, which needs a signature that both have.
+  submit<Result = unknown, Use extends unknown = "call", _Named = unknown>(
+    ...call: CommonArguments<Use>
+  ): Promise<Result>;
+  // Again, because `Parameters` and the types of mocks see only the last overload.
+  submit<_Handler, _Undo, _Named>(...call: JobArguments<SubmitOptions>): Promise<string>;
 }
+
+interface RegisteredSubmit {
+  /** Like {@link OpenSubmit.submit}, for the handlers of {@link Register}. */
+  // No type parameter: so the compiler knows its result without looking at the handlers, whose results may depend on it.
+  submit(...call: RegisteredArguments): Promise<string>;
+}
+
+type Submit = "handlers" extends keyof Register ? RegisteredSubmit : OpenSubmit;
 
 /** A name of the type `any` passes for a definition; the type argument is then the result. */
 type ChildResult<Handler> = Handler extends AnyDefinition ? ResultOf<Handler> : Handler;
-type BodyOf<Declared> = Declared extends Signal<infer Body> ? Body : Declared;
 
 /** A step's result as the handler gets it. */
 export type StepResult<Result> = unknown extends Result ? Result
@@ -293,6 +321,11 @@ interface CheckedCallOptions<Undo> extends Omit<CallOptions, "undo"> {
   readonly undo?: CallOptions["undo"] | Undo;
 }
 
+type CallOptionsFor<Handler, Undo, Named> = OnlyInCalls<
+  Handler,
+  CheckedCallOptions<DefinedUndo<ResultOf<NoInfer<Handler>>, Undo, Named>>
+>;
+
 export interface CallEachOptions extends ChildOptions {
   /** How many children exist unfinished at once: 1 to 1,000. Default: 100. */
   readonly concurrency?: number;
@@ -327,7 +360,7 @@ export interface ParentView {
 }
 
 /** The context of a handler's call. */
-export interface HandlerContext {
+export interface HandlerContext extends Submit {
   readonly jobId: string;
   /** The name of the job, and of its handler. */
   readonly name: string;
@@ -363,10 +396,12 @@ export interface HandlerContext {
    * at once fail the job: give each a `key`. If its error fails the attempt, a retry calls `fn` again.
    * A crash between `fn`'s effect and the commit repeats `fn`.
    */
-  step<Result, Undo = unknown, Named = unknown>(
+  step<Result, Undo = unknown, Named = unknown, Use extends unknown = "call">(
     name: string,
     fn: () => Result | Promise<Result>,
-    options?: CheckedStepOptions<StepResult<NoInfer<Result>>, Undo, Named>,
+    options?:
+      | StepOptions<StepResult<NoInfer<Result>>>
+      | OnlyInCalls<Use, CheckedStepOptions<StepResult<NoInfer<Result>>, Undo, Named>>,
   ): Promise<StepResult<Result>>;
   /** The innermost step that is running. Throws outside of steps. */
   currentStep<Cursor = unknown>(): CurrentStep<Cursor>;
@@ -379,12 +414,6 @@ export interface HandlerContext {
   checkpoint(value: unknown): Promise<void>;
   /** Reports the attempt's progress, 0 to 100. Only the latest value counts. Never fails. */
   progress(percent: number): Promise<void>;
-  /**
-   * Submits a job that is created together with this one's successful end, or not at all: an attempt that fails, is
-   * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
-   * that is refused fails the attempt.
-   */
-  submit: Submit["handlers" extends keyof Register ? "registered" : "open"];
   /**
    * Waits for a duration, or until a Date. Like all waits, it frees the job's slot and uses up no attempt: the handler is
    * called again later, and gets the stored results of its steps and waits. So do all work in steps. A step can't wait.
@@ -402,16 +431,29 @@ export interface HandlerContext {
   waitFor<Body = unknown>(signal: string, options: TimedWaitOptions): Promise<Body | undefined>;
   waitFor<Body = unknown>(signal: string, options?: WaitOptions): Promise<Body>;
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
-  call<Handler extends unknown = unknown, Undo = unknown, Named = unknown>(
+  call<Handler extends unknown = unknown, Undo extends unknown = unknown, Named = unknown>(
     handler: InPlaceOfName<Handler>,
-    ...rest: PayloadArguments<
-      Handler,
-      CheckedCallOptions<DefinedUndo<ResultOf<NoInfer<Handler>>, Undo, Named>>
-    >
+    // As a list, so that the payload stays optional in a fake.
+    ...rest: [
+      payload: ValueFor<Handler>,
+      options?: CallOptionsFor<Handler, Undo, Named> | undefined,
+    ]
   ): Promise<ChildResult<Handler>>;
-  call<Result = unknown, _Undo = unknown, _Named = unknown>(
+  call<Handler extends unknown = unknown, Undo = unknown, Named = unknown>(
+    handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
+    payload?: undefined,
+    options?: CallOptionsFor<Handler, Undo, Named>,
+  ): Promise<ChildResult<Handler>>;
+  call<Result = unknown, Use extends unknown = "call", _Named = unknown>(
+    ...call: CommonArguments<Use>
+  ): Promise<Result>;
+  call<Result = unknown, Use extends unknown = "call", _Named = unknown>(
     ...call: JobArguments<
-      CheckedCallOptions<AnyDefinition | UndoJob & { readonly name: AnyDefinition }>
+      | CallOptions
+      | OnlyInCalls<
+        Use,
+        CheckedCallOptions<AnyDefinition | UndoJob & { readonly name: AnyDefinition }>
+      >
     >
   ): Promise<Result>;
   /**
@@ -420,7 +462,9 @@ export interface HandlerContext {
    */
   callEach<Handler extends unknown = unknown>(
     handler: InPlaceOfName<Handler>,
-    items: NoInfer<Iterable<PayloadFor<Handler>> | AsyncIterable<PayloadFor<Handler>>> & object,
+    items:
+      & (Iterable<NoInfer<PayloadFor<Handler>>> | AsyncIterable<NoInfer<PayloadFor<Handler>>>)
+      & object,
     options?: CallEachOptions,
   ): Promise<FanOut<ChildResult<Handler>>>;
   callEach<Result = unknown>(
@@ -479,15 +523,18 @@ export interface DefinedJob<Payload, Result, Name extends string, Input>
 }
 
 /** A definition as it is written. Its own type lists only names, so that its `retry` can be given to a job. */
-interface WrittenJob<Payload, Result, Name extends string, Input>
+interface WrittenJob<Payload, Result, Name extends string, Input, Use>
   extends Omit<DefinedJob<Payload, Result, Name, Input>, "retry"> {
-  readonly retry?: RetryWithClasses;
+  readonly retry?: HandlerRetry | OnlyInCalls<Use, RetryWithClasses>;
 }
 
 /** What a worker or a test node runs. */
 export interface AnyJob extends Omit<JobDefinition<never>, "retry"> {
   readonly retry?: RetryWithClasses;
 }
+
+/** The same as an argument. */
+export type GivenJob<Use> = JobDefinition<never> | OnlyInCalls<Use, AnyJob>;
 
 type RequiredPayload<Input> = undefined extends Input ? unknown
   : null extends Input ? unknown
@@ -507,8 +554,9 @@ export function defineJob<
   Result = unknown,
   Name extends string = string,
   Input = Payload,
+  Use extends unknown = "call",
 >(
-  definition: WrittenJob<Payload, Result, Name, Input>,
+  definition: WrittenJob<Payload, Result, Name, Input, Use>,
 ): DefinedJob<Payload, Result, Name, Input> {
   Reflect.defineProperty(definition, DEFINED, { value: true });
   return definition as DefinedJob<Payload, Result, Name, Input>;

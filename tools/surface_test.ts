@@ -34,12 +34,6 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     /^mod.ts › (HandlerContext|defineJob) › .* › submit › \(?[123]\)?: /,
     /^mod.ts › JobDefinition › type › name: (was string, is|may now be) anything$/,
     /^mod.ts › defineJob › value › =>: (was JobDefinition, is|may now be) DefinedJob$/,
-    // These also take classes and definitions; tests/support/definition_uses.ts compiles their uses with names.
-    / › retry › (on|notOn) › \[\]( › new: is new, and must be given|: may now be object)$/,
-    / › step › \(?3\)?( › undo › (name|payload)( › \w+)?)?: (was StepOptions|may now be|is new)/,
-    / › WorkerOptions › type › handlers › \[\]: (was JobDefinition, is|may now be) object$/,
-    // The same three arguments, which were declared as one list.
-    / › submit › \(?1\)?(: (was (list|nothing), is|may now be) string| › \[\]: is gone)$/,
   ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.

@@ -26,16 +26,19 @@ import { follow } from "./client/event_source.ts";
 import type {
   AnyDefinition,
   AnyHandlers,
+  ByUse,
+  Forwarded,
+  IfOptional,
   InPlaceOfName,
   JobName,
   JobOf,
   JobPayload,
   JobResult,
   NamedJob,
-  PayloadArguments,
   PayloadOf,
   ResultOf,
   SentPayload,
+  ValueFor,
 } from "./client/handler_types.ts";
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
@@ -124,6 +127,7 @@ export type BulkJob<Handlers> =
   & NamedJob<Handlers, JobName<Handlers>>
   & BulkOptions;
 
+type HandleOf<Handler> = JobHandle<PayloadOf<Handler>, ResultOf<Handler>>;
 type BulkNames<Handlers> = readonly (AnyDefinition | JobName<Handlers>)[];
 type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
 
@@ -188,8 +192,19 @@ export class Client<Handlers extends object> {
    */
   submit<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
     handler: InPlaceOfName<Handler>,
-    ...rest: PayloadArguments<Handler, SubmitOptions>
-  ): Promise<JobHandle<PayloadOf<Handler>, ResultOf<Handler>>>;
+    payload: ValueFor<Handler>,
+    options?: SubmitOptions,
+  ): Promise<HandleOf<Handler>>;
+  submit<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+    handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
+    payload?: undefined,
+    options?: SubmitOptions,
+  ): Promise<HandleOf<Handler>>;
+  submit<Name extends JobName<Handlers>, Handler extends unknown = "call">(
+    name: Forwarded<Name, Handler>,
+    payload: SentPayload<Handlers, Name> | ByUse<Handler, never, undefined>,
+    options?: SubmitOptions,
+  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
   submit<Name extends JobName<Handlers>, _Handler = unknown>(
     name: Name,
     payload: SentPayload<Handlers, Name>,
@@ -211,8 +226,21 @@ export class Client<Handlers extends object> {
   submitIn<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
     transaction: SqlTransaction,
     handler: InPlaceOfName<Handler>,
-    ...rest: PayloadArguments<Handler, TransactionOptions>
-  ): Promise<JobHandle<PayloadOf<Handler>, ResultOf<Handler>>>;
+    payload: ValueFor<Handler>,
+    options?: TransactionOptions,
+  ): Promise<HandleOf<Handler>>;
+  submitIn<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+    transaction: SqlTransaction,
+    handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
+    payload?: undefined,
+    options?: TransactionOptions,
+  ): Promise<HandleOf<Handler>>;
+  submitIn<Name extends JobName<Handlers>, Handler extends unknown = "call">(
+    transaction: SqlTransaction,
+    name: Forwarded<Name, Handler>,
+    payload: SentPayload<Handlers, Name> | ByUse<Handler, never, undefined>,
+    options?: TransactionOptions,
+  ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
   submitIn<Name extends JobName<Handlers>, _Handler = unknown>(
     transaction: SqlTransaction,
     name: Name,
@@ -236,23 +264,26 @@ export class Client<Handlers extends object> {
    * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
    * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
    */
-  submitMany<_List extends BulkNames<Handlers>>(
+  submitMany<_List extends BulkNames<Handlers>, _Use extends unknown>(
     jobs: readonly BulkJob<Handlers>[],
     options?: CallOptions,
   ): Promise<BulkOutcome[]>;
-  submitMany<List extends BulkNames<Handlers>>(
-    jobs: readonly [
-      ...{
-        [At in keyof List]:
-          & { readonly name: List[At] }
-          & NoInfer<JobOf<List[At], Handlers>>
-          & BulkOptions;
-      },
-    ],
+  submitMany<List extends BulkNames<Handlers>, Use extends unknown = "call">(
+    jobs:
+      | readonly []
+      | readonly ByUse<Use, unknown, BulkJob<Handlers>>[]
+        & readonly [
+          ...{
+            [At in keyof List]:
+              & { readonly name: List[At] }
+              & NoInfer<JobOf<List[At], Handlers>>
+              & BulkOptions;
+          },
+        ],
     options?: CallOptions,
   ): Promise<{ [At in keyof List]: BulkOutcome<PayloadOf<List[At]>, ResultOf<List[At]>> }>;
   // Again, because `Parameters` and the types of mocks see only the last overload.
-  submitMany<_List extends BulkNames<Handlers>>(
+  submitMany<_List extends BulkNames<Handlers>, _Use extends unknown>(
     jobs: readonly BulkJob<Handlers>[],
     options?: CallOptions,
   ): Promise<BulkOutcome[]>;

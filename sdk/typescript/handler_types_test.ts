@@ -1,11 +1,13 @@
 /** Compiles a user's program whose types follow from its handlers, once as it should be and once with mistakes. */
 import { fileURLToPath } from "node:url";
 import { definitionUses } from "../../tests/support/definition_uses.ts";
+import { nameUses, registeredNameUses } from "../../tests/support/name_uses.ts";
 import {
   assertOnlyWrongUsesFail,
   programsOf,
   type TypeUses,
 } from "../../tests/support/type_uses.ts";
+import { NODE_TYPES } from "../../tools/compiler/deps.ts";
 import { checkProject } from "../../tools/compiler/type_check.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -38,6 +40,7 @@ export const anyHandlers: readonly JobDefinition<never>[] = handlers;
 declare module "orrery" {
   interface Register {
     handlers: typeof handlers;
+    definitions: true;
   }
 }`;
 
@@ -81,6 +84,9 @@ const LINES = [
   'list.submitMany([{ name: jobs.sweep }, { name: "«sweep|mail»" }])',
   'untyped.submit(defineJob({ name: "a", schema: z.«coerce.|»date(), run() {} }), new Date())',
   'ctx.submit("«sweep|swept»")',
+  'list.submit("mail", «{ to: "a" }|undefined»)',
+  'ctx.call("«sweep|mail»")',
+  'ctx.call("mail", «{ to: "a" }|{ cents: "1" }»)',
   'ctx.submit("send-invoice", { cents: «"1"|1» }, { delay: "1s" })',
   'ctx.submit("mail"«, { to: "a" }|»)',
   'defineJob({ name: "a", schema, run: (_ctx, { day }) => day.«getTime|trim»() })',
@@ -108,10 +114,11 @@ async function check(uses: TypeUses, beside: Record<string, string> = {}): Promi
       paths: {
         orrery: [`${ROOT}mod.ts`],
         "orrery/client": [`${ROOT}sdk/typescript/client.ts`],
+        "orrery/worker": [`${ROOT}sdk/typescript/worker.ts`],
         zod: [`${ROOT}node_modules/zod/index.d.ts`],
       },
     },
-    files: Object.keys(files),
+    files: [...Object.keys(files), NODE_TYPES],
   }, files);
   assertOnlyWrongUsesFail(uses, detail);
 }
@@ -122,4 +129,9 @@ Deno.test("a wrong name or payload fails the type check, wherever a job is submi
 
 Deno.test("only the right uses of definitions, signals and classes compile", async () => {
   await check(definitionUses("orrery"));
+});
+
+Deno.test("programs that know only names compile, with their fakes and wrappers", async () => {
+  await check(nameUses("orrery"));
+  await check(registeredNameUses("orrery"));
 });

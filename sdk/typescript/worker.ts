@@ -8,6 +8,7 @@
  * Handlers and their `ctx` are those of the handlers folder: both use the code in handler/attempt/.
  * @module
  */
+import type { GivenJob } from "../../handler/define.ts";
 import { Events } from "./worker/events.ts";
 import type { Worker, WorkerOptions } from "./worker/options.ts";
 import { replay } from "./worker/replay.ts";
@@ -26,7 +27,9 @@ export type {
 } from "./worker/options.ts";
 
 /** Creates a worker; it opens no connection before `start()`. Throws a `TypeError` if an option or a handler is invalid. */
-export function createWorker(options: WorkerOptions): Worker {
+export function createWorker<Use extends unknown = "call">(
+  options: WorkerOptions<GivenJob<Use>>,
+): Worker {
   const settings = settingsOf(options);
   const events = new Events(settings);
   let current: { readonly session: Session; readonly started: Promise<void> } | undefined;

@@ -85,10 +85,7 @@ async function reachesWorker(
     }),
     defineJob({
       name: parent.name,
-      run: (ctx, method: "submit" | "call") =>
-        method === "call"
-          ? ctx.call(job.name, null, { queue })
-          : ctx.submit(job.name, null, { queue }),
+      run: (ctx, method: "submit" | "call") => ctx[method](job.name, null, { queue }),
     }),
   ];
   assert.equal(

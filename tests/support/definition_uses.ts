@@ -8,7 +8,6 @@ const DECLARATIONS = `
 declare const ctx: o.HandlerContext, client: c.Client<c.AnyHandlers>, db: c.SqlTransaction, job: c.JobHandle;
 declare const anything: any, names: string[];
 declare function taking<Payload>(): o.DefinedJob<Payload, Payload, "taking", Payload>;
-declare function mock<F extends (...args: never[]) => unknown>(of: F): (...args: Parameters<F>) => ReturnType<F>;
 type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 interface Tree { at: string; children: Tree[] }
 class Declined extends Error { constructor(readonly code: number) { super(); } }
@@ -26,6 +25,10 @@ client.submit(render«, { id: 1 }|»)
 client.submit(render, { id: 1«|, di: 2» })
 client.submit(sweep, null, { «delay|wait»: "1s" })
 client.submit(«sweep|{ name: "sweep" }»)
+client.submit(taking<{ size: "s" | "m"; at: [1, 2] }>(), { size: "«s|l»", at: [1, 2] })
+client.submitMany([{ name: taking<{ size: "s" }>(), payload: { size: "«s|l»" }, delivery: "at-most-once" }])
+ctx.call(taking<{ size: "s" }>(), { size: "«s|l»" }, { delivery: "at-most-once", undo: { name: sweep, delivery: "at-most-once" } })
+<H extends o.AnyDefinition>(handler: H, payload: o.PayloadFor<H>) => [ctx.submit(handler, payload), ctx.call(handler, «payload|1», { queue: "q" })]
 client.submit(plain, «"a"|1»)
 (await (await client.submit(render, { id: 1 })).result()).at.«trim|getTime»()
 (await (await client.submit(sweep)).result()) satisfies «null|undefined»
@@ -40,6 +43,9 @@ const list = [{ name: render, payload: { id: 1 } }, { name: mail, payload: { to:
 const [, one] = await client.submitMany([{ name: sweep }, { name: plain, payload: "a" }]); if (one.kind === "accepted") (await one.job.result()).«join|trim»()
 ctx.submit(render, { id: «1|"1"» }, { key: "a" })
 ctx.submit(«sweep|render»)
+client.submit(render, «{ id: 1 }|undefined»)
+client.submitIn(db, «sweep|render»)
+ctx.submit("a", 1, { «id: "a"|detached: true» })
 <H extends o.AnyDefinition>(handler: H, payload: o.PayloadFor<H>) => client.submit(handler, «payload|1»)`;
 
 const PAYLOADS = `
@@ -97,53 +103,17 @@ o.defineJob({ name: "a", retry: { on: [Declined, "TimeoutError"], notOn: [«Refu
 ctx.step("a", () => 1, { retry: { notOn: [«Declined|new Declined(1)»] } })
 ctx.submit(sweep, null, { retry: { notOn: [«"Declined"|Declined»] } })
 client.submit(sweep, null, { retry: { notOn: [«"Declined"|Declined»] } })
+w.createWorker({ url: "", handlers: [render, { name: "a", retry: { on: [«Declined|1»] }, run: (ctx) => ctx.jobId }] })
+ctx.step("a", () => 1, { retry: { on: [Declined], backoff: "«fixed|linear»" } })
+ctx.step("a", () => 1, { retry: { on: [Declined], «attempts|tries»: 2 } })
+o.defineJob({ name: "a", retry: { on: [Declined], backoff: "fixed", «attempts|tries»: 2 }, run() {} })
 const all: o.JobDefinition<never>[] = [render, o.defineJob({ name: "a", retry: { on: [Declined] }, run() {} })]`;
-
-/** Programs that know only names, and their mocks. */
-const WITH_NAMES = `
-const text: string = await ctx.call("a"); (await ctx.call<Date>("a", 1, { undo: "b" })).getTime()
-const text: string = await ctx.call(anything, 1); (await ctx.call<Date>(anything)).getTime()
-const all: o.FanOut<number> = await ctx.callEach(anything, [1]); ctx.callEach<number>("a", names)
-client.submit(anything, new Date()); ctx.submit(anything, 1); job.signal(anything, new Date())
-(await client.submitMany(anything)).push(...await client.submitMany([]))
-const { by } = await ctx.waitFor<{ by: string }>("a"); const text: string = await ctx.waitFor(anything)
-ctx.continueAsNew(); ctx.continueAsNew(new Date())
-client.submit("a", 1, { retry: { ...mail.retry, attempts: 2 } }); mail.retry?.on?.map((name) => name.trim())
-(retry: o.HandlerRetry) => [ctx.submit("a", 1, { retry }), ctx.step("a", () => 1, { retry })]
-<T>(fn: () => T, options: o.StepOptions<o.StepResult<T>>) => ctx.step("a", fn, options)
-(step: o.StepOptions, call: o.CallOptions) => [ctx.step<number>("a", () => 1, step), ctx.call("a", 1, call)]
-ctx.step("a", () => 1, { undo: { name: "b", payload: (id) => id.toFixed() } })
-(...call: Parameters<typeof ctx.submit>) => [call[0].trim(), ctx.submit(...call)]
-(...call: Parameters<typeof ctx.call>) => [call[0].trim(), ctx.call(...call)]
-const fake: o.HandlerContext = { ...ctx, submit: async (name, payload) => name.trim() + payload }
-const fake: o.HandlerContext = { ...ctx, submit: async (name: string, payload?: unknown) => name + payload }
-const fake: o.HandlerContext = { ...ctx, call: async (name) => anything[name], waitFor: async (name) => anything[name] }
-const fake: o.HandlerContext = { ...ctx, call: async <T>(name: string) => anything[name] as T, callEach: (name) => anything[name] }
-const fake: o.HandlerContext = { ...ctx, submit: mock(ctx.submit), step: async (_name, fn) => await fn() as never }
-const fake: Pick<typeof client, "submit" | "submitMany"> = { submit: mock(client.submit), submitMany: mock(client.submitMany) }
-const fake: Pick<typeof client, "submit"> = { submit: async (name, payload) => (names.push(name), anything(payload)) }
-const fake: Pick<typeof client, "submitIn"> = { submitIn: async (_db, name) => anything[name] }
-const fake: Pick<typeof client, "submitMany"> = { submitMany: async (jobs) => jobs.map(({ id }) => anything(id)) }
-const fake: Pick<typeof job, "signal"> = { signal: async (name) => void names.push(name) }
-const fake: Pick<typeof job, "signal"> = { signal: mock(job.signal) }
-const fake: o.HandlerContext = { ...ctx, submit: async (name, _payload, options) => options?.queue ?? name }
-const fake: o.HandlerContext = { ...ctx, waitFor: async (name: string) => anything[name] }
-<Name extends string, T>(name: Name, value: T): Promise<T> => (ctx.submit(name, value), job.signal(name, value), ctx.call(name, value))
-<T>(): Promise<T>[] => [ctx.call<T>("a"), ctx.waitFor<T>("a"), ctx.waitFor("a")]
-(old: o.JobDefinition<number, string>) => o.defineJob({ name: "a", run: old.run }).run(ctx, 1)
-const spy: o.HandlerContext = { ...ctx, submit: (...call) => ctx.submit(...call) }
-const spy: o.HandlerContext = { ...ctx, submit: (name, payload, options) => ctx.submit(name, payload, options) }
-const spy: o.HandlerContext = { ...ctx, call: (name, payload, options) => ctx.call(name, payload, options) }
-const spy: o.HandlerContext = { ...ctx, step: (name, fn, options) => ctx.step(name, fn, options) }
-const fake: o.HandlerContext = { ...ctx, step: <T>(_name: string, fn: () => T | Promise<T>, _options?: o.StepOptions<o.StepResult<T>>) => anything(fn) }
-<P, R>(old: o.DefinedJob<P, R, string, P>) => o.defineJob({ ...old, timeout: 1 })
-const port: { submit(name: string, payload: unknown): Promise<{ id: string }> } = client`;
 
 /** `name` is the package's. */
 export function definitionUses(name: string): TypeUses {
   return {
-    declarations:
-      `import * as o from "${name}"; import type * as c from "${name}/client";${DECLARATIONS}`,
-    lines: (SUBMITTING + PAYLOADS + WORKFLOWS + CLASSES + WITH_NAMES).trim().split("\n"),
+    declarations: `import * as o from "${name}"; import type * as c from "${name}/client";
+import * as w from "${name}/worker";${DECLARATIONS}`,
+    lines: (SUBMITTING + PAYLOADS + WORKFLOWS + CLASSES).trim().split("\n"),
   };
 }

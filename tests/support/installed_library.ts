@@ -8,7 +8,8 @@ import { fileURLToPath } from "node:url";
 import { esbuild } from "../../tools/bundle/deps.ts";
 import { ts } from "../../tools/rules/deps.ts";
 import { definitionUses } from "./definition_uses.ts";
-import { assertOnlyWrongUsesFail, programsOf } from "./type_uses.ts";
+import { nameUses } from "./name_uses.ts";
+import { assertOnlyWrongUsesFail, programsOf, type TypeUses } from "./type_uses.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -119,9 +120,13 @@ export async function checkModuleKinds({ dir, name, url, node }: InstalledLibrar
   assert.equal(await node("nodenext.mjs", url, "0"), RESULT);
 }
 
-/** Compiles right and wrong uses of definitions against the package's `.d.ts` files. */
+/** Compiles right and wrong uses of definitions, and uses of names, against the package's `.d.ts` files. */
 export function checkDefinitionUses({ dir, name }: Pick<InstalledLibrary, "dir" | "name">): void {
-  const uses = definitionUses(name);
+  checkUses(dir, definitionUses(name));
+  checkUses(dir, nameUses(name));
+}
+
+function checkUses(dir: string, uses: TypeUses): void {
   const paths = Object.entries(programsOf(uses)).map(([file, text]) => {
     Deno.writeTextFileSync(`${dir}/${file}`, text);
     return `${dir}/${file}`;

@@ -144,34 +144,35 @@ interface NotDeliveredByJson<Value> {
 /** What may be sent as the payload of a job of this definition. */
 export type PayloadFor<Handler> = Deliverable<PayloadOf<Handler>>;
 
-/** The arguments after a handler's definition. */
-export type PayloadArguments<Handler, Options> =
-  | ValueArguments<PayloadOf<NoInfer<Handler>>, Options>
-  | IfErased<Handler>;
+/** A payload or a body, beside the definition `Given`. */
+export type ValueFor<Given, Value = PayloadOf<Given>> = OnlyInCalls<
+  Given,
+  NoInfer<Deliverable<Value>>
+>;
 
-/** The arguments after a declared signal. */
-export type BodyArguments<Declared, Options> =
-  | ValueArguments<Declared extends Signal<infer Body> ? Body : unknown, Options>
-  | IfErased<Declared>;
+/** Nothing fits unless `Value` may be left out. */
+export type IfOptional<Value> = IsOptional<Value> extends true ? unknown : never;
 
-type ValueArguments<Value, Options> =
-  | [value: Deliverable<Value>, options?: Options]
-  | (IsOptional<Value> extends true ? [] : never);
-
-/** The compiler compares a mock with an overload whose type parameters are `any`. A mock that takes names must pass. */
-type IfErased<Parameter> = 0 extends 1 & Parameter ? Parameter & [] : never;
+/** A name of the type `any` passes for a declared signal; the type argument is then the body. */
+export type BodyOf<Declared> = Declared extends Signal<infer Body> ? Body : Declared;
 
 /**
- * A definition in an overload of a call that also takes names. A test's fake, such as `{ submit: (name) => … }`, sees a
- * string here, provided that the overloads have the same type parameters, and `Given` is declared `extends unknown`.
+ * Tells a call, where the type parameter `Given` is inferred or has its default, from `Parameters<…>` and from a fake or
+ * a wrapper such as `{ submit: (name) => … }`. Those know only its constraint, and must see only the forms with names.
+ * `Given` must be declared `extends unknown`, and all overloads must have the same type parameters.
  */
-export type InPlaceOfName<Given, Kind = AnyDefinition> =
-  & Given
-  & Kind
-  & {
-    fake: string;
-    call: unknown;
-  }[Given extends unknown ? "name" extends keyof Given | "" ? "call" : "fake" : never];
+type UseOf<Given> = Given extends unknown ? keyof Given extends never ? "fake" : "call" : never;
+
+export type ByUse<Given, InCalls, InFakes> = { call: InCalls; fake: InFakes }[UseOf<Given>];
+
+/** `Value` stands outside of {@link ByUse}, so that type arguments are inferred from it. */
+export type OnlyInCalls<Given, Value> = Value & ByUse<Given, unknown, never>;
+
+/** A definition in a call that also takes names. */
+export type InPlaceOfName<Given, Kind = AnyDefinition> = OnlyInCalls<Given, Given & Kind>;
+
+/** The name that a wrapper passes on. No definition fits, and none is inferred as part of `Name`. */
+export type Forwarded<Name, Given> = Name | InPlaceOfName<Given, symbol>;
 
 /** A job as an object, with a definition or with the name of one of `Handlers`. */
 export type JobOf<Handler, Handlers> = Handler extends AnyDefinition
@@ -243,6 +244,8 @@ export type SubmitArguments<Handlers, Options, Name = JobName<Handlers> | Builti
 export type DefinitionArguments<Handlers, Options, Name = JobName<Handlers>> = Name extends unknown
   ? [
     handler: Definition<HandlerNamed<Handlers, Name>>,
-    ...ValueArguments<JobPayload<Handlers, Name>, Options>,
+    ...rest:
+      | [payload: Deliverable<JobPayload<Handlers, Name>>, options?: Options]
+      | (IsOptional<JobPayload<Handlers, Name>> extends true ? [] : never),
   ]
   : never;

@@ -12,7 +12,7 @@ import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, RefusedError } from "./failures.ts";
-import type { BodyArguments, InPlaceOfName, Signal } from "./handler_types.ts";
+import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
 import { readJson } from "./json_text.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -135,7 +135,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    */
   signal<Declared extends unknown>(
     signal: InPlaceOfName<Declared, Signal>,
-    ...rest: BodyArguments<Declared, SignalOptions>
+    body: ValueFor<Declared, BodyOf<Declared>>,
+    options?: SignalOptions,
+  ): Promise<void>;
+  signal<Declared extends unknown>(
+    signal: InPlaceOfName<Declared, Signal> & IfOptional<BodyOf<Declared>>,
+    body?: undefined,
+    options?: SignalOptions,
   ): Promise<void>;
   signal<_Declared>(name: string, body?: unknown, options?: SignalOptions): Promise<void>;
   async signal(

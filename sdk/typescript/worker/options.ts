@@ -2,17 +2,17 @@
  * The types that users of the worker see.
  * @module
  */
-import type { AnyJob, DurationLike, HandlerContext } from "../../../handler/define.ts";
+import type { DurationLike, HandlerContext, JobDefinition } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import type { ReplayOptions, ReplayReport } from "../trial/report.ts";
 
-export interface WorkerOptions {
+export interface WorkerOptions<Job = JobDefinition<never>> {
   /** The API's address, as in `http://127.0.0.1:8080`. Of several, a random one is used, and the next when it fails. */
   readonly url: string | readonly string[];
   /** An API key with the scope `work`. */
   readonly key?: string | undefined;
   /** What `defineJob` returned, for each name of jobs that this worker runs. */
-  readonly handlers: readonly AnyJob[];
+  readonly handlers: readonly Job[];
   /** How many jobs run at once, 1 to 10,000. Default: 10. */
   readonly concurrency?: number | undefined;
   /** Takes jobs only from these queues. Default: from every queue that the key allows. */

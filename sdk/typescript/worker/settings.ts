@@ -55,7 +55,7 @@ export interface Settings {
 }
 
 /** Throws a `TypeError` that says what is wrong. */
-export function settingsOf(options: WorkerOptions): Settings {
+export function settingsOf(options: WorkerOptions<AnyJob>): Settings {
   const { url, key, queues, name, strict = false, concurrency = CONCURRENCY_DEFAULT } = options;
   const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
   check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
@@ -136,7 +136,7 @@ export function declarationOf({ definition, description }: Handler): DeclaredHan
 }
 
 function handlersOf(
-  definitions: WorkerOptions["handlers"],
+  definitions: readonly AnyJob[],
   warn: Settings["warn"],
 ): Map<string, Handler> {
   check(
