@@ -27,9 +27,11 @@ import { parseInstant } from "./runtime/instant.ts";
 /** The exports of a handler file. */
 export type HandlerFile = Readonly<Record<string, unknown>> & { readonly run?: never };
 
-export interface TestNodeOptions<Job = JobDefinition<never>> {
+type HandlerList<Job> = readonly (Job | readonly Job[] | HandlerFile)[];
+
+export interface TestNodeOptions {
   /** Handlers, lists of them, or whole handler files (`import * as file`), whose hooks then run, too. */
-  readonly handlers?: readonly (Job | readonly Job[] | HandlerFile)[];
+  readonly handlers?: HandlerList<JobDefinition<never>>;
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
   /** Makes the handlers strict, as in a worker. */
@@ -40,6 +42,12 @@ export interface TestNodeOptions<Job = JobDefinition<never>> {
   readonly config?: Readonly<Record<string, unknown>>;
   /** How long a handler may wait for something real, such as a file, before its time-out comes nearer, ms. Default: 100. */
   readonly patienceMs?: number;
+}
+
+/** The same as an argument. */
+interface GivenOptions<Use> extends Omit<TestNodeOptions, "handlers"> {
+  /** See {@link TestNodeOptions.handlers}. */
+  readonly handlers?: HandlerList<GivenJob<Use>>;
 }
 
 /** A node for one test. */
@@ -81,7 +89,7 @@ function momentOf(now: Date | string): number {
 export function createTestNode<
   Handlers extends object = AnyHandlers,
   Use extends unknown = "call",
->(options: TestNodeOptions<GivenJob<Use>> = {}): TestNode<Handlers> {
+>(options: GivenOptions<Use> = {}): TestNode<Handlers> {
   const { handlers = [], strict = false, config = {}, now = START, patienceMs = PATIENCE_MS } =
     options;
   const startMs = momentOf(now);

@@ -533,7 +533,7 @@ export interface AnyJob extends Omit<JobDefinition<never>, "retry"> {
   readonly retry?: RetryWithClasses;
 }
 
-/** The same as an argument. */
+/** The same as an argument: only a call sees the classes. */
 export type GivenJob<Use> = JobDefinition<never> | OnlyInCalls<Use, AnyJob>;
 
 type RequiredPayload<Input> = undefined extends Input ? unknown

@@ -34,6 +34,8 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     /^mod.ts › (HandlerContext|defineJob) › .* › submit › \(?[123]\)?: /,
     /^mod.ts › JobDefinition › type › name: (was string, is|may now be) anything$/,
     /^mod.ts › defineJob › value › =>: (was JobDefinition, is|may now be) DefinedJob$/,
+    // Only in a call; tests/support/name_uses.ts shows that fakes and `Parameters` still get `StepOptions`.
+    / › HandlerContext › type › step › 3: may now be object$/,
   ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.

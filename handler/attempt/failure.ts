@@ -14,7 +14,7 @@ import { ERROR_BASES_MAX } from "../../actors/job/attempt/error.ts";
 import type { RetryWithClasses } from "../define.ts";
 import { classesOf } from "./error_classes.ts";
 import { read, reportOf } from "./error_report.ts";
-import { marksByCopy, marksOf } from "./retry_classes.ts";
+import { handlerMarksOf } from "./retry_classes.ts";
 
 /**
  * The outcome of an attempt whose handler threw `thrown`; honours `retryable: false` and `retryAfter`. `log` gets a
@@ -35,7 +35,7 @@ export function failureOf(
     : readRetryAfter(read(thrown, "retryAfter"), nowMs);
   if (note !== undefined) log?.(note);
   const error = reportOf(thrown);
-  const marks = retry ? marksByCopy.get(thrown as object) ?? marksOf(thrown, retry) : [];
+  const marks = handlerMarksOf(thrown, retry) ?? [];
   const bases = marks.concat(classesOf(thrown)).filter((name) => name !== error.name).slice(
     0,
     ERROR_BASES_MAX,

@@ -7,6 +7,7 @@
  * @module
  */
 import type { ErrorClass, HandlerRetry, RetryWithClasses } from "../define.ts";
+import { classesByCopy } from "./error_classes.ts";
 
 const MARKS = { on: "(classes in on)", notOn: "(classes in notOn)" } as const;
 const LISTS = ["on", "notOn"] as const;
@@ -23,11 +24,14 @@ export function withMarks(retry: unknown): unknown {
   return retry;
 }
 
-/** The marks of the lists that have a class of `thrown`. */
+/** The marks of the lists that have a class of `thrown`. Of a copy's classes, only the names are known. */
 export function marksOf(thrown: unknown, retry: RetryWithClasses | undefined): readonly string[] {
+  const names = classesByCopy.get(thrown as object);
   try {
     return LISTS.filter((list) =>
-      retry?.[list]?.some((one) => isClass(one) && thrown instanceof one)
+      retry?.[list]?.some((one) =>
+        isClass(one) && (names?.includes(one.name) || thrown instanceof one)
+      )
     )
       .map((list) => MARKS[list]);
   } catch {
@@ -35,8 +39,17 @@ export function marksOf(thrown: unknown, retry: RetryWithClasses | undefined): r
   }
 }
 
-/** The copy of a stored error has lost its class, so it has the marks that the original had by its handler's rules. */
+/** The marks that the originals of these copies had, if their handler's rules had classes then. */
 export const marksByCopy = new WeakMap<object, readonly string[]>();
+
+/** The marks of `thrown` by its handler's rules; undefined if those have no classes. */
+export function handlerMarksOf(
+  thrown: unknown,
+  retry: RetryWithClasses | undefined,
+): readonly string[] | undefined {
+  if (!retry || !LISTS.some((list) => retry[list]?.some(isClass))) return undefined;
+  return marksByCopy.get(thrown as object) ?? marksOf(thrown, retry);
+}
 
 export function isMark(name: string): boolean {
   return name === MARKS.on || name === MARKS.notOn;

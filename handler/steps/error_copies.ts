@@ -11,7 +11,7 @@ import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
 import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
 import { PLUMBING } from "../attempt/plain_value.ts";
 import { Error, Object } from "../attempt/primordials.ts";
-import { marksByCopy, marksOf } from "../attempt/retry_classes.ts";
+import { handlerMarksOf, isMark, marksByCopy } from "../attempt/retry_classes.ts";
 import type { RetryWithClasses } from "../define.ts";
 import { takeClassesByName } from "../guesses/classes_by_name.ts";
 import { classByName, fieldNotStored, type Warn } from "../guesses/warnings.ts";
@@ -37,16 +37,20 @@ export interface CopyOptions {
 /** `retry`: the handler's rules. */
 export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefined): ErrorReport {
   const report = reportOf(thrown);
-  if (!(thrown instanceof Error)) return report;
+  const retryMarks = handlerMarksOf(thrown, retry)?.join();
+  if (!(thrown instanceof Error)) {
+    return retryMarks === undefined
+      ? report
+      : withDetails(report, { retryMarks, ...report.details });
+  }
   const classes = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
-  const retryMarks = (marksByCopy.get(thrown) ?? marksOf(thrown, retry)).join();
   const fields = Object.keys(thrown)
     .filter((name) => !NOT_COPIED.includes(name) && !PLUMBING.has(name))
     .map((name) => [name, read(thrown, name)] as const)
     .filter((field) => field.every(isPlain));
   const all = {
     ...(classes && { classes }),
-    ...(retryMarks && { retryMarks }),
+    ...(retryMarks !== undefined && { retryMarks }),
     ...(read(thrown, "response") !== undefined && { hasResponse: true }),
     ...report.details,
     ...redact(Object.fromEntries(fields)),
@@ -55,10 +59,11 @@ export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefi
     FIELD_NAME.test(name) && read(thrown, name) != null && !NOT_COPIED.includes(name) &&
     name !== "response" && !(name in all || name in report)
   ).join(" ").slice(0, TEXT_CHARS_MAX);
-  const details = Object.entries({ ...all, ...(omitted && { omittedFields: omitted }) }).slice(
-    0,
-    DETAILS_MAX,
-  );
+  return withDetails(report, { ...all, ...(omitted && { omittedFields: omitted }) });
+}
+
+function withDetails(report: ErrorReport, all: object): ErrorReport {
+  const details = Object.entries(all).slice(0, DETAILS_MAX);
   if (details.length === 0) return report;
   return { ...report, details: Object.fromEntries(details) as NonNullable<ErrorReport["details"]> };
 }
@@ -69,7 +74,7 @@ export function copyOf(
 ): Error {
   const { classes, retryMarks, hasResponse, omittedFields, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
-  marksByCopy.set(copy, typeof retryMarks === "string" ? retryMarks.split(",") : []);
+  if (typeof retryMarks === "string") marksByCopy.set(copy, retryMarks.split(",").filter(isMark));
   const { status, statusText } = details;
   if (typeof omittedFields === "string") {
     watch(copy, omittedFields.split(" "), (field) => warn(fieldNotStored(step, field)));

@@ -200,6 +200,7 @@ export class Client<Handlers extends object> {
     payload?: undefined,
     options?: SubmitOptions,
   ): Promise<HandleOf<Handler>>;
+  // For a wrapper, whose arguments have the types of all overloads together.
   submit<Name extends JobName<Handlers>, Handler extends unknown = "call">(
     name: Forwarded<Name, Handler>,
     payload: SentPayload<Handlers, Name> | ByUse<Handler, never, undefined>,
@@ -270,7 +271,7 @@ export class Client<Handlers extends object> {
   ): Promise<BulkOutcome[]>;
   submitMany<List extends BulkNames<Handlers>, Use extends unknown = "call">(
     jobs:
-      | readonly []
+      | readonly [] // Makes the compiler keep the type of each job.
       | readonly ByUse<Use, unknown, BulkJob<Handlers>>[]
         & readonly [
           ...{

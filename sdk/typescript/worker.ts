@@ -8,9 +8,8 @@
  * Handlers and their `ctx` are those of the handlers folder: both use the code in handler/attempt/.
  * @module
  */
-import type { GivenJob } from "../../handler/define.ts";
 import { Events } from "./worker/events.ts";
-import type { Worker, WorkerOptions } from "./worker/options.ts";
+import type { GivenOptions, Worker } from "./worker/options.ts";
 import { replay } from "./worker/replay.ts";
 import { Session } from "./worker/session.ts";
 import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
@@ -28,7 +27,7 @@ export type {
 
 /** Creates a worker; it opens no connection before `start()`. Throws a `TypeError` if an option or a handler is invalid. */
 export function createWorker<Use extends unknown = "call">(
-  options: WorkerOptions<GivenJob<Use>>,
+  options: GivenOptions<Use>,
 ): Worker {
   const settings = settingsOf(options);
   const events = new Events(settings);

@@ -65,6 +65,31 @@ Deno.test("an object that is no definition, and a class in a job's own rules, ar
   await assert.rejects((await client.submit(parent)).result(), /retry.notOn\[0\]/);
 });
 
+Deno.test("a replayed error matches a class that was listed after it was stored, or that is no Error", async () => {
+  class Declined extends Error {}
+  class Refusal {}
+  for (const [Class, before] of [[Declined, "Declined"], [Refusal, Refusal]] as const) {
+    const retry = { attempts: 2, notOn: [Class] as (string | typeof Class)[] };
+    const pay = defineJob({
+      name: "pay",
+      retry,
+      async run(ctx) {
+        try {
+          await ctx.step("pay", () => Promise.reject(new Class()));
+        } finally {
+          await ctx.sleep("1h");
+        }
+      },
+    });
+    const { client, pass } = createTestNode({ handlers: [pay] });
+    retry.notOn = [before];
+    const job = await client.submit(pay);
+    await pass("1m");
+    retry.notOn = [Class];
+    assert.equal((await job.ended()).attempt, 1, Class.name);
+  }
+});
+
 Deno.test("a test node retries by class", async () => {
   await assertRetriesByClass(createTestNode({ handlers: [byClass] }).client, byClass.name);
 });

@@ -2,17 +2,22 @@
  * The types that users of the worker see.
  * @module
  */
-import type { DurationLike, HandlerContext, JobDefinition } from "../../../handler/define.ts";
+import type {
+  DurationLike,
+  GivenJob,
+  HandlerContext,
+  JobDefinition,
+} from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import type { ReplayOptions, ReplayReport } from "../trial/report.ts";
 
-export interface WorkerOptions<Job = JobDefinition<never>> {
+export interface WorkerOptions {
   /** The API's address, as in `http://127.0.0.1:8080`. Of several, a random one is used, and the next when it fails. */
   readonly url: string | readonly string[];
   /** An API key with the scope `work`. */
   readonly key?: string | undefined;
   /** What `defineJob` returned, for each name of jobs that this worker runs. */
-  readonly handlers: readonly Job[];
+  readonly handlers: readonly JobDefinition<never>[];
   /** How many jobs run at once, 1 to 10,000. Default: 10. */
   readonly concurrency?: number | undefined;
   /** Takes jobs only from these queues. Default: from every queue that the key allows. */
@@ -29,6 +34,12 @@ export interface WorkerOptions<Job = JobDefinition<never>> {
   readonly logger?: WorkerLogger | undefined;
   /** Gets the worker's own warnings, such as that no node answers, in place of `logger`. */
   readonly onWarning?: ((message: string) => void) | undefined;
+}
+
+/** The same as an argument. */
+export interface GivenOptions<Use> extends Omit<WorkerOptions, "handlers"> {
+  /** What `defineJob` returned, for each name of jobs that this worker runs. */
+  readonly handlers: readonly GivenJob<Use>[];
 }
 
 /** `console`, pino, winston and the logger of NestJS all fit. */

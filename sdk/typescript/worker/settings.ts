@@ -9,7 +9,7 @@ import { checkedMiddleware } from "../../../handler/attempt/middleware_chain.ts"
 import { checkedRun } from "../../../handler/attempt/payload_schema.ts";
 import { describe, type Description } from "../../../handler/description.ts";
 import { DURATION_FORMS, parseDuration } from "../../../runtime/duration.ts";
-import type { WorkerOptions } from "./options.ts";
+import type { GivenOptions, WorkerOptions } from "./options.ts";
 import { type DeclaredHandler, HELD_MAX } from "./protocol.ts";
 
 const CONCURRENCY_DEFAULT = 10;
@@ -55,7 +55,7 @@ export interface Settings {
 }
 
 /** Throws a `TypeError` that says what is wrong. */
-export function settingsOf(options: WorkerOptions<AnyJob>): Settings {
+export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { url, key, queues, name, strict = false, concurrency = CONCURRENCY_DEFAULT } = options;
   const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
   check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
