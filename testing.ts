@@ -10,7 +10,7 @@
  * needs no permissions and leaves no files behind.
  * @module
  */
-import type { AnyJob } from "./handler/define.ts";
+import type { GivenJob, JobDefinition } from "./handler/define.ts";
 import type { Middleware } from "./handler/middleware.ts";
 import { checkedMiddleware } from "./handler/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
@@ -27,9 +27,11 @@ import { parseInstant } from "./runtime/instant.ts";
 /** The exports of a handler file. */
 export type HandlerFile = Readonly<Record<string, unknown>> & { readonly run?: never };
 
+type HandlerList<Job> = readonly (Job | readonly Job[] | HandlerFile)[];
+
 export interface TestNodeOptions {
   /** Handlers, lists of them, or whole handler files (`import * as file`), whose hooks then run, too. */
-  readonly handlers?: readonly (AnyJob | readonly AnyJob[] | HandlerFile)[];
+  readonly handlers?: HandlerList<JobDefinition<never>>;
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
   /** Makes the handlers strict, as in a worker. */
@@ -40,6 +42,12 @@ export interface TestNodeOptions {
   readonly config?: Readonly<Record<string, unknown>>;
   /** How long a handler may wait for something real, such as a file, before its time-out comes nearer, ms. Default: 100. */
   readonly patienceMs?: number;
+}
+
+/** The same as an argument. */
+interface GivenOptions<Use> extends Omit<TestNodeOptions, "handlers"> {
+  /** See {@link TestNodeOptions.handlers}. */
+  readonly handlers?: HandlerList<GivenJob<Use>>;
 }
 
 /** A node for one test. */
@@ -54,7 +62,10 @@ export interface TestNode<Handlers extends object> {
    */
   pass(time: string | number | Date): Promise<void>;
   /** Tries other versions of its handlers on its waiting jobs, as `worker.replay()` does. */
-  replay(handlers: readonly AnyJob[], options?: ReplayOptions): Promise<ReplayReport>;
+  replay<Use extends unknown = "call">(
+    handlers: readonly GivenJob<Use>[],
+    options?: ReplayOptions,
+  ): Promise<ReplayReport>;
   /** Runs the `onStop` of its handler files, and rejects if one fails. Without such hooks it is not needed. */
   stop(): Promise<void>;
 }
@@ -77,7 +88,8 @@ function momentOf(now: Date | string): number {
 /** Creates a node that works within this process, on a clock of its own. */
 export function createTestNode<
   Handlers extends object = AnyHandlers,
->(options: TestNodeOptions = {}): TestNode<Handlers> {
+  Use extends unknown = "call",
+>(options: GivenOptions<Use> = {}): TestNode<Handlers> {
   const { handlers = [], strict = false, config = {}, now = START, patienceMs = PATIENCE_MS } =
     options;
   const startMs = momentOf(now);

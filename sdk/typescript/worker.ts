@@ -9,7 +9,7 @@
  * @module
  */
 import { Events } from "./worker/events.ts";
-import type { Worker, WorkerOptions } from "./worker/options.ts";
+import type { GivenOptions, Worker } from "./worker/options.ts";
 import { replay } from "./worker/replay.ts";
 import { Session } from "./worker/session.ts";
 import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
@@ -26,7 +26,9 @@ export type {
 } from "./worker/options.ts";
 
 /** Creates a worker; it opens no connection before `start()`. Throws a `TypeError` if an option or a handler is invalid. */
-export function createWorker(options: WorkerOptions): Worker {
+export function createWorker<Use extends unknown = "call">(
+  options: GivenOptions<Use>,
+): Worker {
   const settings = settingsOf(options);
   const events = new Events(settings);
   let current: { readonly session: Session; readonly started: Promise<void> } | undefined;

@@ -2,7 +2,12 @@
  * The types that users of the worker see.
  * @module
  */
-import type { AnyJob, DurationLike, HandlerContext } from "../../../handler/define.ts";
+import type {
+  DurationLike,
+  GivenJob,
+  HandlerContext,
+  JobDefinition,
+} from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import type { ReplayOptions, ReplayReport } from "../trial/report.ts";
 
@@ -12,7 +17,7 @@ export interface WorkerOptions {
   /** An API key with the scope `work`. */
   readonly key?: string | undefined;
   /** What `defineJob` returned, for each name of jobs that this worker runs. */
-  readonly handlers: readonly AnyJob[];
+  readonly handlers: readonly JobDefinition<never>[];
   /** How many jobs run at once, 1 to 10,000. Default: 10. */
   readonly concurrency?: number | undefined;
   /** Takes jobs only from these queues. Default: from every queue that the key allows. */
@@ -29,6 +34,12 @@ export interface WorkerOptions {
   readonly logger?: WorkerLogger | undefined;
   /** Gets the worker's own warnings, such as that no node answers, in place of `logger`. */
   readonly onWarning?: ((message: string) => void) | undefined;
+}
+
+/** The same as an argument. */
+export interface GivenOptions<Use> extends Omit<WorkerOptions, "handlers"> {
+  /** What `defineJob` returned, for each name of jobs that this worker runs. */
+  readonly handlers: readonly GivenJob<Use>[];
 }
 
 /** `console`, pino, winston and the logger of NestJS all fit. */
