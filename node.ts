@@ -246,11 +246,6 @@ function gatewayOf(
     ...gatewayOptionsOf(parts),
     version: VERSION,
     traceUrl: config.dashboard.traceUrl,
-    webhooks: {
-      allowHttp: config.webhooks.allowHttp === true,
-      allowPrivate: config.webhooks.allowPrivate,
-      secretFiles: config.webhooks.secretsDir !== null,
-    },
     api: hasRole(config, "gateway"),
     names,
     publicUrl,

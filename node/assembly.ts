@@ -161,5 +161,16 @@ export function gatewayOptionsOf(
 ): GatewayOptions {
   const { queueOf, declaredRetry } = declarations;
   const retryOf = (name: string) => retries.get(name);
-  return { clock, log, memory, retention: config.retention, retryOf, queueOf, declaredRetry };
+  const { allowHttp, allowPrivate, secretsDir } = config.webhooks;
+  const webhooks = { allowHttp, allowPrivate, secretFiles: secretsDir !== null };
+  return {
+    clock,
+    log,
+    memory,
+    webhooks,
+    retention: config.retention,
+    retryOf,
+    queueOf,
+    declaredRetry,
+  };
 }

@@ -63,12 +63,6 @@ export function parseDelay(value: unknown): number | undefined {
   return bounded(Math.max(0, value));
 }
 
-/** A job's options, with a computed `delay` as the API takes it. An invalid one stays, for the node to refuse. */
-export function withWholeDelay<Options>(options: Options): Options {
-  const delay = (options as { readonly delay?: unknown } | undefined)?.delay;
-  return typeof delay === "number" ? { ...options, delay: parseDelay(delay) ?? delay } : options;
-}
-
 function bounded(ms: number): number | undefined {
   const whole = Math.round(ms);
   return whole >= 0 && whole <= DURATION_MS_MAX ? whole : undefined;

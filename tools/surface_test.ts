@@ -40,6 +40,8 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.
     /handlers › dir › =: was "examples\/handlers", is null$/,
+    // A node that is alone works as before; others can now join it.
+    /node › peer › =: was null, is "auto"$/,
     // Only in the new object form; a calendar can still be a path.
     /calendars › \* › file: is new, and must be given$/,
   ],

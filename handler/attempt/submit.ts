@@ -11,7 +11,7 @@ import {
   SUBMIT_REQUEST_CHARS_MAX,
   type SubmitCall,
 } from "../../actors/job/submitting/submit_call.ts";
-import { withWholeDelay } from "../../runtime/duration.ts";
+import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Course } from "./course.ts";
 import { reportOf } from "./error_report.ts";

@@ -6,7 +6,8 @@ import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_cal
 import type { RetryWithClasses, StepOptions, UndoOptions } from "../define.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
-import { parseDuration, withWholeDelay } from "../../runtime/duration.ts";
+import { parseDuration } from "../../runtime/duration.ts";
+import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { handlerName } from "../attempt/names.ts";
 import { JSON, Object } from "../attempt/primordials.ts";

@@ -15,7 +15,7 @@
  * @module
  */
 import { handlerName } from "../../handler/attempt/names.ts";
-import { withWholeDelay } from "../../runtime/duration.ts";
+import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";

@@ -55,6 +55,7 @@ nodeSuite("the command line", {
     await done(context, "submit", "greet", '{"to":"B"}', "--id", "j2", "--delay", "1h");
     assert.match(await done(context, "cancel", "j2"), /^j2 {2}cancelled/);
     assert.equal((await cli(context, "cancel", "j2")).code, 1);
+    assert.match(await done(context, "revoke", "j1"), /^j1 {2}completed/);
     await done(context, "retry", "j2", "--payload", '{"to":"C"}');
     await done(context, "submit", "greet", "{}", "--id", "j4", "--delay", "1h");
     assert.match(await done(context, "update", "j4", "--delay", "2h"), /^j4 {2}scheduled/);

@@ -104,7 +104,7 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/json_writer.ts",
       "handler/attempt/names.ts",
       "handler/attempt/plain_value.ts",
-      "runtime/duration.ts",
+      "runtime/whole_delay.ts",
     ],
   },
   {

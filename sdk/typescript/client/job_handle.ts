@@ -6,7 +6,7 @@
  * @module
  */
 import { signalName } from "../../../handler/attempt/names.ts";
-import { withWholeDelay } from "../../../runtime/duration.ts";
+import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";

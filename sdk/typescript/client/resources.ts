@@ -2,7 +2,7 @@
  * Resources: schedules, flows and queues, as calls by their ids.
  * @module
  */
-import { withWholeDelay } from "../../../runtime/duration.ts";
+import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
 import type * as api from "./api_types.ts";
 import type { AnyHandlers } from "./handler_types.ts";

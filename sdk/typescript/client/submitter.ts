@@ -7,7 +7,7 @@
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
  */
-import { withWholeDelay } from "../../../runtime/duration.ts";
+import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
 import { Doubt } from "./doubt.ts";

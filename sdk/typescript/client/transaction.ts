@@ -2,7 +2,7 @@
  * Transaction: submits a job with `orrery.submit`, through the application's own connection to PostgreSQL.
  * @module
  */
-import { withWholeDelay } from "../../../runtime/duration.ts";
+import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { UnsendableError } from "./failures.ts";
 import { writeJson } from "./json_text.ts";
 import type { SubmitOptions } from "./shapes.ts";

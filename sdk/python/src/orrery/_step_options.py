@@ -91,7 +91,7 @@ class RetryPolicy:
     def __init__(self, option: object) -> None:
         rules = _fields(option, Retry, "retry", '{"attempts": 5}')
         self._attempts = _number(rules, "attempts", 3, 1, 100)
-        if not isinstance(self._attempts, int):
+        if self._attempts % 1:
             raise ValueError(f"retry.attempts must be a whole number, not {self._attempts!r}")
         if (backoff := rules.get("backoff", "exponential")) not in ("exponential", "fixed"):
             raise ValueError(f'retry.backoff must be "exponential" or "fixed", not {backoff!r}')
