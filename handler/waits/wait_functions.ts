@@ -17,12 +17,8 @@ import {
 } from "../../actors/job/attempt/waits.ts";
 import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import {
-  DURATION_FORMS,
-  DURATION_MS_MAX,
-  parseDelay,
-  withWholeDelay,
-} from "../../runtime/duration.ts";
+import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
+import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { fnv1a } from "../../runtime/ids.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
