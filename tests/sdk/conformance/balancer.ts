@@ -18,7 +18,7 @@ export class Balancer implements AsyncDisposable {
   readonly seen: Seen[] = [];
   /** Returns the status to answer with, instead of asking a node. */
   refuses: (request: Seen) => number | undefined = () => undefined;
-  /** Returns what a request waits for before it is passed on. */
+  /** Returns what a request waits for before it is refused or passed on. */
   holds: (request: Seen) => Promise<void> | void = () => {};
   /** Returns true to close the connection instead of passing on the node's answer. */
   drops: (request: Seen, answer: string) => boolean = () => false;
@@ -55,10 +55,10 @@ export class Balancer implements AsyncDisposable {
     const body = await buffer(incoming);
     const seen = { method, path, body: body.toString() };
     const node = this.nodes[this.seen.push(seen) % this.nodes.length];
+    await this.holds(seen);
     const status = this.refuses(seen);
     if (status !== undefined) return void outgoing.writeHead(status).end("from the balancer");
 
-    await this.holds(seen);
     const edit = this.edits?.(seen.body);
     if (edit !== undefined) delete headers["content-length"];
     const forwarded = request(node + path, { method, headers, agent: false });
