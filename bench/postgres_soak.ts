@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { reasonOf } from "../runtime/finding.ts";
 import { examineStore } from "../runtime/store/open_driver.ts";
 import { PostgresProcess } from "../tests/support/postgres_process.ts";
+import { PAYLOAD } from "./application/program/cases.ts";
 import { DURABLE_POSTGRES } from "./application/stores.ts";
 import { processorMs } from "./harness/processor_time.ts";
 import type { BenchOptions } from "./options.ts";
@@ -16,7 +17,7 @@ import { short, table } from "./report.ts";
 import { quantile } from "./stats.ts";
 
 const RETENTION = { completed: "10s" };
-const JOB = { name: "bench-inline", payload: "x".repeat(100), retention: RETENTION };
+const JOB = { name: "bench-worker", payload: PAYLOAD, retention: RETENTION };
 const BATCH = 500;
 /** Submissions pause while so many jobs wait, so that the node is always busy and the backlog stays level. */
 const BACKLOG_MAX = 5_000;

@@ -53,7 +53,6 @@ const PROGRAMS = {
   "main": "application/program/main.ts",
   "handlers/work": "application/program/handler.ts",
   "handlers/empty": "orrery/handlers/bench_worker.ts",
-  "handlers/inline": "orrery/handlers/bench_inline.ts",
   "handlers/lag": "orrery/handlers/bench_lag.ts",
   "workflows": "application/program/workflow_main.ts",
   "workflow-handlers/workflows": "application/program/workflow_handlers.ts",
