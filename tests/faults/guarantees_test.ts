@@ -1,6 +1,6 @@
 /**
  * Random handler programs, job options, changes of settings and faults on real nodes, judged by the handlers' own
- * record. ARCHITECTURE.md says how to run it for longer, with one seed, or against a release.
+ * record. tests/README.md says how to run it for longer, with one seed, or against a release.
  * @module
  */
 import { guaranteesTest } from "./guarantees/seeds.ts";
