@@ -159,7 +159,7 @@ export function helpText(): string {
     "",
   ].join("\n") +
     "\nFlags override environment variables, which override cluster.json.\nAll fields: " +
-    "docs/configuration.md\n";
+    "docs/reference/configuration.md\n";
 }
 
 function flag(

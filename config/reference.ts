@@ -1,5 +1,5 @@
 /**
- * Reference: the table of all fields, for `docs/configuration.md`, generated from the schema, so that they always
+ * Reference: the table of all fields, for `docs/reference/configuration.md`, generated from the schema, so that they always
  * agree.
  *
  * @module

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import sample from "../cluster.json" with { type: "json" };
 import { fieldReferences, schemaFileText, withReferenceTable } from "./reference.ts";
 
-Deno.test("docs/configuration.md and docs/cluster.schema.json are current (deno task docs)", () => {
+Deno.test("docs/reference/configuration.md and docs/cluster.schema.json are current (deno task docs)", () => {
   const read = (name: string) => Deno.readTextFileSync(new URL(`../docs/${name}`, import.meta.url));
-  const page = read("configuration.md");
+  const page = read("reference/configuration.md");
   assert.equal(withReferenceTable(page), page);
   assert.ok(page.includes("| `retention.failed` |"), "the page has lost its marks");
   assert.equal(read("cluster.schema.json"), schemaFileText());

@@ -343,7 +343,7 @@ export type Config = DeepReadonly<
   { [Name in SectionName]: z.output<(typeof SECTIONS)[Name]> }
 >;
 
-/** The whole file as JSON Schema, for editors and for `docs/configuration.md`. */
+/** The whole file as JSON Schema, for editors and for `docs/reference/configuration.md`. */
 export function configJsonSchema(): Readonly<Record<string, unknown>> {
   const file = z.strictObject({ $schema: z.string().optional(), ...SECTIONS });
   return z.toJSONSchema(file, { io: "input" }) as Record<string, unknown>;

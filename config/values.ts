@@ -18,7 +18,7 @@ export interface FieldNotes {
   readonly relation?: string;
 }
 
-/** `schema` with its notes: they end up in `docs/configuration.md` and in the JSON Schema. */
+/** `schema` with its notes: they end up in `docs/reference/configuration.md` and in the JSON Schema. */
 export function field<Schema extends z.ZodType>(schema: Schema, notes: FieldNotes): Schema {
   return schema.meta({ ...notes });
 }

@@ -1,12 +1,12 @@
 /**
- * `deno task docs`: generates the table of fields in `docs/configuration.md`, `docs/cluster.schema.json` for editors,
+ * `deno task docs`: generates the table of fields in `docs/reference/configuration.md`, `docs/cluster.schema.json` for editors,
  * and the shapes of the API for the client and the command line. Unit tests fail while any is out of date.
  * @module
  */
 import { schemaFileText, withReferenceTable } from "../config/reference.ts";
 import { GENERATED_FILES } from "./api_types/generated.ts";
 
-const CONFIGURATION = "docs/configuration.md";
+const CONFIGURATION = "docs/reference/configuration.md";
 
 const files: Readonly<Record<string, () => string | Promise<string>>> = {
   [CONFIGURATION]: () => withReferenceTable(Deno.readTextFileSync(CONFIGURATION)),

@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-const FOLDERS = ["", "docs", "docs/adr"];
+const FOLDERS = ["", "docs", "docs/reference", "docs/adr"];
 
 /** Texts by their paths. */
 type Pages = ReadonlyMap<string, string>;

@@ -1,5 +1,5 @@
 /**
- * Protocol: what remote workers and nodes tell each other, after validation. See docs/worker-protocol.md.
+ * Protocol: what remote workers and nodes tell each other, after validation. See docs/reference/worker-protocol.md.
  * @module
  */
 import type { NamedTexts } from "../../actors/job/spec.ts";

@@ -59,7 +59,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
     id: "work",
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
-    description: "The page docs/worker-protocol.md describes the protocol.",
+    description: "The page docs/reference/worker-protocol.md describes the protocol.",
     memoryKinds: { body: "reports", answer: "attempts" },
     body: {
       schema: workSchema,

@@ -2,7 +2,7 @@ package orrery
 
 import "encoding/json"
 
-// The messages of POST /work, as docs/worker-protocol.md describes them. Users' values are JSON text
+// The messages of POST /work, as docs/reference/worker-protocol.md describes them. Users' values are JSON text
 // inside strings.
 
 // The revisions of the protocol, and the releases whose nodes first had them.

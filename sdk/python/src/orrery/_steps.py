@@ -1,4 +1,4 @@
-"""Matches an attempt's steps with the stored ones, by the rules in docs/worker-protocol.md."""
+"""Matches an attempt's steps with the stored ones, by the rules in docs/reference/worker-protocol.md."""
 
 from __future__ import annotations
 

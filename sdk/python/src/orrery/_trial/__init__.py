@@ -1,1 +1,1 @@
-"""Tries new code on waiting jobs. See "Trial replay" in docs/worker-protocol.md."""
+"""Tries new code on waiting jobs. See "Trial replay" in docs/reference/worker-protocol.md."""
