@@ -6,6 +6,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import type { HandlerContext } from "../../mod.ts";
 
 /** The address of the node in the manual. */
@@ -29,6 +30,14 @@ interface ModuleOptions {
   readonly exports?: readonly string[];
 }
 
+/** The text of a guide, followed by that of the reference page of the same name. One of them may be missing. */
+export function readTopic(page: string): string {
+  const files = [page, `reference/${page}`]
+    .map((path) => new URL(`../../docs/${path}`, import.meta.url)).filter(existsSync);
+  assert.ok(files.length > 0, `the manual has no page ${page}`);
+  return files.map((file) => Deno.readTextFileSync(file)).join("\n");
+}
+
 export class ManualExamples {
   readonly #text: string;
   readonly #blocks: readonly string[];
@@ -36,8 +45,7 @@ export class ManualExamples {
 
   /** `url` replaces the manual's address of the node. */
   constructor(readonly page: string, url = MANUAL_URL) {
-    this.#text = Deno.readTextFileSync(new URL(`../../docs/${page}`, import.meta.url))
-      .replaceAll(MANUAL_URL, url);
+    this.#text = readTopic(page).replaceAll(MANUAL_URL, url);
     this.#blocks = [...this.#text.matchAll(/^```(\w*)\n([^]*?)^```$/gm)]
       .flatMap(([, language, code = ""]) => language === "" ? [] : [code]);
     this.#unused = new Set(this.#blocks);
