@@ -53,7 +53,8 @@ export interface RateGrant {
 }
 
 /**
- * Grants up to `count` starts from `nowMs` to `untilMs` (limiter.RW1–limiter.RW3). Cost: O(moments granted × quanta).
+ * Grants up to `count` starts from `nowMs` to `untilMs` (limiter.RW1–limiter.RW3). Cost: O(quanta), and for each moment
+ * granted the quanta that leave the span before it.
  */
 export function grantStarts(
   window: RateWindow,
@@ -68,8 +69,10 @@ export function grantStarts(
   const lastMs = window.starts.at(-1)?.[0] ?? nowMs - rate.perMs;
   let evenMs = Math.min(window.evenMs, lastMs + slackMs + paceMs);
   let left = count;
+  // The log has so many starts more than the limit. One more than that must leave the span before the next start.
+  let over = countUntil(log, Infinity) - rate.limit;
   for (;;) {
-    const atMs = Math.max(nowMs, Math.ceil(evenMs - slackMs), freeAtMs(log, rate));
+    const atMs = Math.max(nowMs, Math.ceil(evenMs - slackMs), timeOfStart(log, over) + rate.perMs);
     if (left <= 0 || atMs > untilMs) {
       const unchanged = granted.length === 0 && log.length === window.starts.length;
       return {
@@ -80,10 +83,11 @@ export function grantStarts(
     }
     const even = Math.max(evenMs, atMs);
     const within = Math.floor((atMs + slackMs - even) / paceMs) + 1;
-    const room = rate.limit - countSince(log, atMs - rate.perMs);
+    const room = countUntil(log, atMs - rate.perMs) - over;
     const some = Math.max(1, Math.min(left, within, room));
     evenMs = even + some * paceMs;
     left -= some;
+    over += some;
     granted.push([atMs, some]);
     remember(log, [atMs, some], rate);
   }
@@ -122,23 +126,19 @@ function evenAfterMs(starts: readonly Starts[], { limit, perMs }: Rate): number 
 
 /** Number of starts in the span that ends at `nowMs`, without those granted ahead. */
 export function startsWithin({ starts }: RateWindow, rate: Rate, nowMs: number): number {
-  return countSince(starts, nowMs - rate.perMs) - countSince(starts, nowMs);
+  return countUntil(starts, nowMs) - countUntil(starts, nowMs - rate.perMs);
 }
 
-/** When the span before a start has room for it. */
-function freeAtMs(log: readonly Starts[], { limit, perMs }: Rate): number {
-  let over = log.reduce((sum, [, count]) => sum + count, 0) - limit;
-  for (const [atMs, count] of log) {
-    if (over < 0) break;
-    over -= count;
-    if (over < 0) return atMs + perMs;
-  }
-  return -Infinity;
-}
-
-function countSince(log: readonly Starts[], sinceMs: number): number {
+/** The time of the start with this index, the oldest being 0; -Infinity if there is none. */
+function timeOfStart(log: readonly Starts[], index: number): number {
+  if (index < 0) return -Infinity;
   let sum = 0;
-  for (const [atMs, count] of log) if (atMs > sinceMs) sum += count;
+  return log.find((starts) => (sum += starts[1]) > index)?.[0] ?? -Infinity;
+}
+
+function countUntil(log: readonly Starts[], untilMs: number): number {
+  let sum = 0;
+  for (let at = 0; at < log.length && log[at]![0] <= untilMs; at++) sum += log[at]![1];
   return sum;
 }
 
