@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { eventually } from "../support/eventually.ts";
 
-const DEV = fileURLToPath(new URL("../../node/dev/main.ts", import.meta.url));
+const CLI = fileURLToPath(new URL("../../tools/cli.ts", import.meta.url));
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 const handler = (text: string) =>
   `import { word } from "../lib/word.ts";
@@ -26,7 +26,7 @@ Deno.test("orrery dev runs the code saved last, and prints what happens", async 
   await save("./cluster.json", "not read");
   try {
     await using node = new Deno.Command(Deno.execPath(), {
-      args: ["run", "--allow-all", `--config=${CONFIG}`, DEV, dir, "--http", "127.0.0.1:0"],
+      args: ["run", "--allow-all", `--config=${CONFIG}`, CLI, "dev", dir, "--http", "127.0.0.1:0"],
       stdin: "null",
       stdout: "piped",
       stderr: "inherit",
