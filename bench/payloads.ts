@@ -26,7 +26,7 @@ type Size = typeof SIZES[number];
 /** Returns the lines of a Markdown table. */
 export async function measurePayloads(): Promise<string[]> {
   const rows = [
-    "| store | payload, bytes | bytes of a waiting job | of a completed one | µs of the node and its workers | µs of Redis | memory of the node, MiB |",
+    "| store | payload, bytes | bytes of a waiting job | of a completed one | µs of the node and its sandboxes | µs of Redis | memory of the node, MiB |",
     "| --- | --- | --- | --- | --- | --- | --- |",
   ];
   const redis = await startRedis();
