@@ -18,7 +18,7 @@ from orrery_server import Server
 orrery.configure("http://127.0.0.1:1")
 
 def test_the_configured_node_is_back():
-    assert orrery._default_client.configured("url") == "http://127.0.0.1:1"
+    assert orrery._client.default_client.configured("url") == "http://127.0.0.1:1"
 
 def test_a_node_that_cannot_start_says_why():
     with pytest.raises(RuntimeError, match=r"(?s)code 2.*nonsense"), Server({"nonsense": 1}):

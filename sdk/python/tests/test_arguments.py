@@ -17,8 +17,8 @@ import pytest
 from pydantic import BaseModel, Field, PrivateAttr
 
 import orrery
-from orrery._json import to_text
-from orrery._options import payload_for
+from orrery._protocol.options import payload_for
+from orrery._values.json_text import to_text
 from orrery._values.parsing import parse
 from orrery.testing import TestNode
 

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 import orrery
-from orrery._calls import Call, Calls, End, Request
-from orrery._http import Response
+from orrery._client.calls import Call, Calls, End, Request
+from orrery._protocol.http import Response
 
 LOST = None
 
@@ -119,7 +119,7 @@ def test_a_job_that_is_deleted_before_it_is_compared_leaves_the_outcome_unknown(
 
 def test_an_older_node_gets_jobs_without_their_trace(monkeypatch: pytest.MonkeyPatch) -> None:
     trace = {"traceContext": {"traceparent": "t"}}
-    monkeypatch.setattr("orrery._options.with_trace", lambda request: request | trace)
+    monkeypatch.setattr("orrery._protocol.options.with_trace", lambda request: request | trace)
     problem = {"status": 400, "index": 0, "errors": [{"path": "traceContext"}]}
     accepted = answer(202, {"id": "a", "jobs": [{"index": 0}], "errors": []})
     cases: list[tuple[Call[Any], Response]] = [

@@ -13,7 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 
 import orrery
-from orrery._pool import IDLE_SECONDS_MAX
+from orrery._protocol.pool import IDLE_SECONDS_MAX
 
 # Only a test that fails waits so long.
 PATIENCE_SECONDS = 60

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 import orrery
-from orrery._failure import failure_report
+from orrery._protocol.failure import failure_report
 from orrery.testing import TestNode
 
 PAST = timedelta(seconds=-5)

@@ -1,7 +1,7 @@
 import json
 from typing import Any
 
-from orrery._outbox import Outbox, Report
+from orrery._protocol.outbox import Outbox, Report
 
 
 def sent(reports: list[Report]) -> list[Any]:

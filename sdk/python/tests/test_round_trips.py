@@ -31,9 +31,9 @@ from pydantic import AliasChoices, AliasPath, BaseModel, Field, SecretStr
 from pydantic.alias_generators import to_camel
 
 import orrery
-from orrery._checks import PayloadCheck, hash_of
-from orrery._json import to_text
-from orrery._options import payload_for
+from orrery._protocol.checks import PayloadCheck, hash_of
+from orrery._protocol.options import payload_for
+from orrery._values.json_text import to_text
 from orrery._values.parsing import parse
 
 if TYPE_CHECKING:

@@ -8,11 +8,17 @@ from uuid import UUID
 import pytest
 
 import orrery
-from orrery._checks import PayloadCheck, hash_of
-from orrery._failure import failure_report
-from orrery._json import to_text
-from orrery._keys import stored_name
-from orrery._step_options import RetryPolicy, UndoCall, take_options, timeout_seconds, undo_of_call
+from orrery._handler.step_options import (
+    RetryPolicy,
+    UndoCall,
+    take_options,
+    timeout_seconds,
+    undo_of_call,
+)
+from orrery._protocol.checks import PayloadCheck, hash_of
+from orrery._protocol.failure import failure_report
+from orrery._protocol.keys import stored_name
+from orrery._values.json_text import to_text
 
 
 def test_a_function_keeps_its_own_arguments_named_retry_and_undo() -> None:

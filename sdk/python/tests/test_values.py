@@ -9,10 +9,10 @@ from uuid import UUID
 import pytest
 
 import orrery
-from orrery._durations import milliseconds
-from orrery._failure import failure_report
-from orrery._json import to_bytes
-from orrery._options import job_request
+from orrery._protocol.failure import failure_report
+from orrery._protocol.options import job_request
+from orrery._values.durations import milliseconds
+from orrery._values.json_text import to_bytes
 
 
 class Unit(Enum):

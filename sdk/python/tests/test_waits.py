@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 
 import orrery
-from orrery._attempt import Attempt
-from orrery._outbox import Report, Verdict
-from orrery._runners import Threads
+from orrery._handler.attempt import Attempt
+from orrery._handler.runners import Threads
+from orrery._protocol.outbox import Report, Verdict
 
 
 class Job:

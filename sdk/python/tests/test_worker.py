@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 import orrery
-from orrery._link import Endpoint, Link
+from orrery._worker.connection import Connection, Endpoint
 
 # Only a test that fails waits so long.
 PATIENCE_SECONDS = 120
@@ -264,6 +264,6 @@ def test_a_refused_connection_raises_no_doubt_and_names_the_unused_proxy(
 
 def test_workers_with_one_list_begin_at_all_of_its_addresses() -> None:
     endpoint = Endpoint(["http://a", "http://b", "http://c"], "", {})
-    assert {Link(endpoint, {"id": "w"}).url for _ in range(200)} == set(endpoint.urls)
+    assert {Connection(endpoint, {"id": "w"}).url for _ in range(200)} == set(endpoint.urls)
     with pytest.raises(ValueError, match="at least one node"):
         orrery.Worker([idle], url=[])

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { GO, LANGUAGES, PYTHON, pythonWithTools, run } from "./languages.ts";
 
 const STATICCHECK = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
@@ -25,6 +26,12 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
       await run([python, "-m", ...tool], { cwd: PYTHON });
     });
   }
+  await test.step("import-linter", async () => {
+    await run([join(python, "../lint-imports"), "--no-cache"], {
+      cwd: PYTHON,
+      env: { PYTHONPATH: "src" },
+    });
+  });
 });
 
 Deno.test("the Go library", ignoredWithout("go"), async (test) => {

@@ -1,18 +1,25 @@
 """Client and worker for the Orrery job scheduler.
 
+Each layer imports only those below it, and each package's `__init__.py` says where to begin:
+
+    django             the Django app
+    testing            a node in memory, for applications' tests
+    _tasks, _worker    functions with `.delay`; the worker and its processes
+    _trial             trial replays of waiting jobs
+    _client            the clients
+    _handler           handlers, attempts and replays
+    _protocol          requests, reports and HTTP
+    _values            Python values as JSON
+    _errors, _job      exceptions, and a job as the API shows it
+
 PYTEST_DONT_REWRITE: so pytest, which finds fixtures here, doesn't warn if this was imported first.
 """
 
-from ._async_client import AsyncClient, AsyncJobHandle
-from ._async_context import AsyncContext
-from ._calls import Outcome
-from ._celery_results import AsyncResult, revoke
-from ._client import Client, JobHandle
-from ._context import BaseContext, JobLogHandler, Parent, current_context
-from ._current_step import AsyncCurrentStep, CurrentStep
-from ._default_client import configure, default_client
-from ._discovery import discover
-from ._durations import Duration
+from ._client.async_client import AsyncClient, AsyncJobHandle
+from ._client.calls import Outcome
+from ._client.default_client import configure, default_client
+from ._client.sync_client import Client, JobHandle
+from ._client.transaction import submit_in, submit_in_async
 from ._errors import (
     AttemptTimeoutError,
     ChildError,
@@ -34,23 +41,32 @@ from ._errors import (
     UnsendableError,
     WaitRefusedError,
 )
-from ._fan_out import AsyncFanOut, Child, FanOut
-from ._group import Group, GroupError, group
-from ._handler import Handler, handler
+from ._handler.context.async_context import AsyncContext
+from ._handler.context.base import BaseContext, JobLogHandler, Parent, current_context
+from ._handler.context.current_step import AsyncCurrentStep, CurrentStep
+from ._handler.context.fan_out import AsyncFanOut, Child, FanOut
+from ._handler.context.step_types import Json, from_json
+from ._handler.context.sync_context import Context, Pending
+from ._handler.decorator import handler
+from ._handler.definition import Handler
+from ._handler.middleware import Middleware
+from ._handler.step_options import Undo
 from ._job import Job, JobState
-from ._metadata import job_metadata
-from ._middleware import Middleware
-from ._options import NewJob, Retry, SubmitOptions
-from ._step_options import Undo
-from ._step_types import Json, from_json
-from ._sync_context import Context, Pending
-from ._task import AsyncTask, Submitter, Task, task
-from ._task_base import TaskBase
-from ._task_settings import configure_tasks
-from ._transaction import submit_in, submit_in_async
+from ._protocol.metadata import job_metadata
+from ._protocol.options import NewJob, Retry, SubmitOptions
+from ._protocol.task_settings import configure_tasks
+from ._stored_paths import keep_stored_paths as _keep_stored_paths
+from ._tasks.celery_results import AsyncResult, revoke
+from ._tasks.discovery import discover
+from ._tasks.group import Group, GroupError, group
+from ._tasks.task import AsyncTask, Submitter, Task, task
+from ._tasks.task_base import TaskBase
 from ._trial.report import ReplayedJob, ReplayReport
+from ._values.durations import Duration
 from ._version import __version__
-from ._worker import Worker
+from ._worker.worker import Worker
+
+_keep_stored_paths()
 
 __all__ = [
     "AsyncClient",

@@ -10,13 +10,13 @@ import traceback
 from collections.abc import Sequence
 from typing import Any
 
-from ._default_client import configure, configured
-from ._discovery import discover, load_middleware
+from ._client.default_client import configure, configured
 from ._errors import OrreryError
-from ._spawning import is_fork_unsafe
-from ._task import declared_tasks
+from ._tasks.discovery import discover, load_middleware
+from ._tasks.task import declared_tasks
 from ._trial.report import ReplayReport
-from ._worker import Worker
+from ._worker.spawning import is_fork_unsafe
+from ._worker.worker import Worker
 
 _LEVELS = ("debug", "info", "warning", "error")
 _OPTIONS: dict[str, dict[str, Any]] = {

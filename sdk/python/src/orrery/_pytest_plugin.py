@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from . import _stand_in
-from ._default_client import redirected
+from ._client.default_client import redirected
+from ._protocol import stand_in
 
 if TYPE_CHECKING:
     from orrery_server import Server
@@ -39,7 +39,7 @@ def orrery_server(monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
         from orrery_server import Server
     except ModuleNotFoundError:
         pytest.fail("orrery_server needs a node: run `pip install ./sdk/python-server` in a clone")
-    if _stand_in.active is not None:
+    if stand_in.active is not None:
         pytest.fail("orrery_server would get no jobs: turn off the TestNode, or Django's EAGER")
     with Server() as server, redirected(server.url):
         monkeypatch.setenv("ORRERY_URL", server.url)

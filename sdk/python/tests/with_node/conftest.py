@@ -47,4 +47,4 @@ def rig(shared_rig: Rig, request: pytest.FixtureRequest) -> Rig:
 @pytest.fixture
 def no_patience(monkeypatch: pytest.MonkeyPatch) -> None:
     """For handlers without parallel branches: a mismatch comes at once."""
-    monkeypatch.setattr("orrery._guard.PATIENCE_SECONDS", 0)
+    monkeypatch.setattr("orrery._handler.replay.guard.PATIENCE_SECONDS", 0)

@@ -203,7 +203,7 @@ def test_a_job_is_held_rather_than_timed_out_or_failed(
         ctx._attempt.began_at -= 60  # Its time is nearly up.
         raise error
 
-    monkeypatch.setattr("orrery._guard.PATIENCE_SECONDS", 120)
+    monkeypatch.setattr("orrery._handler.replay.guard.PATIENCE_SECONDS", 120)
     job = rig.start_strict(run, timeout="1m")
     job.wait()
     assert mismatch_of(job)[0] == "step:charge"

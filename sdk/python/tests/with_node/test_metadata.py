@@ -12,8 +12,8 @@ import pytest
 from rig import Effects, Rig, result_of
 
 import orrery
-from orrery._http import Transport
-from orrery._tls import TlsSettings
+from orrery._protocol.http import Transport
+from orrery._protocol.tls import TlsSettings
 
 
 def test_every_way_of_submitting_keeps_the_trace_and_the_metadata() -> None:

@@ -89,7 +89,7 @@ def test_a_loop_with_keys_resumes_at_its_checkpoint(
 def test_new_work_waits_for_a_parallel_branch(
     rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("orrery._guard.PATIENCE_SECONDS", HANGS_AFTER_SECONDS)
+    monkeypatch.setattr("orrery._handler.replay.guard.PATIENCE_SECONDS", HANGS_AFTER_SECONDS)
 
     async def in_tasks(ctx: orrery.AsyncContext, _: None) -> None:
         new = [asyncio.create_task(ctx.step(x, effects.do, x)) for x in "n" * (ctx.attempt - 1)]

@@ -24,7 +24,7 @@ import pytest
 from rig import HANGS_AFTER_SECONDS, result_of
 
 import orrery
-from orrery._json import to_text
+from orrery._values.json_text import to_text
 
 T = TypeVar("T")
 SEED = 1

@@ -4,9 +4,9 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from urllib.parse import urlencode
 
-from .._client import Client
+from .._client.sync_client import Client
 from .._errors import RefusedError, UnreachableError
-from .._outbox import Report, Verdict
+from .._protocol.outbox import Report, Verdict
 
 _TOO_OLD = "a trial replay needs a node of version 0.5.0 or later: upgrade it, or check the url"
 

@@ -12,13 +12,13 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any
 
-from .._attempt import Attempt
-from .._durations import Duration, milliseconds
-from .._guesses.warnings import REPLAY_WARNING
-from .._handler import Handler
-from .._middleware import Hooks
-from .._outbox import Report, Verdict
-from .._runners import Runners
+from .._handler.attempt import Attempt
+from .._handler.definition import Handler
+from .._handler.guesses.warnings import REPLAY_WARNING
+from .._handler.hooks import Hooks
+from .._handler.runners import Runners
+from .._protocol.outbox import Report, Verdict
+from .._values.durations import Duration, milliseconds
 from .report import ReplayedJob, ReplayReport
 from .source import Source
 

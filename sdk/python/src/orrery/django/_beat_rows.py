@@ -7,10 +7,10 @@ from typing import Any
 
 from django.utils import timezone
 
-from .._handler import Handler
-from .._options import job_request
-from .._task import Task
-from .._trace_context import untraced
+from .._handler.definition import Handler
+from .._protocol.options import job_request
+from .._protocol.trace_context import untraced
+from .._tasks.task import Task
 
 
 def schedule_of(row: Any, handlers: Mapping[str, Handler[Any, Any]]) -> dict[str, Any]:

@@ -9,24 +9,25 @@ from typing import Any
 
 from django.utils import timezone, translation
 
-from .._async_context import AsyncContext
-from .._context import BaseContext
-from .._handler import Handler
-from .._middleware import Hooks, Middleware
+from .._handler.context.async_context import AsyncContext
+from .._handler.context.base import BaseContext
+from .._handler.definition import Handler
+from .._handler.hooks import Hooks
+from .._handler.middleware import Middleware, hooks_of
 from ._connections import close_connections, fresh_connections, own_connections
 
 _EVENTS = ("on_completed", "on_retry", "on_failed")
 
 
 def worker_middleware(others: Iterable[Middleware]) -> list[Middleware]:
-    return [_Connections(), DefaultLocale(), *map(_WithConnections, others)]
+    return [_Connections(), DefaultLocale(), *(_WithConnections(hooks_of([one])) for one in others)]
 
 
 def give_bases_connections(handlers: Iterable[Handler[Any, Any]]) -> None:
     """The hooks of a task's base are events, too."""
     for handler in handlers:
-        if handler._middleware is not None:
-            handler._middleware = _WithConnections(handler._middleware)
+        if handler._hooks is not None:
+            handler._hooks = hooks_of([_WithConnections(handler._hooks)])
 
 
 class DefaultLocale(Middleware):
@@ -52,8 +53,8 @@ class _Connections(Middleware):
 class _WithConnections(Middleware):
     """Other middleware. Its events come after the attempt, and so need a clean-up of their own."""
 
-    def __init__(self, inner: Middleware) -> None:
-        for name, overridden in vars(Hooks([inner])).items():
+    def __init__(self, inner: Hooks) -> None:
+        for name, overridden in vars(inner).items():
             for method in overridden:
                 setattr(self, name, _with_connections(method) if name in _EVENTS else method)
 

@@ -19,7 +19,7 @@ from django.utils import timezone
 
 from .._errors import AttemptTimeoutError, UnsendableError
 from .._job import Job
-from .._task_results import read_any_result
+from .._protocol.task_results import read_any_result
 
 P = ParamSpec("P")
 T = TypeVar("T")

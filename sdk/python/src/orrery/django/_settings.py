@@ -14,13 +14,13 @@ from django.conf import settings
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 
-from .._default_client import configure, configured
-from .._discovery import load_middleware
-from .._durations import milliseconds
-from .._handler import Handler, allows_retries
-from .._middleware import Hooks, Middleware
-from .._options import Retry, for_api
-from .._task_settings import CHOICES
+from .._client.default_client import configure, configured
+from .._handler.definition import Handler, allows_retries
+from .._handler.middleware import Middleware, hooks_of
+from .._protocol.options import Retry, for_api
+from .._protocol.task_settings import CHOICES
+from .._tasks.discovery import load_middleware
+from .._values.durations import milliseconds
 
 _own_declarations: weakref.WeakKeyDictionary[Handler[Any, Any], Any] = weakref.WeakKeyDictionary()
 
@@ -147,7 +147,7 @@ def project_middleware() -> list[Middleware]:
     for path in setting("MIDDLEWARE") or ():
         try:
             found.append(load_middleware(path))
-            Hooks(found[-1:])
+            hooks_of(found[-1:])
         except (ImportError, AttributeError, TypeError, ValueError) as error:
             message = f'"{path}" in ORRERY["MIDDLEWARE"] can\'t be used: {error}'
             raise ImproperlyConfigured(message) from error

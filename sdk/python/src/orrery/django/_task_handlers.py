@@ -16,13 +16,13 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from django.utils.json import normalize_json
 
-from .._async_context import AsyncContext
-from .._context import BaseContext
 from .._errors import InvalidPayloadError, ReportRefusedError, Stopped
-from .._handler import Handler
-from .._middleware import Middleware
-from .._sync_context import Context
-from .._task_results import write_task_result
+from .._handler.context.async_context import AsyncContext
+from .._handler.context.base import BaseContext
+from .._handler.context.sync_context import Context
+from .._handler.definition import Handler
+from .._handler.middleware import Middleware
+from .._protocol.task_results import write_task_result
 from .._values.shapes import ANY
 from ._discovery import import_tasks, loaded
 from ._results import call_in, new_result, noted_errors, with_error

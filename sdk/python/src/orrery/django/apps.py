@@ -6,8 +6,8 @@ from django.apps import AppConfig
 from django.core import checks
 from django.core.signals import setting_changed
 
-from .._default_client import configure
-from .._task_settings import CHOICES, configure_tasks, task_settings
+from .._client.default_client import configure
+from .._protocol.task_settings import CHOICES, configure_tasks, task_settings
 from ._settings import check_settings, configured_arguments, unchecked
 
 

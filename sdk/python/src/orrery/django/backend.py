@@ -13,9 +13,9 @@ from django.tasks.exceptions import TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 from django.utils.json import normalize_json
 
-from .._default_client import default_client
+from .._client.default_client import default_client
 from .._errors import RefusedError, UnsendableError
-from .._options import SubmitOptions
+from .._protocol.options import SubmitOptions
 from ._results import aware, new_result, payload_of, result_of_job
 from ._task_handlers import find_handler, handler_of
 

@@ -11,11 +11,11 @@ from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
 from django.utils.text import slugify
 
-from .._default_client import default_client
+from .._client.default_client import default_client
 from .._errors import RefusedError
-from .._json import to_bytes
+from .._values.json_text import to_bytes
 from ._beat_rows import schedule_of
-from ._discovery import find_handlers
+from ._handlers import find_handlers
 
 __all__ = ["Imported", "import_schedules"]
 

@@ -5,9 +5,10 @@ from datetime import datetime
 from typing import Any
 
 from .. import testing
-from .._handler import Handler
-from .._middleware import Middleware
-from ._discovery import import_tasks, task_signals
+from .._handler.definition import Handler
+from .._handler.middleware import Middleware
+from ._discovery import import_tasks
+from ._handlers import task_signals
 from ._middleware import DefaultLocale
 from ._settings import project_middleware, setting, with_defaults
 

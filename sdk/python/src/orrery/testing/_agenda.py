@@ -5,27 +5,33 @@ from __future__ import annotations
 import heapq
 import itertools
 import math
-from typing import TYPE_CHECKING
+from typing import Any, Generic, Protocol, TypeVar
 
-if TYPE_CHECKING:
-    from ._stored_job import StoredJob
+
+class _Scheduled(Protocol):
+    request: dict[str, Any]
+    ticket: int
+
+
+J = TypeVar("J", bound=_Scheduled)
+
 
 _tickets = itertools.count(1)
 
 
-class Agenda:
+class Agenda(Generic[J]):
     """The node has one. Each eager call has its own, whose clock runs ahead of the node's.
 
     So a call runs only its own jobs in its thread, and what it skips times no other job out.
     """
 
-    def __init__(self, ahead_ms: int = 0, of: Agenda | None = None) -> None:
-        self.unfinished: set[StoredJob] = set()
-        self.running: set[StoredJob] = set()
+    def __init__(self, ahead_ms: int = 0, of: Agenda[J] | None = None) -> None:
+        self.unfinished: set[J] = set()
+        self.running: set[J] = set()
         self._ahead_ms = ahead_ms
         self._of = of
-        self._later: list[tuple[float, int, StoredJob]] = []
-        self._due: list[tuple[int, float, int, StoredJob]] = []
+        self._later: list[tuple[float, int, J]] = []
+        self._due: list[tuple[int, float, int, J]] = []
 
     @property
     def now_ms(self) -> int:
@@ -41,13 +47,13 @@ class Agenda:
     def move_by(self, ms: float) -> None:
         self._ahead_ms += max(0, int(ms))
 
-    def put(self, job: StoredJob, due_ms: float) -> None:
+    def put(self, job: J, due_ms: float) -> None:
         """Replaces the job's earlier entry."""
         job.ticket = next(_tickets)
         if due_ms < math.inf:
             heapq.heappush(self._later, (due_ms, job.ticket, job))
 
-    def take(self) -> StoredJob | None:
+    def take(self) -> J | None:
         """Removes the due job with the highest priority."""
         while self.next_in_ms <= 0:
             due_ms, ticket, job = heapq.heappop(self._later)

@@ -8,13 +8,13 @@ from http.client import HTTPMessage
 from typing import Any, TypeVar, cast
 from urllib.parse import parse_qsl, unquote
 
-from .._async_client import AsyncClient
-from .._calls import Call, End, Request
-from .._client import Client
+from .._client.async_client import AsyncClient
+from .._client.calls import Call, End, Request
+from .._client.sync_client import Client
 from .._errors import JobNotCompletedError
-from .._http import Response
-from .._job_rules import Refusal, check
-from .._json import to_text
+from .._protocol.http import Response
+from .._tasks.job_rules import Refusal, check
+from .._values.json_text import to_text
 from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
@@ -59,7 +59,7 @@ class Api:
             yield from self._driver.eagerly(agenda)
         return value
 
-    def _respond(self, request: Request, touched: dict[Agenda, None]) -> Response:
+    def _respond(self, request: Request, touched: dict[Agenda[StoredJob], None]) -> Response:
         headers = HTTPMessage()
         try:
             with self._jobs.lock:
@@ -67,7 +67,9 @@ class Api:
         except Refusal as refusal:
             return Response(refusal.status, headers, refusal.problem)
 
-    def _route(self, request: Request, headers: HTTPMessage, touched: dict[Agenda, None]) -> Any:
+    def _route(
+        self, request: Request, headers: HTTPMessage, touched: dict[Agenda[StoredJob], None]
+    ) -> Any:
         jobs = self._jobs
         path, _, query_text = request.path.partition("?")
         query, body = dict(parse_qsl(query_text)), (request.body or b"null").decode()
@@ -132,14 +134,16 @@ class Api:
             raise Refusal(404, f"the test node has no job {job_id}")
         return job
 
-    def _submit(self, body: str, key: str | None, agenda: Agenda) -> tuple[StoredJob, str | None]:
+    def _submit(
+        self, body: str, key: str | None, agenda: Agenda[StoredJob]
+    ) -> tuple[StoredJob, str | None]:
         request, payload = read_body(body)
         if "schedule" in request:
             raise not_modelled("option schedule in a job")
         check(request, payload or "null", key)
         return submit(self._jobs, request, payload or "null", key, agenda)
 
-    def _submit_many(self, body: str, agenda: Agenda) -> dict[str, Any]:
+    def _submit_many(self, body: str, agenda: Agenda[StoredJob]) -> dict[str, Any]:
         accepted, errors = [], []
         for index, item in enumerate(parts_of(body)):
             try:

@@ -4,8 +4,8 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from .._handler import Handler
-from .._job_rules import OF_CALLER, Refusal, check, moment_ms
+from .._handler.definition import Handler
+from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
 from ._stored_job import StoredJob
 

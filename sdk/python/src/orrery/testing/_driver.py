@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from .._errors import JobNotCompletedError, Stopped, Suspended
-from .._handler import Handler
+from .._handler.definition import Handler
+from .._handler.hooks import Hooks
 from .._job import read_job
-from .._middleware import Hooks
 from ._agenda import Agenda
 from ._host import Host
 from ._jobs import Jobs
@@ -91,7 +91,7 @@ class Driver:
         self._is_eager = eager
         self._raises_failures = raise_failures
 
-    def new_agenda(self) -> Agenda:
+    def new_agenda(self) -> Agenda[StoredJob]:
         """For the jobs that a call submits."""
         if not self._is_eager:
             return self._jobs.agenda
@@ -100,7 +100,7 @@ class Driver:
         around = _outer()[1]
         return around[-1].agenda if len(around) >= _DEPTH_MAX else Agenda(of=self._jobs.agenda)
 
-    def eagerly(self, agenda: Agenda) -> Work[None]:
+    def eagerly(self, agenda: Agenda[StoredJob]) -> Work[None]:
         """Runs the agenda's jobs until all have ended, or one waits for a signal."""
         if not self._is_eager or any(job.agenda is agenda for job in _outer()[1]):
             return
@@ -118,7 +118,7 @@ class Driver:
         """Moves the node's clock, and runs all jobs as they fall due."""
         clock = self._jobs.agenda
 
-        def agendas() -> Iterable[Agenda]:
+        def agendas() -> Iterable[Agenda[StoredJob]]:
             if not self._is_eager:
                 return [clock]
             return dict.fromkeys(job.agenda for job in self._jobs.unfinished)
@@ -153,8 +153,8 @@ class Driver:
 
     def _work(
         self,
-        agendas: Callable[[], Iterable[Agenda]],
-        clock: Agenda,
+        agendas: Callable[[], Iterable[Agenda[StoredJob]]],
+        clock: Agenda[StoredJob],
         next_in_ms: Callable[[], float | None],
         jumps_max: float,
         awaited: StoredJob | None = None,
@@ -205,7 +205,7 @@ class Driver:
             raise call.failure
         return awaited_error
 
-    def _start_next(self, agendas: Iterable[Agenda], call: _Call) -> Host | None:
+    def _start_next(self, agendas: Iterable[Agenda[StoredJob]], call: _Call) -> Host | None:
         for agenda in agendas:
             while (job := agenda.take()) is not None:
                 if job.started_ms is None and job.expires_ms <= agenda.now_ms:
@@ -240,7 +240,7 @@ class Driver:
         return f"it waits for the signal {' or '.join(signals)}" if signals else "nothing wakes it"
 
 
-def _is_busy(agenda: Agenda) -> bool:
+def _is_busy(agenda: Agenda[StoredJob]) -> bool:
     """Whether another thread or task runs one of its jobs. The clock stands still meanwhile."""
     return not agenda.running.issubset(_outer()[1])
 
@@ -264,7 +264,7 @@ def _no_handler(job: StoredJob) -> str:
     )
 
 
-def _endless(agenda: Agenda, jumps: float) -> str:
+def _endless(agenda: Agenda[StoredJob], jumps: float) -> str:
     names = ", ".join(sorted({job.name for job in agenda.unfinished}))
     return (
         f"the jobs of {names} still go on after the clock has jumped ahead {jumps} times. Test an"

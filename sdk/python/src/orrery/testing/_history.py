@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, Generic, NamedTuple, TypeVar
 
-if TYPE_CHECKING:
-    from ._stored_job import StoredJob
+J = TypeVar("J")
+"""A child job."""
 
 
 class Signal(NamedTuple):
@@ -18,7 +18,7 @@ class Signal(NamedTuple):
 
 
 @dataclass(eq=False)
-class OpenWait:
+class OpenWait(Generic[J]):
     id: str
     terms: Mapping[str, Any]
     """As the attempt has reported it."""
@@ -26,7 +26,7 @@ class OpenWait:
     """How many waits had begun before its report."""
     until_ms: float
     is_awaited: bool = True
-    children: list[StoredJob] = field(default_factory=list)
+    children: list[J] = field(default_factory=list)
     unfinished: int = 0
     """How many of its children have yet to end."""
 
@@ -35,10 +35,10 @@ def wait_id(terms: Mapping[str, Any]) -> str:
     return f"{terms['kind']}:{terms['turn']}:{terms['name']}"
 
 
-class History:
+class History(Generic[J]):
     def __init__(self, mailbox: Iterable[Signal] = ()) -> None:
         self.mailbox = list(mailbox)
-        self.open: dict[str, OpenWait] = {}
+        self.open: dict[str, OpenWait[J]] = {}
         self.outcomes: list[dict[str, Any]] = []
         self.begun = 0
         self.seen: int | None = None
@@ -54,13 +54,13 @@ class History:
         """It has had no undo and no failed child, which a retry by hand would have to deal with."""
         self.items: dict[str, list[str]] = {}
         """The payloads of each fan-out, by the id of its wait."""
-        self.fan_outs: dict[str, list[StoredJob]] = {}
+        self.fan_outs: dict[str, list[J]] = {}
         self._lines: list[dict[str, Any]] = []
         """Steps and outcomes in the order of their positions."""
         self._rerun: list[tuple[str, int, int]] = []
 
     @property
-    def awaited(self) -> list[OpenWait]:
+    def awaited(self) -> list[OpenWait[J]]:
         return [wait for wait in self.open.values() if wait.is_awaited]
 
     @property
@@ -118,7 +118,7 @@ class History:
         line = {**report, "submitted": restored}
         self._lines.insert(report.get("position", len(self._lines)), line)
 
-    def note_completed_child(self, wait: OpenWait, result: str) -> None:
+    def note_completed_child(self, wait: OpenWait[J], result: str) -> None:
         if "undo" in wait.terms and self.open.get(wait.id) is wait:
             self.is_plain = False
             self.undos.append({"request": wait.terms["undo"], "payload": result})
@@ -132,12 +132,13 @@ class History:
                 if outcome["id"] == sleep:
                     outcome["id"] = ""
 
-    def begin(self, report: Mapping[str, Any], now_ms: int) -> list[OpenWait]:
+    def begin(self, report: Mapping[str, Any], now_ms: int) -> list[OpenWait[J]]:
         """Takes a report of waits, and returns the new ones."""
         new = []
         for terms in report["begin"]:
             until = now_ms + terms["delayMs"] if "delayMs" in terms else terms.get("untilMs")
-            wait = OpenWait(wait_id(terms), terms, self.begun, math.inf if until is None else until)
+            until_ms = math.inf if until is None else until
+            wait: OpenWait[J] = OpenWait(wait_id(terms), terms, self.begun, until_ms)
             new.append(self.open.setdefault(wait.id, wait))
         self.begun += len(new)
         for wait in self.open.values():
@@ -145,7 +146,7 @@ class History:
         self.has_news = False
         return new
 
-    def end(self, wait: OpenWait, **outcome: Any) -> None:
+    def end(self, wait: OpenWait[J], **outcome: Any) -> None:
         del self.open[wait.id]
         line = {"id": wait.id, "check": wait.terms.get("check"), "terms": wait.terms, **outcome}
         self._lines.append(line)

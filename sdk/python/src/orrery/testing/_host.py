@@ -10,15 +10,15 @@ from collections.abc import Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-from .._attempt import Attempt
-from .._checks import chars
-from .._failure import OVERRUN
-from .._handler import Handler
-from .._job_rules import Refusal, check, retry_policy
-from .._keys import BACKOFF_SUFFIX
-from .._middleware import Hooks
-from .._outbox import Report, Verdict, pending_verdict
-from .._waits import PAYLOAD_CHARS_MAX
+from .._handler.attempt import Attempt
+from .._handler.definition import Handler
+from .._handler.hooks import Hooks
+from .._handler.wait_calls import PAYLOAD_CHARS_MAX
+from .._protocol.checks import chars
+from .._protocol.failure import OVERRUN
+from .._protocol.keys import BACKOFF_SUFFIX
+from .._protocol.outbox import Report, Verdict, pending_verdict
+from .._tasks.job_rules import Refusal, check, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._history import wait_id
 from ._jobs import Jobs

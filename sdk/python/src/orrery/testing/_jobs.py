@@ -11,10 +11,10 @@ from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from .._guesses.warnings import WorkerWarnings
-from .._handler import Handler
+from .._handler.definition import Handler
+from .._handler.guesses.warnings import WorkerWarnings
 from .._job import JobState
-from .._job_rules import OF_CALLER, Refusal, is_time, moment_ms
+from .._tasks.job_rules import OF_CALLER, Refusal, is_time, moment_ms
 from ._agenda import Agenda
 from ._history import History, OpenWait, Signal
 from ._requests import not_modelled
@@ -28,7 +28,7 @@ class Jobs:
 
     def __init__(self, now_ms: int | None) -> None:
         self.lock = threading.RLock()
-        self.agenda = Agenda(real_ms() if now_ms is None else now_ms)
+        self.agenda: Agenda[StoredJob] = Agenda(real_ms() if now_ms is None else now_ms)
         self.handlers: dict[str, Handler[Any, Any]] = {}
         self.prepare: Callable[[Handler[Any, Any]], None] = lambda _: None
         self.replay_warnings = WorkerWarnings()
@@ -57,7 +57,7 @@ class Jobs:
                 job.schedule(job.due_ms)
 
     def create(
-        self, job_id: str, request: dict[str, Any], payload: str, by: StoredJob | Agenda
+        self, job_id: str, request: dict[str, Any], payload: str, by: StoredJob | Agenda[StoredJob]
     ) -> StoredJob:
         agenda = by if isinstance(by, Agenda) else by.agenda
         queue = "default" if isinstance(by, Agenda) else by.queue
@@ -199,7 +199,7 @@ class Jobs:
             if self.by_key.get(key) is job:
                 del self.by_key[key]
 
-    def _call_children(self, job: StoredJob, wait: OpenWait) -> None:
+    def _call_children(self, job: StoredJob, wait: OpenWait[StoredJob]) -> None:
         """Creates the children for which the wait has room, and ends it after the last one."""
         terms, history = wait.terms, job.history
         payloads = [terms["payload"]] if terms["kind"] == "call" else history.items.get(wait.id, [])
@@ -225,7 +225,7 @@ class Jobs:
         else:
             history.end(wait, result=outcome["result"])
 
-    def _cancel_children(self, history: History) -> None:
+    def _cancel_children(self, history: History[StoredJob]) -> None:
         for wait in list(history.open.values()):
             for child in () if wait.terms.get("detached") else wait.children:
                 if not child.is_finished:

@@ -7,17 +7,17 @@ from collections.abc import Callable, Iterable
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
-from .. import _stand_in
-from .._async_client import AsyncClient
-from .._client import Client
-from .._durations import Duration, milliseconds, with_time_zone
-from .._handler import Handler, by_name
-from .._middleware import Hooks, Middleware
-from .._opentelemetry import opentelemetry_middleware
-from .._task import Submitter
+from .._client.async_client import AsyncClient
+from .._client.sync_client import Client
+from .._handler.definition import Handler, by_name
+from .._handler.middleware import Middleware, hooks_of
+from .._protocol import stand_in
+from .._tasks.task import Submitter
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
+from .._values.durations import Duration, milliseconds, with_time_zone
+from .._worker.opentelemetry import opentelemetry_middleware
 from ._api import Api, ApiClient, AsyncApiClient
 from ._driver import Driver, Work, drive, drive_async
 from ._jobs import Jobs
@@ -61,7 +61,7 @@ class TestNode:
     ) -> None:
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
-        self._hooks, self._strict = Hooks([*opentelemetry_middleware(), *middleware]), strict
+        self._hooks, self._strict = hooks_of([*opentelemetry_middleware(), *middleware]), strict
         self._driver = Driver(self._jobs, self._hooks, eager, raise_failures, strict)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)
@@ -72,13 +72,13 @@ class TestNode:
     def __enter__(self) -> Self:
         with _entering:
             _entered.append(self)
-            _stand_in.active = self
+            stand_in.active = self
         return self
 
     def __exit__(self, *_: object) -> None:
         with _entering:
             del _entered[-1 - _entered[::-1].index(self)]
-            _stand_in.active = _entered[-1] if _entered else None
+            stand_in.active = _entered[-1] if _entered else None
 
     @property
     def now(self) -> datetime:

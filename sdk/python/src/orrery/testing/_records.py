@@ -7,15 +7,15 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from .._calls import Submitted
-from .._client import Client, JobHandle
-from .._durations import milliseconds
-from .._handler import Handler
+from .._client.calls import Submitted
+from .._client.sync_client import Client, JobHandle
+from .._handler.definition import Handler
 from .._job import JobState
-from .._job_rules import is_time, moment_ms, snake_case
-from .._json import to_text
-from .._options import _DURATIONS, _DURATIONS_WITHIN, job_request
-from .._task import Submitter, Task
+from .._protocol.options import _DURATIONS, _DURATIONS_WITHIN, job_request
+from .._tasks.job_rules import is_time, moment_ms, snake_case
+from .._tasks.task import Submitter, Task
+from .._values.durations import milliseconds
+from .._values.json_text import to_text
 from .._values.parsing import parse
 from ._stored_job import StoredJob, time_of
 

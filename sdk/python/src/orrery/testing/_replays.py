@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any
 
-from .._attempt import Attempt
-from .._job_rules import Refusal
-from .._outbox import Verdict
+from .._handler.attempt import Attempt
+from .._protocol.outbox import Verdict
+from .._tasks.job_rules import Refusal
 from ._attempt_data import answer_to, attempt_data
 from ._jobs import Jobs
 from ._running import run_without_events

@@ -8,10 +8,10 @@ import sys
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from typing import Any
 
-from .._attempt import Attempt, current_attempt
-from .._events import announce, has_news
-from .._invoke import run_async, run_def
-from .._steps import current_step
+from .._handler.attempt import Attempt, current_attempt
+from .._handler.events import announce, has_news
+from .._handler.history import current_step
+from .._handler.invoke import run_async, run_def
 from ._host import Host
 
 

@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any
 
-from .._ids import new_id
-from .._job_rules import Refusal, check
-from .._json import to_text
+from .._protocol.ids import new_id
+from .._tasks.job_rules import Refusal, check
+from .._values.json_text import to_text
 from ._requests import not_modelled, read_body
 
 

@@ -5,8 +5,8 @@ from collections.abc import Callable
 from typing import Any
 from unittest.mock import NonCallableMock
 
-from .._handler import Handler
-from .._task import Task
+from .._handler.definition import Handler
+from .._tasks.task import Task
 
 
 class StandIn(Handler[Any, Any]):

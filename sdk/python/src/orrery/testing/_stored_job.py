@@ -7,14 +7,12 @@ import math
 from collections import deque
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from .._handler.attempt import Attempt
 from .._job import JobState
 from ._agenda import Agenda
 from ._history import History, OpenWait
-
-if TYPE_CHECKING:
-    from .._attempt import Attempt
 
 
 @dataclass(eq=False, repr=False)
@@ -24,7 +22,7 @@ class StoredJob:
     """The body of `POST /job` without the payload."""
     payload: str
     queue: str
-    agenda: Agenda
+    agenda: Agenda[StoredJob]
     created_ms: int
     state: JobState = "scheduled"
     due_ms: float = math.inf
@@ -48,14 +46,14 @@ class StoredJob:
     """A job that undoes one of its steps has yet to end."""
     is_wound_up: bool = False
     """Its parent was told of its end."""
-    history: History = field(default_factory=History)
+    history: History[StoredJob] = field(default_factory=History)
     result: str = "null"
     error: dict[str, Any] | None = None
     progress: float | None = None
     log: deque[str] = field(default_factory=lambda: deque(maxlen=1_000))
     submitted: list[str] = field(default_factory=list)
     submitted_by: str | None = None
-    parent: tuple[StoredJob, OpenWait | None] | None = None
+    parent: tuple[StoredJob, OpenWait[StoredJob] | None] | None = None
     """The job that waits for it. Without a wait, it undoes a step of that job."""
     keys: list[tuple[str, str]] = field(default_factory=list)
     """The keys that were given with it, each after its kind."""
@@ -77,7 +75,7 @@ class StoredJob:
         return "pending" if is_due else self.state
 
     @property
-    def awaited(self) -> list[OpenWait]:
+    def awaited(self) -> list[OpenWait[StoredJob]]:
         return [] if self.is_finished else self.history.awaited
 
     def schedule(self, due_ms: float, state: JobState = "scheduled") -> None:
@@ -121,7 +119,7 @@ def _iso(ms: float | None) -> str | None:
     return time_of(ms).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def _wait_view(wait: OpenWait) -> dict[str, Any]:
+def _wait_view(wait: OpenWait[StoredJob]) -> dict[str, Any]:
     view = {key: wait.terms.get(key) for key in ("kind", "name", "turn", "signal")}
     child_id = wait.children[0].id if view["kind"] == "call" else None
     return view | {"until": _iso(wait.until_ms), "childId": child_id}

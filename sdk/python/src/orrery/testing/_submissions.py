@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from .. import _ids
-from .._job_rules import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
+from .._protocol import ids
+from .._tasks.job_rules import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
 from ._agenda import Agenda
 from ._jobs import Jobs
 from ._stored_job import StoredJob
@@ -17,7 +17,7 @@ def submit(
     request: dict[str, Any],
     payload: str,
     key: str | None,
-    by: StoredJob | Agenda,
+    by: StoredJob | Agenda[StoredJob],
     new_id: str | None = None,
 ) -> tuple[StoredJob, str | None]:
     """Returns the job, and how the submission was deduplicated. The request has been checked."""
@@ -38,7 +38,7 @@ def submit(
         raise Refusal(409, f"a job with the id {request['id']} exists", "id", id=request["id"])
 
     follows = earlier is not None and kind == "unique" and _has_key(earlier)
-    job_id = request.get("id") or new_id or _ids.new_id()
+    job_id = request.get("id") or new_id or ids.new_id()
     job = jobs.create(job_id, request, payload, earlier.agenda if earlier and follows else by)
     if job_key is not None:
         jobs.by_key[job_key] = job

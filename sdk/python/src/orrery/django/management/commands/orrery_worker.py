@@ -5,12 +5,12 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
+from ...._client.default_client import configure
 from ...._command import _LEVELS, add_worker_arguments, worker_options
-from ...._default_client import configure
 from ...._errors import OrreryError
-from ...._worker import Worker
+from ...._worker.worker import Worker
 from ..._connections import prepare_connections
-from ..._discovery import find_handlers, task_signals
+from ..._handlers import find_handlers, task_signals
 from ..._logging import log_to_console
 from ..._middleware import give_bases_connections, worker_middleware
 from ..._settings import (

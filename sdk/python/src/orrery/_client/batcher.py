@@ -1,0 +1,171 @@
+"""Sends concurrent submissions together, in one `POST /jobs/batch`.
+
+One request is under way at a time, and calls that are made meanwhile go in the next one. So a call
+on its own waits for nothing. This is below the retries: to each call it looks like one attempt of
+its own `POST /job`.
+"""
+
+import json
+import threading
+import time
+from collections import deque
+from concurrent.futures import Future, wait
+from http.client import HTTPMessage
+from typing import Any
+
+from .._errors import UnreachableError
+from .._protocol.http import Response, Transport
+from .calls import Request
+from .retry_age import retry_age_header
+
+STALL_SECONDS = 2
+"""Calls wait no longer for an earlier request: its node may be dead while others work."""
+UNSUPPORTED_SECONDS = 60
+"""How long a route that the node doesn't have is left alone: the node may be upgraded."""
+
+_CALLS_MAX = 500
+_BYTES_MAX = 900_000
+_CALL_BYTES_MAX = 256_000
+"""A larger job may be too large for `POST /job`, which alone can tell."""
+
+Answer = Future[Response | None]
+"""None: send the request alone."""
+
+
+def is_about_every_call(status: int) -> bool:
+    """True for refusals that have nothing to do with a request being shared."""
+    return status in (401, 429) or (status >= 500 and status != 501)
+
+
+class Batcher:
+    """Safe to share between threads."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._alone_until = 0.0
+        self._lock = threading.Lock()
+        self._waiting: deque[tuple[Request, Answer]] = deque()
+        self._sent_at: float | None = None
+        """When the request under way began; None: there is none."""
+
+    def takes(self, request: Request) -> bool:
+        return (
+            (request.method, request.path) == ("POST", "/job")
+            and request.headers.get("prefer") == "return=minimal"
+            and len(request.body or b"") <= _CALL_BYTES_MAX
+            and time.monotonic() >= self._alone_until
+        )
+
+    def send(self, request: Request) -> Response:
+        """Sends a submission from this thread if none is under way, and otherwise with the next."""
+        answer = self._join(request, only_if_busy=True)
+        if answer is None:
+            try:
+                return self._transport.send(*request)
+            finally:
+                self._go_on()
+        try:
+            while not wait([answer], STALL_SECONDS).done:
+                self.overtake_stalled()
+        except BaseException:
+            answer.cancel()
+            raise
+        return answer.result() or self._transport.send(*request)
+
+    def add(self, request: Request) -> Answer:
+        """Has a submission sent by another thread. If the answer is cancelled in time, it isn't."""
+        answer = self._join(request, only_if_busy=False)
+        assert answer is not None
+        return answer
+
+    def overtake_stalled(self) -> None:
+        """Sends the waiting submissions, together, if the request under way takes too long."""
+        with self._lock:
+            now = time.monotonic()
+            if not self._waiting or self._sent_at is None or now - self._sent_at < STALL_SECONDS:
+                return
+            self._sent_at = now
+        self._go_on()
+
+    def _join(self, request: Request, only_if_busy: bool) -> Answer | None:
+        with self._lock:
+            was_idle = self._sent_at is None
+            if was_idle:
+                self._sent_at = time.monotonic()
+                if only_if_busy:
+                    return None
+            answer: Answer = Future()
+            self._waiting.append((request, answer))
+        if was_idle:
+            self._go_on()
+        return answer
+
+    def _go_on(self) -> None:
+        with self._lock:
+            if not self._waiting:
+                self._sent_at = None
+                return
+        threading.Thread(target=self._drain, name="orrery-batches", daemon=True).start()
+
+    def _drain(self) -> None:
+        while calls := self._take():
+            try:
+                responses = self._send([request for request, _ in calls])
+            except Exception as error:
+                for _, answer in calls:
+                    # One for each call, which notes its own idempotency key there.
+                    own = UnreachableError(str(error))
+                    own.__cause__ = error.__cause__ or error
+                    own._was_sent = getattr(error, "_was_sent", True)
+                    answer.set_exception(own)
+            else:
+                for (_, answer), response in zip(calls, responses, strict=True):
+                    answer.set_result(response)
+
+    def _take(self) -> list[tuple[Request, Answer]]:
+        calls: list[tuple[Request, Answer]] = []
+        size = 0
+        with self._lock:
+            while self._waiting and len(calls) < _CALLS_MAX:
+                request, answer = self._waiting[0]
+                size += len(request.body or b"") + 300
+                if calls and size > _BYTES_MAX:
+                    break
+                self._waiting.popleft()
+                if answer.set_running_or_notify_cancel():
+                    calls.append((request, answer))
+            self._sent_at = time.monotonic() if calls else None
+        return calls
+
+    def _send(self, requests: list[Request]) -> list[Response | None]:
+        if len(requests) == 1:
+            return [self._transport.send(*requests[0])]
+        body = b'{"submissions":[' + b",".join(map(_item, requests)) + b"]}"
+        headers = retry_age_header(int(request.headers.get("retry-age", 0)) for request in requests)
+        response = self._transport.send("POST", "/jobs/batch", body, requests[0].timeout, headers)
+        if is_about_every_call(response.status):
+            return [response] * len(requests)
+        outcomes = response.body.get("outcomes") if isinstance(response.body, dict) else None
+        if response.ok and isinstance(outcomes, list) and len(outcomes) == len(requests):
+            return [_response(outcome) for outcome in outcomes]
+        if response.status != 400:
+            self._alone_until = time.monotonic() + UNSUPPORTED_SECONDS
+        return [None] * len(requests)
+
+
+def _item(request: Request) -> bytes:
+    key = request.headers.get("idempotency-key")
+    more = b"" if key is None else b',"idempotencyKey":' + json.dumps(key.strip()).encode()
+    if parent := request.headers.get("traceparent"):
+        more += b',"traceparent":' + json.dumps(parent).encode()
+    return b'{"job":%b%b}' % (request.body or b"", more)
+
+
+def _response(outcome: dict[str, Any]) -> Response:
+    """What `POST /job` would have answered."""
+    headers = HTTPMessage()
+    if "deduplicated" in outcome:
+        headers["deduplicated"] = outcome["deduplicated"]
+    if "retryAfterS" in outcome:
+        headers["retry-after"] = str(outcome["retryAfterS"])
+    return Response(outcome["status"], headers, outcome.get("problem", outcome))

@@ -1,0 +1,457 @@
+"""What the client's calls do, and what they repeat.
+
+Each call is a generator that yields a request, an end or seconds to wait for, and is sent the
+response. So the synchronous and the asynchronous client share them.
+"""
+
+import functools
+import json
+import random
+import re
+import secrets
+import time
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from email.utils import parsedate_to_datetime
+from typing import Any, Literal, NamedTuple, TypeVar
+from urllib.parse import quote, urlencode
+
+from .._errors import (
+    JobNotCompletedError,
+    RefusedError,
+    UnreachableError,
+    UnsendableError,
+    is_outcome_unknown,
+)
+from .._job import Job, read_job
+from .._protocol.http import Response, check_header
+from .._protocol.ids import ID_PATTERN, new_id
+from .._protocol.options import NewJob, for_api, job_request, with_caller
+from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
+from .._values.json_text import to_bytes, to_text
+from .retry_age import RetryAge, retry_age_header
+
+T = TypeVar("T")
+
+_RESPONSE_SECONDS_MAX = 30
+_RETRY_AFTER_SECONDS_MAX = 60
+_BULK_JOBS_MAX = 1_000
+_BULK_BYTES_MAX = 1_000_000
+_SHARED_KEYS = ("unique", "debounce", "throttle")
+_UNKNOWN = {"status": 504, "detail": "an answer was lost, so the request may have been applied"}
+_UNLISTED = {"status": 422, "detail": "more jobs were refused than the answer lists"}
+_ID_AS_KEY = re.compile(f"orrery-job-({ID_PATTERN})")
+"""The `idempotency_key` of an error, for a job whose id was generated."""
+
+
+class Request(NamedTuple):
+    """The arguments of `Transport.send`."""
+
+    method: str
+    path: str
+    body: bytes | None
+    timeout: float
+    headers: Mapping[str, str]
+
+
+class End(NamedTuple):
+    """Waits up to `seconds` for a job to end. It is sent the job's JSON, or None."""
+
+    job_id: str
+    seconds: float | None
+
+
+Call = Generator[Request | End | float, Any, T]
+
+
+@dataclass(frozen=True)
+class Submitted:
+    id: str
+    deduplicated: str | None = None
+    warnings: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What became of one job of `submit_many`.
+
+    `exists`: another job of yours has its id. `unknown`: it may have been accepted; submit it again
+    with this `id`.
+    """
+
+    kind: Literal["accepted", "exists", "refused", "unknown"]
+    id: str | None
+    problem: Mapping[str, Any] | None = None
+
+
+@dataclass
+class _BulkItem:
+    request: dict[str, Any]
+    has_own_id: bool
+    body: bytes
+    doubtful: bool = False
+    retry_age: RetryAge = field(default_factory=RetryAge)
+    outcome: Outcome = field(default=Outcome("unknown", None))
+
+
+def job_path(job_id: str) -> str:
+    if not isinstance(job_id, str) or job_id in ("", ".", ".."):
+        raise UnsendableError(f"this call needs a job's id, but got {job_id!r}")
+    # A slash goes as a comma, because proxies decode or refuse %2F.
+    return "/job/" + quote(job_id, safe="").replace("%2F", ",")
+
+
+def _with_query(path: str, query: Mapping[str, object]) -> str:
+    given = {
+        name: value.isoformat() if isinstance(value, datetime) else value
+        for name, value in query.items()
+        if value is not None
+    }
+    return f"{path}?{urlencode(given)}" if given else path
+
+
+def _backoff(attempt: int) -> float:
+    return random.random() * min(10, 0.2 * 2.0 ** min(attempt - 1, 10))
+
+
+def _retry_after(response: Response) -> float:
+    text = response.headers.get("retry-after", "")
+    try:
+        return (
+            int(text) if text.isdigit() else parsedate_to_datetime(text).timestamp() - time.time()
+        )
+    except ValueError:
+        return 0
+
+
+def _is_id_taken(problem: Mapping[str, Any]) -> bool:
+    """Whether a job of this team has the id. Other things can conflict too."""
+    paths = [error.get("path") for error in problem.get("errors", ())]
+    return problem.get("status") == 409 and "takenBy" not in problem and paths == ["id"]
+
+
+def _is_final(error: Exception) -> bool:
+    """Whether the outcome is unknown, and a repetition can't settle it."""
+    return isinstance(error, RefusedError) and error.problem.get("repeatable") is False
+
+
+def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
+    """Takes the trace context from those that may have been refused for it."""
+    left = [one for one in items if one.outcome.problem and "traceContext" in one.request]
+    if not any(may_refuse_trace(one.outcome.problem or {}) for one in left):
+        return []
+    for item in left:
+        item.body = to_bytes(untraced(item.request))
+    return left
+
+
+def _with_each_job(
+    flow: Mapping[str, Any], change: Callable[[dict[str, Any]], object]
+) -> Mapping[str, Any]:
+    """What has a wrong shape stays as it is, for the node to refuse."""
+
+    def changed(owner: Any, field: str) -> Any:
+        is_job = isinstance(owner, Mapping) and isinstance(owner.get(field), Mapping)
+        return {**owner, field: change(dict(owner[field]))} if is_job else owner
+
+    if not isinstance(flow.get("jobs"), list | tuple):
+        return flow
+    return {**changed(flow, "callback"), "jobs": [changed(one, "job") for one in flow["jobs"]]}
+
+
+class Calls:
+    def __init__(self, attempts: int) -> None:
+        self._attempts = max(1, attempts)
+
+    def request(self, method: str, path: str, body: object = None) -> Call[Any]:
+        data = None if body is None else to_bytes(body)
+        response, _ = yield from self._send(method.upper(), path, data)
+        return response.body
+
+    def submit(self, request: Mapping[str, Any], key: str | None = None) -> Call[Submitted]:
+        earlier = _ID_AS_KEY.fullmatch(key or "")
+        if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
+            return (yield from self._submit(request, key))
+        # A job whose id the client chose can't be made twice, and costs the store less than a key.
+        job_id = earlier[1] if earlier else new_id()
+        try:
+            return (yield from self._submit({**request, "id": job_id}, None, compares=False))
+        except (RefusedError, UnreachableError) as error:
+            if not _is_final(error):
+                error.idempotency_key = f"orrery-job-{job_id}"
+            if not (isinstance(error, RefusedError) and _is_id_taken(error.problem)):
+                raise
+            try:
+                is_ours = not earlier or (yield from self._is_same(job_id, request)) is not False
+            except RefusedError as refusal:
+                # A key that may only write can't compare, and nobody else knows a generated id.
+                is_ours = refusal.status == 403
+            if not is_ours:
+                raise
+        return Submitted(job_id)
+
+    def _submit(
+        self, request: Mapping[str, Any], key: str | None, compares: bool = True
+    ) -> Call[Submitted]:
+        headers = {"prefer": "return=minimal", **trace_header(request)}
+        if key is not None:
+            headers["idempotency-key"] = check_header(key, "the idempotency key")
+        # With these options, a repetition would count as another submission.
+        replaces = request.get("unique", {}).get("onConflict") in ("replace", "queue-one")
+        repeatable = not (replaces or "debounce" in request or "throttle" in request)
+        body = to_bytes(request, "the payload")
+        plain = (lambda: untraced(request)) if "traceContext" in request else None
+        try:
+            response, _ = yield from self._send(
+                "POST", "/job", body, headers, repeatable, [RetryAge()], plain
+            )
+        except RefusedError as error:
+            if (
+                compares
+                and error.doubtful
+                and error.status == 409
+                and "takenBy" not in error.problem
+            ):
+                taken = request.get("id") or error.problem.get("id", "")
+                is_same = (yield from self._is_same(taken, request)) if taken else False
+                if is_same is None:
+                    raise RefusedError(504, _UNKNOWN) from None
+                if is_same:
+                    return Submitted(taken)
+            raise
+        warnings = tuple(response.body.get("warnings", ()))
+        return Submitted(response.body["id"], response.headers.get("deduplicated"), warnings)
+
+    def submit_many(self, jobs: Iterable[NewJob]) -> Call[list[Outcome]]:
+        # All are written before the first is sent, so that an invalid one doesn't leave half.
+        batches: list[list[_BulkItem]] = []
+        size = 0
+        for at, job in enumerate(jobs):
+            options = {"payload": None, **job, "name": None}
+            request = job_request(job["name"], options, f"the payload of job {at}")
+            has_own_id = "id" in request
+            alone = any(name in request for name in _SHARED_KEYS)
+            if not has_own_id and not alone:
+                request["id"] = new_id()
+            item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"))
+            size += len(item.body) + 1
+            if not batches or alone or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
+                batches.append([])
+                size = _BULK_BYTES_MAX if alone else len(item.body)
+            batches[-1].append(item)
+        for batch in batches:
+            if any(name in batch[0].request for name in _SHARED_KEYS):
+                batch[0].outcome = yield from self._submit_alone(batch[0].request)
+            else:
+                yield from self._submit_batch(batch)
+                if again := _to_repeat_untraced(batch):
+                    yield from self._submit_batch(again)
+        return [item.outcome for batch in batches for item in batch]
+
+    def submit_flow(self, flow: Mapping[str, Any]) -> Call[Any]:
+        headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
+        headers |= trace_header(with_caller({}))
+        flow = _with_each_job(flow, with_caller)
+        plain = functools.partial(_with_each_job, flow, untraced)
+        response, _ = yield from self._send(
+            "POST", "/flow", to_bytes(flow), headers, "id" not in flow, [RetryAge()], plain
+        )
+        return response.body
+
+    def page_of_jobs(
+        self, query: Mapping[str, object], cursor: str | None
+    ) -> Call[tuple[list[Job], str | None]]:
+        path = _with_query("/jobs", {**query, "cursor": cursor})
+        page = yield from self.request("GET", path)
+        return [read_job(job) for job in page["jobs"]], page["cursor"]
+
+    def job(self, method: str, job_id: str, action: str = "", body: object = None) -> Call[Job]:
+        return read_job((yield from self.request(method, job_path(job_id) + action, body)))
+
+    def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
+        return self.job("PATCH", job_id, body=for_api(changes))
+
+    def retry(
+        self, job_id: str, payload: object, from_start: bool, accept_change: bool
+    ) -> Call[Job]:
+        body = {"fromStart": from_start} | ({} if payload is ... else {"payload": payload})
+        if accept_change:
+            body["acceptChange"] = True
+        return self.job("POST", job_id, "/retry", body)
+
+    def cancel(self, job_id: str) -> Call[Job]:
+        try:
+            return (yield from self.job("DELETE", job_id))
+        except RefusedError as error:
+            if error.status == 409 and error.doubtful:
+                job = yield from self.job("GET", job_id)
+                if job.state == "cancelled":
+                    return job
+            raise
+
+    def revoke(self, job_id: str) -> Call[Job]:
+        path = f"{job_path(job_id)}/revoke"
+        response, _ = yield from self._send("POST", path, None, repeatable=True)
+        return read_job(response.body)
+
+    def signal(self, job_id: str, name: str, body: object, key: str | None) -> Call[None]:
+        if not isinstance(name, str) or name in ("", ".", ".."):
+            raise UnsendableError(f"this call needs a signal's name, but got {name!r}")
+        path = f"{job_path(job_id)}/signal/{quote(name, safe='')}"
+        key = secrets.token_hex(16) if key is None else check_header(key, "the idempotency key")
+        data = to_bytes(body, "the signal's body")
+        yield from self._send("POST", path, data, {"idempotency-key": key}, repeatable=True)
+
+    def logs(self, job_id: str) -> Call[list[str]]:
+        texts: list[str] = []
+        after = 0
+        while True:
+            page = yield from self.request("GET", f"{job_path(job_id)}/logs?after={after}")
+            if not page["lines"]:
+                return texts
+            texts += (line["text"] for line in page["lines"])
+            after = page["next"]
+
+    def wait(self, job_id: str, timeout: float | None) -> Call[Job]:
+        began = time.monotonic()
+        while True:
+            left = None if timeout is None else timeout - (time.monotonic() - began)
+            if (left is None or left > 0) and (ended := (yield End(job_id, left))):
+                return read_job(ended)
+            if (job := (yield from self.job("GET", job_id))).finished:
+                return job
+            waited = time.monotonic() - began
+            if timeout is not None and waited >= timeout:
+                raise TimeoutError(f"job {job_id} is still {job.state} after {timeout} s")
+            pause = min(1, max(0.01, waited / 4))
+            yield pause if timeout is None else min(pause, timeout - waited)
+
+    def result(self, job_id: str, timeout: float | None) -> Call[Any]:
+        job = yield from self.wait(job_id, timeout)
+        if job.state != "completed":
+            raise JobNotCompletedError(job)
+        return job.result
+
+    def _send(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        headers: Mapping[str, str] | None = None,
+        repeatable: bool = False,
+        ages: Sequence[RetryAge] = (),
+        plain: Callable[[], object] | None = None,
+    ) -> Call[tuple[Response, bool]]:
+        """Returns the response, and whether an earlier attempt may have been applied too.
+
+        `ages` has one for each job or flow that the request submits. `plain` gives the body
+        without trace contexts.
+        """
+        repeatable = repeatable or method in ("GET", "PUT", "DELETE")
+        doubtful = False
+        attempt = 0
+        while True:
+            attempt += 1
+            began = time.time()
+            all_headers = {**(headers or {}), **retry_age_header(age.seconds for age in ages)}
+            request = Request(method, path, body, _RESPONSE_SECONDS_MAX, all_headers)
+            error: RefusedError | UnreachableError
+            try:
+                response: Response = yield request
+            except UnreachableError as unreachable:
+                error, untouched, again, wait = unreachable, False, repeatable, 0.0
+            else:
+                if response.ok:
+                    return response, doubtful
+                untouched = response.status in (429, 503)
+                again = untouched or (repeatable and is_outcome_unknown(response.status))
+                wait = _retry_after(response)
+                # "Nothing was accepted" would be wrong after an attempt without an answer.
+                hides_doubt = untouched and doubtful
+                error = RefusedError(504, _UNKNOWN) if hides_doubt else response.refusal(doubtful)
+                if plain and may_refuse_trace(error.problem):
+                    body, plain, attempt = to_bytes(plain()), None, attempt - 1
+                    continue
+            if _is_final(error):
+                raise error
+            if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
+                error.idempotency_key = request.headers.get("idempotency-key")
+                raise error
+            doubtful = doubtful or (not untouched and method != "GET")
+            if not untouched and (isinstance(error, RefusedError) or error._was_sent):
+                for age in ages:
+                    age.note(began)
+            yield max(wait, _backoff(attempt))
+
+    def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool | None]:
+        """None: the job was deleted meanwhile."""
+        try:
+            job = yield from self.job("GET", job_id)
+        except RefusedError as error:
+            if error.status == 404:
+                return None
+            raise
+        payload = json.loads(to_text(request.get("payload"), "the payload"))
+        return bool(job.name == request["name"] and job.payload == payload)
+
+    def _submit_alone(self, request: Mapping[str, Any]) -> Call[Outcome]:
+        try:
+            return Outcome("accepted", (yield from self.submit(request)).id)
+        except RefusedError as error:
+            return Outcome("unknown" if error.doubtful else "refused", None, error.problem)
+
+    def _submit_batch(self, items: list[_BulkItem]) -> Call[None]:
+        """Sets the outcome of each. All have ids, so a repetition creates no second job."""
+        for attempt in range(1, self._attempts + 1):
+            body = b"[" + b",".join(item.body for item in items) + b"]"
+            began = time.time()
+            ages = [item.retry_age for item in items]
+            try:
+                response, doubtful = yield from self._send(
+                    "POST", "/jobs", body, trace_header(items[0].request), True, ages
+                )
+            except RefusedError as error:
+                if attempt == 1 and not error.doubtful:
+                    raise
+                for item in items:
+                    kind: Any = "unknown" if error.doubtful or item.doubtful else "refused"
+                    item.outcome = Outcome(kind, item.request["id"], error.problem)
+                return
+            accepted = {job["index"] for job in response.body["jobs"]}
+            problems = {problem["index"]: problem for problem in response.body["errors"]}
+            again = []
+            for at, item in enumerate(items):
+                problem = None if at in accepted else problems.get(at, _UNLISTED)
+                status = problem["status"] if problem else 202
+                unknown = is_outcome_unknown(status)
+                if unknown:
+                    item.retry_age.note(began)
+                item.doubtful = item.doubtful or doubtful or unknown
+                item.outcome = yield from self._outcome(item, problem)
+                if status in (429, 503) or (
+                    unknown and (problem or {}).get("repeatable") is not False
+                ):
+                    again.append(item)
+            if not again or attempt == self._attempts:
+                return
+            items = again
+            yield _backoff(attempt)
+
+    def _outcome(self, item: _BulkItem, problem: Mapping[str, Any] | None) -> Call[Outcome]:
+        job_id = item.request["id"]
+        if problem is None:
+            return Outcome("accepted", job_id)
+        if _is_id_taken(problem):
+            ours = not item.has_own_id or (
+                item.doubtful and (yield from self._is_same(job_id, item.request))
+            )
+            if ours is None:
+                return Outcome("unknown", job_id, _UNKNOWN)
+            return Outcome("accepted", job_id) if ours else Outcome("exists", job_id, problem)
+        if is_outcome_unknown(problem["status"]):
+            return Outcome("unknown", job_id, problem)
+        invalid = problem is not _UNLISTED and problem["status"] in (400, 409, 413, 422)
+        if item.doubtful and not invalid:
+            return Outcome("unknown", job_id, _UNKNOWN)
+        return Outcome("refused", job_id, problem)

@@ -1,0 +1,248 @@
+"""The synchronous client."""
+
+from __future__ import annotations
+
+import ssl
+import time
+from collections.abc import Iterable, Iterator, Mapping
+from concurrent import futures
+from functools import partial
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
+
+from .._errors import UnreachableError
+from .._handler.definition import Handler
+from .._job import Job, JobState
+from .._protocol import stand_in
+from .._protocol.http import Response, Transport
+from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, payload_for
+from .._protocol.per_process import PerProcess
+from .._protocol.task_results import read_any_result
+from .._protocol.tls import client_tls
+from .batcher import Batcher
+from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
+from .end_watcher import EndWatcher
+
+if TYPE_CHECKING:
+    from typing_extensions import Self, Unpack
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+
+class Client:
+    """Submits and reads jobs. Make one and share it between threads, also across a fork.
+
+    Args:
+        url: of any node. Default: `ORRERY_URL`, or else `http://127.0.0.1:8080`.
+        key: the API key. Default: `ORRERY_KEY`.
+        attempts: how often a call is tried, if it is safe to repeat.
+        ca_file: the certificates to trust for HTTPS, instead of the system's.
+        ssl_context: for HTTPS, instead of `ca_file`.
+    """
+
+    def __init__(
+        self,
+        url: str | None = None,
+        key: str | None = None,
+        *,
+        attempts: int = 6,
+        ca_file: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+    ) -> None:
+        self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
+        self._calls = Calls(attempts)
+        self._batcher = PerProcess(partial(Batcher, self._transport))
+        self._ends = PerProcess(partial(EndWatcher, self._transport))
+
+    @overload
+    def submit(
+        self,
+        job: Handler[P, R],
+        payload: P,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> JobHandle[R]: ...
+    @overload
+    def submit(
+        self,
+        job: str,
+        payload: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> JobHandle[Any]: ...
+    def submit(
+        self,
+        job: Handler[Any, Any] | str,
+        payload: object = None,
+        *,
+        idempotency_key: str | None = None,
+        **options: Unpack[SubmitOptions],
+    ) -> JobHandle[Any]:
+        """Submits a job for a handler or a name, and returns when it is stored."""
+        request = job_request(job, {**options, "payload": payload})
+        submitted = self._run(self._calls.submit(request, idempotency_key))
+        return JobHandle(self, submitted, None if isinstance(job, str) else job)
+
+    def submit_many(self, jobs: Iterable[NewJob]) -> list[Outcome]:
+        """Submits jobs with few requests, and returns an outcome for each, in their order."""
+        return self._run(self._calls.submit_many(jobs))
+
+    def submit_flow(self, flow: Mapping[str, Any]) -> Any:
+        """Submits the body of `POST /flow`, and returns the flow."""
+        return self._run(self._calls.submit_flow(flow))
+
+    def job(self, job_id: str) -> JobHandle[Any]:
+        """The handle of an existing job. Sends no request."""
+        return JobHandle(self, Submitted(job_id), None)
+
+    def jobs(
+        self,
+        *,
+        state: JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+    ) -> Iterator[Job]:
+        """The jobs that match, read page by page."""
+        query = {"state": state, "name": name, "queue": queue, "tag": tag}
+        cursor = None
+        while True:
+            jobs, cursor = self._run(self._calls.page_of_jobs(query, cursor))
+            yield from jobs
+            if cursor is None:
+                return
+
+    def request(self, method: str, path: str, body: object = None) -> Any:
+        """Sends any request of the HTTP API, and returns the parsed answer."""
+        return self._run(self._calls.request(method, path, body))
+
+    def close(self) -> None:
+        """Closes the idle connections."""
+        self._transport.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _or_stand_in(self) -> Client:
+        return self if (node := stand_in.active) is None else node.client
+
+    def _run(self, call: Call[R]) -> R:
+        if (client := self._or_stand_in()) is not self:
+            return client._run(call)
+        try:
+            step = next(call)
+            while True:
+                if isinstance(step, End):
+                    step = call.send(self._end(step))
+                    continue
+                if not isinstance(step, Request):
+                    time.sleep(step)
+                    step = next(call)
+                    continue
+                try:
+                    response = self._send(step)
+                except UnreachableError as error:
+                    step = call.throw(error)
+                else:
+                    step = call.send(response)
+        except StopIteration as end:
+            return cast(R, end.value)
+
+    def _send(self, request: Request) -> Response:
+        batcher = self._batcher()
+        if batcher.takes(request):
+            return batcher.send(request)
+        return self._transport.send(*request)
+
+    def _end(self, end: End) -> object:
+        ended = self._ends().wait(end.job_id)
+        try:
+            return ended.result() if futures.wait([ended], end.seconds).done else None
+        finally:
+            ended.cancel()
+
+
+class JobHandle(Generic[R]):
+    """One job, whose result is an `R`."""
+
+    def __init__(
+        self, client: Client, submitted: Submitted, handler: Handler[Any, R] | None
+    ) -> None:
+        self.id = submitted.id
+        self.deduplicated = submitted.deduplicated
+        """`kept`, `replaced`, `debounced` or `throttled`, if this is an earlier job."""
+        self.warnings = submitted.warnings
+        """Possible mistakes in the submission."""
+        self._client = client._or_stand_in()
+        self._calls = client._calls
+        self._handler = handler
+
+    def __repr__(self) -> str:
+        return f"<JobHandle {self.id}>"
+
+    def get(self) -> Job:
+        """The job as it is now."""
+        return self._client._run(self._calls.job("GET", self.id))
+
+    def wait(self, timeout: float | None = None) -> Job:
+        """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""
+        return self._client._run(self._calls.wait(self.id, timeout))
+
+    def result(self, timeout: float | None = None) -> R:
+        """Waits for the result. Raises `JobNotCompletedError` if it failed or was cancelled."""
+        value = self._client._run(self._calls.result(self.id, timeout))
+        handler = self._handler
+        return cast(R, read_any_result(value)) if handler is None else handler.read_result(value)
+
+    def logs(self) -> list[str]:
+        """The lines of its log."""
+        return self._client._run(self._calls.logs(self.id))
+
+    def signal(self, name: str, body: object = None, *, idempotency_key: str | None = None) -> None:
+        """Sends it a signal for `ctx.wait_for`, and returns when that is durable.
+
+        The job takes one signal with the same name and key. The client's own retries need no key.
+        """
+        self._client._run(self._calls.signal(self.id, name, body, idempotency_key))
+
+    def timeline(self) -> Any:
+        """Its steps, waits and children in order, as `GET /job/{id}/timeline` answers."""
+        return self._client._run(self._calls.request("GET", f"{job_path(self.id)}/timeline"))
+
+    def cancel(self) -> Job:
+        """Cancels it. A running attempt is stopped afterwards."""
+        return self._client._run(self._calls.cancel(self.id))
+
+    def revoke(self) -> Job:
+        """Cancels it unless it has started or finished, and returns it either way."""
+        return self._client._run(self._calls.revoke(self.id))
+
+    def retry(
+        self, payload: object = ..., *, from_start: bool = False, accept_change: bool = False
+    ) -> Job:
+        """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
+
+        With `accept_change`, a held job goes on although its code no longer fits its history.
+        """
+        if payload is not ...:
+            payload = payload_for(self._handler, payload)
+        return self._client._run(self._calls.retry(self.id, payload, from_start, accept_change))
+
+    def run_now(self) -> Job:
+        """Runs a scheduled or retrying job now."""
+        return self._client._run(self._calls.job("POST", self.id, "/run"))
+
+    def update(self, **changes: Unpack[JobChanges]) -> Job:
+        """Changes a job that waits."""
+        if "payload" in changes:
+            changes["payload"] = payload_for(self._handler, changes["payload"])
+        return self._client._run(self._calls.update(self.id, changes))
+
+    def purge(self) -> None:
+        """Deletes a finished job for good."""
+        self._client._run(self._calls.request("POST", f"{job_path(self.id)}/purge"))

@@ -1,0 +1,575 @@
+"""One attempt of a job: what it reports, and how it ends."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import threading
+import time
+from collections.abc import Callable, Iterable, Mapping
+from concurrent.futures import Future
+from contextvars import Context, ContextVar
+from types import FrameType
+from typing import Any, Literal, NoReturn, Protocol
+
+from .._errors import (
+    ContinueRefusedError,
+    InvalidPayloadError,
+    JobError,
+    ReplayMismatchError,
+    ReportRefusedError,
+    Stopped,
+    Suspended,
+    WaitRefusedError,
+)
+from .._protocol.failure import failure_report, timeout_error
+from .._protocol.options import payload_for
+from .._protocol.outbox import Report, Verdict, after, pending_verdict
+from .._values.json_text import to_text
+from .._values.parsing import parse
+from .._values.sets import keep_hash_order
+from .atomic_blocks import AtomicBlocks
+from .definition import Handler
+from .guesses.warnings import REPLAY_WARNING
+from .history import Step, current_step
+from .hooks import NO_HOOKS, Hooks
+from .replay.checkpoints import Checkpoints
+from .replay.guard import ReplayGuard, Work
+from .replay.step_errors import StepErrors
+from .replay.steps import Steps
+from .replay.submit_calls import SubmitCalls
+from .replay.waits import REVISION, Waits
+from .wait_calls import payload_text
+
+logger = logging.getLogger("orrery")
+
+current_attempt: ContextVar[Attempt | None] = ContextVar("orrery_attempt", default=None)
+
+SHUTDOWN_GRACE_SECONDS_MAX = 2.5
+_UPGRADE_DELAY_MS = 10_000
+
+
+class AttemptHost(Protocol):
+    """Where an attempt's reports go. It calls these with the lock held."""
+
+    @property
+    def lock(self) -> threading.RLock: ...
+
+    def report(self, report: Report) -> None: ...
+
+    def end(self, attempt: Attempt, fields: dict[str, Any]) -> None: ...
+
+    def set_deadline(self, attempt: Attempt, deadline: float) -> None:
+        """Has `reach_deadline` called at this time of `time.monotonic`."""
+
+
+class Attempt:
+    """Its methods may be called from any thread."""
+
+    def __init__(
+        self,
+        session: AttemptHost,
+        handler: Handler[Any, Any],
+        data: Mapping[str, Any],
+        hooks: Hooks = NO_HOOKS,
+        strict: bool = False,
+    ) -> None:
+        self.is_strict = strict if handler.strict is None else handler.strict
+        self.is_trial = "isTrial" in data
+        """It only replays, and stops before any new work."""
+        self.began_at = time.monotonic()
+        self.handler = handler
+        self.hooks = hooks if handler._hooks is None else hooks.plus(handler._hooks)
+        self.data = data
+        self.token: str = data["token"]
+        self.deadline = math.inf
+        """When it times out or, after it was told to stop, when its grace period ends."""
+        self.stop_report: dict[str, Any] | None = None
+        self.on_stop: Callable[[], object] | None = None
+        self.on_give_up: Callable[[], object] | None = None
+        """Called when its handler still runs after the grace period."""
+        self.end_report: dict[str, Any] = {}
+        """Empty until it has ended."""
+        self.ctx: object = None
+        """What its handler was called with. Read it with `context_of`."""
+        self.thread: int | None = None
+        """The one that runs a `def` handler."""
+        self.variables: Context | None = None
+        """The handler's context variables."""
+        self.frames: Callable[[], Iterable[FrameType]] = tuple
+        """Where the handler is now, from the outside in."""
+        self.result: object = None
+        self.error: BaseException | None = None
+        """What its handler raised, or its time-out."""
+        self.is_suspended = False
+        """Its handler is being unwound, and nothing that it still does is reported."""
+        self.leaving: dict[str, Any] | None = None
+        """It is suspended with this end as soon as its running steps have ended."""
+        self.has_failed = False
+        """Its handler has raised."""
+        self.is_revised: bool = data.get("revision", 1) >= REVISION
+        """All nodes know the protocol's second revision."""
+        self.has_revision_3: bool = data.get("revision", 1) >= 3
+        """They hold a job at a mismatch, and know cursors and the undo of calls."""
+        self.is_mismatched = False
+        """That is why it is leaving."""
+        self.is_spent = False
+        """The last error of a step with `retry` has left its handler."""
+        self.atomic_blocks: AtomicBlocks | None = None
+        self._reached = -math.inf
+        """The highest position that the handler has got."""
+        self.own_position = -math.inf
+        """That of the latest result which the handler has got in its own thread."""
+        self._checkpoints: Checkpoints | None = None
+        self._waits: Waits | None = None
+        self._session = session
+        self.lock = session.lock
+        self.has_begun = False
+        self._called_at = 0.0
+        self._ended = False
+        self._is_judged = False
+        self._stop_event: threading.Event | None = None
+        self._steps: Steps | None = None
+        self._next_payload: str | None = None
+        """The job continues as new with it."""
+        self._calls: SubmitCalls | None = None
+        self._warnings: set[str] = set()
+        self._refusal: Exception | None = None
+        """It fails the attempt even if the handler catches it."""
+
+    @property
+    def waits(self) -> Waits:
+        """Created with the first step or wait: most attempts have neither."""
+        with self.lock:
+            self._waits = self._waits or Waits(self)
+            return self._waits
+
+    @property
+    def steps(self) -> Steps:
+        with self.lock:
+            self._steps = self._steps or Steps(self)
+            return self._steps
+
+    @property
+    def guard(self) -> ReplayGuard:
+        return self.steps.guard
+
+    @property
+    def step_errors(self) -> StepErrors:
+        return self.steps.errors
+
+    @property
+    def checkpoints(self) -> Checkpoints:
+        with self.lock:
+            self._checkpoints = self._checkpoints or Checkpoints(self)
+            return self._checkpoints
+
+    @property
+    def calls(self) -> SubmitCalls:
+        with self.lock:
+            self._calls = self._calls or SubmitCalls(self)
+            return self._calls
+
+    @property
+    def seconds_left(self) -> float:
+        """Until its timeout."""
+        return float(self.began_at + self.data.get("timeoutMs", math.inf) / 1000 - time.monotonic())
+
+    @property
+    def is_replaying(self) -> bool:
+        """True until the handler has come as far as before the job was suspended."""
+        return self.is_before("resumeAt")
+
+    @property
+    def is_repeating(self) -> bool:
+        """True in code outside of steps that ran before the job was suspended."""
+        return self.is_replaying and current_step.get() is None
+
+    @property
+    def is_over(self) -> bool:
+        """Nothing awaits a step that another thread still runs."""
+        return self.has_failed or self._ended
+
+    @property
+    def is_in_other_thread(self) -> bool:
+        """True in a thread that a `def` handler has started."""
+        return self.thread not in (None, threading.get_ident())
+
+    @property
+    def must_halt(self) -> bool:
+        """True outside of steps while the attempt is leaving: only running steps go on."""
+        return self.leaving is not None and current_step.get() is None
+
+    @property
+    def goes_on_later(self) -> bool:
+        """It has stopped itself to wait, was postponed, or its job will be held."""
+        if self.is_mismatched:
+            return True
+        return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
+
+    def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
+        """Whether the stored waits have this position, and the handler has not yet got there."""
+        position: int | None = self.data["waits"].get(mark) if "waits" in self.data else None
+        # A step's new error lies half a position before the next result.
+        return position is not None and self._reached < position - 0.5
+
+    def note_delivery(self, position: float | None) -> None:
+        if position is not None:
+            self._reached = max(self._reached, position)
+            if not self.is_in_other_thread:
+                self.own_position = max(self.own_position, position)
+
+    def begin(self) -> Any:
+        """Returns the payload for the handler."""
+        with self.lock:
+            self.raise_if_stopped()
+            self.has_begun = True
+        self._called_at = time.monotonic()
+        if not self.is_revised or self.is_before("emptyBelow"):
+            keep_hash_order()
+        try:
+            return self.handler.read_payload(parse(self.data["payload"]))
+        except ValueError as error:
+            raise InvalidPayloadError(str(error), retryable=False) from None
+
+    def note_end(self, thrown: BaseException | None) -> Work | None:
+        """The handler returns or raises. Returns that as work, if the guard must let it pass."""
+        if self._steps is None and not (self.is_strict or self.is_trial):
+            return None
+        with self.lock:
+            self.is_spent = self.step_errors.is_spent(thrown)
+            if self.refusal() is not None:
+                return None
+            title = "return" if thrown is None else f"raise {type(thrown).__name__}"
+            return Work(title, {None, *self.waits.work().keys}, thrown=thrown)
+
+    def note_work(self) -> None:
+        """The guard has let a new step or a report of waits pass. A trial ends here."""
+        self.guard.has_new_work = True
+        if self.is_trial:
+            self.leave({"kind": "waiting"})
+
+    def returned(self, result: object) -> None:
+        self.result = result
+        try:
+            data = self.handler._write_result(result)
+            report = {"kind": "completed", "result": to_text(data, "the result")}
+        except Exception as error:
+            return self.raised(JobError(str(error), name=type(error).__name__, retryable=False))
+        if self._next_payload is not None:
+            report = {"kind": "continued", "payload": self._next_payload}
+            if result is not None:
+                self._refuse_to_continue("the handler then returned a result: return only the call")
+            elif not self.is_revised:
+                self.postpone_until_upgrade("ctx.continue_as_new", "0.4.0")
+        else:
+            self._add_run_time(report)
+        self.warn_of_unreached(is_complete=True)
+        if self._waits is None:
+            return self._end_after_calls(report)
+        with self.lock:
+            self._waits.finish(lambda: self._end_after_calls(report))
+
+    def raised(self, error: BaseException) -> None:
+        if self.stop_report is not None and isinstance(error, Exception):
+            message = "Job %s (%s) raised an error after it was told to stop"
+            logger.warning(message, self.data["jobId"], self.handler.name, exc_info=error)
+        if self.is_suspended:
+            return self._end({})
+        listed = self.handler.listed_names(error)
+        report = failure_report(error, self.is_revised, listed)
+        self._add_run_time(report)
+        with self.lock:
+            self.has_failed = True
+            self.warn_of_unreached(is_complete=False)
+            if self.stop_report is None and self.leaving is None:
+                self.error = error
+                self._judge(error, report)
+        self._end_after_calls(report)
+
+    def continue_as_new(self, payload: object) -> None:
+        try:
+            if (step := current_step.get()) is not None:
+                raise ValueError(
+                    f'it was called inside the step "{step.name}": return it from the handler'
+                )
+            if self._next_payload is not None:
+                raise ValueError("it was called twice: call it once, and return at once")
+            self._next_payload = payload_text(payload_for(self.handler, payload), "the payload")
+        except ValueError as error:
+            raise self._refuse_to_continue(str(error)) from None
+
+    def postpone(self, due: dict[str, int]) -> None:
+        with self.lock:
+            report = {"kind": "postponed", **due}
+            self.warn_of_unreached(is_complete=False)
+            if self.stop_report is None and self.leaving is None:
+                self._judge(None, report)
+            self.stop(report)
+
+    def leave(self, report: dict[str, Any]) -> None:
+        """Like `suspend`, but running steps may finish. No other step or wait goes on."""
+        with self.lock:
+            self.leaving = self.leaving or report
+            self.waits.in_use = True
+            self.waits.on_change()
+
+    def restart(self) -> None:
+        self.leave({"kind": "postponed", "delayMs": 0})
+
+    def postpone_until_upgrade(self, what: str, version: str) -> None:
+        if self.leaving is None:
+            self.explain(
+                f"{what} needs version {version} on all nodes, so the job waits for their upgrade"
+            )
+        self.leave({"kind": "postponed", "delayMs": _UPGRADE_DELAY_MS})
+
+    def mismatch(
+        self, message: str, change: str | None = None, cause: BaseException | None = None
+    ) -> None:
+        """Leaves with a `ReplayMismatchError`. An operator can accept one that has a `change`."""
+        with self.lock:
+            if self.leaving is not None or self.stop_report is not None:
+                return
+            self.is_mismatched = True
+            if not self.has_revision_3:  # An older node would fail the job, and undo its steps.
+                self.explain(f"ReplayMismatchError: {message}")
+                return self.postpone_until_upgrade("holding a job", "0.5.0")
+            self.error = error = ReplayMismatchError(message, retryable=False)
+            error.change, error.__cause__ = change, cause
+            self.leave(failure_report(error))
+
+    def enforce(self, broken_rule: str | None, within: Step | None) -> None:
+        """Unwinds the calling code if it breaks a rule, or if its step has done so before."""
+        if broken_rule is not None:
+            self.mismatch(broken_rule)
+        if broken_rule is not None or (within is not None and within.is_abandoned):
+            self.abandon(within)
+
+    def abandon(self, within: Step | None) -> NoReturn:
+        """Unwinds code that can't go on, with the steps around it. The attempt is leaving."""
+        for step in () if within is None else within.outwards():
+            step.is_abandoned = True
+        raise asyncio.CancelledError if self.handler.is_async else Suspended
+
+    def suspend(self, report: dict[str, Any]) -> None:
+        """Unwinds the handler without an error that it could handle, and ends with `report`."""
+        with self.lock:
+            if self.atomic_blocks is not None and (objection := self.atomic_blocks.objection()):
+                if report["kind"] == "failed" or self.is_mismatched:
+                    self.explain(objection)
+                else:
+                    self.error = self.refuse_wait(objection)
+                    report = failure_report(self.error)
+            self.is_suspended = self.is_suspended or self.stop_report is None
+            self.stop(report)
+
+    def stop(self, report: dict[str, Any]) -> None:
+        """Signals the handler. The attempt ends with `report`, whatever the handler then does."""
+        with self.lock:
+            if self._ended or self.stop_report is not None:
+                return
+            grace = self.handler.grace_seconds
+            if self.is_mismatched and report["kind"] in ("timeout", "postponed"):
+                report = self.leaving or report
+            if report["kind"] == "interrupted":
+                grace = min(grace, SHUTDOWN_GRACE_SECONDS_MAX)
+                report = {**report, "begun": self.has_begun}
+            elif report["kind"] == "timeout":
+                self.error = timeout_error(self.data.get("timeoutMs"), self.frames())
+            self.stop_report = report
+            if self._steps is not None:
+                self._steps.note_stop(self.error if report["kind"] == "timeout" else None)
+            self._session.set_deadline(self, time.monotonic() + grace)
+            if self._stop_event is not None:
+                self._stop_event.set()
+            if self.on_stop is not None and (self.is_suspended or report["kind"] != "postponed"):
+                self.on_stop()
+
+    def start_timer(self, deadline: float) -> threading.Timer:
+        """Sets its deadline, for a host without a thread for timers."""
+
+        def reach() -> None:
+            with self.lock:
+                if self.deadline == deadline:
+                    self.reach_deadline()
+
+        self.deadline = deadline
+        timer = threading.Timer(deadline - time.monotonic(), reach)
+        timer.daemon = True
+        timer.start()
+        return timer
+
+    def reach_deadline(self) -> None:
+        self.deadline = math.inf
+        if self.stop_report is None:
+            self.stop({"kind": "timeout"})
+        else:
+            if self.on_give_up is not None:
+                self.on_give_up()
+            self._end_now(self.stop_report)
+
+    def with_rerun(self, report: dict[str, Any]) -> dict[str, Any]:
+        """An end, with the steps that the next attempt must run again."""
+        if self.is_mismatched:
+            return report
+        has_steps = "steps" in self.data or self._steps is not None
+        if report["kind"] in ("failed", "postponed") and has_steps and self.steps.rerun:
+            return report | {"rerun": self.steps.rerun}
+        return report
+
+    def end_with(self, report: dict[str, Any]) -> None:
+        """Reports exactly this end, unless it has ended. The caller holds the lock."""
+        if not self._ended:
+            self._ended = True
+            self.deadline = math.inf
+            self.end_report = report
+            self._session.end(self, report)
+
+    def release(self) -> None:
+        """After its events: frees its memory at once, without the collector of cycles."""
+        self.ctx = self.variables = self.error = self.on_stop = None
+
+    def stop_event(self) -> threading.Event:
+        with self.lock:
+            if self._stop_event is None:
+                self._stop_event = threading.Event()
+                if self.stop_report is not None:
+                    self._stop_event.set()
+            return self._stop_event
+
+    def raise_if_suspended(self) -> None:
+        if self.is_suspended:
+            raise asyncio.CancelledError if self.handler.is_async else Suspended
+
+    def raise_if_stopped(self) -> None:
+        self.raise_if_suspended()
+        if self.stop_report is not None:
+            raise Stopped(self.stop_report["kind"])
+        if (step := current_step.get()) is not None and step.seconds_left <= 0:
+            raise Stopped("the step has timed out")
+
+    def notify(self, fields: dict[str, Any]) -> None:
+        """Sends a report whose verdict nobody waits for."""
+        with self.lock:
+            if not (self._ended or self.is_suspended or self.is_repeating):
+                self._session.report(Report(self.token, fields))
+
+    def explain(self, line: str) -> None:
+        """Writes a line of the library's own to the job's log, also during a replay."""
+        with self.lock:
+            if not self._ended:
+                self._session.report(Report(self.token, {"kind": "log", "lines": [line]}))
+
+    def warn(self, text: str) -> None:
+        """Says in the job's log, once, that a result rests on a guess."""
+        with self.lock:
+            if text not in self._warnings:
+                self._warnings.add(text)
+                self.explain(REPLAY_WARNING + text)
+
+    def warn_of_unreached(self, is_complete: bool) -> None:
+        """The handler ends the attempt. A strict one would have been held."""
+        if not self.is_strict and ("steps" in self.data or "waits" in self.data):
+            with self.lock:
+                if not (self.stop_report or self.leaving or self.refusal()):
+                    self.guard.warn_of_unreached(is_complete)
+
+    def ask(self, fields: dict[str, Any]) -> Future[Verdict]:
+        """Sends a report for the handler. Pass its verdict to `check`."""
+        with self.lock:
+            self.raise_if_suspended()
+            if self._ended:
+                raise Stopped("the attempt has ended")
+            return self.send(fields)
+
+    def send(self, fields: dict[str, Any]) -> Future[Verdict]:
+        """Like `ask`, but never raises. The caller holds the lock."""
+        verdict = pending_verdict()
+        if self._ended:
+            verdict.set_result({"verdict": "stale"})
+        else:
+            self._session.report(Report(self.token, fields, verdict))
+        return verdict
+
+    def check(self, verdict: Verdict) -> Verdict:
+        if verdict["verdict"] == "stale":
+            raise Stopped("stale")
+        if verdict["verdict"] != "ok":
+            raise ReportRefusedError(verdict["message"])
+        return verdict
+
+    def refusal(self) -> Exception | None:
+        """The error with which the attempt is bound to fail, as far as that is known."""
+        if self._calls is not None:
+            self._calls.note_refusals()
+        return self._refusal
+
+    def refuse(self, error: Exception) -> Exception:
+        """Makes the attempt fail even if the handler catches the error, which it returns."""
+        self._refusal = self._refusal or error
+        return error
+
+    def refuse_wait(self, message: str, retryable: bool = False) -> Exception:
+        return self.refuse(WaitRefusedError(message, retryable=retryable))
+
+    def _add_run_time(self, report: dict[str, Any]) -> None:
+        if self.has_begun and self.has_revision_3:
+            report["runMs"] = round((time.monotonic() - self._called_at) * 1000)
+
+    def _judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
+        if self.is_revised and not self._is_judged and self._steps is not None:
+            self._is_judged = True
+            self._steps.judge(thrown, report)
+
+    def _refuse_to_continue(self, reason: str) -> Exception:
+        return self.refuse(ContinueRefusedError(f"ctx.continue_as_new: {reason}", retryable=False))
+
+    def _end_after_calls(self, report: dict[str, Any]) -> None:
+        with self.lock:
+            stores = [] if self._waits is None else self._waits.unsettled()
+            calls = [] if self._calls is None else self._calls.verdicts
+            after(calls + stores, lambda _: self._end(self._final(report)))
+
+    def _final(self, report: dict[str, Any]) -> dict[str, Any]:
+        """Adds to the end of a handler that has returned, or replaces it with a refusal."""
+        if (refusal := self.refusal()) is not None:
+            if self.stop_report is None and self.leaving is None:
+                self.error = refusal
+            return failure_report(refusal, self.is_revised)
+        if report["kind"] == "failed" or self.stop_report or self.leaving:
+            return report
+        if self._calls or "steps" in self.data:
+            report["submitted"] = self.calls.with_restored(self.steps.history)
+        if "waits" in self.data or self._waits is not None:
+            unread = self.waits.unread_signals()
+            if unread and report["kind"] == "continued":
+                report["unread"] = unread
+            elif unread:
+                names = ", ".join(dict.fromkeys(f'"{signal["name"]}"' for signal in unread))
+                self.explain(
+                    "the job ends with unread signals, which a wait_for took that nobody awaited:"
+                    f" {names}"
+                )
+        return report
+
+    def _end(self, report: dict[str, Any]) -> None:
+        """A job that may fail or be cancelled must first know what undoes its running steps."""
+        with self.lock:
+            kind = (self.stop_report or self.leaving or report)["kind"]
+            if kind == "failed" and not self.is_mismatched:
+                self._judge(None, report)  # It was bound to fail, whatever its handler did.
+            running = {} if self._steps is None else self._steps.unfinished
+            awaited = [end for step, end in running.items() if step.undo or self.is_mismatched]
+            if not awaited or kind in ("completed", "continued", "stale"):
+                return self._end_now(report)
+            after(awaited, lambda _: self._end_now(report))
+
+    def _end_now(self, report: dict[str, Any]) -> None:
+        with self.lock:
+            if not self._ended:
+                report = self.with_rerun(self.stop_report or self.leaving or report)
+                if self.is_trial and not self.checkpoints.may_skip:
+                    report = report | {"isBehind": self.guard.has_unreached}
+                self.end_with(report)

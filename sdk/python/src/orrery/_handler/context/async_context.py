@@ -1,0 +1,423 @@
+"""The `ctx` of a handler that is written with `async def`."""
+
+# Of the overloads of `step`, the first one that fits is meant.
+# mypy: disable-error-code="overload-overlap"
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import math
+import time
+from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
+from concurrent.futures import Future
+from datetime import datetime
+from enum import Enum
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
+
+from ..._errors import Stopped
+from ..._protocol.keys import Key
+from ..._protocol.options import Named, job_request
+from ..._protocol.outbox import Verdict
+from ..._values.durations import Duration
+from .. import wait_calls as calls
+from ..attempt import Attempt
+from ..definition import Handler
+from ..history import Step, Wait
+from ..replay.guard import Work
+from ..step_options import StepOptions, Undo, undo_of_call
+from ..wait_calls import ChildOptions, WaitCall
+from .base import BaseContext, HandlerSubmitOptions
+from .current_step import AsyncCurrentStep
+from .fan_out import AsyncFanOut, Items, call_each
+from .step_types import Json, P, Record
+from .timeline import Timeline
+
+if TYPE_CHECKING:
+    from typing_extensions import TypeVarTuple, Unpack
+
+    Args = TypeVarTuple("Args")
+
+A = ParamSpec("A")
+T = TypeVar("T")
+R = TypeVar("R")
+
+
+class AsyncContext(BaseContext):
+    """The context of a handler that is written with `async def`. To stop, its task is cancelled."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        super().__init__(attempt)
+        self._started_timeline: Timeline | None = None
+        self._closed = False
+
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[A, Awaitable[Enum] | Enum],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
+    ) -> Json: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[A, Awaitable[P] | P],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
+    ) -> P: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[A, Awaitable[Record] | Record],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
+    ) -> dict[str, Any]: ...
+    @overload
+    async def step(
+        self, name: str, function: Callable[A, object], /, *args: A.args, **kwargs: A.kwargs
+    ) -> Json: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Awaitable[Enum] | Enum],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> Json: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Awaitable[P] | P],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> P: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], Awaitable[Record] | Record],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> dict[str, Any]: ...
+    @overload
+    async def step(
+        self,
+        name: str,
+        function: Callable[[Unpack[Args]], object],
+        /,
+        *args: Unpack[Args],
+        **options: Unpack[StepOptions],
+    ) -> Json: ...
+    async def step(  # type: ignore[misc]
+        self, name: str, function: Callable[..., Any], /, *args: Any, **kwargs: Any
+    ) -> Any:
+        """Calls `function` once, awaits it if needed, and stores its result for later attempts.
+
+        Returns the result as parsed from its JSON, so that every attempt sees the same. The option
+        `retry` tries the function again before its error is raised. `undo` names a handler that
+        gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
+        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead.
+        """
+        steps, timeline = self._attempt.steps, self._timeline
+        with steps.use(name, function, kwargs) as step, timeline.noting_errors():
+            while True:
+                if (backoff := step.backoff) is not None:
+                    await timeline.turn_of(backoff)
+                    steps.end_backoff(step, backoff)
+                if step.stored is None and step.outer is None:
+                    try:
+                        await self._begin_work(Work.of("step", step.name))
+                    except asyncio.CancelledError as cancellation:
+                        steps.fail(step, cancellation)
+                        raise
+                if step.stored is not None or steps.must_leave(step):
+                    await timeline.turn_of(step)
+                    return steps.result_of(step)
+                try:
+                    one_try = self._try(step, lambda: function(*args, **kwargs))
+                    await (one_try if step.undo is None else self._outlast_stop(one_try))
+                except BaseException as error:
+                    if steps.outlasts_error(step, error):
+                        continue
+                    if isinstance(error, Exception):
+                        await timeline.turn_of_new(step)
+                    raise
+                else:
+                    await timeline.turn_of_new(step)
+                    return steps.result_of(step)
+
+    def current_step(self) -> AsyncCurrentStep:
+        """Inside a step's function: the step's idempotency key and cursor."""
+        return AsyncCurrentStep(self._attempt)
+
+    async def checkpoint(self, value: object) -> None:
+        """Stores a value, which later attempts find in `last_checkpoint`."""
+        if (verdict := self._attempt.checkpoints.write(value)) is not None:
+            await self._wait(verdict)
+        elif self._attempt.must_halt:
+            await self._timeline.halt()
+
+    @overload
+    async def submit(
+        self, job: Handler[T, Any], payload: T, **options: Unpack[HandlerSubmitOptions]
+    ) -> str: ...
+    @overload
+    async def submit(
+        self, job: str, payload: object = None, **options: Unpack[HandlerSubmitOptions]
+    ) -> str: ...
+    async def submit(
+        self,
+        job: Handler[Any, Any] | str,
+        payload: object = None,
+        **options: Unpack[HandlerSubmitOptions],
+    ) -> str:
+        """Submits a job, which is created when this one completes. Returns its id."""
+        verdict = await self._wait(
+            self._attempt.calls.send(job, job_request(job, options), payload)
+        )
+        return str(verdict["id"])
+
+    # The waits take their turns when they are called, whichever task awaits them first.
+
+    def sleep(
+        self, when: Duration | datetime, *, name: str = "sleep", key: Key | None = None
+    ) -> Coroutine[Any, Any, None]:
+        """Suspends the job for a duration or until a time. It holds no slot meanwhile."""
+        return self._value_of(*self._begin_wait("ctx.sleep", key, lambda: calls.sleep(when, name)))
+
+    def wait_for(
+        self,
+        signal: str,
+        *,
+        timeout: Duration | datetime | None = None,
+        name: str | None = None,
+        key: Key | None = None,
+    ) -> Coroutine[Any, Any, Any]:
+        """Returns the body of the next signal of this name, or raises `SignalTimeoutError`."""
+        begun = self._begin_wait("ctx.wait_for", key, lambda: calls.wait_for(signal, timeout, name))
+        return self._value_of(*begun)
+
+    @overload
+    def call(
+        self,
+        job: Handler[T, R],
+        payload: T,
+        *,
+        name: str | None = None,
+        key: Key | None = None,
+        detached: bool = False,
+        undo: Named | str | Undo | None = None,
+        **options: Unpack[ChildOptions],
+    ) -> Coroutine[Any, Any, R]: ...
+    @overload
+    def call(
+        self,
+        job: str,
+        payload: object = None,
+        *,
+        name: str | None = None,
+        key: Key | None = None,
+        detached: bool = False,
+        undo: Named | str | Undo | None = None,
+        **options: Unpack[ChildOptions],
+    ) -> Coroutine[Any, Any, Any]: ...
+    def call(
+        self,
+        job: Handler[Any, Any] | str,
+        payload: object = None,
+        *,
+        name: str | None = None,
+        key: Key | None = None,
+        detached: bool = False,
+        undo: Named | str | Undo | None = None,
+        **options: Unpack[ChildOptions],
+    ) -> Coroutine[Any, Any, Any]:
+        """Runs a child job once and returns its result, or raises `ChildError`."""
+        begun = self._begin_wait(
+            "ctx.call",
+            key,
+            lambda: calls.call(
+                job,
+                payload,
+                name,
+                detached,
+                options,
+                has_key=key is not None,
+                undo=undo_of_call(undo, detached),
+            ),
+        )
+        return self._value_of(*begun)
+
+    @overload
+    def call_each(
+        self,
+        job: Handler[T, R],
+        items: Iterable[T] | AsyncIterable[T],
+        *,
+        name: str | None = None,
+        key: Key | None = None,
+        concurrency: int = 100,
+        **options: Unpack[ChildOptions],
+    ) -> Coroutine[Any, Any, AsyncFanOut[R]]: ...
+    @overload
+    def call_each(
+        self,
+        job: str,
+        items: Iterable[object] | AsyncIterable[object],
+        *,
+        name: str | None = None,
+        key: Key | None = None,
+        concurrency: int = 100,
+        **options: Unpack[ChildOptions],
+    ) -> Coroutine[Any, Any, AsyncFanOut[Any]]: ...
+    def call_each(
+        self,
+        job: Handler[Any, Any] | str,
+        items: Iterable[object] | AsyncIterable[object],
+        *,
+        name: str | None = None,
+        key: Key | None = None,
+        concurrency: int = 100,
+        **options: Unpack[ChildOptions],
+    ) -> Coroutine[Any, Any, AsyncFanOut[Any]]:
+        """Runs a child job for each item, and returns when all have ended."""
+        wait, call = self._begin_wait(
+            "ctx.call_each",
+            key,
+            lambda: call_each(
+                job,
+                items,
+                name,
+                concurrency,
+                options,
+                lambda outcome: AsyncFanOut(job, outcome, self._ask),
+            ),
+        )
+
+        async def fan_out() -> Any:
+            if wait.is_new:
+                await self._begin_work(Work.of("each", call.name))
+            if wait.is_new and self._attempt.leaving is None:
+                with self._timeline.request(), Items(self._attempt, wait, call, job) as pages:
+                    async for item in _each_of(items):
+                        for report in pages.add(item):
+                            await self._ask(report)
+                    for report in pages.rest():
+                        await self._ask(report)
+            return await self._value_of(wait, call)
+
+        return fan_out()
+
+    @property
+    def _timeline(self) -> Timeline:
+        """Created when it is first needed: most attempts have no steps and no waits."""
+        if self._started_timeline is None:
+            if self._closed:
+                raise asyncio.CancelledError  # The task has outlived its handler.
+            self._started_timeline = Timeline(self._attempt)
+        return self._started_timeline
+
+    def _close(self) -> None:
+        """Cancels the handler's tasks that await steps or waits."""
+        self._closed = True
+        if self._started_timeline is not None:
+            self._started_timeline.close()
+
+    async def _pass_guard(self, work: Work | None) -> None:
+        """Returns when the work may be done, or the attempt is leaving or was told to stop."""
+        if work is not None:
+            with self._attempt.lock:
+                is_blocked = self._attempt.guard.blocks(work)
+            if is_blocked:
+                await self._timeline.turn_of_work(work)
+
+    async def _begin_work(self, work: Work) -> None:
+        await self._pass_guard(work)
+        if self._attempt.is_trial:
+            await self._timeline.last_turn()
+        self._attempt.note_work()
+
+    async def _try(self, step: Step, function: Callable[[], Any]) -> None:
+        steps = self._attempt.steps
+        with steps.running(step) as before:
+            for verdict in before:
+                await self._wait(verdict)
+            with steps.calling(step):
+                result = function()
+                if inspect.isawaitable(result):
+                    result = await (result if step.deadline == math.inf else _in_time(step, result))
+            with self._timeline.storing(step):
+                await self._wait(steps.store(step, result))
+
+    async def _outlast_stop(self, one_try: Coroutine[Any, Any, None]) -> None:
+        """Gives a step the grace period to finish. Cut off, it may have an effect but no undo.
+
+        That is when the attempt stops, and when another error cancels it, as in a `TaskGroup`.
+        """
+        attempt, task = self._attempt, asyncio.create_task(one_try)
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError:
+            try:
+                stop = attempt.stop_report
+                if self._timeline.has_new_error if stop is None else stop["kind"] != "stale":
+                    left = min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
+                    await asyncio.wait([task], timeout=left)
+            finally:
+                task.cancel()
+                await asyncio.gather(task, return_exceptions=True)
+            raise
+        task.result()
+
+    async def _value_of(self, wait: Wait, call: WaitCall) -> Any:
+        self._check_may_wait("a wait")
+        wait.is_awaited = True
+        try:
+            await self._timeline.turn_of(wait)
+        finally:
+            wait.is_awaited = False
+        with self._attempt.lock:
+            self._attempt.waits.note_delivery(wait)
+        with self._timeline.noting_errors():
+            return call.value_of(wait.outcome or {})
+
+    async def _ask(self, report: dict[str, Any]) -> Verdict:
+        with self._timeline.request():
+            return self._check_for_wait(await asyncio.wrap_future(self._attempt.ask(report)))
+
+    async def _wait(self, verdict: Future[Verdict]) -> Verdict:
+        with self._timeline.request():
+            return self._attempt.check(await asyncio.wrap_future(verdict))
+
+
+async def _in_time(step: Step, running: Awaitable[T]) -> T:
+    """Cancels a step's function at its timeout. If it returns all the same, that counts."""
+    task = asyncio.ensure_future(running)
+    try:
+        await asyncio.wait([task], timeout=step.deadline - time.monotonic())
+    finally:
+        if is_late := task.cancel():
+            step.deadline = -math.inf  # The loop's timer may be a little early.
+            await asyncio.gather(task, return_exceptions=True)
+    if is_late and task.cancelled():
+        raise Stopped("the step has timed out")
+    return task.result()
+
+
+async def _each_of(items: Iterable[T] | AsyncIterable[T]) -> AsyncIterator[T]:
+    if isinstance(items, AsyncIterable):
+        async for item in items:
+            yield item
+    else:
+        for item in items:
+            yield item

@@ -1,0 +1,203 @@
+"""`ctx.call_each`: sends its items to the node, and reads its outcomes, in pages."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import (
+    AsyncIterable,
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Iterable,
+    Iterator,
+    Mapping,
+    Sized,
+)
+from dataclasses import dataclass
+from typing import Any, Generic, Literal, TypeVar
+
+from ..._errors import ChildError, JobError
+from ..._protocol.checks import Check, chars, hash_of
+from ..._protocol.options import payload_for
+from ..._protocol.outbox import Verdict
+from ..attempt import Attempt
+from ..definition import Handler
+from ..history import Wait
+from ..wait_calls import (
+    PAYLOAD_CHARS_MAX,
+    ChildOptions,
+    WaitCall,
+    child_request,
+    payload_text,
+    read_result,
+)
+
+R = TypeVar("R")
+
+_ITEMS_MAX = 1_000_000
+_CHARS_MAX = 256 << 20
+_CONCURRENCY_MAX = 1_000
+_ITEMS_PER_PAGE = 256
+_OUTCOMES_PER_PAGE = 250
+_TOO_MANY = f"it takes {_ITEMS_MAX} items at most, with {_CHARS_MAX} characters in all"
+
+
+@dataclass(frozen=True)
+class Child(Generic[R]):
+    """How the child job for one item ended."""
+
+    index: int
+    job_id: str
+    state: Literal["completed", "failed", "cancelled"]
+    error: ChildError | None
+    _result: Callable[[], R]
+
+    def result(self) -> R:
+        """Its result. Raises `error` if it failed or was cancelled."""
+        if self.error is not None:
+            raise self.error
+        return self._result()
+
+
+class _BaseFanOut(Generic[R]):
+    def __init__(self, job: Handler[Any, R] | str, outcome: Mapping[str, Any]) -> None:
+        if "error" in outcome:
+            raise ChildError(outcome["error"])
+        ended = json.loads(outcome.get("result", "{}"))
+        self.total: int = ended.get("total", 0)
+        self.failed: int = ended.get("failed", 0)
+        """How many children failed or were cancelled."""
+        self.completed = self.total - self.failed
+        self._job = job
+        self._batch = ended.get("batch")
+
+    def _pages(self) -> Iterator[tuple[dict[str, Any], int]]:
+        """The request for each page, and its number of outcomes."""
+        for page, first in enumerate(range(0, self.total, _OUTCOMES_PER_PAGE)):
+            count = min(_OUTCOMES_PER_PAGE, self.total - first)
+            yield {"kind": "outcomes", "batch": self._batch, "page": page}, count
+
+    def _children(self, verdict: Verdict) -> list[Child[R]]:
+        if not verdict.get("outcomes"):
+            raise JobError("the fan-out's outcomes could not be read")
+        return [self._child(outcome) for outcome in verdict["outcomes"]]
+
+    def _child(self, outcome: Mapping[str, Any]) -> Child[R]:
+        job_id, state = outcome["jobId"], outcome["state"]
+        report = outcome.get("error", {"name": "JobCancelled", "message": "it was cancelled"})
+        error = None if state == "completed" else ChildError(report, job_id)
+        text = outcome.get("result", "null")
+        return Child(outcome["index"], job_id, state, error, lambda: read_result(self._job, text))
+
+
+class FanOut(_BaseFanOut[R]):
+    """A fan-out whose children have all ended. `for` reads them in the order of their items."""
+
+    def __init__(
+        self,
+        job: Handler[Any, R] | str,
+        outcome: Mapping[str, Any],
+        ask: Callable[[dict[str, Any]], Verdict],
+    ) -> None:
+        super().__init__(job, outcome)
+        self._ask = ask
+
+    def __iter__(self) -> Iterator[Child[R]]:
+        for request, count in self._pages():
+            found: list[Child[R]] = []
+            while len(found) < count:
+                found += self._children(self._ask(request | {"after": len(found)}))
+            yield from sorted(found, key=lambda child: child.index)
+
+
+class AsyncFanOut(_BaseFanOut[R]):
+    """Like `FanOut`, with `async for`."""
+
+    def __init__(
+        self,
+        job: Handler[Any, R] | str,
+        outcome: Mapping[str, Any],
+        ask: Callable[[dict[str, Any]], Awaitable[Verdict]],
+    ) -> None:
+        super().__init__(job, outcome)
+        self._ask = ask
+
+    async def __aiter__(self) -> AsyncIterator[Child[R]]:
+        for request, count in self._pages():
+            found: list[Child[R]] = []
+            while len(found) < count:
+                found += self._children(await self._ask(request | {"after": len(found)}))
+            for child in sorted(found, key=lambda child: child.index):
+                yield child
+
+
+def call_each(
+    job: Handler[Any, Any] | str,
+    items: object,
+    name: str | None,
+    concurrency: int,
+    options: ChildOptions,
+    value_of: Callable[[Mapping[str, Any]], Any],
+) -> WaitCall:
+    if type(concurrency) is not int or not 1 <= concurrency <= _CONCURRENCY_MAX:
+        raise ValueError(f"concurrency must be a whole number from 1 to {_CONCURRENCY_MAX}")
+    if isinstance(items, str | bytes) or not isinstance(items, Iterable | AsyncIterable):
+        raise ValueError("the items must be a list or another iterable")
+    if isinstance(items, Sized) and len(items) > _ITEMS_MAX:
+        raise ValueError(_TOO_MANY)
+    handler, request = child_request(job, options)
+    terms = {"request": request, "concurrency": concurrency}
+    check = Check(hash_of(handler))
+    return WaitCall("each", handler if name is None else name, check, terms, value_of)
+
+
+class Items:
+    """Collects a new fan-out's items into reports. Use it with `with`, and send each report."""
+
+    def __init__(self, attempt: Attempt, wait: Wait, call: WaitCall, job: object) -> None:
+        self._attempt = attempt
+        self._job = job
+        self._wait = wait
+        self._terms = call.terms | {"total": 0}
+        self._payloads: list[str] = []
+        self._page = self._page_chars = self._all_chars = 0
+
+    def __enter__(self) -> Items:
+        return self
+
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
+        with self._attempt.lock:
+            if error is None:
+                is_stored = self._terms["total"] > 0 or self._attempt.is_revised
+                terms = {"payload": "null"} | self._terms if is_stored else None
+                self._attempt.waits.prepare(self._wait, terms)
+            elif isinstance(error, Exception):
+                # Going on without the fan-out would take a way that no replay repeats.
+                self._attempt.refuse(error)
+
+    def add(self, item: object) -> list[dict[str, Any]]:
+        """Returns a report if the item fills one."""
+        try:
+            what = f"item {self._terms['total']}"
+            payload = payload_text(payload_for(self._job, item, what), what)
+        except ValueError as error:
+            raise self._attempt.refuse_wait(f"ctx.call_each: {error}") from None
+        self._terms.setdefault("payload", payload)
+        self._terms["total"] += 1
+        self._page_chars += (size := chars(payload))
+        self._all_chars += size
+        if self._terms["total"] > _ITEMS_MAX or self._all_chars > _CHARS_MAX:
+            raise self._attempt.refuse_wait(f"ctx.call_each: {_TOO_MANY}")
+        self._payloads.append(payload)
+        is_full = len(self._payloads) == _ITEMS_PER_PAGE or self._page_chars >= PAYLOAD_CHARS_MAX
+        return self.rest() if is_full else []
+
+    def rest(self) -> list[dict[str, Any]]:
+        """Returns a report if any items are in none yet."""
+        if not self._payloads:
+            return []
+        key = {"name": self._wait.identity["name"], "turn": self._wait.identity["turn"]}
+        page = {"request": self._terms["request"], "page": self._page, "payloads": self._payloads}
+        self._page += 1
+        self._payloads, self._page_chars = [], 0
+        return [{"kind": "items", **key, **page}]

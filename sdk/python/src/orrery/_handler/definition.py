@@ -1,0 +1,176 @@
+"""A handler's function and declaration, and how its payloads and results are read and written."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import inspect
+import logging
+import typing
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Generic, TypeVar
+
+from .._errors import UnsendableError
+from .._protocol.options import for_api
+from .._protocol.task_results import read_any_result
+from .._protocol.task_settings import checked_choice, task_settings
+from .._values.annotations import shape_in, signature_of
+from .._values.crossing import for_handler, read, why_refused, write
+from .._values.durations import milliseconds
+from .._values.problems import Change, Problem
+from .._values.records import Record
+from .._values.sets import in_stable_order
+from .._values.shapes import Shape
+from .hooks import Hooks
+
+logger = logging.getLogger("orrery")
+
+P = TypeVar("P")
+R = TypeVar("R")
+
+Schedules = Mapping[str, Any] | Sequence[Mapping[str, Any]]
+
+
+class Handler(Generic[P, R]):
+    """A function that runs jobs with a payload `P` and a result `R`. Made by `handler`."""
+
+    _is_task = False
+    _hooks: Hooks | None = None
+    """For its own jobs, after the worker's."""
+
+    def __init__(
+        self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
+    ) -> None:
+        self.__doc__ = function.__doc__
+        self.function = function
+        """The undecorated function."""
+        self.name: str = name or function.__name__
+        self.queue: str | None = declared.get("queue")
+        self.is_async = inspect.iscoroutinefunction(function)
+        self.grace_seconds = milliseconds(declared.get("grace", "5s"), "grace") / 1000
+        self.declaration = for_api({"name": self.name, **declared})
+        self.strict: bool | None = self.declaration.pop("strict", None)
+        """`None`: as its worker says."""
+        self._delivery: str | None = self.declaration.pop("delivery", None)
+        self._has_retries = allows_retries(declared.get("retry"))
+        if self._delivery is not None:
+            checked_choice("delivery", self._delivery)
+        if self._delivery == "at-most-once" and self._has_retries:
+            raise ValueError(f"{self.name} is at-most-once, so it is never retried: remove retry")
+        self._has_warned = False
+        self._read_signature()
+
+    def __repr__(self) -> str:
+        return f"<Handler {self.name}>"
+
+    def run(self, ctx: Any, payload: P) -> Any:
+        """Calls the function with what `read_payload` returned."""
+        return self.function(ctx, payload)
+
+    def listed_names(self, error: BaseException) -> list[str]:
+        """The names of its rule `on` that an error matches, whatever its class."""
+        return []
+
+    def read_payload(self, value: object) -> P:
+        """Parsed JSON as the type of the function's second parameter."""
+        try:
+            payload = for_handler(read, value, self._payload_shape, "payload")
+        except ValueError:
+            if value is not None:
+                raise
+            return typing.cast(P, self._omitted_payload())
+        return typing.cast(P, payload if payload is value else in_stable_order(payload))
+
+    def read_result(self, value: object) -> R:
+        """Parsed JSON as the function's return type."""
+        return typing.cast(R, for_handler(read_any_result, value, self._result_shape))
+
+    def _delivery_for(self, retry: object = None) -> str | None:
+        """That of a job with these retry rules of its own. `None`: the node's default."""
+        if self._delivery is None and self._is_task and task_settings.delivery == "at-most-once":
+            return None if self._has_retries or allows_retries(retry) else "at-most-once"
+        return self._delivery
+
+    def _announced(self, timezone: str | None) -> dict[str, Any]:
+        """Its declaration for a worker whose schedules have this time zone by default."""
+
+        def completed(one: Mapping[str, Any]) -> dict[str, Any]:
+            zone = timezone if "cron" in one or "rrule" in one else None
+            return {**declared_of(timezone=zone, delivery=self._delivery_for()), **one}
+
+        schedule = self.declaration.get("schedule")
+        if isinstance(schedule, Mapping):
+            return {**self.declaration, "schedule": completed(schedule)}
+        if isinstance(schedule, list):
+            return {**self.declaration, "schedule": [completed(one) for one in schedule]}
+        return self.declaration
+
+    def _write_payload(self, payload: object, what: str) -> object:
+        """Raises an `UnsendableError` unless `read_payload` would give it back."""
+        try:
+            return for_handler(write, payload, self._payload_shape)
+        except Problem as problem:
+            if payload is None:
+                with contextlib.suppress(ValueError):
+                    self._omitted_payload()
+                    return None
+            raise UnsendableError(why_refused(problem, what, "payload")) from None
+
+    def _payload_of_one(self, value: object) -> object:
+        """The payload that gives the function this one value. May raise `ValueError`."""
+        return value
+
+    def _write_result(self, result: object) -> object:
+        """The work is done, so an annotation never fails the job."""
+        try:
+            return for_handler(write, result, self._result_shape)
+        except Change as change:
+            if not self._has_warned:
+                self._has_warned = True
+                reason = why_refused(change, "its result", "result")
+                logger.warning("The handler %s has completed, but %s", self.name, reason)
+        except Exception:
+            pass  # Whoever reads the result by its type gets the error.
+        return result
+
+    def _omitted_payload(self) -> object:
+        """The parameter's default, or a class whose fields all have theirs."""
+        if self._payload.default is not self._payload.empty:
+            return self._payload.default
+        shape = self._payload_shape
+        return in_stable_order(read({} if isinstance(shape, Record) else None, shape, "payload"))
+
+    def _read_signature(self) -> None:
+        signature = signature_of(self.function)
+        try:
+            signature.bind(None, None)
+        except TypeError:
+            raise TypeError(f"the handler {self.name} must take (ctx, payload)") from None
+        self._payload = list(signature.parameters.values())[:2][-1]
+
+    @functools.cached_property
+    def _payload_shape(self) -> Shape:
+        return shape_in(self.function, self._payload.name)
+
+    @functools.cached_property
+    def _result_shape(self) -> Shape:
+        return shape_in(self.function, "return")
+
+
+def allows_retries(retry: object) -> bool:
+    return isinstance(retry, Mapping) and retry.get("attempts") != 1
+
+
+def declared_of(**arguments: object) -> dict[str, Any]:
+    """The arguments that a decorator was given."""
+    return {key: value for key, value in arguments.items() if value is not None}
+
+
+def by_name(handlers: Iterable[Handler[Any, Any]]) -> dict[str, Handler[Any, Any]]:
+    named: dict[str, Handler[Any, Any]] = {}
+    for one in handlers:
+        if not isinstance(one, Handler):
+            raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.task")
+        if named.setdefault(one.name, one) is not one:
+            raise ValueError(f"two handlers are named {one.name}")
+    return named

@@ -1,0 +1,277 @@
+"""Keeps a replay from new work while it hasn't reached a stored step or wait that it must.
+
+A parallel branch may still reach it, so the work first waits. The rules are in
+docs/reference/worker-protocol.md.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from ..._protocol.keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
+from ..guesses.warnings import never_reached, not_in_history, out_of_order
+from ..history import Step
+from .attempt_state import AttemptState
+
+PATIENCE_SECONDS = 2.0
+"""For branches whose progress can't be seen: other threads, and I/O outside of steps."""
+
+_BY_THE_COPY = (
+    "Either the code has changed, or except decides by something that the stored copy of the error"
+    " lacks. Decide by its class, text or plain attributes, or catch it inside the step; restore"
+    " the earlier code; or retry the job and accept the change"
+)
+
+
+class Entry(NamedTuple):
+    """A use of a wait, or of a step outside of other steps."""
+
+    kind: str
+    name: str
+    turn: int
+
+    @property
+    def change(self) -> str:
+        return change_of(self.kind, self.name)
+
+
+@dataclass(frozen=True)
+class Work:
+    """Something new that the handler is about to do."""
+
+    title: str
+    keys: Collection[str | None]
+    """Those of its new steps or waits. `None` stands for anything without a key."""
+    changes: Collection[str] = ()
+    """Their kinds and names."""
+    thrown: BaseException | None = None
+
+    @staticmethod
+    def of(kind: str, name: str) -> Work:
+        return Work(f"run {title_of(kind, name)}", [key_of(name)], [change_of(kind, name)])
+
+
+class ReplayGuard:
+    """Not thread-safe: the session's lock guards it."""
+
+    def __init__(
+        self, attempt: AttemptState, tries: Sequence[Mapping[str, Any]], wake: Callable[[], object]
+    ) -> None:
+        """`wake` makes blocked work ask again."""
+        self._attempt = attempt
+        self._tries = tries
+        self._wake = wake
+        self.has_new_work = False
+        """The attempt has run a step or has waited."""
+        self.has_new_result = False
+        """A new step has completed in the handler's own thread."""
+        self._reached: set[Entry] = set()
+        self._has_warned_of_order = False
+        self._after_errors: dict[Step, Entry] = {}
+        """For each stored error that was raised again: what followed it, until that is reached."""
+        self._deadline: float | None = None
+        self._has_item_failed = False
+        """That may have ended its loop, before items that came earlier in another attempt."""
+
+    @property
+    def has_unreached(self) -> bool:
+        return bool(self._unreached)
+
+    def is_accepted(self, change: str) -> bool:
+        return change in self._attempt.data.get("waits", {}).get("accepted", ())
+
+    def reach(self, entry: Entry, may_be_new: bool = True) -> None:
+        """The handler calls a step or wait, stored or not."""
+        self._unreached.pop(entry, None)
+        self._reached.add(entry)
+        if may_be_new and entry not in self._entries and key_of(entry.name) is None:
+            self._warn_if_early(entry)
+        if self._entries.get(entry) and key_of(entry.name) is None:
+            self._warn_if_late(entry)
+        for failed, next_one in list(self._after_errors.items()):
+            # The items of a loop may come in another order.
+            takes_any_key = key_of(failed.name) is None and all(
+                key_of(one.name) for one in (next_one, entry)
+            )
+            if next_one == entry or (takes_any_key and next_one.change == entry.change):
+                del self._after_errors[failed]
+        if self._deadline is not None:
+            self._deadline = None
+            self._wake()
+
+    def reach_step(self, step: Step) -> None:
+        self.reach(_entry_of(step), may_be_new=step.outer is None and step.line is None)
+
+    def note_error(self, name: str) -> None:
+        """The handler gets an error, new or stored, from this step or call."""
+        self._has_item_failed |= key_of(name) is not None
+
+    def note_stored_error(self, step: Step) -> None:
+        """The handler gets it again, and must go on as it did before."""
+        own, key, entries = _entry_of(step), key_of(step.name), list(self._entries)
+        if own not in self._entries:
+            return
+        later = entries[entries.index(own) + 1 :]
+        next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
+        next_one = next_one or next((one for one in later if key_of(one.name) is None), None)
+        if next_one is not None and next_one in self._unreached:
+            self._after_errors[step] = next_one
+
+    def blocks(self, work: Work) -> bool:
+        return self._blocker(work) is not None
+
+    def insist(self, work: Work) -> float:
+        """The replay has come to rest. Returns the seconds that the work must still wait.
+
+        With 0, it isn't blocked, or the attempt is now leaving with a mismatch.
+        """
+        if (blocker := self._blocker(work)) is None:
+            return 0
+        attempt, now = self._attempt, time.monotonic()
+        if not (attempt.is_strict and attempt.handler.is_async):
+            # A timeout would use up the job's attempts, and then undo its steps.
+            seconds = min(PATIENCE_SECONDS, attempt.seconds_left / 2)
+            self._deadline = self._deadline or now + seconds
+            if now < self._deadline:
+                return self._deadline - now
+        entry, failed = blocker
+        attempt.mismatch(_unreached(work, entry, failed), entry.change, work.thrown)
+        return 0
+
+    def warn_of_unreached(self, is_complete: bool) -> None:
+        """The attempt ends. Warns of the first entry that the handler has passed over."""
+        if not (is_complete or self.has_new_work):
+            return
+        has_resumed = self._attempt.checkpoints.may_skip
+        done = {("step", one["name"], one["turn"]) for one in self._tries if "error" not in one}
+        for entry, is_required in self._entries.items():
+            if entry in self._reached or self.is_accepted(entry.change):
+                continue
+            # Until the job's end, an item with a key may still come, or what followed an error.
+            is_due = key_of(entry.name) is None or (is_complete and not has_resumed)
+            if is_due and (is_required or (is_complete and entry in done)):
+                return self._attempt.warn(never_reached(entry.kind, entry.name, has_resumed))
+
+    def _warn_if_early(self, new: Entry) -> None:
+        """Before the place where the job was suspended, unchanged code uses nothing new."""
+        attempt = self._attempt
+        if attempt.is_strict or not attempt.is_replaying or attempt.checkpoints.may_skip:
+            return
+        if attempt.is_in_other_thread:  # The suspension may have come before that thread's step.
+            return
+        # Older versions stored no fan-out without items.
+        may_be_empty = new.kind == "each" and "emptyBelow" in attempt.data["waits"]
+        if self.has_unreached and not (self._has_warned_of_order or may_be_empty):
+            self._has_warned_of_order = True
+            attempt.warn(not_in_history(new.kind, new.name))
+
+    def _warn_if_late(self, late: Entry) -> None:
+        """Unchanged code comes to an entry before it gets any later result."""
+        attempt, positions = self._attempt, self._positions
+        if attempt.is_strict or attempt.checkpoints.may_skip or attempt.is_in_other_thread:
+            return
+        own, reached = positions[late], math.inf if self.has_new_result else attempt.own_position
+        if self._has_warned_of_order or own >= reached:
+            return
+        sleeps = (one for one in self._reached if one[:2] == ("sleep", "sleep"))
+        if self.has_new_result or any(own <= positions.get(one, -1) <= reached for one in sleeps):
+            self._has_warned_of_order = True
+            attempt.warn(out_of_order(late.kind, late.name))
+
+    def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
+        """An unreached entry, and the step whose error requires it."""
+        attempt = self._attempt
+        if attempt.stop_report is not None or attempt.leaving is not None:
+            return None
+        may_skip = attempt.checkpoints.may_skip
+        for failed, entry in self._after_errors.items():
+            is_last_of_item = key_of(failed.name) is not None and key_of(entry.name) is None
+            is_only_for_item = may_skip or is_last_of_item
+            key = key_of(failed.name if is_only_for_item else entry.name)
+            if key is not None and key in work.keys:
+                return entry, failed
+            if (key is None or None in work.keys) and not is_only_for_item:
+                return entry, failed
+        if attempt.is_strict or attempt.is_trial:
+            follows_items = None in work.keys and not self._has_item_failed
+            for entry, key in self._unreached.items():
+                if key is None and self._is_other_item(work):
+                    continue
+                if key is None or (not may_skip and (follows_items or key in work.keys)):
+                    return entry, None
+        return None
+
+    def _is_other_item(self, work: Work) -> bool:
+        """On trial, a loop that isn't strict may have entries without keys between its items."""
+        if self._attempt.is_strict or None in work.keys or not work.changes:
+            return False
+        return {one.change for one in self._entries if key_of(one.name)}.issuperset(work.changes)
+
+    @cached_property
+    def _unreached(self) -> dict[Entry, str | None]:
+        """The entries that can be required and were not called yet, with their keys."""
+        return {one: key_of(one.name) for one, counts in self._entries.items() if counts}
+
+    @cached_property
+    def _positions(self) -> dict[Entry, float]:
+        return _positions(self._tries, self._attempt.data.get("waits", {}))
+
+    @cached_property
+    def _entries(self) -> dict[Entry, bool]:
+        """In their order, each with whether it can be required."""
+        waits = self._attempt.data.get("waits", {})
+        positions = self._positions
+        detours = _detours([*self._tries, *waits.get("ended", ())])
+        return {
+            entry: not self.is_accepted(entry.change)
+            and not any(first <= positions[entry] <= last for first, last in detours)
+            for entry in sorted(positions, key=positions.__getitem__)
+        }
+
+
+def _entry_of(step: Step) -> Entry:
+    return Entry("step", *step.stored_try[:2])
+
+
+def _positions(tries: Sequence[Mapping[str, Any]], waits: Mapping[str, Any]) -> dict[Entry, float]:
+    inner = {(name, turn) for line in tries for name, turn in line.get("inner", ())}
+    positions = {
+        Entry("step", line["name"], line["turn"]): line["position"]
+        for line in tries
+        if not line.get("nested") and (line["name"], line["turn"]) not in inner
+        if not is_marker(line["name"])
+    }
+    for wait in (*waits.get("ended", ()), *waits.get("open", ())):
+        if wait["id"]:
+            kind, turn, name = wait["id"].split(":", 2)
+            if not (kind == "sleep" and name.endswith(BACKOFF_SUFFIX)):
+                positions[Entry(kind, name, int(turn))] = wait.get("position", math.inf)
+    return positions
+
+
+def _detours(lines: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
+    """The first and last positions of what followed steps and waits that a retry begins again."""
+    detours = []
+    later: dict[object, float] = {}
+    for line in reversed(lines):
+        use = line["id"] if "id" in line else (line["name"], line["turn"])
+        if use == "" or line.get("again") or (use in later and "backoffMs" not in line):
+            detours.append((line["position"], later.get(use, math.inf) - 1))
+        later[use] = line["position"]
+    return detours
+
+
+def _unreached(work: Work, entry: Entry, failed: Step | None) -> str:
+    start = f"the replay is about to {work.title}, but has not reached {title_of(*entry[:2])}"
+    if failed is not None:
+        return f'{start}, which followed the error of the step "{failed.name}". {_BY_THE_COPY}'
+    return (
+        f"{start}, which this job has stored. Either the code has changed, or it decides by"
+        " something outside of steps. Restore the earlier code, put the change behind ctx.patched,"
+        " or retry the job and accept the change"
+    )

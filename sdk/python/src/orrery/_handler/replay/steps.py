@@ -1,0 +1,428 @@
+"""An attempt's steps: their tries, what is stored of them, and their errors.
+
+Nothing here blocks, so both kinds of handlers share it. A context encloses a step in `use`, and
+each try of it in `running`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+from contextlib import contextmanager
+from typing import Any, Protocol
+
+from ..._errors import (
+    ReportRefusedError,
+    StepRefusedError,
+    StepTimeoutError,
+    Stopped,
+    UnsendableError,
+)
+from ..._protocol.failure import OVERRUN, failure_report
+from ..._protocol.keys import PATCH_MARKER, stored_name
+from ..._protocol.outbox import Verdict, after, pending_verdict
+from ..._values.json_text import to_text
+from ..._values.parsing import parse
+from ..guesses.checkpoint_loops import Visit
+from ..guesses.error_copies import copy_of_step_error, is_cancellation, step_error_report
+from ..guesses.warnings import result_of_later_use
+from ..history import Step, StepHistory, Wait, current_step
+from ..step_options import RetryPolicy, UndoCall, take_options, timeout_seconds
+from .attempt_state import AttemptState
+from .checkpoints import Checkpoints
+from .guard import ReplayGuard
+from .rules import broken_by_patch, broken_by_use
+from .step_errors import StepErrors
+from .submit_calls import SubmitCalls
+from .waits import Waits
+
+logger = logging.getLogger("orrery")
+
+_RERUN_MAX = 1000
+_IN_PLACE_MS_MAX = 5_000
+
+
+class _Attempt(AttemptState, Protocol):
+    @property
+    def waits(self) -> Waits: ...
+    @property
+    def checkpoints(self) -> Checkpoints: ...
+    @property
+    def calls(self) -> SubmitCalls: ...
+
+
+class Steps:
+    """Its methods may be called from any thread."""
+
+    def __init__(self, attempt: _Attempt) -> None:
+        data = attempt.data
+        self.history = StepHistory(data.get("steps", ()), data.get("waits", {}).get("ended", ()))
+        self.errors = StepErrors(attempt.is_strict)
+        self.guard = ReplayGuard(attempt, self.history.tries, lambda: attempt.waits.on_change())
+        self.under_way: set[str] = set()
+        self.rerun: list[tuple[str, int, int] | str] = [*self.history.again]
+        """The stored tries that the next attempt runs again, if this one fails."""
+        self.unfinished: dict[Step, Future[Verdict]] = {}
+        """The running outer steps. Each future ends when its step is stored or has failed."""
+        self._attempt = attempt
+        self._waits = attempt.waits
+        self._has_run_again = False
+        self._patches: dict[str, bool] = {}
+        cursors = data.get("waits", {}).get("cursors", ())
+        self._cursors = {(one["name"], one["turn"]): one["value"] for one in cursors}
+
+    @contextmanager
+    def use(
+        self, name: str, function: Callable[..., Any], kwargs: dict[str, Any]
+    ) -> Iterator[Step]:
+        """Encloses all of `ctx.step`, and takes the step's options out of `kwargs`."""
+        attempt = self._attempt
+        with attempt.lock:
+            step = self._begin(name, take_options(function, kwargs))
+            used_at = self.errors.note_use()
+            if step.outer is None:
+                self.errors.under_way[step] = used_at
+        try:
+            yield step
+        except BaseException as error:
+            with attempt.lock:
+                if isinstance(error, Exception):
+                    attempt.note_delivery(step.position)
+                    self.guard.note_error(step.name)
+                    if step.error is not None:
+                        self.guard.note_stored_error(step)
+                self.errors.note_raised(step, error)
+            raise
+        else:
+            with attempt.lock:
+                attempt.note_delivery(step.position)
+                if step.outer is None:
+                    self.errors.note_completed(step, used_at)
+                    if step.line is None and not attempt.is_in_other_thread:
+                        self.guard.has_new_result = True
+        finally:
+            with attempt.lock:
+                self.under_way.discard(step.name)
+                self.errors.under_way.pop(step, None)
+                self._drop_backoff(step)
+
+    def result_of(self, step: Step) -> Any:
+        """Returns its stored result, or raises a copy of its stored error."""
+        if step.error is not None:
+            raise copy_of_step_error(step.error, step.name, step.is_retryable, self._attempt.warn)
+        return parse(step.stored or "null")
+
+    def patched(self, patch_id: str) -> bool:
+        attempt = self._attempt
+        attempt.raise_if_suspended()
+        try:
+            if (outer := current_step.get()) is not None:
+                raise ValueError(f'it was called inside the step "{outer.name}": call it before')
+            name = stored_name(PATCH_MARKER, "" if patch_id is None else patch_id)
+        except ValueError as error:
+            raise self._refuse(f"ctx.patched: {error}") from None
+        with attempt.lock:
+            if name not in self._patches:
+                attempt.enforce(broken_by_patch(attempt, patch_id), None)
+                marker = self.history.use(name, None)
+                is_new = marker.stored is None and not self.guard.has_unreached
+                self._patches[name] = is_new or marker.stored is not None
+                if is_new and attempt.leaving is None:
+                    self._waits.require(self._waits.store_step(marker, marker.report("true")))
+            return self._patches[name]
+
+    def must_leave(self, step: Step) -> bool:
+        """Whether the step may not go on, because the attempt ends when the running ones have."""
+        return step.outer is None and self._attempt.leaving is not None
+
+    def outlasts_error(self, step: Step, error: BaseException) -> bool:
+        """Whether the handler doesn't get it: another try follows, or the attempt's end."""
+        if step.is_abandoned:
+            return self.must_leave(step)
+        return step.backoff is not None and isinstance(error, Exception)
+
+    def end_backoff(self, step: Step, backoff: Wait) -> None:
+        """The sleep before its next try is over."""
+        with self._attempt.lock:
+            self._attempt.note_delivery(backoff.position)
+            if step.calls or step.inner:
+                # Only a replay can take back the turns and the submissions of the failed try.
+                self._attempt.restart()
+
+    @contextmanager
+    def running(self, step: Step) -> Iterator[list[Future[Verdict]]]:
+        """Encloses a try and its `store`. Gives what must be durable before the function runs.
+
+        After an exception, another try follows if the step has a `backoff`.
+        """
+        attempt, waits = self._attempt, self._waits
+        with attempt.lock:
+            attempt.raise_if_stopped()
+            if step.outer is None and attempt.has_failed:
+                raise asyncio.CancelledError if attempt.handler.is_async else Stopped("failed")
+            self._drop_backoff(step)
+            self._has_run_again |= bool(step.line and step.line.get("again"))
+            step.has_ended_try = False
+            waits.working += 1
+            if step.outer is None:
+                self.unfinished[step] = pending_verdict()
+            if step.outer is None and attempt.is_revised:
+                waits.store_failures()
+            before = waits.unsettled() if step.outer is None else []
+        previous = current_step.set(step)
+        try:
+            yield before
+        except BaseException as error:
+            self.fail(step, error)
+            raise
+        finally:
+            with attempt.lock:
+                self._end_work(step if step.stored is None else None)
+            current_step.reset(previous)
+
+    @contextmanager
+    def calling(self, step: Step) -> Iterator[None]:
+        """Encloses the call of the step's function, which its `timeout` bounds."""
+        step.deadline = time.monotonic() + step.timeout_seconds
+        try:
+            yield
+        except (Stopped, asyncio.CancelledError) as stop:
+            if self._attempt.stop_report is not None:
+                raise
+            self._warn_of_stop(step)
+            if isinstance(stop, Stopped) and time.monotonic() >= step.deadline:
+                limit = f"its timeout of {step.timeout_seconds:g} s"
+                raise StepTimeoutError(f'the step "{step.name}" ran longer than {limit}') from stop
+            raise
+        finally:
+            step.deadline = math.inf
+
+    def fail(self, step: Step, error: BaseException) -> None:
+        """Its try has ended with this error, or its task was cancelled."""
+        if step.has_returned and isinstance(error, UnsendableError | ReportRefusedError):
+            vars(error)["retryable"] = False  # A retry would repeat its effect, and fail again.
+        if step.retry is not None and isinstance(error, Exception):
+            self._log(f'try {step.try_number} of the step "{step.name}" failed', error)
+        with self._attempt.lock:
+            self._note_failure(step, error)
+
+    def note_stop(self, timeout: BaseException | None) -> None:
+        """The attempt is told to stop, perhaps for its timeout. The caller holds the lock."""
+        for step in [one for one in self.unfinished if not one.has_ended_try]:
+            self._warn_of_stop(step)
+            if timeout is not None and step.retry is not None:
+                fields = step.report("null") | {"error": step_error_report(timeout)}
+                delay_ms = step.retry.backoff_ms({"error": OVERRUN}, step.failures + 1)
+                backoff = {} if delay_ms is None else {"backoffMs": delay_ms}
+                self._waits.store_try(step, fields | {"retryable": True} | backoff)
+                step.try_number += 1  # It may still return.
+
+    def store(self, step: Step, result: object) -> Future[Verdict]:
+        """Stores the undo and then the result. A task's cancellation can't come between them."""
+        self._attempt.enforce(None, step)
+        with self._attempt.lock:
+            step.has_returned = step.has_ended_try = True
+        try:
+            text = to_text(result, f'the result of the step "{step.name}"')
+        except UnsendableError:
+            if undo := self._undo_report(step, result, None):  # It has had its effect all the same.
+                with self._attempt.lock:
+                    self._waits.require(self._attempt.send(undo))
+            raise
+        undo = self._undo_report(step, result, text)
+        is_nested = step.outer is not None and self._attempt.has_revision_3
+        nested = {"nested": True} if is_nested else {}
+        stored = pending_verdict()
+
+        def end(verdict: Verdict) -> None:
+            if verdict["verdict"] == "ok" and step.cursor != "null":
+                self._attempt.send(step.cursor_report("null"))
+            if verdict["verdict"] == "ok":
+                self._attempt.checkpoints.submissions.forget(step.calls)
+            stored.set_result(verdict)
+            self._end_work(step)
+
+        def go_on(verdicts: list[Verdict]) -> None:
+            if undo and verdicts[0]["verdict"] == "refused":
+                self._attempt.refuse_wait(
+                    f'the undo of the step "{step.name}": {verdicts[0]["message"]}',
+                    verdicts[0].get("retryable") is True,
+                )
+            if others := [verdict for verdict in verdicts if verdict["verdict"] != "ok"]:
+                return end(others[0])
+            sent = self._waits.store_step(step, step.report(text) | nested)
+            sent.add_done_callback(lambda _: end(sent.result()))
+
+        with self._attempt.lock:
+            step.stored = text
+            self._waits.working += 1
+            after([self._attempt.send(undo), *step.verdicts] if undo else step.verdicts, go_on)
+        return stored
+
+    def judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
+        """The attempt fails or its handler postpones it. Decides about the errors of its steps.
+
+        May change `report`. The caller holds the lock.
+        """
+        attempt = self._attempt
+
+        def is_behind(step: Step) -> bool:
+            went_further = attempt.is_replaying or self.history.has_unused_results(step.name)
+            return went_further and not self._has_run_again
+
+        ruling = self.errors.rule(thrown, is_behind)
+        unstored = self._waits.forget_failures(ruling.rerun)
+        self.rerun += [step.stored_try for step in ruling.rerun if step not in unstored]
+        self.rerun += sorted(ruling.sleeps)[: _RERUN_MAX - len(self.rerun)]
+        self._waits.store_failures()
+        if ruling.objection is not None:
+            attempt.explain(ruling.objection)
+        elif ruling.warning is not None:
+            attempt.warn(ruling.warning)
+        if not ruling.is_retryable and report.get("retryable") is not False:
+            report["retryable"] = False
+            if ruling.objection is not None:
+                report["error"]["message"] += " (not retried: see the job's log)"
+
+    def _begin(self, name: str, options: dict[str, Any]) -> Step:
+        attempt, outer = self._attempt, current_step.get()
+        attempt.raise_if_suspended()
+        timeout, key = options.pop("timeout", None), options.pop("key", None)
+        if options and outer is not None:
+            raise self._refuse(
+                f'the step "{name}" is inside the step "{outer.name}", so it can\'t have retry or'
+                " undo. Move it out of that step, or give that one the option"
+            )
+        try:
+            seconds, name = timeout_seconds(timeout), stored_name(name, key)
+            retry = RetryPolicy(options["retry"]) if "retry" in options else None
+            undo = UndoCall.of(options["undo"]) if "undo" in options else None
+        except ValueError as error:
+            raise self._refuse(f'the step "{name}": {error}') from None
+        broken = broken_by_use(attempt, "step", name, self.history.next_turn(name), outer)
+        if outer is not None:
+            attempt.enforce(broken, outer)
+            if attempt.is_strict and not attempt.has_revision_3:
+                # Without `nested`, a replay would require it before the outer step may run again.
+                attempt.postpone_until_upgrade("a strict handler's step inside another", "0.5.0")
+                attempt.abandon(outer)
+        elif broken is not None:
+            attempt.mismatch(broken)
+            return Step(name, 0, None)  # It only waits for the attempt's end.
+        if name in self.under_way:
+            raise self._refuse(
+                f'two steps named "{name}" run at once. Give each a name or key of its own'
+            )
+        step = self.history.use(name, outer)
+        step.retry, step.undo, step.timeout_seconds = retry, undo, seconds
+        step.cursor = self._cursors.get((name, step.turn), "null")
+        self.guard.reach_step(step)
+        self.under_way.add(name)
+        if step.line is not None and step.line["turn"] != step.turn:
+            attempt.warn(result_of_later_use(name))
+        position = math.inf if step.line is not None and step.stored is None else step.position
+        is_in_step, comes_again = outer is not None, self.history.has_next_use(step)
+        attempt.checkpoints.note_use(Visit("step", name, position, is_in_step, comes_again))
+        if step.stored is None and options and not attempt.is_revised:
+            attempt.postpone_until_upgrade(
+                f'the option {min(options)} of the step "{name}"', "0.4.0"
+            )
+        elif step.line is not None and "backoffMs" in step.line:
+            step.backoff = self._waits.begin_backoff(
+                name, step.line["backoffTurn"], step.line["backoffMs"]
+            )
+        elif step.error is not None:
+            if attempt.is_revised:
+                self.errors.note_failure(step)
+            if is_cancellation(step.error):
+                step.position = None  # It never ended: the handler will cancel it again.
+        return step
+
+    def _note_failure(self, step: Step, error: BaseException) -> None:
+        attempt, waits = self._attempt, self._waits
+        is_cancelled = isinstance(error, asyncio.CancelledError)
+        step.has_ended_try = True
+        if step.is_abandoned or (is_cancelled and step.has_returned):
+            return
+        step.position = waits.length - 0.5
+        if step.outer is not None:
+            step.outer.calls += step.calls
+            step.outer.verdicts += step.verdicts
+            return
+        is_over = attempt.stop_report is not None or attempt.has_failed or attempt.refusal()
+        if is_over or not (is_cancelled or isinstance(error, Exception)):
+            return
+        failed = failure_report(error, with_bases=True)
+        fields = step.report("null") | {"error": step_error_report(error)}
+        if attempt.is_revised and failed.get("retryable") is not False:
+            fields["retryable"] = True
+        if step.retry is None or is_cancelled or step.has_returned:
+            waits.note_failure(step, fields)
+        elif (delay_ms := step.retry.backoff_ms(failed, step.failures + 1)) is None:
+            waits.store_try(step, fields)
+        else:
+            waits.store_try(step, fields | {"backoffMs": delay_ms})
+            attempt.calls.take_back(step.calls)
+            step.failures += 1
+            step.try_number += 1
+            self.history.backoffs[step.name] += 1
+            step.backoff = waits.begin_backoff(
+                step.name, self.history.backoffs[step.name], delay_ms
+            )
+            step.backoff.is_in_place = self._waits_in_place(step, delay_ms)
+            return
+        if attempt.is_revised:
+            self.errors.note_failure(step)
+
+    def _waits_in_place(self, step: Step, delay_ms: int) -> bool:
+        if delay_ms > _IN_PLACE_MS_MAX or step.calls or step.inner:  # These need a replay anyway.
+            return False
+        ends_at_ms = (time.monotonic() - self._attempt.began_at) * 1000 + delay_ms
+        return bool(ends_at_ms <= self._attempt.data.get("timeoutMs", math.inf) / 2)
+
+    def _undo_report(self, step: Step, result: object, text: str | None) -> dict[str, Any] | None:
+        if step.undo is None:
+            return None
+        try:
+            payload, misfit = step.undo.payload(result, text)
+        except Exception as error:
+            raise self._refuse(
+                f'the step "{step.name}" has run, but nothing will undo it, because making'
+                f" undo.payload failed with {type(error).__name__}: {error}"
+            ) from error
+        if misfit is not None:
+            line = f'undoing the step "{step.name}" would fail, because {misfit}. Set undo.payload'
+            self._attempt.explain(line)
+            self._log(line)
+        return {"kind": "undo", "request": step.undo.request, "payload": payload, **step.identity}
+
+    def _warn_of_stop(self, step: Step) -> None:
+        if step.undo is not None:
+            self._attempt.explain(
+                f'the step "{step.name}" was told to stop while it was running. If it still takes'
+                " effect, it is not undone unless this log says so"
+            )
+
+    def _log(self, line: str, error: Exception | None = None) -> None:
+        job_id, name = self._attempt.data["jobId"], self._attempt.handler.name
+        job = {"orrery_job_id": job_id, "orrery_job_name": name}
+        logger.warning("Job %s (%s): %s", job_id, name, line, exc_info=error, extra=job)
+
+    def _refuse(self, message: str) -> Exception:
+        return self._attempt.refuse(StepRefusedError(message, retryable=False))
+
+    def _drop_backoff(self, step: Step) -> None:
+        if step.backoff is not None:
+            self._waits.end_backoff(step.backoff)
+            step.backoff = None
+
+    def _end_work(self, finished: Step | None) -> None:
+        self._waits.working -= 1
+        if finished in self.unfinished:
+            self.unfinished.pop(finished).set_result({})
+        if self._waits.in_use:
+            self._waits.on_change()

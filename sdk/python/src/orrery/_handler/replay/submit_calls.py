@@ -1,0 +1,92 @@
+"""An attempt's calls of `ctx.submit`, whose jobs are created when it completes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from concurrent.futures import Future
+from typing import Any, Protocol
+
+from ..._errors import JobError
+from ..._protocol.options import child_text, payload_for
+from ..._protocol.outbox import Verdict
+from ..._protocol.trace_context import untraced
+from ..._values.json_text import to_text
+from ..guesses.kept_submissions import Call
+from ..history import Step, StepHistory, current_step
+from .attempt_state import AttemptState
+from .checkpoints import Checkpoints
+from .rules import broken_by_submission
+
+
+class _Attempt(AttemptState, Protocol):
+    @property
+    def checkpoints(self) -> Checkpoints: ...
+
+
+class SubmitCalls:
+    """The session's lock guards it. Only `send` takes that itself."""
+
+    def __init__(self, attempt: _Attempt) -> None:
+        self.verdicts: list[Future[Verdict]] = []
+        self._attempt = attempt
+        self._kept = attempt.checkpoints.submissions
+        self._calls: list[Call] = []
+        self._outside_steps = 0
+
+    def with_restored(self, history: StepHistory) -> list[Call]:
+        """Those that earlier attempts have stored, and then its own."""
+        return self._kept.calls + history.submitted + self._calls
+
+    def send(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
+        attempt, step = self._attempt, current_step.get()
+        if step is not None:
+            # The call is stored, and must survive a rollback. Its job inherits the trace instead.
+            request = untraced(request)
+        try:
+            call: Call = {
+                "request": child_text(request, attempt.has_revision_3),
+                "payload": to_text(payload_for(job, payload), "the payload"),
+            }
+        except ValueError as error:
+            self._refuse({"message": str(error)})
+            raise
+        with attempt.lock:
+            attempt.enforce(broken_by_submission(attempt, step), step)
+            may_skip = attempt.checkpoints.is_guessing
+            repeated = self._kept.repeated_by(call) if may_skip else None
+            call = repeated or call | self._next_place(step)
+            verdict = attempt.ask({"kind": "submit", "call": call})
+            if may_skip and repeated is None:
+                self._kept.note_sent(call, verdict)
+            self._calls.append(call)
+            self.verdicts.append(verdict)
+            if step is not None:
+                step.calls.append(call)
+                step.verdicts.append(verdict)
+        return verdict
+
+    def take_back(self, calls: list[Call]) -> None:
+        """Drops those of a step's try that another one follows."""
+        self._calls = [call for call in self._calls if call not in calls]
+        self._kept.forget(calls)
+
+    def note_refusals(self) -> None:
+        for verdict in self.verdicts:
+            if verdict.done() and verdict.result()["verdict"] == "refused":
+                self._refuse(verdict.result())
+
+    def _next_place(self, step: Step | None) -> Call:
+        """What tells a call from the others, and gives its job an id."""
+        place: Call = {}
+        while not place or self._kept.has_place(place):
+            if step is None:
+                self._outside_steps += 1
+                place = {"number": self._outside_steps}
+            else:
+                step.own_calls += 1
+                place = {"step": [step.name, step.turn, step.own_calls]}
+        return place
+
+    def _refuse(self, verdict: Verdict) -> None:
+        message, retryable = verdict["message"], verdict.get("retryable") is True
+        self._attempt.refuse(JobError(message, name="SubmissionRefused", retryable=retryable))

@@ -1,0 +1,381 @@
+"""An attempt's waits: finds their stored outcomes, reports new ones, and suspends the job.
+
+The rules are in docs/reference/worker-protocol.md. Nothing here blocks, so both kinds of handlers
+share it.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Mapping
+from concurrent.futures import Future
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+from ..._protocol.checks import Check, chars
+from ..._protocol.failure import failure_report
+from ..._protocol.keys import BACKOFF_SUFFIX, change_of, title_of
+from ..._protocol.outbox import Verdict, pending_verdict
+from ..guesses.checkpoint_loops import Visit
+from ..history import Step, Wait
+from ..wait_calls import PAYLOAD_CHARS_MAX
+from .attempt_state import AttemptState
+from .guard import Entry, ReplayGuard, Work
+from .rules import broken_by_use
+from .step_errors import StepErrors
+
+_NEW_WAITS_MAX = 40
+REVISION = 2
+"""The revision of the protocol that has tries of steps, undo, continuing and empty fan-outs."""
+
+
+@dataclass(eq=False)
+class _StepReport:
+    step: Step
+    fields: dict[str, Any]
+    failed_at: int | None = None
+    """The position of an error that is stored later than it came."""
+    verdict: Future[Verdict] = field(default_factory=pending_verdict)
+
+
+class _Attempt(AttemptState, Protocol):
+    @property
+    def guard(self) -> ReplayGuard: ...
+    @property
+    def step_errors(self) -> StepErrors: ...
+
+
+class Waits:
+    """Not thread-safe: the session's lock guards it.
+
+    A `wait` report and a `step` report are never under way together, so that the node and the
+    handler agree on which result came first.
+    """
+
+    def __init__(self, attempt: _Attempt) -> None:
+        stored = attempt.data.get("waits", {})
+        ended = stored.get("ended", ())
+        self.in_use = bool(stored)
+        self.length = len(attempt.data.get("steps", ())) + len(ended)
+        """The position of the next new result."""
+        self.working = 0
+        """How many steps are running."""
+        self.ask_at = 0.0
+        """When to ask the node for outcomes again, if the handler has other work."""
+        self.on_change: Callable[[], object] = lambda: None
+        """Called, in any thread, when `advance` may have more to do."""
+        self._attempt = attempt
+        self._ended: dict[str, Mapping[str, Any]] = {one["id"]: one for one in ended}
+        self._open = {one["id"]: one for one in stored.get("open", ())}
+        self._known = len(ended)
+        self._signals: int = stored.get("signals", 0)
+        self._pending: dict[str, Wait] = {}
+        self._turns: dict[tuple[str, str], int] = {}
+        self._called: set[str] = set()
+        self._delivered: set[str] = set()
+        self._backoffs: set[Wait] = set()
+        self._failed: list[_StepReport] = []
+        self._held_steps: list[_StepReport] = []
+        self._unsettled: list[Future[Verdict]] = []
+        self._storing = 0
+        self._reporting = False
+        self._answered: object = None
+
+    @property
+    def has_unsent(self) -> bool:
+        """Whether there are new waits that the node can still be told of."""
+        return (
+            any(wait.unsent for wait in self._pending.values())
+            and self._attempt.stop_report is None
+            and self._attempt.leaving is None
+            and self._attempt.refusal() is None
+            and not self._attempt.guard.blocks(self.work())
+        )
+
+    @property
+    def is_waiting_in_place(self) -> bool:
+        return any(wait.is_in_place and wait.outcome is None for wait in self._backoffs)
+
+    @property
+    def settled_length(self) -> int | None:
+        """The length of the history, unless a step that has begun has no position yet."""
+        return None if self.working else self.length + len(self._failed) + len(self._held_steps)
+
+    def work(self) -> Work:
+        """A report of the waits, as the guard sees it."""
+        new = [wait for wait in self._pending.values() if wait.unsent]
+        keys = {wait.key for wait in new}
+        if self._attempt.is_trial and not keys:  # It looks ahead to what follows these waits.
+            keys = {wait.key for wait in self._pending.values()} - {None} or {None}
+        return Work("wait", keys, [change_of(w.identity["kind"], w.identity["name"]) for w in new])
+
+    def use(self, kind: str, name: str, check: Check | None) -> Wait:
+        """The next use of a name. Ends the attempt if it was stored for something else."""
+        attempt = self._attempt
+        turn = self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
+        wait = self._find(kind, name, turn)
+        self._called.add(wait.id)
+        if (broken := broken_by_use(attempt, kind, name, turn)) is not None:
+            attempt.mismatch(broken)
+        guard, entry = attempt.guard, Entry(kind, name, turn)
+        guard.reach(entry)
+        attempt.step_errors.note_wait(kind, name, wait.id)
+        stored, fits = wait.outcome or self._open.get(wait.id), True
+        if check is not None and stored is None:
+            wait.identity["check"] = check.for_new_wait()
+        elif check is not None and stored is not None:
+            fits = guard.is_accepted(entry.change) or check.accepts(stored.get("check"))
+        position = None if stored is None else stored.get("position", math.inf)
+        attempt.checkpoints.note_use(Visit(kind, name, position, has_other_terms=not fits))
+        if not fits:
+            attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
+        return wait
+
+    def begin_backoff(self, step_name: str, turn: int, delay_ms: int) -> Wait:
+        """The sleep before a step's next try. The handler's own waits don't count it."""
+        wait = self._find("sleep", f"{step_name}{BACKOFF_SUFFIX}", turn)
+        if wait.is_new:
+            self.prepare(wait, {"delayMs": delay_ms})
+        wait.is_awaited = True
+        self._backoffs.add(wait)
+        return wait
+
+    def end_backoff(self, wait: Wait) -> None:
+        wait.is_awaited = False
+        self._backoffs.discard(wait)
+
+    def note_delivery(self, wait: Wait) -> None:
+        """The handler gets its outcome."""
+        self._delivered.add(wait.id)
+        self._attempt.note_delivery(wait.position)
+        if "error" in (wait.outcome or {}):
+            self._attempt.guard.note_error(wait.identity["name"])
+        if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
+            self._attempt.step_errors.note_completed_child()
+
+    def unread_signals(self) -> list[dict[str, str]]:
+        """Those that a wait has taken but the handler never got, oldest first."""
+        return [
+            {"name": outcome["check"], "body": outcome["result"]}
+            for wait_id, outcome in self._ended.items()
+            if wait_id.startswith("signal:")
+            and "result" in outcome
+            and wait_id not in self._delivered
+            and (wait_id in self._called or not self._attempt.checkpoints.may_skip)
+        ]
+
+    def prepare(self, wait: Wait, terms: dict[str, Any] | None) -> None:
+        """Says what a new wait waits for. With `None`, it ends at once."""
+        if terms is None:
+            self._pending.pop(wait.id, None)
+            wait.is_new, wait.outcome = False, {"position": -1}
+        else:
+            wait.unsent = wait.identity | terms
+
+    def store_step(self, step: Step, fields: dict[str, Any]) -> Future[Verdict]:
+        """Sends a step's report, and gives the step the next position."""
+        return self._hold(_StepReport(step, fields))
+
+    def store_try(self, step: Step, fields: dict[str, Any]) -> None:
+        """Likewise for the error of a step with `retry`."""
+        step.position = None
+        self.require(self.store_step(step, fields))
+
+    def note_failure(self, step: Step, fields: dict[str, Any]) -> None:
+        """The error is stored if the handler goes on, so that replays take the same way."""
+        self._failed.append(_StepReport(step, fields, self.length))
+        if self._reporting:
+            # That report may take a signal, whose wait must get it before the error cancels it.
+            step.position = None
+
+    def forget_failures(self, steps: list[Step]) -> set[Step]:
+        """Returns those of the steps whose errors were only noted, and now won't be stored."""
+        forgotten = {report.step for report in self._failed}.intersection(steps)
+        self._failed = [report for report in self._failed if report.step not in forgotten]
+        return forgotten
+
+    def store_failures(self) -> None:
+        while self._failed:
+            self.require(self._hold(self._failed.pop(0)))
+
+    def require(self, sent: Future[Verdict]) -> None:
+        """No step runs before this report is durable, and the attempt fails if it is refused."""
+        settled = pending_verdict()
+
+        def settle(_: object) -> None:
+            self._unsettled.remove(settled)
+            if (verdict := sent.result())["verdict"] == "refused" and not self._attempt.refusal():
+                self._attempt.refuse_wait(verdict["message"])
+            settled.set_result(verdict)
+            if self.in_use:
+                self.on_change()
+
+        self._unsettled.append(settled)
+        sent.add_done_callback(settle)
+
+    def unsettled(self) -> list[Future[Verdict]]:
+        """The verdicts of required reports that have yet to come."""
+        return list(self._unsettled)
+
+    def advance(self, is_blocked: bool) -> None:
+        """Reports to the node or suspends the job, if either is due.
+
+        `is_blocked`: the handler awaits a wait, and has received every result that it asked for.
+        """
+        attempt = self._attempt
+        if self._reporting or self._storing or self._unsettled or attempt.stop_report is not None:
+            return
+        if attempt.leaving is not None:
+            return self._leave(attempt.leaving)
+        has_due_try = any(wait.outcome is not None for wait in self._backoffs)
+        is_idle = is_blocked and self.working == 0 and not has_due_try
+        if (refusal := attempt.refusal()) is not None:
+            if is_idle:
+                attempt.suspend(failure_report(refusal))
+            return
+        if attempt.guard.blocks(work := self.work()):
+            if is_blocked or not attempt.handler.is_async:
+                self.ask_at = time.monotonic() + attempt.guard.insist(work)
+            return
+        is_idle = is_idle and not self.is_waiting_in_place
+        unsent = [wait for wait in self._pending.values() if wait.unsent]
+        if is_idle or unsent:
+            attempt.note_work()
+        if attempt.is_trial:
+            return None if attempt.leaving is None else self._leave(attempt.leaving)
+        if self._failed and (is_idle or unsent):
+            return self.store_failures()
+        begin = _first_report_of(unsent)
+        awaited = [
+            wait.id
+            for wait in self._pending.values()
+            if wait.is_awaited and (not wait.is_new or wait in begin)
+        ]
+        report = {"known": self._known, "begin": [w.unsent for w in begin], "awaited": awaited}
+        if attempt.is_revised:
+            report["revision"] = REVISION
+        # A signal in the mailbox is worth a request, because that saves a replay.
+        may_have_signal = (
+            self._signals > 0
+            and self._answered != (self._known, awaited)
+            and any(wait_id.startswith("signal:") for wait_id in awaited)
+        )
+        if is_idle and len(begin) == len(unsent) and not may_have_signal:
+            if attempt.handler.is_async:  # Otherwise a thread may not have come to its step yet.
+                attempt.warn_of_unreached(is_complete=False)
+            attempt.suspend({"kind": "waiting", **report})
+        elif is_idle or unsent or (awaited and time.monotonic() >= self.ask_at):
+            self._reporting = True
+            self._answered = (self._known, awaited)
+            sent = attempt.send({"kind": "wait", **report})
+            sent.add_done_callback(lambda _: self._receive(sent.result(), begin))
+
+    def finish(self, then: Callable[[], object]) -> None:
+        """The handler has returned. Calls `then` when its detached children are created.
+
+        A report that is under way may still take a signal, so it waits for that too.
+        """
+        self._pending = {
+            wait.id: wait for wait in self._pending.values() if (wait.unsent or {}).get("detached")
+        }
+
+        def go_on() -> None:
+            if self.has_unsent or self._reporting:
+                self.advance(is_blocked=False)
+            else:
+                self.on_change = lambda: None
+                then()
+
+        self.on_change = go_on
+        go_on()
+
+    def _find(self, kind: str, name: str, turn: int) -> Wait:
+        self.in_use = True
+        wait_id = f"{kind}:{turn}:{name}"
+        outcome = self._ended.get(wait_id)
+        is_new = outcome is None and wait_id not in self._open
+        wait = Wait(wait_id, {"kind": kind, "name": name, "turn": turn}, is_new, outcome)
+        if outcome is None:
+            self._pending[wait_id] = wait
+        return wait
+
+    def _leave(self, report: dict[str, Any]) -> None:
+        if self.working > 0:
+            return
+        goes_on = report["kind"] == "postponed" and not self._attempt.is_mismatched
+        if self._failed and goes_on and self._attempt.is_revised:
+            return self.store_failures()
+        self._attempt.suspend(report)
+
+    def _receive(self, verdict: Verdict, begin: list[Wait]) -> None:
+        self._reporting = False
+        if verdict["verdict"] == "refused":
+            self._attempt.refuse_wait(verdict["message"], verdict.get("retryable") is True)
+        for wait in begin if verdict.get("begun") else ():
+            wait.unsent, wait.is_new = None, False
+        ended = verdict.get("ended", ())
+        for outcome in ended:
+            placed = self._ended[outcome["id"]] = {**outcome, "position": self.length}
+            self.length += 1
+            if (pending := self._pending.pop(outcome["id"], None)) is not None:
+                pending.outcome = placed
+        for report in (*self._held_steps, *self._failed):
+            if report.failed_at is not None and report.step.position is None:
+                report.failed_at, report.step.position = self.length, self.length - 0.5
+        self._known += len(ended)
+        self._signals = verdict.get("signals", 0)
+        self.ask_at = 0 if ended else time.monotonic() + verdict.get("askInMs", 0) / 1000
+        self._send_steps()
+        self.on_change()
+
+    def _hold(self, report: _StepReport) -> Future[Verdict]:
+        self._held_steps.append(report)
+        if not self._reporting:
+            self._send_steps()
+        return report.verdict
+
+    def _send_steps(self) -> None:
+        while self._held_steps:
+            report = self._held_steps.pop(0)
+            if (position := report.failed_at) is None:
+                position = report.step.position = self.length
+            else:
+                for later in (*self._held_steps, *self._failed):
+                    if later.failed_at is not None:
+                        later.failed_at += 1
+            has_position = self.in_use or "error" in report.fields
+            self._store(report, {"position": position} if has_position else {})
+
+    def _store(self, report: _StepReport, position: dict[str, int]) -> None:
+        def stored(sent: Future[Verdict]) -> None:
+            self._storing -= 1
+            if sent.result()["verdict"] == "refused":
+                self.length -= 1
+            report.verdict.set_result(sent.result())
+            if self.in_use:
+                self.on_change()
+
+        self.length += 1
+        self._storing += 1
+        self._attempt.send(report.fields | position).add_done_callback(stored)
+
+
+def _first_report_of(unsent: list[Wait]) -> list[Wait]:
+    """As many as fit into one report."""
+    size = 0
+    for count, wait in enumerate(unsent):
+        if count == _NEW_WAITS_MAX or size >= PAYLOAD_CHARS_MAX:
+            return unsent[:count]
+        size += chars((wait.unsent or {}).get("payload", ""))
+    return unsent
+
+
+def _stored_for_another(kind: str, name: str, turn: int) -> str:
+    other = "another signal" if kind == "signal" else "another handler or payload"
+    return (
+        f"the replay doesn't fit this job's history: use {turn} of {title_of(kind, name)} was"
+        f" stored for {other}. Either the code has changed, or a payload differs from run to run."
+        " Restore the earlier code, or retry the job and accept the change. For new jobs, give each"
+        " wait its own name= or key=, or compute the payload in a step"
+    )

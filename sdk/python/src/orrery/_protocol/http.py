@@ -1,0 +1,189 @@
+"""HTTP requests to a node, on connections that are kept open.
+
+It doesn't use urllib3, which takes twice the processor time for a request, keeps idle connections
+for ever, and can't give up a request that waits.
+"""
+
+import contextlib
+import functools
+import http.client
+import os
+import re
+import ssl
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import urlsplit
+
+from .._errors import RefusedError, UnreachableError, UnsendableError
+from .._values.parsing import parse
+from .._version import SDK_NAME
+from .per_process import PerProcess
+from .pool import Pool
+from .tls import TlsSettings, context_of
+
+
+@dataclass(frozen=True)
+class Response:
+    status: int
+    headers: http.client.HTTPMessage
+    body: Any
+    """Parsed JSON. For an error it is always a problem document."""
+
+    @property
+    def ok(self) -> bool:
+        return 200 <= self.status < 300
+
+    def refusal(self, doubtful: bool = False) -> RefusedError:
+        return RefusedError(self.status, self.body, doubtful)
+
+
+def check_header(value: str, what: str) -> str:
+    """`http.client` would quote an invalid value in its error, and so show the key."""
+    if not re.fullmatch(r"[ -~]*", value):
+        raise UnsendableError(f"{what} has a character that an HTTP header can't carry")
+    return value
+
+
+class Transport:
+    """Safe to share between threads, and to use after a fork."""
+
+    def __init__(
+        self,
+        url: str | None,
+        key: str | None,
+        tls: TlsSettings | ssl.SSLContext,
+        connect_seconds: float = 10,
+    ) -> None:
+        self.url = url or os.environ.get("ORRERY_URL") or "http://127.0.0.1:8080"
+        self.key = key if key is not None else os.environ.get("ORRERY_KEY", "")
+        self.tls = tls
+        parts = urlsplit(self.url)
+        if parts.scheme not in ("http", "https") or not parts.hostname:
+            raise UnsendableError("the url must begin with http:// or https://")
+        if parts.username is not None:
+            raise UnsendableError("the url can't have a user or password: pass a key instead")
+        self._host = parts.netloc
+        self._prefix = parts.path.rstrip("/")
+        self._tls = None
+        if parts.scheme == "https":
+            self._tls = tls if isinstance(tls, ssl.SSLContext) else context_of(tls)
+        self._proxy_variable = f"{parts.scheme}_proxy"
+        self._headers = {"user-agent": SDK_NAME}
+        if self.key:
+            self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
+        self._pool = PerProcess(Pool)
+        self._connect_seconds = connect_seconds
+        self.is_aborted = False
+
+    def send(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        timeout: float,
+        headers: Mapping[str, str] | None = None,
+    ) -> Response:
+        """Sends one request, once. Raises an `UnreachableError` if there is no response."""
+        with self._sending(method, path, body, timeout, headers) as connection:
+            response = connection.getresponse()
+            data = response.read()
+        return Response(response.status, response.headers, self._parse(response, data))
+
+    def stream(
+        self,
+        path: str,
+        body: bytes,
+        timeout: float,
+        read: Callable[[bytes], None],
+        opened: Callable[[Callable[[], None] | None], None],
+    ) -> int:
+        """Posts `body`, passes each line of the response to `read`, and returns the status.
+
+        `opened` gets a function that gives the request up, and None when that is too late.
+        """
+        with self._sending("POST", path, body, timeout, None) as connection:
+            opened(functools.partial(self._pool().give_up, connection, connection.sock))
+            try:
+                with connection.getresponse() as response:
+                    for line in response:
+                        if line.endswith(b"\n"):
+                            read(line)
+            finally:
+                opened(None)
+        return response.status
+
+    @contextlib.contextmanager
+    def _sending(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        timeout: float,
+        headers: Mapping[str, str] | None,
+    ) -> Iterator[http.client.HTTPConnection]:
+        """A connection on which the request was sent. It is kept if nothing goes wrong."""
+        all_headers = {**self._headers, **(headers or {})}
+        if body is not None:
+            all_headers["content-type"] = "application/json"
+        pool = self._pool()
+        connection = pool.take() or self._new_connection()
+        pool.busy.add(connection)
+        was_sent = False
+        try:
+            if connection.sock is None:
+                connection.timeout = min(timeout, self._connect_seconds)
+                connection.connect()
+            if self.is_aborted or connection not in pool.busy:
+                raise ConnectionAbortedError("the request was given up")
+            connection.sock.settimeout(timeout)
+            was_sent = True
+            connection.request(method, self._prefix + path, body, all_headers)
+            yield connection
+        except BaseException as error:
+            if isinstance(error, OSError | http.client.HTTPException):
+                pool.drop(connection, is_broken=True)
+                raise self._unreachable(error, was_sent) from error
+            pool.drop(connection, is_broken=False)
+            raise
+        pool.keep(connection)
+
+    def abort(self) -> None:
+        """Makes the requests that are under way fail, and all later ones."""
+        self.is_aborted = True
+        self.give_up()
+
+    def give_up(self) -> None:
+        """Makes the requests that are under way fail."""
+        pool = self._pool()
+        for connection in list(pool.busy):
+            pool.give_up(connection, connection.sock)
+
+    def close(self) -> None:
+        self._pool().close_idle()
+
+    def _unreachable(self, error: Exception, was_sent: bool) -> UnreachableError:
+        text = f"no response from {self.url}: {error}"
+        name = self._proxy_variable
+        if not was_sent and (os.environ.get(name) or os.environ.get(name.upper())):
+            text += f" (this library connects directly, and doesn't use {name.upper()})"
+        unreachable = UnreachableError(text)
+        unreachable._was_sent = was_sent
+        return unreachable
+
+    def _new_connection(self) -> http.client.HTTPConnection:
+        if self._tls is None:
+            return http.client.HTTPConnection(self._host)
+        return http.client.HTTPSConnection(self._host, context=self._tls)
+
+    def _parse(self, response: http.client.HTTPResponse, data: bytes) -> Any:
+        ok = 200 <= response.status < 300
+        try:
+            body = parse(data) if data else None
+        except ValueError:
+            if ok:
+                raise UnreachableError(f"the response from {self.url} isn't JSON") from None
+            body = None
+        if ok or isinstance(body, dict):
+            return body
+        return {"status": response.status, "title": response.reason}

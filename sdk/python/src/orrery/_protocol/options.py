@@ -1,0 +1,176 @@
+"""The options of jobs, and their translation to the API's names and units."""
+
+import re
+from collections.abc import Mapping, Sequence, Set
+from datetime import datetime, timedelta
+from typing import Any, Literal, Protocol, TypedDict
+
+from .._errors import UnsendableError
+from .._values.durations import Duration, milliseconds, with_time_zone
+from .._values.json_text import to_text
+from . import stand_in
+from .failure import error_name
+from .metadata import Metadata, metadata_for
+from .task_settings import Delivery
+from .trace_context import untraced, with_trace
+
+
+class Named(Protocol):
+    """What a submission needs of a handler."""
+
+    name: str
+    queue: str | None
+
+
+class Retry(TypedDict, total=False):
+    attempts: int
+    backoff: Literal["exponential", "fixed"]
+    base: Duration
+    factor: float
+    max: Duration
+    jitter: float
+    on: Sequence[str | type[BaseException]]
+    not_on: Sequence[str | type[BaseException]]
+
+
+class Unique(TypedDict, total=False):
+    key: str
+    window: Duration
+    on_conflict: Literal["reject", "keep", "replace", "queue-one"]
+
+
+class Debounce(TypedDict, total=False):
+    key: str
+    wait: Duration
+    max_wait: Duration
+
+
+class Throttle(TypedDict):
+    key: str
+    every: Duration
+
+
+class Sla(TypedDict, total=False):
+    start_within: Duration
+    finish_within: Duration
+    succeed_within: Duration
+
+
+class Retention(TypedDict, total=False):
+    completed: Duration
+    failed: Duration
+
+
+class JobSettings(TypedDict, total=False):
+    """What can be changed while a job waits."""
+
+    queue: str
+    priority: int
+    run_at: datetime
+    delay: Duration
+    retry: Retry
+    timeout: Duration | None
+    expires: Duration | datetime | None
+    tags: Sequence[str]
+    concurrency_key: str | None
+
+
+class JobChanges(JobSettings, total=False):
+    payload: object
+
+
+class JobOptions(JobSettings, total=False):
+    id: str
+    sla: Sla
+    delivery: Delivery
+    retention: Retention
+    unique: Unique
+    metadata: Metadata
+
+
+class SubmitOptions(JobOptions, total=False):
+    """The fields of `POST /job`, in snake case."""
+
+    debounce: Debounce
+    throttle: Throttle
+
+
+class _HasName(TypedDict):
+    name: str | Named
+
+
+class NewJob(_HasName, SubmitOptions, total=False):
+    """One job of `submit_many`. `name` may be a handler."""
+
+    payload: object
+
+
+_DURATIONS = frozenset(
+    {"delay", "timeout", "expires", "base", "window", "wait", "max_wait", "every"}
+    | {*Sla.__annotations__, *Retention.__annotations__}
+)
+# Elsewhere, `max` is a count and `jitter` a fraction.
+_DURATIONS_WITHIN = frozenset({("retry", "max"), ("schedule", "jitter")})
+
+
+def camel_case(name: str) -> str:
+    return re.sub(r"_([a-z])", lambda match: match[1].upper(), name) if "_" in name else name
+
+
+def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
+    """Renames the fields, and writes durations and times. A payload stays as it is."""
+    return {camel_case(name): _value(name, value, within) for name, value in options.items()}
+
+
+def _value(name: str, value: Any, within: str) -> object:
+    if name in ("payload", "metadata") or value is None or isinstance(value, str):
+        return value
+    if within == "retry" and name in ("on", "not_on") and isinstance(value, Sequence | Set):
+        return [error_name(one) for one in value]
+    if name == "schedule" and isinstance(value, Sequence):
+        return [_value(name, one, within) for one in value]
+    if isinstance(value, datetime):
+        return with_time_zone(value, name).isoformat()
+    if name == "delay":  # A computed one may have passed.
+        return f"{max(0, milliseconds(value, name))}ms"
+    if name in _DURATIONS or (within, name) in _DURATIONS_WITHIN or isinstance(value, timedelta):
+        return f"{milliseconds(value, name)}ms"
+    return for_api(value, name) if isinstance(value, Mapping) else value
+
+
+def payload_for(job: object, payload: object, what: str = "the payload") -> object:
+    """What to write for the payload. A handler refuses one that wouldn't reach it as it is."""
+    write = getattr(job, "_write_payload", None)
+    return payload if write is None else write(payload, what)
+
+
+def job_request(
+    job: str | Named, options: Mapping[str, Any], what: str = "the payload"
+) -> dict[str, Any]:
+    """The body of a submission. A handler supplies its name, queue and delivery."""
+    if "payload" in options:
+        options = {**options, "payload": payload_for(job, options["payload"], what)}
+    if (node := stand_in.active) is not None:
+        node._note(job)
+    request = for_api({name: value for name, value in options.items() if value is not None})
+    request["name"] = job if isinstance(job, str) else job.name
+    if not isinstance(job, str) and job.queue is not None:
+        request.setdefault("queue", job.queue)
+    delivery_for = getattr(job, "_delivery_for", None)
+    if delivery_for is not None and (delivery := delivery_for(request.get("retry"))):
+        request.setdefault("delivery", delivery)
+    return request if "schedule" in request else with_caller(request)
+
+
+def with_caller(request: dict[str, Any]) -> dict[str, Any]:
+    """Adds the metadata and the trace of the calling code. It may change `request`."""
+    if (metadata := metadata_for(request.pop("metadata", None))) is not None:
+        request["metadata"] = metadata
+    return with_trace(request)
+
+
+def child_text(request: Mapping[str, Any], has_revision_3: bool) -> str:
+    """The request of a job that an attempt submits or calls."""
+    if not has_revision_3 and "metadata" in request:
+        raise UnsendableError("a job's metadata needs version 0.5.0 on all nodes")
+    return to_text(request if has_revision_3 else untraced(request), "an option")

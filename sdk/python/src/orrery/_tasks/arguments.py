@@ -1,0 +1,197 @@
+"""Turns the arguments of a task into a payload, and back.
+
+The payload has them by the names of their parameters, with a list for `*args` and an object for
+`**kwargs`. Its field `$types` has a note for each that no annotation brings back.
+"""
+
+import contextlib
+import functools
+import logging
+from collections.abc import Callable, Mapping, Sequence
+from inspect import Parameter
+from typing import Any
+
+from .._errors import UnsendableError
+from .._protocol.task_settings import task_settings
+from .._values.annotations import shape_in, shape_of, signature_of
+from .._values.crossing import read, why_refused, write_exactly
+from .._values.problems import Problem
+from .._values.shapes import ANY, Entries, Items, Shape
+from .._values.writing import to_data
+
+logger = logging.getLogger("orrery")
+
+NOTES = "$types"
+
+
+class ArgumentError(UnsendableError, TypeError):
+    """A `TypeError`, as for a plain call with wrong arguments."""
+
+
+class _Payload(dict[str, Any]):
+    """It has been written and checked already."""
+
+    title: str
+
+
+def notes_of(given: dict[str, Any]) -> dict[str, Any]:
+    """Takes them out of the payload's fields."""
+    notes = given.pop(NOTES, {})
+    if not isinstance(notes, dict):
+        raise ValueError(f"payload.{NOTES} must be an object")
+    return notes
+
+
+class Arguments:
+    def __init__(self, function: Callable[..., Any], name: str) -> None:
+        self._function = function
+        self._title = f"{name}()"
+        self._signature = signature_of(function)
+        self._parameters = parameters = self._signature.parameters
+        by_kind = {one.kind: one.name for one in parameters.values()}
+        self._args = by_kind.get(Parameter.VAR_POSITIONAL)
+        self._kwargs = by_kind.get(Parameter.VAR_KEYWORD)
+        self._positional = {
+            name
+            for name, one in parameters.items()
+            if one.kind in (one.POSITIONAL_ONLY, one.VAR_POSITIONAL)
+        }
+        self._ordinary = [
+            name for name, one in parameters.items() if one.kind is one.POSITIONAL_OR_KEYWORD
+        ]
+        self._takes_any_name = False
+        self._warned_of: set[str] = set()
+        self._required = [
+            name
+            for name, one in parameters.items()
+            if one.default is one.empty and name not in (self._args, self._kwargs)
+        ]
+
+    def payload(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
+        """Raises an `ArgumentError` unless the task would get these arguments."""
+        try:
+            given = self._signature.bind(*args, **kwargs).arguments
+        except TypeError as error:
+            raise ArgumentError(f"{self._title}: {error}") from None
+        return self._write(given, self._as_annotated)
+
+    def by_name(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
+        """With their defaults, for a test to compare."""
+        bound = self._signature.bind(*args, **kwargs)
+        bound.apply_defaults()
+        return dict(bound.arguments)
+
+    def check(self, payload: object) -> object:
+        """For a payload that was passed to `submit`, which may have been made by hand."""
+        if isinstance(payload, _Payload) and payload.title == self._title:
+            return payload
+        try:
+            if isinstance(payload, dict) and self._is_written(payload):
+                self.read(payload)
+                return payload
+            given = self._by_parameter(payload)
+        except ValueError as error:
+            raise ArgumentError(f"{self._title}: {error}") from None
+        return self._write(given, self._as_annotated)
+
+    def read(self, payload: object) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """The arguments of a parsed payload. Raises `ValueError` if they don't fit."""
+        return self._in_places(self._read_fields(payload))
+
+    def _is_written(self, payload: Mapping[str, Any]) -> bool:
+        return NOTES in payload
+
+    def _read_fields(self, payload: object) -> dict[str, Any]:
+        given = self._by_parameter(payload)
+        notes = notes_of(given)
+        for name, data in given.items():
+            note = notes.get(name)
+            try:
+                given[name] = read(data, self._shape(name, data), f"payload.{name}", note)
+            except ValueError as error:
+                if note is not None or task_settings.argument_checks == "raise":
+                    raise
+                self._warn(name, str(error))
+        return given
+
+    def _in_places(self, given: Mapping[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        if [*given] == self._ordinary and len(given) == len(self._parameters):
+            return tuple(given.values()), {}
+        bound = self._signature.bind_partial()
+        bound.arguments.update(given)
+        if not self._positional.isdisjoint(given):
+            bound.apply_defaults()
+        return bound.args, bound.kwargs
+
+    @functools.cached_property
+    def _shapes(self) -> dict[str, Shape]:
+        """Found at the first use, when the module has defined all its classes."""
+        shapes = {name: shape_in(self._function, name) for name in self._parameters}
+        if self._args is not None and (item := shapes[self._args]) is not ANY:
+            shapes[self._args] = Items(list, lambda: [item])
+        if self._kwargs is not None and (entry := shapes[self._kwargs]) is not ANY:
+            shapes[self._kwargs] = Entries(dict, lambda: [shape_of(str), entry])
+        return shapes
+
+    def _shape(self, name: str, value: object) -> Shape:
+        if name not in self._shapes or (value is None and self._parameters[name].default is None):
+            return ANY
+        return self._shapes[name]
+
+    def _as_annotated(self, name: str, value: Any) -> tuple[Any, Any]:
+        return write_exactly(list(value) if name == self._args else value, self._shape(name, value))
+
+    def _write(
+        self, given: Mapping[str, Any], write: Callable[[str, Any], tuple[Any, Any]]
+    ) -> _Payload:
+        payload, notes = _Payload(), {}
+        payload.title = self._title
+        for name, value in given.items():
+            try:
+                payload[name], note = write(name, value)
+            except Problem as problem:
+                reason = why_refused(problem, "an argument", name)
+                payload[name], note = self._despite(reason, name, value)
+            if note is not None:
+                notes[name] = note
+        if notes:
+            payload[NOTES] = notes
+        return payload
+
+    def _despite(self, reason: str, name: str, value: Any) -> tuple[Any, Any]:
+        """Writes an argument that has failed its check, if checks only warn and it is JSON."""
+        if task_settings.argument_checks == "warn":
+            with contextlib.suppress(Problem, RecursionError):
+                try:
+                    data, note = write_exactly(list(value) if name == self._args else value, ANY)
+                except Problem:
+                    data, note = to_data(value), None
+                self._warn(name, reason)
+                return data, note or "json"
+        raise ArgumentError(f"{self._title}: {reason}") from None
+
+    def _warn(self, name: str, reason: str) -> None:
+        if name not in self._warned_of:
+            self._warned_of.add(name)
+            logger.warning("%s: %s. It is passed on all the same", self._title, reason)
+
+    def _by_parameter(self, payload: object) -> dict[str, Any]:
+        """With `**kwargs`, fields that no parameter names go there."""
+        if payload is not None and not isinstance(payload, Mapping):
+            raise ValueError("the payload must be an object of the task's arguments by their names")
+        given = dict(payload or {})
+        for name in self._required:
+            if name not in given:
+                raise ValueError(f"payload.{name} is missing")
+        if self._args in given and not isinstance(given[self._args], list | tuple):
+            raise ValueError(f"payload.{self._args} must be a list")
+        if self._kwargs in given and not isinstance(given[self._kwargs], dict):
+            raise ValueError(f"payload.{self._kwargs} must be an object")
+        if others := [name for name in given if name not in self._parameters and name != NOTES]:
+            if self._kwargs is None:
+                if self._takes_any_name:
+                    return given
+                raise ValueError(f"payload.{others[0]} is not a parameter of the task")
+            moved = {name: given.pop(name) for name in others}
+            given[self._kwargs] = given.get(self._kwargs, {}) | moved
+        return given

@@ -1,0 +1,52 @@
+"""Submits a job when Django's transaction has committed."""
+
+import contextvars
+import importlib
+import json
+import logging
+from collections.abc import Mapping
+from typing import Any
+
+from .._client.default_client import default_client
+from .._errors import RefusedError, UnsendableError
+from .._handler.definition import Handler
+from .._protocol.http import check_header
+from .._protocol.options import job_request
+from .._values.json_text import to_text
+from .job_rules import Refusal, check
+
+logger = logging.getLogger("orrery")
+
+_ABOUT_ONE_JOB = (400, 403, 409, 413, 422, 429)
+
+
+def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
+    transaction = importlib.import_module("django.db.transaction")
+    is_deferred = transaction.get_connection().in_atomic_block
+    if is_deferred:
+        _check(job, payload, options)
+    variables = contextvars.copy_context()  # With the trace and the metadata of this call.
+
+    def submit() -> None:
+        try:
+            variables.run(lambda: default_client().submit(job, payload, **options))
+        except RefusedError as error:
+            # If this raises, Django drops the transaction's later callbacks.
+            if error.status not in _ABOUT_ONE_JOB or not is_deferred:
+                raise
+            message = "A job of %s was refused after its transaction had committed, and won't run"
+            logger.exception(message, job.name, extra={"orrery_job_name": job.name})
+
+    transaction.on_commit(submit)
+
+
+def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
+    """A mistake must raise while the transaction can still roll back."""
+    request = job_request(job, {**options, "payload": payload})
+    text = to_text(request.pop("payload"), "the payload")
+    if (key := request.pop("idempotencyKey", None)) is not None:
+        check_header(key, "the idempotency key")
+    try:
+        check(json.loads(to_text(request, "an option")), text, key)
+    except Refusal as refusal:
+        raise UnsendableError(f"the job of {job.name} would be refused: {refusal}") from None

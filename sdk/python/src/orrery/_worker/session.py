@@ -1,0 +1,425 @@
+"""A worker from its start to its stop: polls, reports and timers, each in a thread.
+
+One lock guards all state. It is never held during a request.
+"""
+
+import logging
+import math
+import threading
+import time
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
+
+from .._errors import JobError, RefusedError, UnreachableError
+from .._handler.attempt import SHUTDOWN_GRACE_SECONDS_MAX, Attempt
+from .._handler.definition import Handler
+from .._handler.events import log_interruption
+from .._handler.guesses.warnings import WorkerWarnings
+from .._handler.hooks import Hooks
+from .._handler.runners import Runners
+from .._protocol.failure import failure_report
+from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
+from .connection import Connection, Endpoint
+from .heartbeat import Heartbeat
+
+logger = logging.getLogger("orrery")
+
+HELD_MAX = 10_000
+_POLL_SIZE_MAX = 256
+_POLL_WAIT_MS = 10_000
+"""Less than the 15 s after which some proxies give up."""
+_RESPONSE_SECONDS = 10
+_LAST_REPORTS_SECONDS = 5
+_WARNING_INTERVAL_SECONDS = 30
+_STALE: Verdict = {"verdict": "stale"}
+
+
+class _Poll(NamedTuple):
+    number: int
+    free: int
+    wait_ms: int
+
+
+class Session:
+    def __init__(
+        self,
+        endpoint: Endpoint,
+        worker: Mapping[str, Any],
+        handlers: Mapping[str, Handler[Any, Any]],
+        hooks: Hooks,
+        start_runners: Callable[["Session"], Runners],
+        strict: bool,
+    ) -> None:
+        self.strict = strict
+        """The default of its handlers."""
+        self.lock = threading.RLock()
+        self._can_poll = threading.Condition(self.lock)
+        self._can_report = threading.Condition(self.lock)
+        self._timer_changed = threading.Condition(self.lock)
+        self._forgotten = threading.Condition(self.lock)
+        self._handlers = handlers
+        self._hooks = hooks
+        self._concurrency: int = worker["concurrency"]
+        self._lease_seconds: float = worker["leaseMs"] / 1000
+        self._connection = Connection(endpoint, worker)
+        self._outbox = Outbox()
+        self._replay_warnings = WorkerWarnings()
+        self._held: dict[str, Attempt] = {}
+        """The attempts whose leases are renewed: until their ends have a verdict."""
+        self._running: dict[str, Attempt] = {}
+        """The attempts that use a slot: until their ends are sent."""
+        self._closed_slots = 0
+        self._dropped: list[str] = []
+        self._open_polls: dict[int, int] = {}
+        self._last_poll = 0
+        self._lost_poll = 0
+        self._next_timer = math.inf
+        self._state: str | None = None
+        self._warned_at: float | None = None
+
+        # First, so that child processes inherit none of the connections and threads.
+        self._runners = start_runners(self)
+        try:
+            self._announce(len(endpoint.urls))
+            settings = {
+                "endpoint": list(endpoint),
+                "worker": worker,
+                "turn": self._connection.turn,
+                "digest": self._connection.digest,
+                "silenceSeconds": self._lease_seconds / 2,
+            }
+            self._heartbeat = Heartbeat(
+                settings, self._obey, self._connection.leave, self._tell_all
+            )
+        except BaseException:
+            self._connection.close()
+            self._runners.close()
+            raise
+        self._tell_all()
+        self._threads = [
+            threading.Thread(target=loop, name=f"orrery-{name}", daemon=True)
+            for name, loop in [
+                ("polls", self._poll_forever),
+                ("reports", self._report_forever),
+                ("timers", self._time_forever),
+            ]
+        ]
+        for thread in self._threads:
+            thread.start()
+
+    def stop(self, timeout: float) -> None:
+        with self.lock:
+            self._state = "stopping"
+            self._connection.abort("poll")
+            self._can_poll.notify()
+            self._tell(now=True)
+            if not self._wait_until_idle(timeout):
+                self.interrupt()
+                self._wait_until_idle(SHUTDOWN_GRACE_SECONDS_MAX + _LAST_REPORTS_SECONDS)
+            unreported = len(self._held)
+            for token in list(self._held):
+                self._forget(token)
+            self._state = "stopped"
+            self._connection.abort("report")
+            self._can_report.notify()
+            self._timer_changed.notify()
+            self._heartbeat.expect_exit()
+            if unreported:
+                # They have begun, so no heartbeat may leave them out: their leases must run out.
+                logger.warning("The ends of %d jobs couldn't be reported", unreported)
+            else:
+                self._tell(now=True)
+        self._heartbeat.close(0 if unreported else _LAST_REPORTS_SECONDS)
+        for thread in self._threads:
+            thread.join(1)
+        self._runners.close()
+        self._connection.close()
+
+    def interrupt(self) -> None:
+        with self.lock:
+            cut = [one for one in self._running.values() if not (one.stop_report or one.end_report)]
+            for attempt in cut:
+                attempt.stop({"kind": "interrupted"})
+        for attempt in cut:
+            log_interruption(attempt)
+
+    def close_slots(self, count: int) -> None:
+        """Takes no jobs for so many slots. A negative count opens them again."""
+        with self.lock:
+            self._closed_slots += count
+            self._can_poll.notify()
+
+    # Attempts call these three with the lock held.
+
+    def report(self, report: Report) -> None:
+        if report.token in self._held:
+            if lines := report.fields.get("lines"):
+                self._replay_warnings.note_lines(self._held[report.token].data, lines)
+            self._outbox.add(report)
+            self._can_report.notify()
+        elif report.verdict is not None:
+            report.verdict.set_result(_STALE)
+
+    def end(self, attempt: Attempt, fields: dict[str, Any]) -> None:
+        if attempt.token in self._held:
+            self.report(Report(attempt.token, fields, is_end=True))
+        else:
+            self._free_slot(attempt.token)
+            self._runners.conclude(attempt, _STALE)
+
+    def set_deadline(self, attempt: Attempt, deadline: float) -> None:
+        attempt.deadline = deadline
+        if deadline < self._next_timer:
+            self._next_timer = deadline
+            self._timer_changed.notify()
+
+    def _free_slot(self, token: str) -> None:
+        self._running.pop(token, None)
+        self._can_poll.notify()
+        self._forgotten.notify_all()
+
+    def _wait_until_idle(self, timeout: float) -> bool:
+        return self._forgotten.wait_for(
+            lambda: not (self._held or self._running or self._open_polls),
+            min(timeout, threading.TIMEOUT_MAX),
+        )
+
+    def _announce(self, addresses: int) -> None:
+        """Fails the start for a wrong key or declaration, but not while nodes are away."""
+        for left in reversed(range(addresses)):
+            try:
+                self._request(None, [])
+                return
+            except (RefusedError, UnreachableError) as error:
+                if isinstance(error, RefusedError) and _is_final(error):
+                    raise
+                if not left:
+                    self._warn(error)
+
+    def _request(self, poll: _Poll | None, reports: list[Report]) -> Any:
+        parts = []
+        if poll is not None:
+            parts.append(b',"poll":{"number":%d,"free":%d,"waitMs":%d}' % poll)
+        if reports:
+            parts += [b',"reports":[', b",".join([report.encoded for report in reports]), b"]"]
+        timeout = _RESPONSE_SECONDS + (poll.wait_ms / 1000 if poll else 0)
+        answer = self._connection.send("report" if reports else "poll", b"".join(parts), timeout)
+        if len(answer["verdicts"]) != len(reports):
+            raise UnreachableError(f"the response from {self._connection.url} isn't one of Orrery")
+        if self._warned_at is not None:
+            self._warned_at = None
+            logger.info("The worker reaches %s again", self._connection.url)
+        return answer
+
+    def _warn(self, error: Exception) -> None:
+        now = time.monotonic()
+        if self._warned_at is None or now - self._warned_at > _WARNING_INTERVAL_SECONDS:
+            self._warned_at = now
+            logger.warning("A request of the worker failed, and will be repeated: %s", error)
+
+    def _poll_forever(self) -> None:
+        failures = 0
+        while True:
+            with self.lock:
+                while (poll := self._open_poll(_POLL_WAIT_MS)) is None:
+                    if self._state is not None:
+                        return
+                    self._can_poll.wait()
+            sent_at = time.monotonic()
+            try:
+                answer = self._request(poll, [])
+            except (RefusedError, UnreachableError) as error:
+                self._close_poll(poll, None, sent_at)
+                if self._state is None:
+                    self._warn(error)
+                    failures += 1
+                    with self.lock:
+                        self._can_poll.wait_for(lambda: self._state, _backoff(failures))
+            else:
+                failures = 0
+                self._close_poll(poll, answer, sent_at)
+
+    def _open_poll(self, wait_ms: int) -> _Poll | None:
+        """Reserves the free slots, if there are any."""
+        slots = self._concurrency - self._closed_slots - len(self._running)
+        room = min(slots, HELD_MAX - len(self._held))
+        free = min(_POLL_SIZE_MAX, room - sum(self._open_polls.values()))
+        if free <= 0 or self._state is not None:
+            return None
+        self._last_poll += 1
+        self._open_polls[self._last_poll] = free
+        self._tell()
+        return _Poll(self._last_poll, free, wait_ms)
+
+    def _close_poll(self, poll: _Poll, answer: Any, sent_at: float) -> None:
+        """Starts the answer's attempts, unless they may have gone to another worker."""
+        received = answer["attempts"] if answer else []
+        tokens = [data["token"] for data in received]
+        attempts = []
+        with self.lock:
+            del self._open_polls[poll.number]
+            self._tell(add=tokens)
+            now = time.monotonic()
+            if (
+                answer is None
+                or self._state is not None
+                or poll.number <= self._heartbeat.given_up_poll
+                or now - sent_at - answer["waitedMs"] / 1000 > self._lease_seconds / 2
+            ):
+                self._dropped += tokens
+                self._lost_poll = max(self._lost_poll, poll.number)
+                self._tell()
+                self._forgotten.notify_all()
+            else:
+                for data in received:
+                    attempt = Attempt(
+                        self, self._handlers[data["name"]], data, self._hooks, self.strict
+                    )
+                    self._held[attempt.token] = self._running[attempt.token] = attempt
+                    if "timeoutMs" in data:
+                        self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
+                    attempts.append(attempt)
+            if len(attempts) < poll.free or poll.free == _POLL_SIZE_MAX:
+                self._can_poll.notify()
+        if attempts:
+            try:
+                self._runners.start(attempts)
+            except RuntimeError:
+                logger.exception("Jobs couldn't be started, and are given back")
+                for attempt in attempts:
+                    attempt.stop({"kind": "interrupted"})
+
+    def _report_forever(self) -> None:
+        failures = 0
+        count_max = REPORTS_MAX
+        while True:
+            with self.lock:
+                while not (reports := self._outbox.take(now := time.monotonic(), count_max)):
+                    if self._state == "stopped":
+                        return
+                    self._can_report.wait(self._outbox.seconds_until_retry(now))
+                for report in reports:
+                    if report.is_end:
+                        self._running.pop(report.token, None)
+                poll = self._open_poll(0)
+            sent_at = time.monotonic()
+            answer = None
+            try:
+                answer = self._request(poll, reports)
+                verdicts = answer["verdicts"]
+                failures = 0
+                count_max = min(REPORTS_MAX, count_max + 1)
+            except (RefusedError, UnreachableError) as error:
+                verdicts = [{"verdict": "retry"}] * len(reports)
+                if isinstance(error, RefusedError) and error.status == 413:
+                    count_max = max(1, len(reports) // 2)
+                    if len(reports) == 1:
+                        verdicts = [{"verdict": "refused", "message": f"too large: {error}"}]
+                elif self._state != "stopped":
+                    self._warn(error)
+                    failures += 1
+            self._apply(reports, verdicts, RETRY_SECONDS if answer else 0)
+            if poll is not None:
+                self._close_poll(poll, answer, sent_at)
+            if failures:
+                with self.lock:
+                    self._can_report.wait_for(lambda: self._state == "stopped", _backoff(failures))
+
+    def _apply(self, reports: list[Report], verdicts: list[Verdict], retry_seconds: float) -> None:
+        again = []
+        with self.lock:
+            for report, verdict in zip(reports, verdicts, strict=True):
+                kind = verdict["verdict"]
+                if kind == "retry":
+                    again.append(report)
+                    continue
+                if kind == "stale" or (report.is_end and kind == "ok"):
+                    self._forget(report.token, verdict)
+                elif report.is_end:
+                    self._replace_refused_end(report, verdict["message"])
+                if report.verdict is not None:
+                    report.verdict.set_result(verdict)
+            for report in again:
+                if report.token not in self._held and report.verdict is not None:
+                    report.verdict.set_result(_STALE)
+            again = [report for report in again if report.token in self._held]
+            self._outbox.put_back(again, retry_seconds and time.monotonic() + retry_seconds)
+            if len(self._held) + self._concurrency >= HELD_MAX:
+                self._can_poll.notify()
+
+    def _replace_refused_end(self, report: Report, message: str) -> None:
+        error = JobError(message, name="ReportRefusedError", retryable=False)
+        fields = failure_report(error)
+        if fields == report.fields:
+            logger.error("The node refuses the end of a job: %s", message)
+            self._forget(report.token)
+        elif (attempt := self._held.get(report.token)) is not None:
+            attempt.end_report, attempt.error = fields, error
+            self.report(Report(report.token, fields, is_end=True))
+
+    def _forget(self, token: str, verdict: Verdict = _STALE) -> None:
+        attempt = self._held.pop(token, None)
+        if attempt is None:
+            return
+        self._dropped.append(token)
+        if attempt.end_report:
+            self._runners.conclude(attempt, verdict)
+        else:
+            attempt.stop({"kind": "stale"})
+        for report in self._outbox.discard(token):
+            if report.is_end:
+                self._free_slot(token)
+            elif report.verdict is not None:
+                report.verdict.set_result(_STALE)
+        if self._state is not None:
+            self._forgotten.notify_all()
+
+    def _obey(self, token: str, reason: str) -> None:
+        with self.lock:
+            # An attempt is also stale once its end is stored, and that verdict may be on its way.
+            if (attempt := self._held.get(token)) is None or attempt.end_report:
+                return
+            if reason == "stale":
+                self._forget(token)
+            else:
+                attempt.stop({"kind": reason})
+
+    def _time_forever(self) -> None:
+        with self.lock:
+            while self._state != "stopped":
+                self._tell()
+                now = time.monotonic()
+                for attempt in list(self._running.values()):
+                    if attempt.deadline <= now:
+                        attempt.reach_deadline()
+                deadlines = [attempt.deadline for attempt in self._running.values()]
+                self._next_timer = min([now + min(2, self._lease_seconds / 8), *deadlines])
+                self._timer_changed.wait(self._next_timer - now)
+
+    def _tell_all(self) -> None:
+        with self.lock:
+            self._tell(held=list(self._held), now=self._last_poll > 0)
+
+    def _tell(self, **message: object) -> None:
+        """Brings the heartbeat process up to date."""
+        finished = min(self._open_polls, default=self._last_poll + 1) - 1
+        message.update(
+            startedPoll=self._last_poll, finishedPoll=finished, turn=self._connection.turn
+        )
+        if self._dropped:
+            message["drop"], self._dropped = self._dropped, []
+        if self._state is not None:
+            message["state"] = self._state
+        if self._lost_poll:
+            message["now"] = True
+            if self._lost_poll <= finished:
+                self._lost_poll = 0
+        self._heartbeat.tell(message)
+
+
+def _is_final(error: RefusedError) -> bool:
+    return error.status < 500 and error.status not in (408, 409, 429)
+
+
+def _backoff(failures: int) -> float:
+    return min(1, 0.1 * 2.0 ** min(failures - 1, 4))

@@ -1,0 +1,322 @@
+"""The worker that applications start and stop."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import multiprocessing
+import os
+import queue
+import secrets
+import socket
+import ssl
+import threading
+from collections.abc import Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Any
+
+from .._client.default_client import configured
+from .._client.sync_client import Client
+from .._errors import OrreryError
+from .._handler.definition import Handler, by_name
+from .._handler.hooks import Hooks
+from .._handler.middleware import Middleware, hooks_of
+from .._handler.runners import Runners, Threads
+from .._protocol.http import Transport
+from .._protocol.per_process import PerProcess
+from .._protocol.tls import TlsSettings, context_of, worker_tls
+from .._trial.report import ReplayReport
+from .._trial.source import Source
+from .._trial.trial import Trial
+from .._values.durations import Duration, milliseconds
+from .._version import SDK_NAME
+from .after_fork import repairs_after_fork
+from .child import Child
+from .connection import Endpoint
+from .forker import run_and_exit
+from .opentelemetry import opentelemetry_middleware
+from .processes import Processes, SlotHost
+from .sentry import sentry_middleware
+from .session import HELD_MAX, Session
+from .signals import handling_stop_signals
+from .spawning import StartMethod, is_fork_unsafe, link_to_worker, run_command_again
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+logger = logging.getLogger("orrery")
+
+_PROCESSES_MAX = 256
+_process_mark = PerProcess(lambda: secrets.token_hex(8))
+"""Ends the ids of this process's workers, and so tells nodes that they die together."""
+
+
+class Worker:
+    """Runs jobs in this process.
+
+    Call `run()` in a process of its own. Inside an application, use `with worker:`, or
+    `async with worker:` to run async handlers on the application's event loop.
+
+    Args:
+        handlers: functions that are decorated with `task` or `handler`.
+        url: of any node. Default: that of `configure`, `ORRERY_URL` or `http://127.0.0.1:8080`.
+            Of a list, a random one is used, and the next when it fails.
+        key: an API key with the scope `work`. Default: `ORRERY_KEY`.
+        concurrency: how many jobs run at once, in this process. Default: 10.
+        processes: instead of `concurrency`: so many child processes run one job at a time each.
+        max_jobs_per_process: a child process is replaced after so many attempts.
+        start_method: of child processes. Default: `fork`. With `spawn`, each runs this program
+            again, up to the worker's start.
+        middleware: runs around each attempt, the first one outermost, and is told how it ended.
+        strict: the default of the handlers' `strict`.
+        timezone: of the handlers' schedules that name none. Default: UTC.
+        queues: takes jobs only from these. Default: from all that the key allows.
+        name: the application's name in the list of workers.
+        lease: a job runs again elsewhere after this long without a heartbeat.
+        stop_timeout: how long running jobs may take to finish when the worker stops.
+        ca_file: the certificates to trust for HTTPS, instead of the system's.
+        ssl_context: instead of `ca_file`. Its authorities and settings are copied, but not its
+            own certificate.
+        cert_file: the worker's own certificate, for a server that asks for one.
+        key_file: its key, unless that is in `cert_file`.
+    """
+
+    def __init__(
+        self,
+        handlers: Iterable[Handler[Any, Any]],
+        *,
+        url: str | Sequence[str] | None = None,
+        key: str | None = None,
+        concurrency: int | None = None,
+        processes: int | None = None,
+        max_jobs_per_process: int | None = None,
+        start_method: StartMethod | None = None,
+        middleware: Iterable[Middleware] = (),
+        strict: bool = False,
+        timezone: str | None = None,
+        queues: Sequence[str] | None = None,
+        name: str | None = None,
+        lease: Duration = "15s",
+        stop_timeout: Duration = "25s",
+        ca_file: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+        cert_file: str | None = None,
+        key_file: str | None = None,
+    ) -> None:
+        self._handlers = by_name(handlers)
+        if not self._handlers:
+            raise ValueError("a worker needs at least one handler")
+        if processes is not None and concurrency is not None:
+            raise ValueError("give concurrency or processes, not both: each process runs one job")
+        if processes is None and max_jobs_per_process is not None:
+            raise ValueError("max_jobs_per_process needs processes")
+        _check_count(concurrency, "concurrency", HELD_MAX)
+        _check_count(processes, "processes", _PROCESSES_MAX)
+        _check_count(max_jobs_per_process, "max_jobs_per_process", 1_000_000_000)
+        if start_method not in (None, "fork", "spawn"):
+            raise ValueError(f'start_method must be "fork" or "spawn", not {start_method!r}')
+        self._start_method = start_method
+        self._strict = strict
+        self._processes = processes
+        self._jobs_per_process = max_jobs_per_process
+        self._middleware = list(middleware)
+        hooks_of(self._middleware)
+        if isinstance(queues, str):
+            raise TypeError(f"queues must be a list of names, such as [{queues!r}]")
+        lease_ms = milliseconds(lease, "lease")
+        if not 1_000 <= lease_ms <= 3_600_000:
+            raise ValueError(f"lease must be from 1 second to 1 hour, not {lease}")
+        self._slots = processes or concurrency or 10
+        self._queues = None if queues is None else list(queues)
+        description = {
+            "handlers": [one._announced(timezone) for one in self._handlers.values()],
+            "queues": self._queues,
+            "leaseMs": lease_ms,
+            "concurrency": self._slots,
+            "name": name,
+            "host": socket.gethostname()[:200],
+            "sdk": SDK_NAME,
+        }
+        self._description = {key: value for key, value in description.items() if value is not None}
+        if url is None:
+            url, key = configured("url"), key or configured("key")
+            if ca_file is None and ssl_context is None:
+                ca_file, ssl_context = configured("ca_file"), configured("ssl_context")
+        files = TlsSettings(ca_file=ca_file, cert_file=cert_file, key_file=key_file)
+        tls = worker_tls(files, ssl_context)
+        urls = [url] if url is None or isinstance(url, str) else url
+        if not (checked := [Transport(one, key, tls) for one in urls]):
+            raise ValueError("url is an empty list: give the address of at least one node")
+        self._endpoint = Endpoint([one.url for one in checked], checked[0].key, tls)
+        self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
+        self._lock = threading.Lock()
+        self._session: Session | None = None
+        self._breakdown: OrreryError | None = None
+        self._signals: queue.SimpleQueue[None] | None = None
+
+    def start(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
+        """Starts taking jobs in the background.
+
+        Raises `RefusedError` for a wrong key or declaration. If no node answers, it logs that and
+        keeps trying. Async handlers run on `loop`, or else on a loop in a thread of the worker.
+        """
+        if self._may_start():
+            self._start(loop)
+
+    def _start(self, loop: asyncio.AbstractEventLoop | None) -> None:
+        if os.name != "posix":
+            raise OrreryError("workers need Linux or macOS; on Windows, use WSL or a container")
+        with self._lock:
+            if self._session is not None:
+                raise OrreryError("the worker is already running")
+            worker_id = f"{secrets.token_hex(8)}_in_{_process_mark()}"
+            worker = {"id": worker_id, "pid": os.getpid(), **self._description}
+            hooks = self._hooks()
+            # By default, `logging.config` switches off the loggers that it isn't told about.
+            logger.disabled = False
+
+            def start_runners(session: Session) -> Runners:
+                return self._runners(session, hooks, Threads(loop), self._break_down)
+
+            self._breakdown = None
+            self._session = Session(
+                self._endpoint, worker, self._handlers, hooks, start_runners, self._strict
+            )
+        logger.info(
+            "The worker runs %s for %s", ", ".join(self._handlers), ", ".join(self._endpoint.urls)
+        )
+
+    def stop(self) -> None:
+        """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""
+        with self._lock:
+            if self._session is not None:
+                self._session.stop(self._stop_seconds)
+                self._session = None
+            if self._signals is not None:
+                self._signals.put(None)
+
+    def run(self) -> None:
+        """Works until SIGTERM, SIGINT or `stop()`. A second signal interrupts the running jobs."""
+        if not self._may_start():
+            return
+        signals = self._signals = queue.SimpleQueue()
+        try:
+            with handling_stop_signals(lambda: signals.put(None)):
+                self._start(None)
+                _wait_for(signals)
+                logger.info("The worker takes no more jobs, and stops when its jobs have ended")
+                stopping = threading.Thread(target=self.stop, name="orrery-stop")
+                stopping.start()
+                _wait_for(signals)
+                if (session := self._session) is not None:
+                    session.interrupt()
+                stopping.join()
+        finally:
+            self._signals = None
+        if self._breakdown is not None:
+            raise self._breakdown
+
+    def replay(self, *, timeout: Duration = "10s") -> ReplayReport:
+        """Tries its handlers on their waiting jobs, without running a step or changing a job.
+
+        Code outside of steps runs, for up to `timeout` for each job. It needs no `start()`, and a
+        key with the scope `read`. Raises if a request fails.
+        """
+        urls, key, tls = self._endpoint
+        hooks = hooks_of(self._middleware)
+        self._serve_if_spawned(hooks)
+        with contextlib.ExitStack() as stack:
+            nodes = [
+                stack.enter_context(Client(url, key, ssl_context=context_of(tls))) for url in urls
+            ]
+            source = Source(nodes, self._queues)
+            trial = Trial(
+                source,
+                self._handlers,
+                hooks,
+                strict=self._strict,
+                slots=self._slots,
+                timeout=timeout,
+            )
+            return trial.run(self._runners(trial, hooks, Threads(None), trial.break_down))
+
+    def _hooks(self) -> Hooks:
+        return hooks_of([*sentry_middleware(), *opentelemetry_middleware(), *self._middleware])
+
+    def _may_start(self) -> bool:
+        if getattr(multiprocessing.current_process(), "_inheriting", False):
+            # After an exception, a pool would start new processes without end.
+            logger.error(
+                "A second worker was not started: multiprocessing is importing your script in a"
+                ' new process. Put the worker\'s start under if __name__ == "__main__":'
+            )
+            return False
+        self._serve_if_spawned(self._hooks())
+        return True
+
+    def _serve_if_spawned(self, hooks: Hooks) -> None:
+        if (link := link_to_worker(self._handlers)) is not None:
+            logger.disabled = False
+            run_and_exit(Child(link, self._handlers, hooks, self._strict).serve)
+
+    def _child_main(self, hooks: Hooks) -> Callable[[socket.socket], None]:
+        if self._start_method == "spawn":
+            return lambda link: run_command_again(link, self._handlers)
+        if self._start_method is None and is_fork_unsafe():
+            logger.warning(
+                "On macOS, system libraries can crash a forked process: use orrery-worker, or pass"
+                ' start_method="spawn", with which each child runs this program again'
+            )
+        repair = repairs_after_fork(bool(hooks_of(self._middleware).on_process_start))
+
+        def serve(link: socket.socket) -> None:
+            repair()
+            Child(link, self._handlers, hooks, self._strict).serve()
+
+        return serve
+
+    def _runners(
+        self,
+        host: SlotHost,
+        hooks: Hooks,
+        threads: Threads,
+        on_breakdown: Callable[[OrreryError], None],
+    ) -> Runners:
+        if self._processes is None:
+            return threads
+        counts = (self._processes, self._jobs_per_process)
+        return Processes(host, self._child_main(hooks), threads, *counts, on_breakdown)
+
+    def _break_down(self, error: OrreryError) -> None:
+        if self._breakdown is None:
+            self._breakdown = error
+            logger.error("The worker stops: %s", error)
+            threading.Thread(target=self.stop, name="orrery-stop").start()
+
+    def __enter__(self) -> Self:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    async def __aenter__(self) -> Self:
+        await asyncio.to_thread(self.start, asyncio.get_running_loop())
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await asyncio.to_thread(self.stop)
+
+
+def _check_count(count: object, what: str, most: int) -> None:
+    if count is not None and (not isinstance(count, int) or not 1 <= count <= most):
+        raise ValueError(f"{what} must be from 1 to {most}, not {count!r}")
+
+
+def _wait_for(signals: queue.SimpleQueue[None]) -> None:
+    # A signal that the system gives to another thread doesn't wake the main one.
+    while True:
+        try:
+            return signals.get(timeout=0.5)
+        except queue.Empty:
+            continue
