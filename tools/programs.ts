@@ -4,6 +4,7 @@
  * Tests whose program is missing are skipped, and reported.
  * @module
  */
+import { findRuntime, programOf, RUNTIMES } from "./runtimes.ts";
 
 /** Tests that need Linux are skipped elsewhere; `portability_test.ts` looks for those that forget to. */
 export const IS_LINUX = Deno.build.os === "linux";
@@ -130,6 +131,10 @@ export const SDK_PROGRAMS: readonly Program[] = [
   { name: "git", package: "git", tests: "packing and installing" },
   { name: "python3", package: "python3-pip python3-venv", tests: "the Python library" },
   { name: "go", tests: "the Go library" },
+  ...RUNTIMES.map((runtime) => ({
+    name: programOf(runtime),
+    tests: `the installed packages on ${runtime.title} ${runtime.version}`,
+  })),
 ];
 
 /** Those of `deno task test:brokers`. The two for Java start it with a server's jars; .ci/run writes them. */
@@ -143,7 +148,8 @@ export const BROKER_PROGRAMS: readonly Program[] = [
 
 /** Tells whether a program is on the path. */
 export function isInstalled(name: string, path?: string): boolean {
-  const file = findProgram(name, path);
+  const runtime = RUNTIMES.find((one) => programOf(one) === name);
+  const file = runtime ? findRuntime(runtime, path) : findProgram(name, path);
   return file !== undefined && (name !== "openssl" || isRecentOpenSsl(file));
 }
 

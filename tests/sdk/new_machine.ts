@@ -11,6 +11,15 @@ import { ROOT } from "../support/node_process.ts";
 /** What the `npx` that started the tests has added to their environment. */
 const OF_NPX = /^(npm_(config_(yes|package|local_prefix)$|package_|lifecycle_|command$)|INIT_CWD$)/;
 
+/** The command of `deno task build`. The task runner would install packages and extend the path, which npm and pip must do without. */
+export const BUILD = [
+  Deno.execPath(),
+  "run",
+  "--allow-all",
+  "--no-config",
+  "tools/build.ts",
+] as const;
+
 export class NewMachine implements AsyncDisposable {
   /** The whole environment of its programs. */
   readonly env: Record<string, string>;

@@ -14,9 +14,10 @@ import {
 } from "../support/installed_library.ts";
 import { OtlpCollector } from "../support/otlp_collector.ts";
 import { brokenLinks, readPages } from "../../tools/manual_links.ts";
-import { NewMachine, readyUrl } from "./new_machine.ts";
+import { BUILD, NewMachine, readyUrl } from "./new_machine.ts";
 import { checkNextjs, NEXT_PACKAGES } from "./nextjs.ts";
 import { checkSentry, SENTRY_PACKAGE } from "./sentry.ts";
+import { assertSmokePassed, javaScriptSmoke, onEachRuntime } from "./smoke.ts";
 
 const CLIENT = `import { createClient } from "orrery/client";
 const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
@@ -51,6 +52,7 @@ const job = await client.submit("order");
 await job.signal("approval", "bob");
 console.log(await job.result(), charges, runs > 2, (await job.logs()).lines[0].text.slice(-15));
 console.log((await client.jobs({ name: "mail" })).jobs[0].payload.to);`;
+const WORKFLOW_OUTPUT = "shipped 1 true approved by bob\nann\n";
 /** As Jest loads it. */
 const COMMON_JS_TEST = `const { JobNotCompletedError } = require("orrery/client");
 const { createTestNode } = require("orrery/testing");
@@ -105,8 +107,10 @@ Deno.test({
     await using machine = await NewMachine.create();
     const run = machine.run.bind(machine);
     try {
-      await run(await machine.clone(), "npm", "pack", "--pack-destination", dir);
-      const [tarball = ""] = Array.from(Deno.readDirSync(dir), ({ name }) => name);
+      const clone = await Deno.realPath(await machine.clone());
+      const tarball = `${clone}/artefacts/packages/orrery-${VERSION}.tgz`;
+      const sdkTarball = `${clone}/artefacts/packages/orrery-sdk-${VERSION}.tgz`;
+      assert.equal(await run(clone, ...BUILD, "npm"), `${sdkTarball}\n${tarball}\n`);
       await writeProject(dir);
       await run(dir, "npm", "install", ...INSTALL, tarball, "./greet");
       const installed = await stampsOf(machine, `${dir}/node_modules/orrery`);
@@ -236,30 +240,39 @@ Deno.test({
         const app = `${dir}/application`;
         await Deno.mkdir(app);
         await Deno.writeTextFile(`${app}/package.json`, "{}");
-        await run(`${await machine.clone()}/sdk/npm`, "npm", "pack", "--pack-destination", app);
-        await run(app, "npm", "install", ...INSTALL, `orrery-sdk-${VERSION}.tgz`);
+        await run(app, "npm", "install", ...INSTALL, sdkTarball);
         assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
         await checkModuleKinds(library(app, "orrery-sdk"));
         checkDefinitionUses(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));
         await Deno.writeTextFile(`${app}/workflow.mjs`, WORKFLOW_TEST);
-        assert.equal(
-          await run(app, "node", "workflow.mjs"),
-          "shipped 1 true approved by bob\nann\n",
-        );
+        assert.equal(await run(app, "node", "workflow.mjs"), WORKFLOW_OUTPUT);
         await Deno.writeTextFile(
           `${app}/common.cjs`,
           COMMON_JS_TEST.replaceAll("orrery/", "orrery-sdk/"),
         );
         assert.equal(await run(app, "node", "common.cjs"), "true\n");
       });
+      await onEachRuntime(test, ["node", "bun"], async (runtime, program) => {
+        // The command starts Deno in another way from Node.js 22.15 on.
+        await using node = new Deno.Command(runtime.command === "node" ? program : "node", {
+          args: [orrery, "node", "--http", "127.0.0.1:0"],
+          cwd: await machine.emptyFolder(),
+          stdin: "null",
+          stdout: "piped",
+        }).spawn();
+        const url = await readyUrl(node.stdout);
+        const app = `${dir}/application`;
+        for (const [name, cwd] of [["orrery", dir], ["orrery-sdk", app]] as const) {
+          await Deno.writeTextFile(`${cwd}/smoke.mjs`, javaScriptSmoke(name));
+          assertSmokePassed(runtime, await run(cwd, program, "smoke.mjs", url));
+        }
+        assert.equal(await run(app, program, "workflow.mjs"), WORKFLOW_OUTPUT);
+        assert.equal(await run(app, program, "common.cjs"), "true\n");
+      });
       await test.step("orrery-sdk works with other packages", async (test) => {
         const app = await machine.emptyFolder();
-        const packages = [
-          `${dir}/application/orrery-sdk-${VERSION}.tgz`,
-          SENTRY_PACKAGE,
-          ...NEXT_PACKAGES,
-        ];
+        const packages = [sdkTarball, SENTRY_PACKAGE, ...NEXT_PACKAGES];
         await Deno.writeTextFile(`${app}/package.json`, "{}");
         await run(app, "npm", "install", "--ignore-scripts", "--no-package-lock", ...packages);
         await test.step("Sentry gets failures and spans, but not the worker's requests", () =>

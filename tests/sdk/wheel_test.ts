@@ -1,14 +1,16 @@
 /**
- * The wheel as pip's users get it: built and installed in an empty virtual environment, with nothing on the PATH.
+ * The wheel as pip's users get it: built and installed in an empty virtual environment, with no Node.js or Deno on the PATH.
  * @module
  */
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
+import { dirname } from "node:path";
 import { isInstalled } from "../../tools/programs.ts";
 import { ROOT } from "../support/node_process.ts";
 import { Workspace } from "../support/workspace.ts";
 import { PYTHON, pythonWithTools, run } from "./conformance/languages.ts";
-import { readyUrl } from "./new_machine.ts";
+import { BUILD, readyUrl } from "./new_machine.ts";
+import { assertSmokePassed, onEachRuntime, PYTHON_SMOKE } from "./smoke.ts";
 
 /** Follows the manual's test. */
 const MORE_TESTS = `
@@ -35,6 +37,8 @@ const FILES = {
     export default defineJob({ name: "greet", run: () => Service.name });`,
 };
 
+const INSTALL = ["install", "--quiet", "--no-compile"];
+
 const firstMatch = (path: string, pattern: RegExp) =>
   pattern.exec(Deno.readTextFileSync(path))![1]!;
 
@@ -44,10 +48,13 @@ Deno.test("pip alone installs a node", { ignore: !isInstalled("python3") }, asyn
   const bin = `${cwd}/venv/bin`;
   const PATH = workspace.path("no-programs");
   const python = await pythonWithTools();
-  await run([python, "-m", "venv", "--without-pip", `${cwd}/venv`]);
+  const built = await run([...BUILD, "python", "--out", `${cwd}/wheels`], {
+    env: { PATH: dirname(python) },
+  });
+  const wheels = built.trim().split("\n");
   const pytest = firstMatch(`${PYTHON}/requirements-dev.txt`, /^(pytest==.*)/m);
-  const install = ["--python", `${bin}/python`, "install", "--quiet", "--no-compile"];
-  await run([python, "-m", "pip", ...install, PYTHON, `${PYTHON}-server`, pytest], {
+  await run([python, "-m", "venv", "--without-pip", `${cwd}/venv`]);
+  await run([python, "-m", "pip", "--python", `${bin}/python`, ...INSTALL, ...wheels, pytest], {
     env: { PATH },
   });
 
@@ -102,6 +109,15 @@ Deno.test("pip alone installs a node", { ignore: !isInstalled("python3") }, asyn
       cwd,
       env,
     });
+  });
+  await onEachRuntime(test, ["python"], async (runtime, program) => {
+    const venv = workspace.path(`venv-${runtime.version}`);
+    const python = `${venv}/bin/python`;
+    // With a pip of its own: that of another version may not run on this one.
+    await run([program, "-m", "venv", venv]);
+    await run([python, "-m", "pip", ...INSTALL, ...wheels], { env: { PATH } });
+    await Deno.writeTextFile(`${cwd}/smoke.py`, PYTHON_SMOKE);
+    assertSmokePassed(runtime, await run([python, "-Werror", "smoke.py"], { cwd, env }));
   });
   assert.deepEqual(downloads, []);
 });
