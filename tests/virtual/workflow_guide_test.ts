@@ -1,10 +1,14 @@
-/** Runs the tests of docs/workflows.md and docs/testing.md as they are printed there. */
+/** Runs the examples of docs/testing.md and docs/strict.md as they are printed there. */
+import assert from "node:assert/strict";
+import type { JobDefinition } from "../../mod.ts";
+import { createTestNode } from "../../testing.ts";
 import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
 
 const workflows = new ManualExamples("workflows.md");
-const payments = moduleUrl("export const payments = { charge: () => 'charge-1', refund() {} };");
-const order = workflows.url("// handlers/order.mjs", { imports: { "./_payments.mjs": payments } });
-await workflows.import("// order.test.mjs", { imports: { "./handlers/order.mjs": order } });
+const testing = new ManualExamples("testing.md");
+const payments = workflows.url("// payments.mjs");
+const order = workflows.url("// order.mjs", { imports: { "./payments.mjs": payments } });
+await testing.import("// order.test.mjs", { imports: { "./order.mjs": order } });
 
 const charge = moduleUrl(`export default {
   name: "charge",
@@ -13,5 +17,16 @@ const charge = moduleUrl(`export default {
     return { paid: cents };
   },
 };`);
-await new ManualExamples("testing.md")
-  .import("createTestNode", { imports: { "../handlers/charge.mjs": charge } });
+await testing.import("charge.mjs", { imports: { "../handlers/charge.mjs": charge } });
+testing.assertAllUsed();
+
+Deno.test("the example of docs/strict.md works", async () => {
+  const mailed: unknown[] = [];
+  const scope = { mail: (user: unknown) => mailed.push(user) };
+  const { default: invite } = await new ManualExamples("strict.md")
+    .import<{ default: JobDefinition<unknown> }>("invite", { scope });
+  const users = [{ id: 1 }, { id: 2 }];
+  const job = await createTestNode({ handlers: [invite] }).client.submit(invite, users);
+  await job.result();
+  assert.deepEqual(mailed, users);
+});
