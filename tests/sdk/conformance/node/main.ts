@@ -4,7 +4,6 @@
  */
 import { writeSync } from "node:fs";
 import process from "node:process";
-import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AnyHandlers,
@@ -318,9 +317,19 @@ function errorOf(error: unknown): object {
   throw error;
 }
 
+/** In Bun and recent Node.js, `readline` also ends a line at U+2028, which JSON strings may contain. */
+async function* inputLines(): AsyncGenerator<string> {
+  let rest = "";
+  for await (const text of process.stdin.setEncoding("utf8")) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop()!;
+    yield* lines;
+  }
+}
+
 async function serveCalls({ url, key }: Settings): Promise<void> {
   const client = createClient({ url, key: key ?? undefined, bigint: true });
-  for await (const line of createInterface({ input: process.stdin })) {
+  for await (const line of inputLines()) {
     const call = readJson(line, true) as Call;
     const outcome = await answer(client, call).then((ok) => ({ ok }), errorOf);
     process.stdout.write(`${writeJson(outcome)}\n`);
