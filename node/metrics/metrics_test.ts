@@ -18,7 +18,7 @@ import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { Metrics } from "./metrics.ts";
 
 const DEPLOY = new URL("../../deploy/", import.meta.url);
-const PAGE = new URL("../../docs/metrics.md", import.meta.url);
+const PAGE = new URL("../../docs/reference/metrics.md", import.meta.url);
 
 /** Every metric of a node in a cluster, with samples of each. */
 async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
@@ -195,7 +195,7 @@ Deno.test("the overview's panels have unique ids, do not overlap and fit the pag
   }
 });
 
-Deno.test("docs/metrics.md has every metric with its own description", async () => {
+Deno.test("docs/reference/metrics.md has every metric with its own description", async () => {
   const rows = [...(await everything()).values()].map((metric) => {
     const labels = labelsOf(metric).map((label) => `\`${label}\``).join(", ");
     return [`\`${metric.name}\``, metric.type, labels, metric.help];

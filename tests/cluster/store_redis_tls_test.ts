@@ -1,4 +1,4 @@
-/** Redis, Sentinel and Cluster with a private authority, client certificates and the ACL users of docs/tls.md. */
+/** Redis, Sentinel and Cluster with a private authority, client certificates and the ACL users of docs/reference/tls.md. */
 import assert from "node:assert/strict";
 import { freePort } from "../../bench/harness/redis.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
@@ -23,7 +23,7 @@ import { RedisCluster } from "../support/redis_cluster.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 
 const ignore = !isInstalled("redis-server") || !isInstalled("openssl");
-const MANUAL = await Deno.readTextFile(new URL("../../docs/tls.md", import.meta.url));
+const MANUAL = await Deno.readTextFile(new URL("../../docs/reference/tls.md", import.meta.url));
 
 interface Servers {
   readonly url: string;

@@ -57,7 +57,7 @@ export function readConfiguration(): Shape {
 
 /** Every metric in its documentation, which another test compares with the program. */
 export async function readMetrics(): Promise<Shape> {
-  const page = await Deno.readTextFile(new URL("docs/metrics.md", ROOT));
+  const page = await Deno.readTextFile(new URL("docs/reference/metrics.md", ROOT));
   const rows = page.matchAll(/^\| `(\w+)` *\| (\w+) *\| ([^|]*)\|/gm);
   const metrics = [...rows].map(([, name, type = "", labels = ""]) => {
     const names = [...labels.matchAll(/`(\w+)`/g)].map(([, label]) => [label, "label"]);
