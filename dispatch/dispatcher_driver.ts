@@ -42,7 +42,7 @@ export interface DispatcherOptions
   readonly pauses?: Pick<NamedPauses, "holdsJobs" | "over"> | undefined;
   /** Absent: there are none. */
   readonly remoteWorkers?:
-    | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "takes">
+    | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "dispatcher">
     | undefined;
 }
 
@@ -106,7 +106,7 @@ export class Dispatcher implements WakeAdmission {
     if (limit !== null) return { kind: limit };
     if (name === undefined) return { kind: "slot" };
     if (!this.here.knows(name)) {
-      const cause = remoteWorkers?.takes.causeOf(lane, name) ?? { kind: "slot" };
+      const cause = remoteWorkers?.dispatcher.causeOf(lane, name) ?? { kind: "slot" };
       return hasPausedWorker && cause.kind === "worker" ? { kind: "other-workers" } : cause;
     }
     const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) ??
@@ -133,7 +133,7 @@ export class Dispatcher implements WakeAdmission {
     if (remoteWorkers?.orphans.holdsBack) return; // (worker.O2)
     const peers = this.#peers;
     const matching = this.#matching(due);
-    const changes = () => this.#reserved.size + (remoteWorkers?.takes.calls ?? 0);
+    const changes = () => this.#reserved.size + (remoteWorkers?.dispatcher.calls ?? 0);
     due.reconsider();
     // A runner that has yielded to another tries again once that one has had its chance.
     for (let before = changes();; before = changes()) {
@@ -141,7 +141,7 @@ export class Dispatcher implements WakeAdmission {
       remoteWorkers?.match(matching);
       if (changes() === before || !due.reconsider()) break;
     }
-    remoteWorkers?.takes.conclude(matching);
+    remoteWorkers?.dispatcher.conclude(matching);
     peers?.match(matching);
   }
 
@@ -202,7 +202,7 @@ export class Dispatcher implements WakeAdmission {
       const rivalsOf = (isLast: boolean) =>
         [
           ...this.here.poolsIn(due, { withSlots: true }).map(({ name }) => name),
-          ...this.#options.remoteWorkers?.takes.wanting(due, { isLast }) ?? [],
+          ...this.#options.remoteWorkers?.dispatcher.wanting(due, { isLast }) ?? [],
         ].filter((pool) => !pools.includes(pool));
       const hasRivals = due.pools().some((pool) => !pools.includes(pool));
       due.take({

@@ -5,7 +5,7 @@
  * abandoned after its grace period: its attempt ends, and further reports are ignored.
  *
  * Invariants: as in port.ts, executor.E1: an attempt ends once, when its code settles or at the end of its grace
- * period. executor.I1. Each attempt has an async context of its own, which begins as the runner's.
+ * period. handler.I1. Each attempt has an async context of its own, which begins as the runner's.
  * Not here: untrusted code (pool/).
  * @module
  */
@@ -14,7 +14,7 @@ import type { SubmitCall } from "../actors/job/submitting/submit_call.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Clock, Timer } from "../runtime/clock.ts";
 import { JsonPart } from "../runtime/json/part.ts";
-import { courseOf, createContext } from "./attempt/context.ts";
+import { attemptOf, createContext } from "./attempt/context.ts";
 import { failureOf } from "./attempt/failure.ts";
 import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
@@ -123,7 +123,7 @@ export class InlineRunner {
       graceMs,
       ended,
       ending: {},
-      context: this.#root.runInAsyncScope(newContext), // (executor.I1)
+      context: this.#root.runInAsyncScope(newContext), // (handler.I1)
       controller: null,
       ctx: null,
       reason: null,
@@ -171,12 +171,12 @@ export class InlineRunner {
       const value = attempt.ending.result = await run(ctx, payload, text, job);
       const encode = (lost: (line: string) => void) =>
         value instanceof JsonPart ? value.text : encodeResult(value, lost);
-      const ending = courseOf(ctx).returned(value, encode);
+      const ending = attemptOf(ctx).returned(value, encode);
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       attempt.ending.thrown = error;
       const failure = failureOf(error, { log: ctx?.log, nowMs: this.#clock.wallMs(), retry });
-      outcome = ctx === undefined ? failure : await courseOf(ctx).threw(error, failure);
+      outcome = ctx === undefined ? failure : await attemptOf(ctx).threw(error, failure);
     }
     this.#end(attempt, endOf(attempt.postponed ?? this.#stopwatch.stop(lap, outcome), attempt));
   }
@@ -264,7 +264,7 @@ export class InlineRunner {
     if (this.#attempts.get(key.token) !== attempt) return;
     this.#attempts.delete(key.token);
     attempt.timer?.cancel();
-    if (attempt.ctx !== null) courseOf(attempt.ctx).close();
+    if (attempt.ctx !== null) attemptOf(attempt.ctx).close();
     this.#reportLines(attempt);
     attempt.ended?.(outcome, attempt.ending);
     this.#reports.ended(key, outcome);

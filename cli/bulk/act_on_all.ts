@@ -7,7 +7,7 @@
 import { RefusedError } from "../../sdk/typescript/client.ts";
 import { NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
 import type { ActionPreview, JobActionAnswer } from "../../sdk/typescript/client/api_types.ts";
-import { wasNotSent } from "../../sdk/typescript/client/doubt.ts";
+import { wasNotSent } from "../../sdk/typescript/client/retry_age.ts";
 import type { JobCommand } from "../../sdk/typescript/client/matching.ts";
 import type { JobFilter } from "../../sdk/typescript/client/requests.ts";
 import { EXIT, type ExitCode, type GlobalArguments } from "../command.ts";

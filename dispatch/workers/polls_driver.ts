@@ -2,7 +2,7 @@
  * Polls: the polls of remote workers that wait at this node, and the nodes that have announced jobs for them.
  *
  * Intuition: a waiting poll costs nothing. An announcement is passed to the polls that have waited longest, which take
- * from that node; if more jobs are due there, the node announces them again (takes_driver.ts). Nodes that have jobs take
+ * from that node; if more jobs are due there, the node announces them again (worker_dispatcher_driver.ts). Nodes that have jobs take
  * turns.
  *
  * Invariants: worker.P1. A poll takes from one node at a time. worker.P2. A take whose attempts may not reach their

@@ -37,7 +37,7 @@ import { type AttemptCounts, RecentAttempts } from "./recent_attempts.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
 import { Reservations } from "./reservations_driver.ts";
 import type { TakeRequest } from "./take_driver.ts";
-import { Takes } from "./takes_driver.ts";
+import { WorkerDispatcher } from "./worker_dispatcher_driver.ts";
 import { Trials } from "./trials_driver.ts";
 
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
@@ -72,7 +72,7 @@ export class RemoteWorkers implements Runner {
   readonly nodes: Nodes;
   readonly registry: WorkerRegistry;
   readonly polls: Polls;
-  readonly takes: Takes;
+  readonly dispatcher: WorkerDispatcher;
   readonly leases: Leases;
   readonly orphans: Orphans;
   /** Calls to the leases of any node. */
@@ -118,7 +118,7 @@ export class RemoteWorkers implements Runner {
       "workers/due",
       (jobs: Announcement, from): void => this.polls.announced(jobs, from),
     );
-    const takes = this.takes = new Takes({
+    const dispatcher = this.dispatcher = new WorkerDispatcher({
       clock,
       nodes,
       slots,
@@ -135,14 +135,14 @@ export class RemoteWorkers implements Runner {
     );
     const take = nodes.channel("workers/take", async (request: TakeRequest, from) => {
       const { workerId, isOld = false } = request;
-      return leases.handOut(await takes.take(request, from), {
+      return leases.handOut(await dispatcher.take(request, from), {
         workerId,
         isOld,
         nodes: nodes.all(),
       });
     });
     const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
-      takes.abandon(id);
+      dispatcher.abandon(id);
       leases.giveBack(workerId, { takeId: id });
     });
     this.polls = new Polls({
@@ -179,11 +179,11 @@ export class RemoteWorkers implements Runner {
   }
 
   poolOf(lane: string, handler: string | undefined): string | undefined {
-    return handler === undefined ? undefined : this.takes.poolOf(lane, handler);
+    return handler === undefined ? undefined : this.dispatcher.poolOf(lane, handler);
   }
 
   match(due: Matching): void {
-    this.takes.match(due);
+    this.dispatcher.match(due);
   }
 
   abort({ boot, key }: AbortEffect): void {
@@ -233,7 +233,7 @@ export class RemoteWorkers implements Runner {
       registry: this.registry,
       occupancyOf: (process) => {
         const { attempts, atMostOnceSinceMs } = this.leases.occupancyOf(process);
-        const woken = this.takes.wokenFor(process);
+        const woken = this.dispatcher.wokenFor(process);
         return {
           attempts: attempts + woken.length,
           atMostOnceSinceMs: atMostOnceSinceMs ??
@@ -241,7 +241,7 @@ export class RemoteWorkers implements Runner {
         };
       },
       waitingFor: (worker) =>
-        this.takes.suspectsFor(worker).find(({ level }) => level! >= ALONE_LEVEL),
+        this.dispatcher.suspectsFor(worker).find(({ level }) => level! >= ALONE_LEVEL),
       ready: (worker) => this.#announceSuspects(worker),
       released: (process) => this.polls.released(process),
     });
@@ -250,7 +250,7 @@ export class RemoteWorkers implements Runner {
   /** The worker's process has room for a suspect now. */
   #announceSuspects(worker: WorkerInfo): void {
     const process = processOf(worker.id);
-    for (const jobs of this.takes.suspectsFor(worker)) {
+    for (const jobs of this.dispatcher.suspectsFor(worker)) {
       for (const node of this.nodes.all()) this.#announcements.tell(node, { ...jobs, process });
     }
   }

@@ -12,7 +12,7 @@
  */
 import { SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
 import { AsyncStorage } from "../../handler/attempt/async_storage.ts";
-import { courseOf, createContext } from "../../handler/attempt/context.ts";
+import { attemptOf, createContext } from "../../handler/attempt/context.ts";
 import { cut } from "../../handler/attempt/error_report.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
 import { encodeResult } from "../../handler/attempt/json.ts";
@@ -206,12 +206,12 @@ export class Runner {
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const value = await handler.run(ctx, payload);
-      const ending = courseOf(ctx).returned(value, (lost) => encodeResult(value, lost));
+      const ending = attemptOf(ctx).returned(value, (lost) => encodeResult(value, lost));
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       const { ctx } = attempt;
       const failure = failed(error, { log: ctx?.log, retry: this.#retryOf(attempt) });
-      outcome = ctx === null ? failure : await courseOf(ctx).threw(error, failure);
+      outcome = ctx === null ? failure : await attemptOf(ctx).threw(error, failure);
     }
     this.#end(attempt, this.#stopwatch.stop(lap, outcome));
   }
@@ -292,7 +292,7 @@ export class Runner {
     const attempt = this.#find(command);
     if (!attempt) return;
     attempt.over = true;
-    if (attempt.ctx !== null) courseOf(attempt.ctx).close();
+    if (attempt.ctx !== null) attemptOf(attempt.ctx).close();
     attempt.answers?.forEach((answer) => answer({ problem: OVER }));
     attempt.answers = null;
   }
@@ -302,7 +302,7 @@ export class Runner {
     if (this.#live.get(attempt.slot) !== attempt) return; // (executor.R2)
     attempt.printed?.end();
     attempt.over = true;
-    if (attempt.ctx !== null) courseOf(attempt.ctx).close();
+    if (attempt.ctx !== null) attemptOf(attempt.ctx).close();
     this.#live.set(attempt.slot, undefined);
     this.#load--;
     this.#reports.report(attempt, { kind: "ended", outcome: attempt.postponed ?? outcome });

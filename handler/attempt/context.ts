@@ -4,12 +4,13 @@
  * Intuition: every call of a handler is checked and bounded here, at its source. A mistake in data to be stored throws
  * at the line that made it; progress and log lines never fail the attempt.
  *
- * Not here: steps (steps/), waits (waits/), the attempt's end (course.ts), lines (log.ts), transport of reports (sandbox/, inline.ts).
+ * Not here: steps (steps/), waits (waits/), the attempt's end (attempt.ts), lines (log.ts), transport of reports
+ * (executor/sandbox/, inline_runner.ts).
  * @module
  */
 import type { CallOptions, HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
-import { Course } from "./course.ts";
+import { Attempt } from "./attempt.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
 import { handlerName, signalName } from "./names.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
@@ -18,11 +19,11 @@ import { parseForeignJson } from "./bigint_json.ts";
 import { Date, defineGetter } from "./primordials.ts";
 import { createSubmit } from "./submit.ts";
 
-const COURSE = Symbol("course");
+const ATTEMPT = Symbol("attempt");
 
 /** A `ctx` before it has its getters. */
 interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
-  readonly [COURSE]: Course;
+  readonly [ATTEMPT]: Attempt;
 }
 
 /**
@@ -30,55 +31,55 @@ interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint">
  * its whole attempt alive; one of a prototype would be missing in `{ ...ctx }`.
  */
 function signal(this: PlainContext): AbortSignal {
-  return this[COURSE].signal;
+  return this[ATTEMPT].signal;
 }
 
 function lastCheckpoint(this: PlainContext): unknown {
-  return this[COURSE].checkpoints.read();
+  return this[ATTEMPT].checkpoints.read();
 }
 
 /** The `ctx` of one attempt. */
 export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
   const { sink, bigint, now } = parts;
   let oddProgress = false;
-  const course = new Course(facts, parts);
-  const { steps, log } = course;
-  const { attempt, maxAttempts = attempt } = facts;
+  const attempt = new Attempt(facts, parts);
+  const { steps, log } = attempt;
+  const { maxAttempts = facts.attempt } = facts;
   const ctx: PlainContext = {
     jobId: facts.jobId,
     name: facts.name,
-    attempt,
+    attempt: facts.attempt,
     maxAttempts,
-    isLastAttempt: attempt >= maxAttempts,
+    isLastAttempt: facts.attempt >= maxAttempts,
     idempotencyKey: facts.idempotencyKey ?? facts.jobId,
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
     parents: {},
     step: ((name, fn, options) => {
-      course.warnOfUnit("the timeout of ctx.step", options?.timeout);
+      attempt.warnOfUnit("the timeout of ctx.step", options?.timeout);
       return steps.use(name, fn, options as StepOptions<never>);
     }) as HandlerContext["step"],
-    currentStep: (() => course.currentStep()) as HandlerContext["currentStep"],
-    patched: (id) => course.patched(id),
-    sleep: (when, options) => course.waits.sleep(when, options),
-    waitFor: (signal, options) => course.waits.waitFor(signalName(signal), options) as never,
+    currentStep: (() => attempt.currentStep()) as HandlerContext["currentStep"],
+    patched: (id) => attempt.patched(id),
+    sleep: (when, options) => attempt.waits.sleep(when, options),
+    waitFor: (signal, options) => attempt.waits.waitFor(signalName(signal), options) as never,
     call: (handler, payload, options) =>
-      course.waits.call(handlerName(handler), payload, options as CallOptions) as never,
+      attempt.waits.call(handlerName(handler), payload, options as CallOptions) as never,
     callEach: (handler, items, options) =>
-      course.waits.callEach(handlerName(handler), items, options) as never,
-    continueAsNew: (payload) => course.continueAsNew(payload) as never,
+      attempt.waits.callEach(handlerName(handler), items, options) as never,
+    continueAsNew: (payload) => attempt.continueAsNew(payload) as never,
     async checkpoint(value) {
       const text = encodeJson(value, {
         charsMax: CHECKPOINT_CHARS_MAX,
         what: "the checkpoint",
         digits: bigint === true,
-        lost: lostIfRepeated(course.isRepeated),
+        lost: lostIfRepeated(attempt.isRepeated),
       });
-      await course.checkpoints.write(text);
+      await attempt.checkpoints.write(text);
     },
     progress(percent: unknown) {
       const known = percentOf(percent);
-      if (known !== undefined && !course.isRepeated) sink.progress(known);
+      if (known !== undefined && !attempt.isRepeated) sink.progress(known);
       if ((known === undefined || Math.abs(known - Number(percent)) > 1) && !oddProgress) {
         oddProgress = true;
         const taken = known === undefined ? "ignored" : `taken as ${known}`;
@@ -86,11 +87,11 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       }
       return Promise.resolve();
     },
-    submit: createSubmit((call) => course.submit(call), course),
-    postpone: createPostpone(course, now),
+    submit: createSubmit((call) => attempt.submit(call), attempt),
+    postpone: createPostpone(attempt, now),
     log,
     // Last, because V8 adds the properties after a computed key one by one.
-    [COURSE]: course,
+    [ATTEMPT]: attempt,
   };
   const text = facts.parents;
   if (text !== undefined) {
@@ -104,15 +105,15 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
 }
 
 /** To be told when the handler that has this `ctx` has returned or thrown. */
-export function courseOf(
+export function attemptOf(
   ctx: HandlerContext,
-): Pick<Course, "returned" | "threw" | "continues" | "close"> {
-  return (ctx as HandlerContext & PlainContext)[COURSE];
+): Pick<Attempt, "returned" | "threw" | "continues" | "close"> {
+  return (ctx as HandlerContext & PlainContext)[ATTEMPT];
 }
 
 /** The handler has thrown `error`. If that has ended a step's own retries, this was the job's last attempt. */
 export function noteThrown(ctx: HandlerContext, error: unknown): void {
-  const { errors } = (ctx as HandlerContext & PlainContext)[COURSE].steps;
+  const { errors } = (ctx as HandlerContext & PlainContext)[ATTEMPT].steps;
   if (errors.isSpent(error)) Reflect.set(ctx, "isLastAttempt", true);
 }
 

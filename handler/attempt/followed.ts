@@ -6,15 +6,15 @@
  * @module
  */
 
-class Link extends Promise<unknown> {
-  onThen: ((from: Link, to: Link) => void) | undefined;
+class ChainedPromise extends Promise<unknown> {
+  onThen: ((from: ChainedPromise, to: ChainedPromise) => void) | undefined;
 
   override then<Value = unknown, Caught = never>(
     onValue?: ((value: unknown) => Value | PromiseLike<Value>) | null,
     onError?: ((error: unknown) => Caught | PromiseLike<Caught>) | null,
   ): Promise<Value | Caught> {
     const next = super.then(onValue, onError);
-    this.onThen?.(this, next as Promise<unknown> as Link);
+    this.onThen?.(this, next as Promise<unknown> as ChainedPromise);
     return next;
   }
 }
@@ -26,13 +26,13 @@ export class Followed {
   readonly promise: Promise<unknown>;
   readonly #source: Promise<unknown>;
   /** The last promise of each chain. */
-  readonly #ends = new Set<Link>();
+  readonly #ends = new Set<ChainedPromise>();
   #hasFailed = false;
 
   constructor(source: Promise<unknown>) {
     this.#source = source;
     source.catch(() => this.#hasFailed = true);
-    this.promise = this.#add(new Link((resolve, reject) => source.then(resolve, reject)));
+    this.promise = this.#add(new ChainedPromise((resolve, reject) => source.then(resolve, reject)));
   }
 
   /** The source's value. Rejects if the source does later, or has and nobody caught that. */
@@ -41,14 +41,14 @@ export class Followed {
     await Promise.all([...this.#ends]);
   }
 
-  #add(link: Link): Link {
-    this.#ends.add(link);
-    link.onThen = (from, to) => {
+  #add(chained: ChainedPromise): ChainedPromise {
+    this.#ends.add(chained);
+    chained.onThen = (from, to) => {
       this.#ends.delete(from);
       this.#add(to);
     };
     // `result` reports it, so it is no unhandled rejection.
-    this.#source.catch(() => void then.call(link, undefined, () => {}));
-    return link;
+    this.#source.catch(() => void then.call(chained, undefined, () => {}));
+    return chained;
   }
 }

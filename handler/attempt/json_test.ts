@@ -36,7 +36,7 @@ Deno.test("encodeJson() refuses values that JSON cannot hold, and names them", (
   assert.throws(() => encode({ b: new ArrayBuffer(1) }), /binary data/);
 });
 
-Deno.test("encodeJson() stops at its bound instead of writing to the end (executor.J1)", () => {
+Deno.test("encodeJson() stops at its bound instead of writing to the end (handler.J1)", () => {
   assert.equal(encode("x".repeat(98)).length, 100);
   let visited = 0;
   const long = Array.from({ length: 100_000 }, () => ({

@@ -5,7 +5,7 @@
  * (plain_value.ts), or its caller learns what and where it is. Only `undefined` and the methods of objects of a class
  * are left out. A value may be a gigabyte, or have getters that never end, so its size is counted while it is written.
  *
- * Invariant: executor.J1. The memory spent on a value beyond its bound is a small multiple of the bound.
+ * Invariant: handler.J1. The memory spent on a value beyond its bound is a small multiple of the bound.
  * Not here: the errors, which differ between handlers (json.ts) and the client (sdk/typescript/client/json_text.ts).
  * @module
  */
@@ -209,6 +209,6 @@ class Writer {
   }
 
   #take(chars: number): void {
-    if ((this.#budget -= chars) < 0) this.#rules.bound?.exceeded(); // (executor.J1)
+    if ((this.#budget -= chars) < 0) this.#rules.bound?.exceeded(); // (handler.J1)
   }
 }

@@ -4,7 +4,7 @@
  * Intuition: lines are for users: texts as they are, errors with their stack and causes, everything else as JSON. A
  * handler that has logged much may go on, but slowly, so that hours of work can be followed.
  *
- * Invariant: executor.C3. An attempt logs `LOG_LINES_MAX` lines, and `LINES_PER_SECOND` from then on (executor.E4);
+ * Invariant: handler.C3. An attempt logs `LOG_LINES_MAX` lines, and `LINES_PER_SECOND` from then on (executor.E4);
  * dropped lines are counted.
  * @module
  */
@@ -18,7 +18,7 @@ export const LOG_LINES_MAX = 1_000;
 /** Lines per second that it may log after these. */
 const LINES_PER_SECOND = 10;
 
-/** Writes lines to `write` within the bound (executor.C3); `nowMs` returns a monotonic time. */
+/** Writes lines to `write` within the bound (handler.C3); `nowMs` returns a monotonic time. */
 export function boundedLog(
   write: (line: string) => void,
   nowMs: () => number = () => performance.now(),

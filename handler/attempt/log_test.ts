@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { LOG_LINE_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { boundedLog, LOG_LINES_MAX, logLine, PrintedLines } from "./log.ts";
 
-Deno.test("boundedLog() keeps many lines at once, then some a second, and counts dropped lines (executor.C3)", () => {
+Deno.test("boundedLog() keeps many lines at once, then some a second, and counts dropped lines (handler.C3)", () => {
   const lines: string[] = [];
   let nowMs = 0;
   const log = boundedLog((line) => lines.push(line), () => nowMs);

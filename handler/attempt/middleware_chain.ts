@@ -4,15 +4,15 @@
  * Intuition: middleware opens something, awaits `next()`, and closes it. But a handler that is suspended, or ignores its
  * signal, never returns. So when the attempt ends first, the innermost `next()` is settled in the handler's place.
  *
- * Invariant: executor.MW1. Every `next()` settles, and resolves only if the attempt has not failed or been stopped.
- * executor.MW2. No job completes whose handler has failed unseen, or never ran, unless middleware gave it a result.
+ * Invariant: handler.MW1. Every `next()` settles, and resolves only if the attempt has not failed or been stopped.
+ * handler.MW2. No job completes whose handler has failed unseen, or never ran, unless middleware gave it a result.
  * @module
  */
 import { isPostponed, POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Middleware } from "../middleware.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
-import { courseOf, noteThrown } from "./context.ts";
+import { attemptOf, noteThrown } from "./context.ts";
 import { errorOf, read } from "./error_report.ts";
 import { Followed } from "./followed.ts";
 
@@ -65,7 +65,7 @@ export class MiddlewareChain {
   }
 
   /**
-   * The attempt has ended. If middleware still waits for `next()`, that settles now (executor.MW1), and the promise tells
+   * The attempt has ended. If middleware still waits for `next()`, that settles now (handler.MW1), and the promise tells
    * when the middleware has finished; it rejects with a new error of the middleware.
    */
   end(outcome: AttemptOutcome): Promise<unknown> | undefined {
@@ -102,10 +102,10 @@ export class MiddlewareChain {
       hasReturned = true;
     }
     if (misuse !== undefined) throw misuse;
-    if (inner === undefined && own === undefined && !courseOf(ctx).continues) {
-      throw new Error(NOT_CALLED); // (executor.MW2)
+    if (inner === undefined && own === undefined && !attemptOf(ctx).continues) {
+      throw new Error(NOT_CALLED); // (handler.MW2)
     }
-    // Middleware that doesn't await `next()` must not end the attempt early, or hide its failure (executor.MW2).
+    // Middleware that doesn't await `next()` must not end the attempt early, or hide its failure (handler.MW2).
     const result = await inner?.result();
     return own === undefined ? result : own;
   }
@@ -122,7 +122,7 @@ export class MiddlewareChain {
       this.#enter(at, ctx, payload).then(
         (result) => {
           if (ctx.signal.aborted) return open.reject(ctx.signal.reason);
-          if (!courseOf(ctx).continues) return open.resolve(result);
+          if (!attemptOf(ctx).continues) return open.resolve(result);
           this.#continuation ??= { value: result };
           open.resolve(undefined);
         },

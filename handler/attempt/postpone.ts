@@ -9,7 +9,7 @@ import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/durat
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { POSTPONED_NAME, postponedReport } from "../../actors/job/attempt/postponement.ts";
 import type { HandlerContext } from "../define.ts";
-import type { Course } from "./course.ts";
+import type { Attempt } from "./attempt.ts";
 import { failureOf } from "./failure.ts";
 
 const DAY_MS = 86_400_000;
@@ -27,7 +27,7 @@ class PostponeRefused extends TypeError {
 
 /** `ctx.postpone`; `now` returns the time from which a duration is counted, ms. */
 export function createPostpone(
-  course: Pick<Course, "endWith" | "warnOfUnit">,
+  attempt: Pick<Attempt, "endWith" | "warnOfUnit">,
   now: () => number = Date.now,
 ): HandlerContext["postpone"] {
   return (when) => {
@@ -37,12 +37,12 @@ export function createPostpone(
         `ctx.postpone takes a duration of up to ${DURATION_MS_MAX / DAY_MS} days ` +
           `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z"`,
       );
-      course.endWith(failureOf(refused));
+      attempt.endWith(failureOf(refused));
       throw refused;
     }
     const error = postponedReport(atMs);
-    course.warnOfUnit("ctx.postpone", when);
-    course.endWith({ kind: "interrupted", error, postponedToMs: atMs });
+    attempt.warnOfUnit("ctx.postpone", when);
+    attempt.endWith({ kind: "interrupted", error, postponedToMs: atMs });
     throw new Postponed(error.message);
   };
 }

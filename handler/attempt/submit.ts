@@ -1,7 +1,7 @@
 /**
  * Submit: `ctx.submit`, on the handler's side: its arguments become two texts, which the node parses.
  *
- * Invariant: executor.SU1. A refusal, here or by the node, fails the attempt, whether or not the handler waited for it:
+ * Invariant: handler.SU1. A refusal, here or by the node, fails the attempt, whether or not the handler waited for it:
  * no submission is lost silently.
  * Not here: the rules (node/executor/handler_submission.ts), the further handling of the jobs (submissions.ts).
  * @module
@@ -13,7 +13,7 @@ import {
 } from "../../actors/job/submitting/submit_call.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import type { HandlerContext } from "../define.ts";
-import type { Course } from "./course.ts";
+import type { Attempt } from "./attempt.ts";
 import { reportOf } from "./error_report.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
 import { handlerName } from "./names.ts";
@@ -21,13 +21,13 @@ import { handlerName } from "./names.ts";
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
-  course: Pick<Course, "warnOfUnit" | "isRepeated">,
+  attempt: Pick<Attempt, "warnOfUnit" | "isRepeated">,
 ): HandlerContext["submit"] {
   return (handler, payload, options) => {
     const name = handlerName(handler);
-    course.warnOfUnit("the timeout of ctx.submit", options?.timeout);
-    const submitted = submit(callOf({ name, payload, options, isRepeated: course.isRepeated }));
-    submitted.catch(() => {}); // (executor.SU1)
+    attempt.warnOfUnit("the timeout of ctx.submit", options?.timeout);
+    const submitted = submit(callOf({ name, payload, options, isRepeated: attempt.isRepeated }));
+    submitted.catch(() => {}); // (handler.SU1)
     return submitted;
   };
 }

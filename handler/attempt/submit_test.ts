@@ -30,7 +30,7 @@ Deno.test("ctx.submit() passes its arguments on as JSON, and returns the new job
   ]);
 });
 
-Deno.test("ctx.submit() also reports values to the node that JSON cannot hold (executor.SU1)", async () => {
+Deno.test("ctx.submit() also reports values to the node that JSON cannot hold (handler.SU1)", async () => {
   const { calls, submit } = setup();
   await submit("mail", () => {});
   await submit("mail", "x".repeat(PAYLOAD_BYTES_MAX));
@@ -45,7 +45,7 @@ Deno.test("ctx.submit() also reports values to the node that JSON cannot hold (e
   for (const call of calls) assert.ok(isAttemptReport({ kind: "submit", request: 1, call }));
 });
 
-Deno.test("a refusal that the handler does not wait for is no unhandled rejection (executor.SU1)", async () => {
+Deno.test("a refusal that the handler does not wait for is no unhandled rejection (handler.SU1)", async () => {
   const { submit } = setup(() => Promise.reject(new Error("refused")));
   void submit("mail");
   await new Promise((turn) => setImmediate(turn));

@@ -5,14 +5,14 @@
 import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import { Map } from "../attempt/primordials.ts";
 import type { Entry, Use } from "../replay/entries.ts";
-import type { StoredTry } from "../steps/ledger.ts";
-import type { Timeline } from "../waits/timeline.ts";
+import type { StoredTry } from "../steps/step_history.ts";
+import type { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { neverReached, notInHistory, outOfOrder, type Warn } from "./warnings.ts";
 
 export interface ChangedCodeParts {
   readonly tries: readonly StoredTry[];
   readonly waits: StoredWaits | undefined;
-  readonly timeline: Timeline;
+  readonly deliveries: DeliveryQueue;
   readonly warn: Warn;
 }
 
@@ -60,19 +60,19 @@ export class ChangedCode {
 
   /** Unchanged code comes to an entry before it gets any later result. That matters if the result is new, or a sleep has no name. */
   #isLate({ isOptional, position }: Entry): boolean {
-    const { timeline } = this.#parts;
-    if (isOptional || timeline.isBefore(position + 1)) return false;
-    return !timeline.isBefore(this.#historyLength) ||
+    const { deliveries } = this.#parts;
+    if (isOptional || deliveries.isBefore(position + 1)) return false;
+    return !deliveries.isBefore(this.#historyLength) ||
       this.#replay.entries.some((one) =>
         one.kind === "sleep" && one.name === "sleep" && this.#replay.hasReached(one) &&
-        one.position >= position && !timeline.isBefore(one.position)
+        one.position >= position && !deliveries.isBefore(one.position)
       );
   }
 
   /** Before the place where the job was suspended, unchanged code uses nothing new. */
   #isAdded({ kind, name, turn }: Use): boolean {
-    const { timeline, tries, waits } = this.#parts;
-    if (!timeline.isReplaying) return false;
+    const { deliveries, tries, waits } = this.#parts;
+    if (!deliveries.isReplaying) return false;
     // Older versions stored no fan-out without items.
     if (kind === "each" && waits?.emptyBelow !== undefined) return false;
     const wasTried = kind === "step" && tries.some((one) => one.name === name && one.turn === turn);

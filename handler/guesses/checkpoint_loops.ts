@@ -8,7 +8,7 @@
  * @module
  */
 import { Map } from "../attempt/primordials.ts";
-import type { Timeline } from "../waits/timeline.ts";
+import type { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { type Named, resultBeforeCheckpoint, type Warn } from "./warnings.ts";
 
 /** A step or wait that is about to run, or to get its stored result. */
@@ -42,7 +42,7 @@ export interface LoopParts {
   /** The checkpoint with which the attempt began, and its note. Versions before 0.5.0 stored none. */
   readonly start: string;
   readonly note: LoopNote | undefined;
-  readonly timeline: Pick<Timeline, "isReplaying">;
+  readonly deliveries: Pick<DeliveryQueue, "isReplaying">;
   readonly warn: Warn;
 }
 
@@ -89,7 +89,7 @@ export class CheckpointLoops {
   changed(
     { isInStep, position }: { readonly isInStep: boolean; readonly position: number | undefined },
   ): Finding | undefined {
-    const isAstray = !isInStep && this.#parts.timeline.isReplaying;
+    const isAstray = !isInStep && this.#parts.deliveries.isReplaying;
     const [use] = isInStep ? [] : this.#comingAgain.values();
     if (use !== undefined) return { action: "go back", use };
     const finding = isAstray ? this.#anotherRound() : undefined;
@@ -128,7 +128,7 @@ export class CheckpointLoops {
     use: Visit,
     { isOld, hasMoved }: { isOld: boolean; hasMoved: boolean },
   ): Finding | undefined {
-    const { note = {}, timeline } = this.#parts;
+    const { note = {}, deliveries } = this.#parts;
     const { kind, position } = use;
     const id = `${kind}:${use.name}`;
     const first = this.#first.get(id)!;
@@ -142,7 +142,7 @@ export class CheckpointLoops {
     if (isRepeatedWork || isPastItsHistory || note.besideWait && isOld && cannotBeOld) {
       return { action: this.#hasWork ? "go back" : "refuse", use };
     }
-    return position === undefined && timeline.isReplaying ? this.#anotherRound() : undefined;
+    return position === undefined && deliveries.isReplaying ? this.#anotherRound() : undefined;
   }
 
   /** The handler does something new instead of retracing its history. */

@@ -2,41 +2,46 @@
  * Combinators: lets a race be seen through `Promise.all` and through `async` functions.
  *
  * Both return native promises, which tell nobody that they have lost. So `Promise.race`, `any`, `all` and `allSettled`
- * are wrapped, from the first attempt on whose handler is not strict.
- * A call that has a watched promise, or directly follows a step or wait, has its other promises and its
- * result watched too. Every other call goes straight to the original.
+ * are wrapped when the first handler that isn't strict runs. If a call gets a watched promise, or is made in a
+ * {@link SyncSection}, its other promises and its result are watched too.
+ * Every other call goes straight to the original.
  * @module
  */
 import { Object, Promise } from "../attempt/primordials.ts";
 import { adopt, combine, type Listeners, listenersOf, type Watcher } from "../waits/watched.ts";
 
-/** What a handler runs without a pause, from a step or wait on. */
-export interface Stretch {
+/**
+ * The code that a handler runs synchronously after it has called a step or wait, up to the next microtask.
+ *
+ * In `Promise.race([collect(), other()])`, a `waitFor` at the start of `collect` is in the same section as the race.
+ * Nothing else shows that the race's native promises belong to this attempt, and may depend on that wait.
+ */
+export interface SyncSection {
   readonly watcher: Watcher;
-  /** The native promises that it has put into races. */
+  /** The native promises that were passed to `Promise.race` or `Promise.any` in this section. */
   readonly racers: Listeners[];
 }
 
 const { queueMicrotask } = globalThis;
 const { apply } = Reflect;
 const { isArray } = Array;
-let current: Stretch | undefined;
+let current: SyncSection | undefined;
 let areWrapped = false;
 /** What had the global name `Promise` at the last look. */
 let known = Promise;
 
-/** A step or wait was called: the stretch goes on, or begins. */
-export function stretchOf(watcher: Watcher): Stretch {
+/** Called for each step or wait. Returns the current section of `watcher`, or begins one. */
+export function enterSection(watcher: Watcher): SyncSection {
   if (current?.watcher === watcher) return current;
-  const stretch = current = { watcher, racers: [] };
+  const section = current = { watcher, racers: [] };
   queueMicrotask(() => {
-    if (current === stretch) current = undefined;
+    if (current === section) current = undefined;
   });
-  return stretch;
+  return section;
 }
 
-/** Runs the function of a step, whose promises are no business of the workflow. */
-export function outsideOfStretch<Result>(run: () => Result): Result {
+/** Runs the function of a step, whose own promises must not be watched. */
+export function outsideOfSection<Result>(run: () => Result): Result {
   const around = current;
   current = undefined;
   try {

@@ -9,7 +9,7 @@ import { keyOf, withKey } from "../../actors/job/attempt/keys.ts";
 import { isBatch, SUBMITTED } from "../../actors/job/attempt/waits.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import { JSON } from "../attempt/primordials.ts";
-import type { StoredTry } from "../steps/ledger.ts";
+import type { StoredTry } from "../steps/step_history.ts";
 import type { SentCall } from "../steps/scope.ts";
 import { submissionAfterResuming, type Warn } from "./warnings.ts";
 

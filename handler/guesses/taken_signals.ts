@@ -8,7 +8,7 @@
  * @module
  */
 import type { TakenSignal } from "../../actors/job/attempt/attempt.ts";
-import type { Stretch } from "./combinators.ts";
+import type { SyncSection } from "./combinators.ts";
 import { signalOfLoser, type Warn } from "./warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
 
@@ -16,7 +16,7 @@ import type { Listeners } from "../waits/watched.ts";
 export interface SignalWait {
   readonly signal: string;
   readonly listeners: Listeners;
-  readonly stretch: Stretch;
+  readonly section: SyncSection;
   /** The signal that it has taken, if any. */
   taken?: { readonly body: string; readonly position: number };
   /** Set by the delivery: `count` of its listeners if nobody awaited it, otherwise null. */
@@ -38,7 +38,7 @@ export class TakenSignals {
 
   constructor(private readonly warn: Warn) {}
 
-  begin(wait: Pick<SignalWait, "signal" | "listeners" | "stretch">): SignalWait {
+  begin(wait: Pick<SignalWait, "signal" | "listeners" | "section">): SignalWait {
     const begun = { ...wait, losers: [] };
     this.#waits.push(begun);
     return begun;
@@ -73,7 +73,7 @@ export class TakenSignals {
     this.#delivered = undefined;
     // In a `Promise.all` that lacks another value, a signal doesn't reach the end of its function.
     if (wait?.losers.length !== 0 || !wait.listeners.isStuck) return;
-    wait.losers = wait.stretch.racers.filter((one) => !one.isSettled && one.interest === "lost");
+    wait.losers = wait.section.racers.filter((one) => !one.isSettled && one.interest === "lost");
   }
 
   /** Tells whether a wait for this signal may have lost the race of a library. */

@@ -11,7 +11,7 @@ import {
   type WaitKind,
 } from "../../actors/job/attempt/waits.ts";
 import { Map } from "../attempt/primordials.ts";
-import type { StoredTry } from "../steps/ledger.ts";
+import type { StoredTry } from "../steps/step_history.ts";
 import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 
 /** One use of a step or wait. Its name has its key. */

@@ -4,7 +4,7 @@
  * A strict handler must come to every entry that no checkpoint skips. Any handler must come to the one that followed a stored
  * error, because it gets only a copy of that error. Each key is a sequence of its own, so items may change their order.
  *
- * Invariant: executor.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
+ * Invariant: handler.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
  * @module
  */
 import { waitId } from "../../actors/job/attempt/waits.ts";
@@ -63,8 +63,8 @@ export class ReplayGuard {
 
   constructor(parts: GuardParts) {
     this.#parts = parts;
-    this.mayPassOver = !parts.timeline.isStrict;
-    if (!parts.timeline.isStrict) this.#changes = new ChangedCode(this, parts);
+    this.mayPassOver = !parts.deliveries.isStrict;
+    if (!parts.deliveries.isStrict) this.#changes = new ChangedCode(this, parts);
   }
 
   get entries(): readonly Entry[] {
@@ -90,7 +90,7 @@ export class ReplayGuard {
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
       if (!isInStep) this.#changes?.warnOfOrder(use);
-      const isRepeated = this.#parts.timeline.isStrict && use.kind === "step" && use.turn > 1;
+      const isRepeated = this.#parts.deliveries.isStrict && use.kind === "step" && use.turn > 1;
       return isRepeated ? repeatedName(use) : undefined;
     }
     // A loop that followed an error may begin with another item now.
@@ -120,7 +120,7 @@ export class ReplayGuard {
   before(work: Work): Promise<void> | undefined {
     if (work.kind === "end") this.#hasEnded = true;
     else this.#hasNewWork = true;
-    return this.#mismatchOf(work) && this.#afterReplay(work); // (executor.RG1)
+    return this.#mismatchOf(work) && this.#afterReplay(work); // (handler.RG1)
   }
 
   /** The handler can only wait for these ids. False: the guard ends the attempt, or lets it look again. */
@@ -150,16 +150,16 @@ export class ReplayGuard {
 
   /** A parallel branch may yet reach the entry. */
   async #afterReplay(work: Work): Promise<void> {
-    const { timeline, after, signal, hold } = this.#parts;
+    const { deliveries, after, signal, hold } = this.#parts;
     const mismatch = () => signal().aborted ? undefined : this.#mismatchOf(work);
-    timeline.working++;
-    await timeline.replayed();
-    for (let look = 0; look < PATIENCE.looks && !timeline.isStrict && mismatch(); look++) {
+    deliveries.working++;
+    await deliveries.replayed();
+    for (let look = 0; look < PATIENCE.looks && !deliveries.isStrict && mismatch(); look++) {
       await new Promise<void>((resume) => after(PATIENCE.everyMs, resume));
-      await timeline.replayed();
+      await deliveries.replayed();
     }
-    timeline.working--;
-    timeline.schedule();
+    deliveries.working--;
+    deliveries.schedule();
     if (this.#hasEnded && work.kind === "step") return await never();
     const error = mismatch();
     if (error === undefined) return;

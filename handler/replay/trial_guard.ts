@@ -1,7 +1,7 @@
 /**
  * TrialGuard: the guard of a trial replay, which ends the attempt where a real one would do new work.
  *
- * Invariant: executor.TG1. No step's function is called, no item of a fan-out is read and no wait is begun.
+ * Invariant: handler.TG1. No step's function is called, no item of a fan-out is read and no wait is begun.
  * @module
  */
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
@@ -35,12 +35,12 @@ export function unsafeCheckpoint(): Error {
 
 export class TrialGuard extends ReplayGuard {
   protected override readonly mayPassOver = false;
-  readonly #timeline: GuardParts["timeline"];
+  readonly #deliveries: GuardParts["deliveries"];
   readonly #end: (outcome: AttemptOutcome) => void;
 
   constructor(parts: GuardParts, end: (outcome: AttemptOutcome) => void) {
     super(parts);
-    this.#timeline = parts.timeline;
+    this.#deliveries = parts.deliveries;
     this.#end = end;
   }
 
@@ -60,7 +60,7 @@ export class TrialGuard extends ReplayGuard {
 
   /** A loop that isn't strict may have entries without keys between its items. */
   protected override passedOver(work: Work): Entry | undefined {
-    if (this.#timeline.isStrict || !("name" in work)) return super.passedOver(work);
+    if (this.#deliveries.isStrict || !("name" in work)) return super.passedOver(work);
     const key = keyOf(work.name);
     const isOtherItem = key !== undefined &&
       this.entries.some((one) => one.key !== undefined && changeOf(one) === changeOf(work));
@@ -68,16 +68,16 @@ export class TrialGuard extends ReplayGuard {
   }
 
   async #stopAfter(fits: Promise<void> | undefined): Promise<void> {
-    this.#timeline.working++;
+    this.#deliveries.working++;
     await fits;
-    await this.#timeline.replayed();
+    await this.#deliveries.replayed();
     this.#stop();
-    await never(); // (executor.TG1)
+    await never(); // (handler.TG1)
   }
 
   #stop(): void {
-    if (this.#timeline.isClosed) return;
-    this.#timeline.isHalted = true;
+    if (this.#deliveries.isClosed) return;
+    this.#deliveries.isHalted = true;
     this.#end(this.isBehind && !this.hasResumed ? UNDECIDED : FITS);
   }
 }

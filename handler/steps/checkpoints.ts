@@ -1,7 +1,7 @@
 /**
  * Checkpoints: `ctx.checkpoint` and `ctx.lastCheckpoint`, beside steps, waits and submitted jobs.
  *
- * Invariant: executor.CP1. No step or wait goes on before what it adds to the checkpoint's note is stored.
+ * Invariant: handler.CP1. No step or wait goes on before what it adds to the checkpoint's note is stored.
  * Not here: what a checkpoint has skipped in a handler that isn't strict (guesses/).
  * @module
  */
@@ -92,13 +92,13 @@ export class Checkpoints {
   }
 
   read(): unknown {
-    const { host: { guard, warn, steps: { scope, timeline } }, bigint } = this.#parts;
+    const { host: { guard, warn, steps: { scope, deliveries } }, bigint } = this.#parts;
     const start = this.#start;
     if (scope === undefined) this.#wasReadOutside = true;
     else scope.hasReadCheckpoint = true;
     guard.hasResumed = this.#wasReadOutside && start !== "null";
-    if (!timeline.isStrict) {
-      this.#loops ??= new CheckpointLoops({ start, note: this.#note, timeline, warn });
+    if (!deliveries.isStrict) {
+      this.#loops ??= new CheckpointLoops({ start, note: this.#note, deliveries, warn });
     } else if (scope === undefined) guard.needsKeys = true;
     else scope.resumes = true;
     return (this.#parsed ??= { value: parseOwnJson(this.#text, bigint) }).value;
@@ -106,7 +106,7 @@ export class Checkpoints {
 
   async write(text: string): Promise<void> {
     const { host } = this.#parts;
-    const { scope, timeline: { isStrict }, settledLength: position } = host.steps;
+    const { scope, deliveries: { isStrict }, settledLength: position } = host.steps;
     const isInStep = scope !== undefined;
     const resuming = scope?.withOuter.filter((one) => one === scope || one.hasReadCheckpoint);
     if (isStrict && resuming?.some(({ submitted }) => submitted.length > 0)) {
@@ -127,7 +127,7 @@ export class Checkpoints {
     this.#parsed = undefined;
   }
 
-  /** If there is a promise, the use goes on only after it (executor.CP1). The attempt may be closed by then. */
+  /** If there is a promise, the use goes on only after it (handler.CP1). The attempt may be closed by then. */
   before(use: Visit): Promise<void> | undefined {
     if (this.#loops === undefined || !this.maySkip) return undefined;
     const isStored = use.position !== undefined;
@@ -168,7 +168,7 @@ export class Checkpoints {
 
   #store(text: string): Promise<void> {
     const { host, sink } = this.#parts;
-    return host.steps.timeline.request(() => sink.checkpoint(text, this.#marks()));
+    return host.steps.deliveries.request(() => sink.checkpoint(text, this.#marks()));
   }
 
   #marks(): CheckpointMarks | undefined {

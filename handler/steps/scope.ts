@@ -130,7 +130,7 @@ export class StepScope {
     });
   }
 
-  /** Rejects if a submission was refused (executor.ST1). */
+  /** Rejects if a submission was refused (handler.ST1). */
   async effects(): Promise<StepEffects> {
     const { tries } = this;
     const submitted: JobRequestCall[] = [];

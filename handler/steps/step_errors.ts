@@ -46,7 +46,7 @@ interface Tracked {
 }
 
 /** What the end of an attempt means for its steps. */
-export interface Verdict {
+export interface RerunDecision {
   readonly rerun: Rerun;
   readonly mayRetry: boolean;
   /** A line for the job's log. */
@@ -104,7 +104,7 @@ export class StepErrors {
   }
 
   /** The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. */
-  judge(thrown: unknown, isEarly: (step: string) => boolean): Verdict {
+  judge(thrown: unknown, isEarly: (step: string) => boolean): RerunDecision {
     const errors = errorsIn(thrown);
     const hasEscaped = ({ step }: Tracked) => errors.has(step.error);
     const isBuiltOn = ({ reaction, hasWaited }: Tracked) => (reaction ?? hasWaited) !== undefined;

@@ -9,10 +9,10 @@
  * A step that throws leaves its effects to the step around it.
  * Its error is stored only if the handler goes on to another step or wait, or if it has retries of its own.
  *
- * Invariants: executor.C1. A use that succeeded, in this attempt or an earlier one, is not run again unless it was undone,
- * and none gets the result of another. executor.C2. No step begins after the signal aborted. executor.ST1. A step is
- * stored only if all its submissions were accepted, and with them. executor.ST2. What undoes a step is stored before it.
- * Not here: stored results (ledger.ts), which steps a retry runs again (step_errors.ts).
+ * Invariants: handler.C1. A use that succeeded, in this attempt or an earlier one, is not run again unless it was undone,
+ * and none gets the result of another. handler.C2. No step begins after the signal aborted. handler.ST1. A step is
+ * stored only if all its submissions were accepted, and with them. handler.ST2. What undoes a step is stored before it.
+ * Not here: stored results (step_history.ts), which steps a retry runs again (step_errors.ts).
  * @module
  */
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
@@ -41,18 +41,24 @@ import {
   repeatedName,
   type ReplayMismatchError,
 } from "../replay/mismatches.ts";
-import { outsideOfStretch, stretchOf } from "../guesses/combinators.ts";
+import { enterSection, outsideOfSection } from "../guesses/combinators.ts";
 import type { Visit } from "../guesses/checkpoint_loops.ts";
 import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
 import { resultOfLaterUse, type Warn } from "../guesses/warnings.ts";
-import { Timeline } from "../waits/timeline.ts";
+import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
 import { copyOf, storedReportOf } from "./error_copies.ts";
-import { isOver, Ledger, type StepUses, type StoredStep, type StoredTry } from "./ledger.ts";
+import {
+  isOver,
+  StepHistory,
+  type StepUses,
+  type StoredStep,
+  type StoredTry,
+} from "./step_history.ts";
 import { rulesOf, StepRefusedError, type StepRetry, type StepRules } from "./options.ts";
 import { RunningSteps } from "./running.ts";
 import { type SentCall, StepScope } from "./scope.ts";
-import { StepErrors, type ThrownStep, type Verdict } from "./step_errors.ts";
+import { type RerunDecision, StepErrors, type ThrownStep } from "./step_errors.ts";
 
 /** Longest name of a step. */
 const NAME_CHARS_MAX = 200;
@@ -120,7 +126,7 @@ export interface StepParts {
   readonly retry?: RetryWithClasses | undefined;
   /** Absent: the job has had no waits and no signals. */
   readonly waits?: StoredWaits | undefined;
-  /** See {@link Timeline}. */
+  /** See {@link DeliveryQueue}. */
   readonly nextTurn?: ((run: () => void) => void) | undefined;
 }
 
@@ -139,9 +145,9 @@ type TryEnd = { readonly result: string } | { readonly backoffMs: number };
 
 /** The steps of one attempt. */
 export class Steps {
-  readonly timeline: Timeline;
+  readonly deliveries: DeliveryQueue;
   readonly #parts: StepParts;
-  readonly #ledger: Ledger;
+  readonly #history: StepHistory;
   #errors: StepErrors | undefined;
   /** Steps outside of others that have thrown, and are not stored. */
   #unstored: { scope: StepScope; thrown: ThrownStep; position: number }[] | undefined;
@@ -152,8 +158,8 @@ export class Steps {
   constructor(kept: Iterable<KeptStep>, parts: StepParts) {
     const { ended = [], resumeAt } = parts.waits ?? {};
     this.#parts = parts;
-    this.#ledger = new Ledger(kept, ended);
-    this.timeline = new Timeline(this.#ledger.length + ended.length, {
+    this.#history = new StepHistory(kept, ended);
+    this.deliveries = new DeliveryQueue(this.#history.length + ended.length, {
       resumeAt,
       isStrict: parts.strict === true,
       nextTurn: parts.nextTurn,
@@ -164,7 +170,7 @@ export class Steps {
   restoreSubmissions(): void {
     if (this.tries.length === 0) return;
     const { submit, host } = this.#parts;
-    for (const call of [...host.checkpoints.submissions.calls, ...this.#ledger.submitted]) {
+    for (const call of [...host.checkpoints.submissions.calls, ...this.#history.submitted]) {
       // A refusal fails the attempt at the node (executor.SU2).
       submit({ ...call, restored: true }).catch(() => {});
     }
@@ -176,26 +182,26 @@ export class Steps {
   }
 
   get scope(): StepScope | undefined {
-    return this.#ledger.isUnused ? undefined : StepScope.of(this);
+    return this.#history.isUnused ? undefined : StepScope.of(this);
   }
 
   /** What earlier attempts have stored. */
   get tries(): readonly StoredTry[] {
-    return this.#ledger.tries;
+    return this.#history.tries;
   }
 
   /** The length of the history. Undefined: a step that has begun has no position yet. */
   get settledLength(): number | undefined {
-    const { working, length } = this.timeline;
+    const { working, length } = this.deliveries;
     return working > 0 ? undefined : length + (this.#unstored?.length ?? 0);
   }
 
   get errors(): StepErrors {
-    return this.#errors ??= new StepErrors(this.timeline.isStrict, this.#parts.host.warn);
+    return this.#errors ??= new StepErrors(this.deliveries.isStrict, this.#parts.host.warn);
   }
 
   get hasErrorsToStore(): boolean {
-    return this.#unstored !== undefined && !this.timeline.isClosed;
+    return this.#unstored !== undefined && !this.deliveries.isClosed;
   }
 
   /** Stores the errors of steps, each at the position at which the handler got it. */
@@ -213,9 +219,9 @@ export class Steps {
         position: position + earlier,
       };
       this.#assertRoom();
-      this.#ledger.length++;
+      this.#history.length++;
       await this.#parts.keep(scope.name, "null", scope.turn, effects);
-      this.timeline.length++;
+      this.deliveries.length++;
     }
   }
 
@@ -225,17 +231,17 @@ export class Steps {
   }
 
   /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
-  judge(thrown: unknown): Verdict | undefined {
+  judge(thrown: unknown): RerunDecision | undefined {
     // Keys may come in another order.
     const isEarly = (name: string) =>
       keyOf(name) === undefined &&
-      (this.timeline.isReplaying || this.#ledger.usesOf(name).hasUnusedResults);
-    const verdict = this.#errors?.judge(thrown, isEarly);
-    if (verdict === undefined || verdict.rerun.length === 0) return verdict;
+      (this.deliveries.isReplaying || this.#history.usesOf(name).hasUnusedResults);
+    const decision = this.#errors?.judge(thrown, isEarly);
+    if (decision === undefined || decision.rerun.length === 0) return decision;
     if (!this.#parts.host.hasRevision) return { rerun: [], mayRetry: false, note: undefined };
     return {
-      ...verdict,
-      rerun: [...this.#ledger.toRerun(), ...verdict.rerun].slice(0, JOURNAL_LINES_MAX),
+      ...decision,
+      rerun: [...this.#history.toRerun(), ...decision.rerun].slice(0, JOURNAL_LINES_MAX),
     };
   }
 
@@ -264,7 +270,7 @@ export class Steps {
 
   /** Stores the step `name` with the result true, before any later one. If that fails, so does the attempt. */
   mark(name: string, submitted: readonly SentCall[] = []): Promise<void> {
-    if (this.timeline.isHalted) return never();
+    if (this.deliveries.isHalted) return never();
     this.#assertRoom();
     const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries: 1 });
     scope.submitted.push(...submitted);
@@ -273,7 +279,7 @@ export class Steps {
     return stored;
   }
 
-  /** `ctx.step`: the result of the next use of `name` (executor.C1). */
+  /** `ctx.step`: the result of the next use of `name` (handler.C1). */
   use(name: string, fn: () => unknown, options?: StepOptions<never>): Promise<unknown> {
     if (typeof name !== "string" || name === "" || name.length > NAME_CHARS_MAX) {
       const rule = `a step's name must be a string of 1 to ${NAME_CHARS_MAX} characters`;
@@ -282,20 +288,20 @@ export class Steps {
     if (typeof fn !== "function") {
       return Promise.reject(new TypeError("a step needs a function"));
     }
-    const { timeline, scope: outer } = this;
-    if (timeline.isHalted || timeline.isClosed && outer === undefined) return never();
+    const { deliveries, scope: outer } = this;
+    if (deliveries.isHalted || deliveries.isClosed && outer === undefined) return never();
     if (outer === undefined) {
-      timeline.signals?.used();
-      stretchOf(timeline);
+      deliveries.signals?.used();
+      enterSection(deliveries);
     }
-    const listeners = new Listeners(outer === undefined ? timeline : undefined);
+    const listeners = new Listeners(outer === undefined ? deliveries : undefined);
     // A caller that doesn't wait for a step doesn't fail with it.
     return Watched.of(this.#checked({ name, fn, outer, listeners }, options), listeners);
   }
 
   #checked(asked: Omit<StepCall, "uses">, options?: StepOptions<never>): Promise<unknown> {
     // Without its mark, a replay would require the inner step before the outer one may run again.
-    if (asked.outer && this.timeline.isStrict && !this.#parts.host.mayUse(STRICT_NESTING)) {
+    if (asked.outer && this.deliveries.isStrict && !this.#parts.host.mayUse(STRICT_NESTING)) {
       asked.outer.fail(new StepRefusedError(`${STRICT_NESTING} needs version 0.5.0 on all nodes`));
     }
     if (asked.outer?.failure !== undefined) return Promise.reject(asked.outer.failure);
@@ -306,11 +312,11 @@ export class Steps {
       return this.#refuse(asked.name, `has a wrong option: ${reportOf(error).message}`);
     }
     const { name } = call;
-    const uses = this.#ledger.usesOf(name);
+    const uses = this.#history.usesOf(name);
     if (uses.busy) {
       const use = { kind: "step", name, turn: 2 } as const;
       if (keyOf(name) !== undefined) return this.#hold(repeatedKey(use));
-      if (this.timeline.isStrict) return this.#hold(repeatedName(use));
+      if (this.deliveries.isStrict) return this.#hold(repeatedName(use));
       const advice = `await one before the next, or ${USE_KEYS}`;
       return this.#refuse(
         name,
@@ -361,7 +367,7 @@ export class Steps {
       const visit = { ...use, position, isInStep, comesAgain: uses.kept.has(turn + 1) };
       const noted = this.#parts.host.checkpoints.before(visit);
       if (noted !== undefined) await noted;
-      if (!isInStep && this.timeline.isClosed) return await never();
+      if (!isInStep && this.deliveries.isClosed) return await never();
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
       ended?.("completed");
       return parseOwnJson(text, this.#parts.bigint);
@@ -392,12 +398,12 @@ export class Steps {
     turn: number,
     kept: StoredStep,
   ): Promise<string> {
-    await this.timeline.turnOf(kept.position);
+    await this.deliveries.turnOf(kept.position);
     if (kept.error === undefined) return kept.result;
     const error = copyOf(kept.error, {
       step: uses.name,
       retryable: kept.retryable === true,
-      isStrict: this.timeline.isStrict,
+      isStrict: this.deliveries.isStrict,
       warn: this.#parts.host.warn,
     });
     this.#parts.host.guard.thrownAgain(kept.position);
@@ -424,7 +430,7 @@ export class Steps {
       const fits = outer === undefined ? host.guard.before({ kind: "step", name }) : undefined;
       if (fits !== undefined) await fits;
       if (outer === undefined && this.hasErrorsToStore) await this.#storeErrorsFirst();
-      if (outer === undefined && this.timeline.isClosed) return await never();
+      if (outer === undefined && this.deliveries.isClosed) return await never();
       const scope = new StepScope({ owner: this, outer, name, turn, tries: ++tries });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
@@ -437,23 +443,23 @@ export class Steps {
 
   /** The next step may build on an error, so a replay must throw that again. */
   async #storeErrorsFirst(): Promise<void> {
-    const { timeline } = this;
+    const { deliveries } = this;
     const { host } = this.#parts;
     if (!host.hasRevision) return;
-    timeline.working++;
+    deliveries.working++;
     try {
-      await timeline.exclusively(async () =>
+      await deliveries.exclusively(async () =>
         void (this.hasErrorsToStore && !host.isEnding() && await this.storeErrors())
       );
     } finally {
-      timeline.working--;
+      deliveries.working--;
     }
   }
 
   async #perform(call: StepCall, scope: StepScope, failures: number): Promise<TryEnd> {
     const { signal, host } = this.#parts;
-    const { timeline } = this;
-    signal().throwIfAborted(); // (executor.C2)
+    const { deliveries } = this;
+    signal().throwIfAborted(); // (handler.C2)
     this.#assertRoom();
     const { retry, undo, timeoutMs } = call;
     const running = this.#running ??= new RunningSteps(signal(), this.#parts.lost);
@@ -464,7 +470,7 @@ export class Steps {
     });
     const work = () => this.#resultOf(call, scope);
     const onTimeout = () => running.toldToStop(scope);
-    timeline.working++;
+    deliveries.working++;
     try {
       const result = await (timeoutMs === undefined
         ? work()
@@ -487,7 +493,7 @@ export class Steps {
       }
       ended();
       this.scope?.submitted.push(...scope.submitted);
-      const position = await timeline.afterAll();
+      const position = await deliveries.afterAll();
       if (outer === undefined) {
         const unstored: ThrownStep = { ...thrown, stored: "no", isSpent: false };
         this.errors.add(unstored);
@@ -496,14 +502,14 @@ export class Steps {
       throw error;
     } finally {
       ended();
-      timeline.working--;
+      deliveries.working--;
     }
   }
 
-  /** Calls the step's function, and stores what undoes it (executor.ST2). */
+  /** Calls the step's function, and stores what undoes it (handler.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
     const { bigint, lost } = this.#parts;
-    const value = await outsideOfStretch(() => scope.run(fn));
+    const value = await outsideOfSection(() => scope.run(fn));
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
     try {
@@ -553,10 +559,10 @@ export class Steps {
     const effects = isPlain && !nested
       ? undefined
       : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
-    this.#ledger.length++;
-    await this.timeline.append(async (position) => {
+    this.#history.length++;
+    await this.deliveries.append(async (position) => {
       // The outcome of a wait may reach the journal first.
-      if ((waits ?? this.timeline.onQuiet) !== undefined) {
+      if ((waits ?? this.deliveries.onQuiet) !== undefined) {
         await keep(name, result, turn, { submitted: [], inner: [], ...effects, position });
       } else if (effects !== undefined) await keep(name, result, turn, effects);
       else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
@@ -588,7 +594,7 @@ export class Steps {
 
   #assertRoom(): void {
     const { ended = [], open = [] } = this.#parts.waits ?? {};
-    if (this.#ledger.length + ended.length + open.length < JOURNAL_LINES_MAX) return;
+    if (this.#history.length + ended.length + open.length < JOURNAL_LINES_MAX) return;
     const rule = `a job can have ${JOURNAL_LINES_MAX} steps at most, waits included: use a ` +
       "checkpoint to track progress instead, or go on with ctx.continueAsNew";
     throw new StepRefusedError(rule);

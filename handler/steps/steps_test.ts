@@ -63,7 +63,7 @@ Deno.test("ctx.step() stores and returns the value as JSON keeps it", async () =
   assert.deepEqual(kept, [["s", '{"at":"1970-01-01T00:00:00.000Z"}']]);
 });
 
-Deno.test("ctx.step() does the work of each use of a name in a loop, once over all attempts (executor.C1)", async () => {
+Deno.test("ctx.step() does the work of each use of a name in a loop, once over all attempts (handler.C1)", async () => {
   const { sent, send } = mailer();
   const first = attempt();
   for (const to of LIST) assert.equal(await first.step("send", () => send(to)), `to ${to}`);
@@ -184,7 +184,7 @@ Deno.test("ctx.step() resolves only when its result is durable, and rejects when
   await assert.rejects(step("t", () => 1), /store is away/);
 });
 
-Deno.test("ctx.step() begins nothing after the signal (executor.C2) nor beyond its bound, and checks its arguments", async () => {
+Deno.test("ctx.step() begins nothing after the signal (handler.C2) nor beyond its bound, and checks its arguments", async () => {
   const full = Array.from({ length: JOURNAL_LINES_MAX }, (_, at): KeptStep => [`s${at}`, "1"]);
   await assert.rejects(attempt(full).step("more", () => assert.fail("ran")), /1000 steps at most/);
   const { step, controller } = attempt();

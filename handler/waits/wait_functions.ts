@@ -143,8 +143,8 @@ export class WaitFunctions {
       const lost = lostIfRepeated(this.#waits.hasBegun("each", name));
       const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnit("the timeout of ctx.callEach", job.timeout);
-      const { timeline, steps, guard, hasRevision } = this.#parts;
-      const ask: Waits["ask"] = (asked) => timeline.request(() => this.#waits.ask(asked));
+      const { deliveries, steps, guard, hasRevision } = this.#parts;
+      const ask: Waits["ask"] = (asked) => deliveries.request(() => this.#waits.ask(asked));
       const encode = (item: unknown, what: string) => this.#encode(item, what);
       const parse = (text: string) => this.#parse(text, "a child's result");
       return {
@@ -152,7 +152,7 @@ export class WaitFunctions {
         name,
         check: hashOf(handler),
         terms: async (key) => {
-          if (timeline.isBefore(this.#emptyBelow ?? -Infinity)) return null;
+          if (deliveries.isBefore(this.#emptyBelow ?? -Infinity)) return null;
           const fits = guard.before(key);
           if (fits !== undefined) await fits;
           const sent = await sendItems(items, { key, request, encode, ask });
@@ -180,7 +180,7 @@ export class WaitFunctions {
             "call it before or after the step",
         );
       }
-      if (this.#parts.timeline.isStrict && globalThis.Promise !== Promise) {
+      if (this.#parts.deliveries.isStrict && globalThis.Promise !== Promise) {
         throw new TypeError(
           "a library such as zone.js or Bluebird has replaced the global Promise, so a strict " +
             "handler can't tell which wait has lost a race: run it in a process without that",

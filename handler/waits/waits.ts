@@ -4,11 +4,11 @@
  * When the handler awaits a wait and nothing else of it is under way, the attempt ends, and its promises never settle.
  * While steps run beside open waits, it asks the node for their outcomes instead.
  *
- * Invariants: executor.WT1. A wait gets only an outcome that was stored for the same kind, name, turn and check, unless
+ * Invariants: handler.WT1. A wait gets only an outcome that was stored for the same kind, name, turn and check, unless
  * an operator has accepted the change.
- * executor.WT2. The errors of steps are stored before any wait that follows them, so that a replay takes the same way.
- * executor.WT3. An attempt that is bound to fail, or was told to stop, begins no wait.
- * Not here: the functions of `ctx` (wait_functions.ts), the order of results (timeline.ts).
+ * handler.WT2. The errors of steps are stored before any wait that follows them, so that a replay takes the same way.
+ * handler.WT3. An attempt that is bound to fail, or was told to stop, begins no wait.
+ * Not here: the functions of `ctx` (wait_functions.ts), the order of results (delivery_queue.ts).
  * @module
  */
 import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
@@ -36,13 +36,13 @@ import type { Warn } from "../guesses/warnings.ts";
 import { otherTerms, type ReplayMismatchError, unseenRace } from "../replay/mismatches.ts";
 import type { Checkpoints } from "../steps/checkpoints.ts";
 import type { Backoff, Steps } from "../steps/steps.ts";
-import { stretchOf } from "../guesses/combinators.ts";
+import { enterSection } from "../guesses/combinators.ts";
 import { type SignalWait, TakenSignals } from "../guesses/taken_signals.ts";
-import type { Timeline } from "./timeline.ts";
+import type { DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
 export interface WaitParts {
-  readonly timeline: Timeline;
+  readonly deliveries: DeliveryQueue;
   readonly steps: Steps;
   readonly guard: ReplayGuard;
   /** Ends the attempt, so that its job is held. */
@@ -119,14 +119,14 @@ export class Waits {
     for (const { id, check } of stored?.open ?? []) this.#open.set(id, check);
     this.#known = stored?.ended.length ?? 0;
     this.#signals = stored?.signals ?? 0;
-    parts.timeline.onQuiet = () => this.#decide();
-    parts.timeline.isInStep = () => parts.steps.current !== undefined;
-    if (!parts.timeline.isStrict) parts.timeline.onTurn = () => this.#passOnSpareSignal();
+    parts.deliveries.onQuiet = () => this.#decide();
+    parts.deliveries.isInStep = () => parts.steps.current !== undefined;
+    if (!parts.deliveries.isStrict) parts.deliveries.onTurn = () => this.#passOnSpareSignal();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
-    const { timeline, guard, hold, warn } = this.#parts;
-    if (timeline.isHalted || timeline.isClosed) return never();
+    const { deliveries, guard, hold, warn } = this.#parts;
+    if (deliveries.isHalted || deliveries.isClosed) return never();
     const { kind, name, check, backoff } = call;
     const key = backoff === undefined
       ? { kind, name, turn: this.#nextTurn(`${kind}:${name}`) }
@@ -140,15 +140,19 @@ export class Waits {
     const position = isNew ? undefined : stored?.position ?? Infinity;
     if (backoff === undefined) this.#announce({ ...key, position, hasOtherTerms: !fits });
     if (kind === "signal") this.#lookForUnseenRace(key, check!);
-    if (timeline.isClosed) return never();
-    if (!fits) { // (executor.WT1)
+    if (deliveries.isClosed) return never();
+    if (!fits) { // (handler.WT1)
       hold(otherTerms(key));
       return never();
     }
-    const listeners = backoff?.listeners ?? new Listeners(timeline);
-    const stretch = stretchOf(timeline);
+    const listeners = backoff?.listeners ?? new Listeners(deliveries);
+    const section = enterSection(deliveries);
     const signalWait = kind === "signal"
-      ? (timeline.signals ??= new TakenSignals(warn)).begin({ signal: check!, listeners, stretch })
+      ? (deliveries.signals ??= new TakenSignals(warn)).begin({
+        signal: check!,
+        listeners,
+        section,
+      })
       : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
@@ -170,7 +174,7 @@ export class Waits {
       this.#pending.set(id, wait);
       if (isNew) this.#prepare(wait, { ...key, check }, call.terms(key));
     }
-    timeline.schedule();
+    deliveries.schedule();
     return backoff === undefined ? Watched.of(value, listeners) : value;
   }
 
@@ -188,19 +192,19 @@ export class Waits {
 
   /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
   #announce(key: WaitKey & Visit): void {
-    const { timeline, steps, checkpoints, guard, hold, fail } = this.#parts;
+    const { deliveries, steps, checkpoints, guard, hold, fail } = this.#parts;
     const broken = guard.reach(key);
     if (broken !== undefined) return hold(broken);
-    timeline.signals?.used();
+    deliveries.signals?.used();
     steps.errors.waitBegins(key);
     checkpoints.before(key)?.catch((error) => fail(failureOf(error)));
   }
 
   #lookForUnseenRace(key: WaitKey, signal: string): void {
-    const { timeline, hold, warn } = this.#parts;
-    if (!timeline.signals?.mayHaveLostUnseen(signal)) return;
+    const { deliveries, hold, warn } = this.#parts;
+    if (!deliveries.signals?.mayHaveLostUnseen(signal)) return;
     const mismatch = unseenRace({ ...key, name: signal });
-    if (timeline.isStrict) hold(mismatch);
+    if (deliveries.isStrict) hold(mismatch);
     else warn(mismatch.message);
   }
 
@@ -209,19 +213,19 @@ export class Waits {
     wait: SignalWait | undefined,
     to: (outcome: WaitOutcome) => void,
   ): void {
-    const { timeline } = this.#parts;
+    const { deliveries } = this.#parts;
     const { result: body, position } = outcome;
     if (wait !== undefined && body !== undefined) wait.taken = { body, position };
-    void timeline.turnOf(position).then(() => {
+    void deliveries.turnOf(position).then(() => {
       if (this.#finished !== undefined && wait !== undefined) return;
-      if (wait?.taken !== undefined) timeline.signals?.deliver(wait);
+      if (wait?.taken !== undefined) deliveries.signals?.deliver(wait);
       to(outcome);
     });
   }
 
   /** Gives a spare signal to the latest wait for it. */
   #passOnSpareSignal(): void {
-    const { signals } = this.#parts.timeline;
+    const { signals } = this.#parts.deliveries;
     if (signals === undefined || this.#finished !== undefined) return;
     for (const [id, { signalWait, listeners, settle }] of [...this.#pending].reverse()) {
       const spare = signalWait && listeners.interest !== "lost" &&
@@ -234,7 +238,7 @@ export class Waits {
 
   /** Sends the node a request. If it is refused, the attempt fails, and this resolves with undefined. */
   async ask(request: WaitRequest): Promise<WaitAnswer | undefined> {
-    if (this.#fate() !== undefined) return undefined; // (executor.WT3)
+    if (this.#fate() !== undefined) return undefined; // (handler.WT3)
     try {
       const answer = await this.#parts.ask(request);
       if (answer.refusal === undefined) return answer;
@@ -246,17 +250,17 @@ export class Waits {
 
   /** The handler has returned. Resolves when the detached children that it didn't await are created. */
   async finish(): Promise<void> {
-    const { timeline } = this.#parts;
+    const { deliveries } = this.#parts;
     this.#finished = () => {};
-    timeline.signals?.used();
+    deliveries.signals?.used();
     // The answer may bring a signal, which is then unread.
-    while (timeline.reporting !== undefined) await timeline.reporting;
+    while (deliveries.reporting !== undefined) await deliveries.reporting;
     for (const [id, { unsent }] of this.#pending) {
       if (!isDetached(unsent)) this.#pending.delete(id);
     }
     this.#cancelTimer?.();
     if (this.#pending.size === 0) return;
-    timeline.schedule();
+    deliveries.schedule();
     await new Promise<void>((resolve) => this.#finished = resolve);
   }
 
@@ -266,17 +270,17 @@ export class Waits {
     terms: ReturnType<WaitCall<unknown>["terms"]>,
   ): void {
     if (!("then" in terms)) return void (wait.unsent = { ...key, ...terms });
-    const { timeline, fail } = this.#parts;
+    const { deliveries, fail } = this.#parts;
     wait.isPreparing = true;
-    timeline.working++;
+    deliveries.working++;
     terms.then((ready) => {
       if (ready !== null) return void (wait.unsent = { ...key, ...ready });
       this.#pending.delete(waitId(key));
       wait.settle({ id: waitId(key), position: -1 });
     }, (error) => fail(failureOf(error))).then(() => {
       wait.isPreparing = false;
-      timeline.working--;
-      timeline.schedule();
+      deliveries.working--;
+      deliveries.schedule();
     });
   }
 
@@ -287,25 +291,25 @@ export class Waits {
 
   /** Everything that has come is delivered: suspends the job, reports to the node, or lets the handler work. */
   #decide(): void {
-    const { timeline, steps } = this.#parts;
-    if (timeline.reporting !== undefined || this.#isGuarded && !timeline.isClosed) return;
+    const { deliveries, steps } = this.#parts;
+    if (deliveries.reporting !== undefined || this.#isGuarded && !deliveries.isClosed) return;
     const waits = [...this.#pending.values()];
     const unsent = waits.flatMap(({ unsent }) => unsent ?? []);
     const fate = this.#fate();
     if (this.#finished !== undefined && (fate !== undefined || unsent.length === 0)) {
       return this.#finished();
     }
-    const isWaiting = timeline.isIdle && !timeline.isClosed && this.#finished === undefined &&
+    const isWaiting = deliveries.isIdle && !deliveries.isClosed && this.#finished === undefined &&
       waits.some(({ listeners }) => listeners.interest === "awaited");
-    if (fate !== undefined) { // (executor.WT3)
+    if (fate !== undefined) { // (handler.WT3)
       const isStuck = isWaiting || waits.some(({ listeners }) => listeners.holdsUpStep);
       return isStuck ? this.#end(fate) : undefined;
     }
-    const isOver = timeline.isClosed && this.#finished === undefined;
+    const isOver = deliveries.isClosed && this.#finished === undefined;
     if (isOver && !waits.some(({ listeners }) => listeners.holdsUpStep)) return;
     if (waits.some(({ work }) => this.#waitsForGuard(work))) return;
     const isIdle = isWaiting && !waits.some(({ isInPlace }) => isInPlace);
-    if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (executor.WT2)
+    if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (handler.WT2)
       return this.#exclusively(() => steps.storeErrors());
     }
     const report = this.#reportOf(unsent);
@@ -350,7 +354,7 @@ export class Waits {
   }
 
   async #report(report: WaitReport): Promise<void> {
-    const { timeline, after } = this.#parts;
+    const { deliveries, after } = this.#parts;
     this.#cancelTimer?.();
     const answer = await this.ask({ kind: "wait", ...report });
     if (answer === undefined) return;
@@ -360,7 +364,7 @@ export class Waits {
       if (pending !== undefined) pending.unsent = undefined;
     }
     for (const outcome of ended) {
-      const placed = { ...outcome, position: timeline.length++ };
+      const placed = { ...outcome, position: deliveries.length++ };
       this.#ended.set(outcome.id, placed);
       this.#pending.get(outcome.id)?.settle(placed);
       this.#pending.delete(outcome.id);
@@ -372,18 +376,18 @@ export class Waits {
     if (this.#mayAsk || this.#finished !== undefined) return;
     this.#cancelTimer = after(askInMs, () => {
       this.#mayAsk = true;
-      timeline.schedule();
+      deliveries.schedule();
     });
   }
 
   #exclusively(work: () => Promise<void>): void {
-    const { timeline, fail } = this.#parts;
-    void timeline.exclusively(() => work().catch((error) => fail(failureOf(error))));
+    const { deliveries, fail } = this.#parts;
+    void deliveries.exclusively(() => work().catch((error) => fail(failureOf(error))));
   }
 
   #end(outcome: AttemptOutcome): void {
     this.#cancelTimer?.();
-    this.#parts.timeline.isHalted = true;
+    this.#parts.deliveries.isHalted = true;
     this.#parts.end(outcome);
   }
 }

@@ -112,7 +112,7 @@ Deno.test("a failed job has no children; a manual retry creates them, and a run 
   assert.deepEqual(await children(), ["a", "a"]);
 });
 
-Deno.test("a step with a refused submission isn't stored, even if it ignores the refusal (executor.ST1)", async () => {
+Deno.test("a step with a refused submission isn't stored, even if it ignores the refusal (handler.ST1)", async () => {
   const { job, children } = await start((ctx, once) =>
     ctx.step("a", () => void ctx.submit("child", "a", { delay: once() ? "soon" : "1s" }))
   );

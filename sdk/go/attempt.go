@@ -29,13 +29,13 @@ type attempt struct {
 	outbox
 	hasSlot bool
 
-	mu          sync.Mutex  // guards what follows, and the assignment's Checkpoint and CheckpointFinal
-	steps       *stepLedger // nil until it is needed, like the next three
-	waits       *waitLedger
-	guard       *guard
-	kept        *keptCalls
-	checkpoint  checkpointLedger
-	course      course
+	mu          sync.Mutex   // guards what follows, and the assignment's Checkpoint and CheckpointFinal
+	steps       *stepHistory // nil until it is needed, like the next three
+	waits       *waits
+	guard       *replayGuard
+	kept        *keptSubmissions
+	checkpoint  checkpoints
+	stepErrors  stepErrors
 	submissions []*submission
 	callsOwn    int         // how many submissions were made outside of steps
 	doomed      error       // fails the attempt, whatever the handler returns
@@ -72,7 +72,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(a.TimeoutMs)*time.Millisecond, ErrTimeout)
 		defer cancel()
 	}
-	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpointLedger(a.assignment)
+	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)
 	a.isStrict = a.worker.isStrict(handler)
 	returned := make(chan struct{})
 	defer close(returned)

@@ -35,10 +35,10 @@ type batcher struct {
 }
 
 type batchCall struct {
-	ctx    context.Context
-	item   []byte
-	doubt  doubt // a copy, because its caller may give up and go on
-	answer chan batchAnswer
+	ctx      context.Context
+	item     []byte
+	retryAge retryAge // a copy, because its caller may give up and go on
+	answer   chan batchAnswer
 }
 
 type batchAnswer struct {
@@ -60,7 +60,7 @@ func (b *batcher) sendOnce(ctx context.Context, req request) (response, error) {
 		defer b.takeTurn()()
 		return b.client.sendOnce(ctx, req, responseTimeout)
 	}
-	call := &batchCall{ctx: ctx, item: batchItem(req), doubt: *req.doubts[0], answer: make(chan batchAnswer, 1)}
+	call := &batchCall{ctx: ctx, item: batchItem(req), retryAge: *req.retryAges[0], answer: make(chan batchAnswer, 1)}
 	b.waiting = append(b.waiting, call)
 	b.mu.Unlock()
 	select {
@@ -110,12 +110,12 @@ func (b *batcher) sendNext() {
 // send returns an answer for each call.
 func (b *batcher) send(calls []*batchCall) []batchAnswer {
 	items := make([][]byte, len(calls))
-	doubts := make([]*doubt, len(calls))
+	retryAges := make([]*retryAge, len(calls))
 	for i, call := range calls {
-		items[i], doubts[i] = call.item, &call.doubt
+		items[i], retryAges[i] = call.item, &call.retryAge
 	}
 	body := fmt.Appendf(nil, `{"submissions":[%s]}`, bytes.Join(items, []byte(",")))
-	req := request{method: http.MethodPost, path: "/jobs/batch", body: body, doubts: doubts}
+	req := request{method: http.MethodPost, path: "/jobs/batch", body: body, retryAges: retryAges}
 	res, err := b.client.sendOnce(context.Background(), req, responseTimeout)
 	if err != nil && isAboutEveryCall(statusOf(err)) {
 		return slices.Repeat([]batchAnswer{{res: res, err: err}}, len(calls))

@@ -6,20 +6,20 @@ import (
 	"sync"
 )
 
-// checkpointLedger has what an attempt knows of its checkpoint. The attempt's mutex guards it.
-type checkpointLedger struct {
+// checkpoints has what an attempt knows of its checkpoint. The attempt's mutex guards it.
+type checkpoints struct {
 	start     string // JSON text of the one that the attempt came with
 	startNote checkpointNote
-	text      string       // of the one to store: the handler's latest, or the final one
-	position  *int         // for its note
-	isMuted   bool         // it wasn't reported, because the handler was replaying
-	needsNote bool         // the handler isn't strict, and has read the checkpoint
-	loops     *loopWatch   // nil unless it has done so outside of steps
-	due       func() error // stores what must be durable before the next step or wait
+	text      string           // of the one to store: the handler's latest, or the final one
+	position  *int             // for its note
+	isMuted   bool             // it wasn't reported, because the handler was replaying
+	needsNote bool             // the handler isn't strict, and has read the checkpoint
+	loops     *checkpointLoops // nil unless it has done so outside of steps
+	due       func() error     // stores what must be durable before the next step or wait
 }
 
-func newCheckpointLedger(a *assignment) checkpointLedger {
-	c := checkpointLedger{start: orNull(a.Checkpoint), text: orNull(a.Checkpoint)}
+func newCheckpoints(a *assignment) checkpoints {
+	c := checkpoints{start: orNull(a.Checkpoint), text: orNull(a.Checkpoint)}
 	if a.CheckpointNote != "" && !a.CheckpointFinal {
 		note, err := decode[checkpointNote]([]byte(a.CheckpointNote))
 		if err == nil { // another library may have notes of its own
@@ -88,7 +88,7 @@ func (a *attempt) replaceCheckpoint(from caller, text string) error {
 		}
 		c.text, c.position = text, a.settledLength()
 	}
-	a.openKeptCalls().noteCheckpoint()
+	a.openKeptSubmissions().noteCheckpoint()
 	if c.loops != nil {
 		c.loops.hasGoneOn = true
 	}
@@ -108,7 +108,7 @@ func (a *attempt) settledLength() *int {
 		return nil
 	}
 	length := a.length()
-	for _, f := range a.course.failed {
+	for _, f := range a.stepErrors.failed {
 		if !f.isStored {
 			length++
 		}
@@ -179,7 +179,7 @@ func (a *attempt) readCheckpoint(step *runningStep) string {
 		step.resumesAt = "checkpoint"
 	}
 	if c.loops == nil && a.hasReadCheckpoint && !a.isStrict {
-		c.loops = newLoopWatch(c.startNote.loopNote)
+		c.loops = newCheckpointLoops(c.startNote.loopNote)
 	}
 	return a.Checkpoint
 }

@@ -125,9 +125,9 @@ type request struct {
 	method, path   string
 	body           []byte
 	idempotencyKey string
-	minimal        bool     // a POST /job that asks for the id instead of the whole job
-	repeatable     bool     // may be sent again when its outcome is unknown
-	doubts         []*doubt // one for each job or flow that it submits
+	minimal        bool        // a POST /job that asks for the id instead of the whole job
+	repeatable     bool        // may be sent again when its outcome is unknown
+	retryAges      []*retryAge // one for each job or flow that it submits
 }
 
 type response struct {
@@ -160,8 +160,8 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 			return res, &UnknownOutcomeError{Err: err}
 		}
 		if unknown && !wasNotSent(err) {
-			for _, d := range req.doubts {
-				d.raise(began)
+			for _, age := range req.retryAges {
+				age.start(began)
 			}
 		}
 		inDoubt = inDoubt || unknown && req.method != http.MethodGet
@@ -236,7 +236,7 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 		out.Header.Set("Idempotency-Key", req.idempotencyKey)
 		out.GetBody = nil // or net/http would repeat it by itself, without Retry-Age
 	}
-	if age := retryAge(req.doubts); age != "" {
+	if age := retryAgeHeader(req.retryAges); age != "" {
 		out.Header.Set("Retry-Age", age)
 	}
 	if req.minimal {

@@ -132,7 +132,7 @@ func TestARepetitionSaysItsAgeAndEndsIfTheJobMayBeDeleted(t *testing.T) {
 	equal(t, strings.HasPrefix(api.requests[1].Header.Get("Retry-Age"), "0,"), true)
 
 	client, api = scripted("503")
-	(&batcher{client: client}).send([]*batchCall{{}, {doubt: doubt{time.Now()}}})
+	(&batcher{client: client}).send([]*batchCall{{}, {retryAge: retryAge{time.Now()}}})
 	equal(t, strings.HasPrefix(api.requests[0].Header.Get("Retry-Age"), "0,"), true)
 }
 

@@ -15,8 +15,8 @@ const guardPatience = 2 * time.Second
 // waiting stands for a report without new waits.
 var waiting = use{kind: "waiting"}
 
-// guard follows a replay through its job's history.
-type guard struct {
+// replayGuard follows a replay through its job's history.
+type replayGuard struct {
 	entries []*entry
 	byID    map[string]*entry
 	sequels []sequel
@@ -33,9 +33,9 @@ type sequel struct {
 }
 
 // openGuard reads the history when it is first needed.
-func (a *attempt) openGuard() *guard {
+func (a *attempt) openGuard() *replayGuard {
 	if a.guard == nil {
-		a.guard = &guard{entries: a.entries(), byID: map[string]*entry{}}
+		a.guard = &replayGuard{entries: a.entries(), byID: map[string]*entry{}}
 		for _, e := range a.guard.entries {
 			a.guard.byID[e.id()] = e
 		}
@@ -43,7 +43,7 @@ func (a *attempt) openGuard() *guard {
 	return a.guard
 }
 
-func (g *guard) noteUse(u use) {
+func (g *replayGuard) noteUse(u use) {
 	if e := g.byID[u.id()]; e != nil {
 		e.isReached = true
 	}
@@ -53,7 +53,7 @@ func (g *guard) noteUse(u use) {
 	})
 }
 
-func (g *guard) noteStoredError(u use) {
+func (g *replayGuard) noteStoredError(u use) {
 	failed := g.byID[u.id()]
 	if failed == nil {
 		return
@@ -88,7 +88,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		isItem := !a.isStrict && work.key != "" &&
 			slices.ContainsFunc(g.entries, func(e *entry) bool { return e.key != "" && e.change() == work.change() })
 		for _, e := range g.entries {
-			mayPass := e.key != "" && (maySkip || a.course.hasItemFailed && e.key != work.key) || isItem && e.key != work.key
+			mayPass := e.key != "" && (maySkip || a.stepErrors.hasItemFailed && e.key != work.key) || isItem && e.key != work.key
 			if e.isMissing() && e.blocks(work) && !mayPass {
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
 					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)

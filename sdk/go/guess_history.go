@@ -34,7 +34,7 @@ func (a *attempt) warnIfLate(u use) {
 	}
 }
 
-func (g *guard) noteOwnResult(position int) { g.ownPosition = max(g.ownPosition, position) }
+func (g *replayGuard) noteOwnResult(position int) { g.ownPosition = max(g.ownPosition, position) }
 
 // warnOfUnreached is called when the handler returns: before that, a goroutine may still be on its way.
 // isComplete: the job ends too.

@@ -26,7 +26,7 @@ var errSkippedSleep = Permanent(Named("WaitRefusedError", errors.New("a checkpoi
 type checkpointNote struct {
 	Position *int `json:"position,omitempty"` // the length of the history; nil: anything may have come before
 	loopNote
-	Submitted []int `json:"submitted,omitempty"` // see keptCalls.batches
+	Submitted []int `json:"submitted,omitempty"` // see keptSubmissions.batches
 
 	isStored bool
 }
@@ -50,8 +50,8 @@ func (v visit) isStored() bool { return v.position != positionOfNew }
 func (v visit) isWait() bool   { return v.kind != "step" }
 func (v visit) isWork() bool   { return v.kind != "sleep" }
 
-// loopWatch follows the outer steps and waits of a handler that has read its checkpoint.
-type loopWatch struct {
+// checkpointLoops follows the outer steps and waits of a handler that has read its checkpoint.
+type checkpointLoops struct {
 	note        loopNote
 	changes     int                 // of the checkpoint
 	firstUses   map[string]firstUse // by "kind:name"
@@ -69,8 +69,8 @@ type firstUse struct {
 	isOld   bool
 }
 
-func newLoopWatch(note loopNote) *loopWatch {
-	return &loopWatch{note: note, firstUses: map[string]firstUse{}}
+func newCheckpointLoops(note loopNote) *checkpointLoops {
+	return &checkpointLoops{note: note, firstUses: map[string]firstUse{}}
 }
 
 // noteText returns the note for the checkpoint, or "" if it has none.
@@ -79,7 +79,7 @@ func (a *attempt) noteText() string {
 	if !c.needsNote || a.CheckpointFinal || !a.hasLatestRevision() {
 		return ""
 	}
-	note := checkpointNote{Position: c.position, Submitted: a.openKeptCalls().batches}
+	note := checkpointNote{Position: c.position, Submitted: a.openKeptSubmissions().batches}
 	if l := c.loops; l != nil && (len(l.note.Repeated) > 0 || l.note.BesideWait) {
 		note.loopNote = l.note
 	}
@@ -133,7 +133,7 @@ func (a *attempt) watchInnerStep(v visit, outer *runningStep) {
 }
 
 // isOld tells whether v gets a result from before the checkpoint at which the job has resumed.
-func (c *checkpointLedger) isOld(v visit) bool {
+func (c *checkpoints) isOld(v visit) bool {
 	limit := positionOfOpen
 	if c.text == c.start && c.startNote.Position != nil {
 		limit = *c.startNote.Position
@@ -167,7 +167,7 @@ func (a *attempt) watchLoops(v visit) {
 	}
 }
 
-func (l *loopWatch) noteVisit(v visit, isOld bool, checkpoint string) {
+func (l *checkpointLoops) noteVisit(v visit, isOld bool, checkpoint string) {
 	if _, isUsed := l.firstUses[v.change()]; !isUsed {
 		l.firstUses[v.change()] = firstUse{l.changes, isOld}
 	}
@@ -198,7 +198,7 @@ func (a *attempt) mayBeInAnotherRound() bool {
 }
 
 // addToNote tells whether v has added something.
-func (l *loopWatch) addToNote(v visit, start string) bool {
+func (l *checkpointLoops) addToNote(v visit, start string) bool {
 	isRepeated := l.firstUses[v.change()].changes < l.changes
 	if isRepeated && v.isWork() {
 		isNew := !slices.Contains(l.note.Repeated, v.change()) && len(l.note.Repeated) < repeatedMax

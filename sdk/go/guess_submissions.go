@@ -16,16 +16,16 @@ import (
 // batchMarker is the name of these steps. Their keys count from 1.
 const batchMarker = "submitted before checkpoint"
 
-type keptCalls struct {
-	restored  []*keptCall // what earlier attempts have submitted
-	batches   []int       // for the note of the next checkpoint
+type keptSubmissions struct {
+	restored  []*keptSubmission // what earlier attempts have submitted
+	batches   []int             // for the note of the next checkpoint
 	lastBatch int
 
 	// The calls of this attempt that no step has stored: those since the latest checkpoint, and those before.
 	recent, passed []*submission
 }
 
-type keptCall struct {
+type keptSubmission struct {
 	*call
 	job          string
 	look         callLook
@@ -44,12 +44,12 @@ func lookOf(c *call) (job string, look callLook) {
 	return request.Name, callLook{request: c.Request, payload: c.Payload}
 }
 
-// openKeptCalls reads the stored batches when they are first needed.
-func (a *attempt) openKeptCalls() *keptCalls {
+// openKeptSubmissions reads the stored batches when they are first needed.
+func (a *attempt) openKeptSubmissions() *keptSubmissions {
 	if a.kept != nil {
 		return a.kept
 	}
-	k, note := &keptCalls{}, a.checkpoint.startNote
+	k, note := &keptSubmissions{}, a.checkpoint.startNote
 	for _, step := range a.Steps {
 		key, isBatch := markerKey(step.Name, batchMarker)
 		if !isBatch {
@@ -63,7 +63,7 @@ func (a *attempt) openKeptCalls() *keptCalls {
 		for _, c := range step.Submitted {
 			if counts || c.Step != nil { // a step that has completed since won't make its calls again
 				job, look := lookOf(c)
-				k.restored = append(k.restored, &keptCall{call: c, job: job, look: look, batch: k.lastBatch})
+				k.restored = append(k.restored, &keptSubmission{call: c, job: job, look: look, batch: k.lastBatch})
 			}
 		}
 	}
@@ -71,16 +71,16 @@ func (a *attempt) openKeptCalls() *keptCalls {
 	return k
 }
 
-// keptCallLike returns the kept call that c repeats, or nil.
-func (a *attempt) keptCallLike(c *call) *call {
-	restored := a.openKeptCalls().restored
+// keptSubmissionLike returns the kept call that c repeats, or nil.
+func (a *attempt) keptSubmissionLike(c *call) *call {
+	restored := a.openKeptSubmissions().restored
 	job, look := lookOf(c)
-	if look.key == "" && slices.ContainsFunc(restored, func(k *keptCall) bool { return k.job == job }) {
+	if look.key == "" && slices.ContainsFunc(restored, func(k *keptSubmission) bool { return k.job == job }) {
 		a.warn(submissionAfterResuming(job))
 	}
-	alike := slices.DeleteFunc(slices.Clone(restored), func(k *keptCall) bool { return k.look != look })
-	isOfEachRound := slices.ContainsFunc(alike, func(k *keptCall) bool { return k.batch != alike[0].batch })
-	i := slices.IndexFunc(alike, func(k *keptCall) bool { return !k.hasComeAgain })
+	alike := slices.DeleteFunc(slices.Clone(restored), func(k *keptSubmission) bool { return k.look != look })
+	isOfEachRound := slices.ContainsFunc(alike, func(k *keptSubmission) bool { return k.batch != alike[0].batch })
+	i := slices.IndexFunc(alike, func(k *keptSubmission) bool { return !k.hasComeAgain })
 	if isOfEachRound || i < 0 {
 		return nil
 	}
@@ -89,23 +89,23 @@ func (a *attempt) keptCallLike(c *call) *call {
 }
 
 // hasPlaceOf tells whether a kept call has the number of c, which gives a job its id.
-func (k *keptCalls) hasPlaceOf(c *call) bool {
-	return slices.ContainsFunc(k.restored, func(kept *keptCall) bool {
+func (k *keptSubmissions) hasPlaceOf(c *call) bool {
+	return slices.ContainsFunc(k.restored, func(kept *keptSubmission) bool {
 		return kept.Number == c.Number && fmt.Sprint(kept.Step) == fmt.Sprint(c.Step)
 	})
 }
 
-func (k *keptCalls) noteCheckpoint() { k.passed, k.recent = append(k.passed, k.recent...), nil }
+func (k *keptSubmissions) noteCheckpoint() { k.passed, k.recent = append(k.passed, k.recent...), nil }
 
 // noteStored takes the submissions of a completed step.
-func (k *keptCalls) noteStored(stored []*submission) {
+func (k *keptSubmissions) noteStored(stored []*submission) {
 	k.recent = slices.DeleteFunc(k.recent, func(s *submission) bool { return slices.Contains(stored, s) })
 }
 
 // keepPassedCalls stores the calls before the checkpoint, or dooms the attempt. The caller also holds
 // a.checkpointOrder. It releases a.mu meanwhile.
 func (a *attempt) keepPassedCalls() error {
-	k := a.openKeptCalls()
+	k := a.openKeptSubmissions()
 	passed := k.passed
 	if len(passed) == 0 || a.CheckpointFinal || !a.hasLatestRevision() {
 		return nil

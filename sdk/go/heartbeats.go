@@ -24,7 +24,7 @@ func (w *Worker) heartbeatLoop(ctx context.Context) {
 		var err error
 		if beat, needed := w.nextHeartbeat(); needed {
 			err = w.sendHeartbeat(ctx, beat)
-		} else if w.link.hasSeveral() { // An idle worker checks that its node still answers.
+		} else if w.connection.hasSeveral() { // An idle worker checks that its node still answers.
 			_, err = w.exchange(ctx, workRequest{}, w.heartbeatInterval()+heartbeatSlack)
 		}
 		if err != nil {

@@ -37,7 +37,7 @@ type detour struct{ from, before int }
 
 // entries returns the history in order. The caller holds a.mu.
 func (a *attempt) entries() []*entry {
-	a.openStepLedger() // which gives the steps their positions
+	a.openStepHistory() // which gives the steps their positions
 	steps, stepDetours := stepEntries(a.Steps)
 	waits, waitDetours := waitEntries(cmp.Or(a.Waits, &storedWaits{}))
 	entries, detours := append(steps, waits...), append(stepDetours, waitDetours...)

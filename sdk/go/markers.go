@@ -6,7 +6,7 @@ import "strings"
 
 // storeMarker is called like storeStep. If it fails, so does the attempt.
 func (a *attempt) storeMarker(marker, key string, calls []any) error {
-	a.openStepLedger()
+	a.openStepHistory()
 	body := reportBody{Kind: "step", Name: keyed(marker, key), Turn: 1, Result: "true", Submitted: calls}
 	if err := a.storeStep(body); err != nil {
 		return a.doom(err)

@@ -37,21 +37,21 @@ func (a *attempt) patched(id string, from caller) (bool, error) {
 	case invalid != nil:
 		return false, a.doom(stepRefusal(fmt.Errorf("Patched(%q) is stored as a step with the id as Key, and %w", id, invalid)))
 	}
-	l := a.openStepLedger()
-	if answer, isKnown := l.patches[id]; isKnown {
+	h := a.openStepHistory()
+	if answer, isKnown := h.patches[id]; isKnown {
 		return answer, nil
 	}
 	if a.isStrict && a.hasReadCheckpoint {
 		return false, a.beginFailure(brokenRule("Patched(%q) can't tell whether the job has passed this point, "+
 			"because a checkpoint may skip steps. Call it before LastCheckpoint", id))
 	}
-	isStored := l.usesOf(name).lastStored > 0
+	isStored := h.usesOf(name).lastStored > 0
 	answer := isStored || !slices.ContainsFunc(a.openGuard().entries, (*entry).isMissing)
 	if answer && !isStored {
 		if err := a.storeMarker(patchMarker, id, nil); err != nil {
 			return false, err
 		}
 	}
-	l.patches[id] = answer
+	h.patches[id] = answer
 	return answer, nil
 }

@@ -189,7 +189,7 @@ func (w *Worker) linger() {
 func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now, size, full, ends := time.Now(), len(w.link.declaration), false, 0
+	now, size, full, ends := time.Now(), len(w.connection.declaration), false, 0
 	queued := w.reports
 	w.reports = nil
 	for _, r := range queued {

@@ -175,7 +175,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if invalid != nil {
 		return nil, "", a.doom(stepRefused(name, invalid.Error()))
 	}
-	uses := a.openStepLedger().usesOf(name)
+	uses := a.openStepHistory().usesOf(name)
 	if uses.running && plan.itemKey == "" && !a.isStrict {
 		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names or keys"))
 	}
@@ -203,7 +203,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if v := step.visit(stored); from.inStep {
 		a.watchInnerStep(v, step.outer)
 	} else {
-		step.number = a.course.noteUse(from)
+		step.number = a.stepErrors.noteUse(from)
 		a.stir(from)
 		v.comesAgain = uses.lastTries[step.turn+1] != nil
 		if from.onHandler { // a suspension may have come before the step of another goroutine
@@ -242,14 +242,14 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 		a.openGuard().noteOwnResult(stored.position)
 	}
 	if stored.Error == nil {
-		a.course.noteCompletion(step)
+		a.stepErrors.noteCompletion(step)
 		return stored.Result, nil
 	}
 	err := a.copyOfError(step.use(), stored)
 	if step.outer == nil {
 		step.try = stored.Try
 		a.guard.noteStoredError(step.use())
-		a.course.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
+		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
 	}
 	return "", err
 }
@@ -380,8 +380,8 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	defer a.mu.Unlock()
 	a.steps.usesOf(step.name).running = false
 	if isStored {
-		a.course.noteCompletion(step)
-		a.openKeptCalls().noteStored(step.submissions)
+		a.stepErrors.noteCompletion(step)
+		a.openKeptSubmissions().noteStored(step.submissions)
 		if step.from.onHandler && !step.from.inStep {
 			a.openGuard().noteOwnResult(positionOfOpen)
 		}

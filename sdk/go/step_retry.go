@@ -103,7 +103,7 @@ func (a *attempt) backOff(ctx context.Context, step *runningStep, isInPlace bool
 		return nil
 	}
 	a.mu.Lock()
-	w, _ := a.openWaitLedger().find(step.backoff)
+	w, _ := a.openWaits().find(step.backoff)
 	w.backoff = pointer(time.Duration(*step.backoff.DelayMs) * time.Millisecond)
 	w.isInPlace = isInPlace
 	a.waits.open(w)

@@ -64,12 +64,12 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 // placeSubmission gives s the next free number in step, which may be nil, unless it repeats a kept call.
 // The caller holds a.mu.
 func (a *attempt) placeSubmission(s *submission, step *runningStep) {
-	kept := a.openKeptCalls()
+	kept := a.openKeptSubmissions()
 	if step != nil {
 		step.hasSubmitted = true
 	}
 	if a.checkpointMaySkip(step) {
-		if same := a.keptCallLike(s.call); same != nil {
+		if same := a.keptSubmissionLike(s.call); same != nil {
 			s.call = same
 			return
 		}
@@ -121,10 +121,10 @@ func (a *attempt) restoredCalls() (calls []any) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, kept := range a.openKeptCalls().restored {
+	for _, kept := range a.openKeptSubmissions().restored {
 		calls = append(calls, kept.call)
 	}
-	for _, step := range a.openStepLedger().valid {
+	for _, step := range a.openStepHistory().valid {
 		for _, call := range step.Submitted {
 			calls = append(calls, call)
 		}

@@ -63,7 +63,7 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 	var accepted Accepted
 	res, err := c.send(ctx, request{
 		method: http.MethodPost, path: "/job", body: body,
-		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), doubts: []*doubt{{}},
+		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
 	}, &accepted)
 	if generated != "" && isIDTaken(err) {
 		if options.IdempotencyKey == "" {
@@ -153,7 +153,7 @@ func (c *Client) SubmitFlow(ctx context.Context, flow Flow) (string, error) {
 	var accepted Accepted
 	_, err = c.send(ctx, request{
 		method: http.MethodPost, path: "/flow", body: body, idempotencyKey: key, repeatable: key != "",
-		doubts: []*doubt{{}},
+		retryAges: []*retryAge{{}},
 	}, &accepted)
 	return accepted.ID, err
 }

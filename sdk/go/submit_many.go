@@ -28,11 +28,11 @@ type Outcome struct {
 
 // bulkItem is a job that has an id, so that sending it twice can't create two.
 type bulkItem struct {
-	job     JobRequest
-	text    []byte
-	outcome *Outcome
-	inDoubt bool // an earlier request may have created it
-	doubt   doubt
+	job      JobRequest
+	text     []byte
+	outcome  *Outcome
+	inDoubt  bool // an earlier request may have created it
+	retryAge retryAge
 }
 
 // SubmitMany submits jobs with few requests, and returns an outcome for each, in their order. The
@@ -101,9 +101,9 @@ func (c *Client) submitChunk(ctx context.Context, chunk []*bulkItem) {
 // sendChunk notes the node's answer for each item, and returns those that are worth another try.
 func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bulkItem) {
 	texts := make([][]byte, len(items))
-	doubts := make([]*doubt, len(items))
+	retryAges := make([]*retryAge, len(items))
 	for i, item := range items {
-		texts[i], doubts[i] = item.text, &item.doubt
+		texts[i], retryAges[i] = item.text, &item.retryAge
 	}
 	var answer struct {
 		Jobs []struct {
@@ -116,7 +116,7 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 		} `json:"errors"`
 	}
 	body := fmt.Appendf(nil, "[%s]", bytes.Join(texts, []byte(",")))
-	req := request{method: http.MethodPost, path: "/jobs", body: body, repeatable: true, doubts: doubts}
+	req := request{method: http.MethodPost, path: "/jobs", body: body, repeatable: true, retryAges: retryAges}
 	began := time.Now()
 	res, err := c.send(ctx, req, &answer)
 	if err == nil {
@@ -141,7 +141,7 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 		switch status := refusal.Status; {
 		case isOutcomeUnknown(status):
 			item.inDoubt = true
-			item.doubt.raise(began)
+			item.retryAge.start(began)
 			if !isFinal(item.outcome.Err) {
 				again = append(again, item)
 			}

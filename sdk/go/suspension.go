@@ -86,7 +86,7 @@ func (a *attempt) calmNeeded() (calm time.Duration, isIdle bool) {
 	switch {
 	case len(a.running) > backoffs || !handlerWaits && shortest < longBackoff:
 		return 0, false
-	case !handlerWaits || a.openStepLedger().backingOff > 0:
+	case !handlerWaits || a.openStepHistory().backingOff > 0:
 		return calmUnseen, true
 	case a.hasStepsBeside:
 		return calmBeside, true
@@ -95,9 +95,9 @@ func (a *attempt) calmNeeded() (calm time.Duration, isIdle bool) {
 }
 
 // mayEndAtOnce tells whether a report is worth a request before the suspension, to save a replay.
-func (l *waitLedger) mayEndAtOnce(report reportBody) bool {
+func (ws *waits) mayEndAtOnce(report reportBody) bool {
 	return slices.ContainsFunc(report.Begin, func(w *newWait) bool { return w.Total != nil && *w.Total == 0 }) ||
-		l.signals > 0 && l.answered != summaryOf(report) &&
+		ws.signals > 0 && ws.answered != summaryOf(report) &&
 			slices.ContainsFunc(report.Awaited, func(id string) bool { return strings.HasPrefix(id, "signal:") })
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // This file replays one job on trial, by the rules in docs/reference/worker-protocol.md. Its attempt gets a worker
-// of its own that has no link to a node, so none of its reports can be stored.
+// of its own that has no connection to a node, so none of its reports can be stored.
 
 const trialTimeMax = 10 * time.Second
 

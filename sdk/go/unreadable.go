@@ -46,7 +46,7 @@ func (a *attempt) changedType(err error) *mismatch {
 	u := a.guard.unreadable
 	isEarly := a.isReplaying() ||
 		slices.ContainsFunc(a.guard.entries, func(e *entry) bool { return e.isMissing() && e.position > u.position })
-	maySkipItems := a.hasResumed() || a.course.hasItemFailed // then any other error may come early
+	maySkipItems := a.hasResumed() || a.stepErrors.hasItemFailed // then any other error may come early
 	if !isEarly || maySkipItems && !wraps(err, u.err) {
 		return nil
 	}

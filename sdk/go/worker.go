@@ -55,7 +55,7 @@ type WorkerOptions struct {
 // sends what handlers report and asks for jobs for the slots that this frees, and heartbeats.go keeps
 // the leases.
 type Worker struct {
-	link         *link
+	connection   *connection
 	handlers     map[string]Handler
 	middleware   func(context.Context, func(context.Context) error) error
 	listeners    listeners
@@ -151,7 +151,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		w.handlers[handler.name] = handler
 	}
 	var err error
-	if w.link, err = newLink(client, options.URLs, w.declare(options)); err != nil {
+	if w.connection, err = newConnection(client, options.URLs, w.declare(options)); err != nil {
 		return nil, err
 	}
 	return w, nil
@@ -243,7 +243,7 @@ func (w *Worker) announce(ctx context.Context) error {
 		if err == nil || !isTransient(err) {
 			return err
 		}
-		if failures < len(w.link.clients) {
+		if failures < len(w.connection.clients) {
 			continue // with the next address
 		}
 		w.noteFailure(ctx, err)
@@ -377,7 +377,7 @@ func (w *Worker) forget(a *attempt) {
 
 // exchange sends one request to POST /work.
 func (w *Worker) exchange(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
-	answer, err := w.link.send(ctx, work, timeout)
+	answer, err := w.connection.send(ctx, work, timeout)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import type { Observation, WorkflowPayload, WorkflowResult } from "../workflows/
 import { judgeWorkflows, type WorkflowJob } from "../workflows/judge.ts";
 import type { Checker } from "./checker.ts";
 
-/** waits.W1, waits.W2, waits.W6, waits.W7, waits.W10, waits.W11, waits.W12, executor.TL1. */
+/** waits.W1, waits.W2, waits.W6, waits.W7, waits.W10, waits.W11, waits.W12, handler.DQ1. */
 export const workflows: Checker = {
   name: "workflows",
   proves: "a job that waits has the same result as without faults, with each child and signal once",

@@ -3,7 +3,7 @@
  * @module
  */
 import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
-import { courseOf, createContext } from "../../handler/attempt/context.ts";
+import { attemptOf, createContext } from "../../handler/attempt/context.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
 import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { delay } from "../../runtime/async.ts";
@@ -52,10 +52,10 @@ export async function runWorkflowAttempt(
   try {
     const { workflow } = JSON.parse(order.payload) as WorkflowPayload;
     const result = JSON.stringify(await runWorkflow(ctx, workflow, host));
-    const outcome = await courseOf(ctx).returned(result, () => result);
+    const outcome = await attemptOf(ctx).returned(result, () => result);
     end(fate ?? outcome);
   } catch (error) {
-    const outcome = await courseOf(ctx).threw(error, failureOf(error, { nowMs: clock.wallMs() }));
+    const outcome = await attemptOf(ctx).threw(error, failureOf(error, { nowMs: clock.wallMs() }));
     end(fate ?? outcome);
   }
 }

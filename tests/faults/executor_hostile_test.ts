@@ -80,7 +80,7 @@ Deno.test("each hostile handler ends its own attempt with a clear error, and its
   });
 });
 
-Deno.test("a huge result is refused without the memory that its text would take (executor.J1)", async () => {
+Deno.test("a huge result is refused without the memory that its text would take (handler.J1)", async () => {
   for (const act of Object.keys(ENDS).filter((act) => /^(huge-|endless-json)/.test(act))) {
     await withExecutor({ sandboxes: 1 }, async ({ run }) => {
       assert.equal(nameOf(await run("hostile", act, ENDLESS)), "UnserializableError", act);

@@ -27,7 +27,7 @@ function noting(name: string, seen: string[]): Middleware {
 
 const fails = () => Promise.reject(new RangeError("no"));
 
-Deno.test("middleware unwinds from the inside, however the attempt ends (executor.MW1)", async () => {
+Deno.test("middleware unwinds from the inside, however the attempt ends (handler.MW1)", async () => {
   let calls = 0;
   const cases: [(ctx: HandlerContext) => unknown, unknown, string[]][] = [
     [() => 7, 7, ["got 7"]],
@@ -66,7 +66,7 @@ Deno.test("middleware can replace the result, the error or the handler, but not 
   }
 });
 
-Deno.test("a job doesn't complete when its handler has failed unseen, or never ran (executor.MW2)", async () => {
+Deno.test("a job doesn't complete when its handler has failed unseen, or never ran (handler.MW2)", async () => {
   let calls = 0;
   const counts = () => ++calls;
   // The handler has long failed by then.

@@ -15,7 +15,7 @@
  */
 import { onAbort } from "./aborts.ts";
 import { BATCH_CALLS_MAX, CallQueue, type QueuedCall } from "./call_queue.ts";
-import type { Doubt } from "./doubt.ts";
+import type { RetryAge } from "./retry_age.ts";
 import type { ProblemDocument } from "./failures.ts";
 import type { ApiAnswer, Attempt, Requester, WrittenRequest } from "./requester.ts";
 import { newKey } from "./random_key.ts";
@@ -39,7 +39,7 @@ export const UNSUPPORTED_MS = 60_000;
 /** A `POST /job`. */
 export interface SubmitRequest extends WrittenRequest {
   readonly text: string;
-  readonly doubts: readonly [Doubt];
+  readonly retryAges: readonly [RetryAge];
   readonly trace: TraceContext;
   readonly concurrencyKey: string | undefined;
   /** It has a unique, debounce or throttle key, whose order the node keeps only within a batch. */
@@ -221,8 +221,8 @@ export class Batcher {
     const names = (sent.name ? `"name":"${sent.name}",` : "") +
       (after ? `"after":"${after}",` : "");
     const text = `{${names}"submissions":[${items}]}`;
-    const doubts = calls.map(({ request }) => request.doubts[0]);
-    const request = { method: "POST", path: "/jobs/batch", text, doubts } as const;
+    const retryAges = calls.map(({ request }) => request.retryAges[0]);
+    const request = { method: "POST", path: "/jobs/batch", text, retryAges } as const;
     outsideTraces(() => this.#requester.attempt<BatchAnswer | null>(request))
       .then((attempt) => this.#answer(calls, attempt, text.length))
       .then(done, fail);

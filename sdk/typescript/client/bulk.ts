@@ -12,7 +12,7 @@
  * Not here: jobs that share a key, which have no id of their own choice (client.ts submits them one by one).
  * @module
  */
-import { Doubt } from "./doubt.ts";
+import { RetryAge } from "./retry_age.ts";
 import {
   isIdTaken,
   isOutcomeUnknown,
@@ -86,7 +86,7 @@ export function* chunks(items: readonly BulkItem[]): Generator<readonly BulkItem
 /** One job, over all attempts of its request. */
 interface Sending {
   readonly text: string;
-  readonly doubt: Doubt;
+  readonly retryAge: RetryAge;
   /** An attempt may have made it. */
   isInDoubt: boolean;
   fate: BulkItemOutcome | undefined;
@@ -101,7 +101,7 @@ async function submitChunk(
 ): Promise<BulkItemOutcome[]> {
   const all = chunk.map(({ text }): Sending => ({
     text,
-    doubt: new Doubt(),
+    retryAge: new RetryAge(),
     isInDoubt: false,
     fate: undefined,
   }));
@@ -112,7 +112,10 @@ async function submitChunk(
     try {
       const text = `[${open.map(({ text }) => text).join()}]`;
       const request = { method: "POST", path: "/jobs", text, repeatable: true, signal } as const;
-      answer = await requester.send({ ...request, doubts: open.map(({ doubt }) => doubt) });
+      answer = await requester.send({
+        ...request,
+        retryAges: open.map(({ retryAge }) => retryAge),
+      });
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       if (isInDoubt(error)) open.forEach((item) => item.isInDoubt = true);
@@ -134,7 +137,7 @@ async function submitChunk(
       } else again.push(item);
       if (!isOutcomeUnknown(problem.status)) continue;
       item.isInDoubt = true;
-      item.doubt.raise(beganMs);
+      item.retryAge.start(beganMs);
     }
     open = again;
     if (open.length > 0) await requester.wait(requester.backoffMs(attempt), signal);

@@ -13,7 +13,7 @@
  * @module
  */
 import { onAbort } from "./aborts.ts";
-import { type Doubt, retryAgeOf, wasNotSent } from "./doubt.ts";
+import { type RetryAge, retryAgeHeader, wasNotSent } from "./retry_age.ts";
 import {
   isOutcomeUnknown,
   type ProblemDocument,
@@ -88,7 +88,7 @@ export interface WrittenRequest {
   /** Sent again when its fate is unknown. Default: as HTTP says of the method, or with an Idempotency-Key. */
   readonly repeatable?: boolean;
   /** One for each job or flow that it submits, in their order. */
-  readonly doubts?: readonly Doubt[];
+  readonly retryAges?: readonly RetryAge[];
   readonly signal?: AbortSignal | undefined;
   /** Default: as the client reads. */
   readonly bigint?: boolean | undefined;
@@ -199,7 +199,7 @@ export class Requester {
       // A read changes nothing, so nothing about it is in doubt.
       doubtful ||= isUnknown && (request.method ?? "GET") !== "GET";
       if (isUnknown && !(attempt.kind === "unreachable" && wasNotSent(attempt.cause))) {
-        for (const doubt of request.doubts ?? []) doubt.raise(beganMs);
+        for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
       }
       await this.wait(Math.max(afterMs, this.backoffMs(count, attempt.jitter)), request.signal); // (client.R3)
     }
@@ -272,12 +272,12 @@ export class Requester {
     return jitter * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** (attempt - 1));
   }
 
-  #headersOf({ text, headers, doubts }: WrittenRequest): Record<string, string> {
+  #headersOf({ text, headers, retryAges }: WrittenRequest): Record<string, string> {
     const { key } = this.#options;
     const all: Record<string, string> = {};
     if (text !== undefined) all["content-type"] = "application/json";
     if (key != null) all.authorization = `Bearer ${key}`.trimEnd();
-    const retryAge = doubts && retryAgeOf(doubts);
+    const retryAge = retryAges && retryAgeHeader(retryAges);
     if (retryAge !== undefined) all["retry-age"] = retryAge;
     return Object.assign(all, headers);
   }

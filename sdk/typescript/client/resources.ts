@@ -7,7 +7,7 @@ import { segment, withQuery } from "./address.ts";
 import type * as api from "./api_types.ts";
 import type { AnyHandlers } from "./handler_types.ts";
 import type { Requester } from "./requester.ts";
-import { Doubt } from "./doubt.ts";
+import { RetryAge } from "./retry_age.ts";
 import { newKey } from "./random_key.ts";
 import type {
   FlowRequest,
@@ -94,7 +94,7 @@ export class Flows<Handlers = AnyHandlers> {
     const headers = { "idempotency-key": newKey() };
     const named = flow.id !== undefined;
     return (await this.#requester.send<api.Flow>(
-      named ? request : { ...request, headers, doubts: [new Doubt()] },
+      named ? request : { ...request, headers, retryAges: [new RetryAge()] },
     )).body;
   }
 

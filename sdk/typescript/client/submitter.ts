@@ -10,7 +10,7 @@
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
-import { Doubt } from "./doubt.ts";
+import { RetryAge } from "./retry_age.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
@@ -63,7 +63,7 @@ export class Submitter {
       text,
       headers,
       repeatable: isSafeToRepeat(how),
-      doubts: [new Doubt()],
+      retryAges: [new RetryAge()],
       signal,
       trace: activeTraceContext(),
       concurrencyKey: how.concurrencyKey,

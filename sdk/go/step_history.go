@@ -2,8 +2,8 @@ package orrery
 
 import "slices"
 
-// stepLedger matches an attempt's steps with those that earlier attempts stored, by name.
-type stepLedger struct {
+// stepHistory matches an attempt's steps with those that earlier attempts stored, by name.
+type stepHistory struct {
 	names map[string]*stepUses
 	valid []*storedStep // the tries whose inner steps and submissions count, in order
 	again []stepTry     // those that the node wants run again, until their next try is stored
@@ -23,42 +23,42 @@ type stepUses struct {
 	shifted    bool // the first use took the result of a later turn
 }
 
-// openStepLedger reads the stored steps when they are first needed. The caller holds a.mu.
-func (a *attempt) openStepLedger() *stepLedger {
+// openStepHistory reads the stored steps when they are first needed. The caller holds a.mu.
+func (a *attempt) openStepHistory() *stepHistory {
 	if a.steps == nil {
-		a.steps = newStepLedger(a.Steps, a.Waits)
+		a.steps = newStepHistory(a.Steps, a.Waits)
 	}
 	return a.steps
 }
 
-func newStepLedger(stored []storedStep, waits *storedWaits) *stepLedger {
-	l := &stepLedger{names: map[string]*stepUses{}, patches: map[string]bool{}}
+func newStepHistory(stored []storedStep, waits *storedWaits) *stepHistory {
+	h := &stepHistory{names: map[string]*stepUses{}, patches: map[string]bool{}}
 	placeSteps(stored, waits)
-	last := l.findLastTries(stored)
+	last := h.findLastTries(stored)
 	for i := range stored {
 		if step := &stored[i]; last[step.key()] == step && step.Again {
-			l.again = append(l.again, stepTry{step.key(), step.Try})
+			h.again = append(h.again, stepTry{step.key(), step.Try})
 		}
 	}
 	reopenInnerSteps(stored, last)
 	for i := range stored {
 		if step := &stored[i]; last[step.key()] == step && step.isFinal() && !isMarker(step.Name) {
-			l.valid = append(l.valid, step)
+			h.valid = append(h.valid, step)
 			for _, inner := range step.Inner {
-				l.usesOf(inner.name).skipped[inner.turn] = true
+				h.usesOf(inner.name).skipped[inner.turn] = true
 			}
 		}
 	}
 	for key, step := range last {
-		if uses := l.usesOf(key.name); !uses.skipped[key.turn] {
+		if uses := h.usesOf(key.name); !uses.skipped[key.turn] {
 			uses.lastTries[key.turn] = step
 			uses.lastStored = max(uses.lastStored, key.turn)
 			if step.BackoffMs != nil {
-				l.backingOff++
+				h.backingOff++
 			}
 		}
 	}
-	return l
+	return h
 }
 
 // placeSteps gives the steps the positions that the outcomes of waits leave free.
@@ -80,14 +80,14 @@ func placeSteps(stored []storedStep, waits *storedWaits) {
 }
 
 // findLastTries returns the highest try of each use, and counts the backoffs on the way.
-func (l *stepLedger) findLastTries(stored []storedStep) map[stepKey]*storedStep {
+func (h *stepHistory) findLastTries(stored []storedStep) map[stepKey]*storedStep {
 	last := map[stepKey]*storedStep{}
 	for i := range stored {
 		step := &stored[i]
 		step.Try = max(1, step.Try)
 		before := last[step.key()]
 		if step.BackoffMs != nil {
-			uses := l.usesOf(step.Name)
+			uses := h.usesOf(step.Name)
 			uses.backoffs++
 			step.backoffTurn, step.failures = uses.backoffs, 1
 			if before != nil {
@@ -120,15 +120,15 @@ func (s *storedStep) key() stepKey { return stepKey{s.Name, s.Turn} }
 // isFinal tells whether no further try follows this one.
 func (s *storedStep) isFinal() bool { return !s.Again && s.BackoffMs == nil }
 
-func (l *stepLedger) usesOf(name string) *stepUses {
-	if l.names[name] == nil {
-		l.names[name] = &stepUses{lastTries: map[int]*storedStep{}, skipped: map[int]bool{}}
+func (h *stepHistory) usesOf(name string) *stepUses {
+	if h.names[name] == nil {
+		h.names[name] = &stepUses{lastTries: map[int]*storedStep{}, skipped: map[int]bool{}}
 	}
-	return l.names[name]
+	return h.names[name]
 }
 
-func (l *stepLedger) noteStored(key stepKey) {
-	l.again = slices.DeleteFunc(l.again, func(try stepTry) bool { return try.stepKey == key })
+func (h *stepHistory) noteStored(key stepKey) {
+	h.again = slices.DeleteFunc(h.again, func(try stepTry) bool { return try.stepKey == key })
 }
 
 func (u *stepUses) nextTurn() int {

@@ -31,8 +31,8 @@ type wait struct {
 	isInPlace   bool           // the job isn't suspended during this backoff
 }
 
-// waitLedger has an attempt's waits. The attempt's mutex guards it.
-type waitLedger struct {
+// waits has an attempt's waits. The attempt's mutex guards it.
+type waits struct {
 	ended       map[string]*waitOutcome
 	checks      map[string]string // of the waits that earlier attempts have begun
 	undelivered map[string]string // the signals of the waits whose outcomes the handler hasn't got, by id
@@ -51,25 +51,25 @@ type waitLedger struct {
 // new fan-out is pending only once its items are stored.
 func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	a.mu.Lock()
-	l := a.openWaitLedger()
+	ws := a.openWaits()
 	name := terms.Kind + ":" + terms.Name
-	l.turns[name]++
-	terms.Turn = l.turns[name]
-	w, fits := l.find(terms)
+	ws.turns[name]++
+	terms.Turn = ws.turns[name]
+	w, fits := ws.find(terms)
 	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty(w.use) {
 		w.unsent, w.outcome = nil, noItems()
 	}
 	a.checkWait(w, fits)
 	if w.hasChildren {
-		a.course.noteWait(terms.Name)
+		a.stepErrors.noteWait(terms.Name)
 	} else {
-		a.course.noteWait("")
+		a.stepErrors.noteWait("")
 	}
 	if terms.Kind == "sleep" && terms.Name == "sleep" {
-		a.course.noteUnnamedSleep(w.id)
+		a.stepErrors.noteUnnamedSleep(w.id)
 	}
 	if terms.Kind == "signal" {
-		l.undelivered[w.id] = terms.Signal
+		ws.undelivered[w.id] = terms.Signal
 	}
 	err := a.whyNotGoOn(theHandler)
 	a.mu.Unlock()
@@ -82,7 +82,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if terms.Kind != "each" || w.unsent == nil {
-		l.open(w)
+		ws.open(w)
 	}
 	return w, nil
 }
@@ -110,60 +110,60 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 func (a *attempt) hasBegun(terms newWait) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	l := a.openWaitLedger()
-	terms.Turn = l.turns[terms.Kind+":"+terms.Name] + 1
-	w, _ := l.find(&terms)
+	ws := a.openWaits()
+	terms.Turn = ws.turns[terms.Kind+":"+terms.Name] + 1
+	w, _ := ws.find(&terms)
 	return w.unsent == nil
 }
 
 // find returns the wait of these terms, and whether they are those that it was stored with.
-func (l *waitLedger) find(terms *newWait) (w *wait, fits bool) {
+func (ws *waits) find(terms *newWait) (w *wait, fits bool) {
 	u := use{kind: terms.Kind, name: terms.Name, key: terms.key, turn: terms.Turn}
 	w = &wait{id: u.id(), use: u, hasChildren: terms.Request != ""}
-	check, isStored := l.checks[w.id]
+	check, isStored := ws.checks[w.id]
 	if !isStored {
 		w.unsent = terms
 	}
 	return w, !isStored || check == terms.Check
 }
 
-func (l *waitLedger) positionOf(w *wait) int {
+func (ws *waits) positionOf(w *wait) int {
 	if w.unsent != nil {
 		return positionOfNew
 	}
-	if outcome := l.ended[w.id]; outcome != nil {
+	if outcome := ws.ended[w.id]; outcome != nil {
 		return outcome.Position
 	}
 	return positionOfOpen
 }
 
 // open makes a wait pending, unless it has ended.
-func (l *waitLedger) open(w *wait) {
-	if w.outcome = cmp.Or(w.outcome, l.ended[w.id]); w.outcome == nil {
-		l.pending = append(l.pending, w)
+func (ws *waits) open(w *wait) {
+	if w.outcome = cmp.Or(w.outcome, ws.ended[w.id]); w.outcome == nil {
+		ws.pending = append(ws.pending, w)
 	}
 }
 
-// openWaitLedger reads the stored waits when they are first needed. The caller holds a.mu.
-func (a *attempt) openWaitLedger() *waitLedger {
+// openWaits reads the stored waits when they are first needed. The caller holds a.mu.
+func (a *attempt) openWaits() *waits {
 	if a.waits != nil {
 		return a.waits
 	}
-	l := &waitLedger{
+	ws := &waits{
 		ended: map[string]*waitOutcome{}, checks: map[string]string{}, undelivered: map[string]string{}, turns: map[string]int{},
 		revision: min(a.Revision, revision),
 	}
 	if stored := a.Waits; stored != nil {
-		l.known, l.signals = len(stored.Ended), stored.Signals
+		ws.known, ws.signals = len(stored.Ended), stored.Signals
 		for _, outcome := range stored.Ended {
-			l.ended[outcome.ID], l.checks[outcome.ID] = outcome, outcome.Check
+			ws.ended[outcome.ID], ws.checks[outcome.ID] = outcome, outcome.Check
 		}
 		for _, open := range stored.Open {
-			l.checks[open.ID] = open.Check
+			ws.checks[open.ID] = open.Check
 		}
 	}
-	a.waits = l
-	return l
+	a.waits = ws
+	return ws
 }
 
 // awaitFirst returns the index of the wait with the lowest position, or suspends the job.
@@ -173,14 +173,14 @@ func (a *attempt) awaitFirst(ctx context.Context, waits []*wait, from caller) (i
 	defer context.AfterFunc(a.ctx, func() { cancel(context.Cause(a.ctx)) })()
 	me := &awaiter{ctx: ctx, waits: waits, from: from}
 	a.mu.Lock()
-	l := a.openWaitLedger()
+	ws := a.openWaits()
 	for _, w := range waits {
 		w.lost = false
 	}
-	l.awaiters = append(l.awaiters, me)
+	ws.awaiters = append(ws.awaiters, me)
 	a.stir(from)
 	winner, err := a.awaitOutcome(me)
-	l.awaiters = slices.DeleteFunc(l.awaiters, func(w *awaiter) bool { return w == me })
+	ws.awaiters = slices.DeleteFunc(ws.awaiters, func(w *awaiter) bool { return w == me })
 	a.stir(from)
 	a.mu.Unlock()
 	if err == ErrSuspended {
@@ -213,7 +213,7 @@ func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
 		}
 		report, isComplete := a.waits.report()
 		calm, isIdle := a.calmNeeded()
-		isReady := isIdle && isComplete && !a.waits.mayEndAtOnce(report) && !a.course.hasErrorsToStore() && !a.mayBeDoomed()
+		isReady := isIdle && isComplete && !a.waits.mayEndAtOnce(report) && !a.stepErrors.hasErrorsToStore() && !a.mayBeDoomed()
 		now, calmAt, askAt := time.Now(), a.stirredAt.Add(calm), a.waits.askAt
 		switch {
 		case a.waits.reporting > 0:
@@ -244,13 +244,13 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	a.noteDelivery(winner.outcome.Position)
 	if winner.backoff == nil {
 		a.openGuard().noteOwnResult(winner.outcome.Position)
-		a.course.noteWait("")
+		a.stepErrors.noteWait("")
 	}
 	if winner.use.key != "" && winner.outcome.Error != nil {
-		a.course.hasItemFailed = true
+		a.stepErrors.hasItemFailed = true
 	}
 	if winner.hasChildren && winner.outcome.Error == nil {
-		a.course.hasWorked = true
+		a.stepErrors.hasWorked = true
 	}
 }
 
@@ -282,10 +282,10 @@ func (a *attempt) mayBeDoomed() bool {
 }
 
 // report describes the pending waits, and tells whether all new ones fit into it.
-func (l *waitLedger) report() (report reportBody, isComplete bool) {
-	report, isComplete = reportBody{Kind: "wait", Known: pointer(l.known), Begin: []*newWait{}, Awaited: []string{}, Revision: l.revision}, true
+func (ws *waits) report() (report reportBody, isComplete bool) {
+	report, isComplete = reportBody{Kind: "wait", Known: pointer(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: ws.revision}, true
 	size := 0
-	for _, w := range l.pending {
+	for _, w := range ws.pending {
 		if w.unsent != nil {
 			if len(report.Begin) == newWaitsMax || size >= payloadCharsMax {
 				isComplete = false
@@ -343,21 +343,21 @@ func (a *attempt) reportWaits() error {
 func (a *attempt) takeOutcomes(report reportBody, v verdict) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	l := a.waits
+	ws := a.waits
 	for _, outcome := range v.Ended {
 		outcome.Position = a.nextPosition()
-		l.ended[outcome.ID], l.checks[outcome.ID] = outcome, outcome.Check
+		ws.ended[outcome.ID], ws.checks[outcome.ID] = outcome, outcome.Check
 	}
-	l.pending = slices.DeleteFunc(l.pending, func(w *wait) bool {
+	ws.pending = slices.DeleteFunc(ws.pending, func(w *wait) bool {
 		if v.Begun && slices.Contains(report.Begin, w.unsent) {
 			w.unsent = nil
 		}
-		w.outcome = l.ended[w.id]
+		w.outcome = ws.ended[w.id]
 		return w.outcome != nil
 	})
-	l.known, l.signals, l.answered = l.known+len(v.Ended), v.Signals, summaryOf(report)
-	if l.askAt = time.Now(); len(v.Ended) == 0 {
-		l.askAt = l.askAt.Add(max(waitsAskDelayMin, time.Duration(v.AskInMs)*time.Millisecond))
+	ws.known, ws.signals, ws.answered = ws.known+len(v.Ended), v.Signals, summaryOf(report)
+	if ws.askAt = time.Now(); len(v.Ended) == 0 {
+		ws.askAt = ws.askAt.Add(max(waitsAskDelayMin, time.Duration(v.AskInMs)*time.Millisecond))
 	}
 }
 
@@ -385,8 +385,8 @@ func (a *attempt) hasNewWaits() bool {
 // createDetachedChildren is called when the handler has returned.
 func (a *attempt) createDetachedChildren() error {
 	a.mu.Lock()
-	if l := a.waits; l != nil {
-		l.pending = slices.DeleteFunc(l.pending, func(w *wait) bool { return w.backoff == nil && (w.unsent == nil || !w.unsent.Detached) })
+	if ws := a.waits; ws != nil {
+		ws.pending = slices.DeleteFunc(ws.pending, func(w *wait) bool { return w.backoff == nil && (w.unsent == nil || !w.unsent.Detached) })
 	}
 	if a.hasNewWaits() {
 		a.guardReturn(nil)

@@ -13,8 +13,9 @@ import (
 
 const rerunMax = 1000 // a job has no more steps
 
-// course is what the handler has done in this attempt, outside of steps. The attempt's mutex guards it.
-type course struct {
+// stepErrors has the errors of an attempt's steps, and what the handler has done since, outside of steps.
+// The attempt's mutex guards it.
+type stepErrors struct {
 	uses        int  // of steps and waits
 	handlerUses int  // those on the handler's goroutine
 	hasWorked   bool // a step or a child has completed
@@ -31,7 +32,7 @@ type failedStep struct {
 	isStored bool
 	isCopy   bool // an earlier attempt has stored it
 
-	uses, handlerUses int    // as in course, when it failed
+	uses, handlerUses int    // as in stepErrors, when it failed
 	hadWorked         bool   // likewise
 	reaction          string // the first step or child since
 	handlerReaction   string // the first of those on the handler's goroutine
@@ -44,28 +45,28 @@ type failedStep struct {
 }
 
 // noteUse returns the number of a step or wait that begins.
-func (c *course) noteUse(from caller) int {
+func (e *stepErrors) noteUse(from caller) int {
 	if from.onHandler {
-		c.handlerUses++
+		e.handlerUses++
 	}
-	c.uses++
-	return c.uses
+	e.uses++
+	return e.uses
 }
 
-func (c *course) noteError(f *failedStep) {
-	f.uses, f.handlerUses, f.hadWorked = c.uses, c.handlerUses, c.hasWorked
+func (e *stepErrors) noteError(f *failedStep) {
+	f.uses, f.handlerUses, f.hadWorked = e.uses, e.handlerUses, e.hasWorked
 	f.goroutine = goroutineName()
-	c.failed = append(c.failed, f)
-	c.hasItemFailed = c.hasItemFailed || f.itemKey != ""
+	e.failed = append(e.failed, f)
+	e.hasItemFailed = e.hasItemFailed || f.itemKey != ""
 }
 
-func (c *course) noteCompletion(step *runningStep) {
+func (e *stepErrors) noteCompletion(step *runningStep) {
 	if step.from.inStep {
 		return
 	}
-	c.hasWorked = true
+	e.hasWorked = true
 	goroutine := sync.OnceValue(goroutineName)
-	for _, f := range c.failed {
+	for _, f := range e.failed {
 		if step.number > f.uses { // one that was already running is no reaction
 			f.noteReaction(step.name, step.from)
 			f.hasOwnReaction = f.hasOwnReaction || step.itemKey == f.itemKey
@@ -78,16 +79,16 @@ func (c *course) noteCompletion(step *runningStep) {
 }
 
 // noteWait is called when the handler starts or awaits a wait. child is the name of one that has children.
-func (c *course) noteWait(child string) {
-	c.noteUse(theHandler)
-	for _, f := range c.failed {
+func (e *stepErrors) noteWait(child string) {
+	e.noteUse(theHandler)
+	for _, f := range e.failed {
 		f.waited = true
 		f.noteReaction(child, theHandler)
 	}
 }
 
-func (c *course) noteUnnamedSleep(id string) {
-	for _, f := range c.failed {
+func (e *stepErrors) noteUnnamedSleep(id string) {
+	for _, f := range e.failed {
 		if f.from.onHandler {
 			f.sleeps = append(f.sleeps, id)
 		}
@@ -101,8 +102,8 @@ func (f *failedStep) noteReaction(name string, from caller) {
 	}
 }
 
-func (c *course) hasErrorsToStore() bool {
-	return slices.ContainsFunc(c.failed, func(f *failedStep) bool { return !f.isStored })
+func (e *stepErrors) hasErrorsToStore() bool {
+	return slices.ContainsFunc(e.failed, func(f *failedStep) bool { return !f.isStored })
 }
 
 // failStep notes the error with which a step ends, and returns what the handler gets.
@@ -113,7 +114,7 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 	a.mu.Lock()
 	isOver := a.isOver()
 	if !isOver {
-		a.course.noteError(&failedStep{runningStep: step, err: err, position: a.length()})
+		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, position: a.length()})
 	}
 	a.mu.Unlock()
 	if step.retry == nil || isOver {
@@ -125,7 +126,7 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 // storeErrorsOfSteps stores the noted errors without a wait, which older nodes couldn't take back.
 func (a *attempt) storeErrorsOfSteps() error {
 	a.mu.Lock()
-	isDue := a.isRevised() && a.course.hasErrorsToStore()
+	isDue := a.isRevised() && a.stepErrors.hasErrorsToStore()
 	a.mu.Unlock()
 	if !isDue || a.fate() != nil {
 		return nil
@@ -138,7 +139,7 @@ func (a *attempt) storeErrorsOfSteps() error {
 func (a *attempt) failedSteps() []*failedStep {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Clone(a.course.failed)
+	return slices.Clone(a.stepErrors.failed)
 }
 
 // storeFailedSteps stores each error at the position at which the handler got it. The caller holds a.order.
@@ -195,7 +196,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		_ = a.storeFailedSteps(d.staying)
 	}
 	a.mu.Lock()
-	for _, try := range append(d.rerun, a.openStepLedger().again...) {
+	for _, try := range append(d.rerun, a.openStepHistory().again...) {
 		end.Rerun = append(end.Rerun, try)
 	}
 	end.Rerun = append(end.Rerun, d.sleeps...)
@@ -236,14 +237,14 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 	// What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
 	keepsStored := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.isCopy })
 	var ofUndo, ofCaught string // warnings
-	for _, f := range a.course.failed {
+	for _, f := range a.stepErrors.failed {
 		hasEscaped, stays := slices.Contains(escaped, f), false
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
 		switch {
 		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
 		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || slices.ContainsFunc(a.running, f.isFollowedBy) ||
-			slices.ContainsFunc(a.course.failed, f.isFollowedByHalfDone)):
+			slices.ContainsFunc(a.stepErrors.failed, f.isFollowedByHalfDone)):
 			stays = true
 		case f.isUnanswered():
 		case a.isStrict && hasEscaped && f.isOnlyBesideOtherItems():

@@ -1,7 +1,7 @@
 /**
- * Course: connects the steps, waits and checkpoints of one attempt, and decides how the attempt ends.
+ * Attempt: connects the steps, waits and checkpoints of one attempt, and decides how the attempt ends.
  *
- * Invariant: executor.CO1. An attempt doesn't end by itself while a step that can be undone is running: that step
+ * Invariant: handler.AT1. An attempt doesn't end by itself while a step that can be undone is running: that step
  * would finish, and never be undone.
  * Not here: the functions of `ctx` (context.ts).
  * @module
@@ -55,7 +55,7 @@ class ContinueRefusedError extends Error {
 type Encode = (lost: (line: string) => void) => string;
 type Failure = AttemptOutcome & { readonly kind: "error" };
 
-export class Course implements StepHost, CheckpointHost {
+export class Attempt implements StepHost, CheckpointHost {
   readonly steps: Steps;
   readonly hasRevision: boolean;
   readonly hasLatestRevision: boolean;
@@ -108,7 +108,7 @@ export class Course implements StepHost, CheckpointHost {
 
   /** What the handler reported before it was suspended is not reported again. */
   get isRepeated(): boolean {
-    return this.steps.timeline.isReplaying && !this.isInStep;
+    return this.steps.deliveries.isReplaying && !this.isInStep;
   }
 
   get isHeld(): boolean {
@@ -133,7 +133,7 @@ export class Course implements StepHost, CheckpointHost {
   };
 
   readonly warn = (text: string): void => {
-    if (this.#warned?.has(text) || this.steps.timeline.isOver) return;
+    if (this.#warned?.has(text) || this.steps.deliveries.isOver) return;
     (this.#warned ??= new Set()).add(text);
     this.#write(REPLAY_WARNING + text);
   };
@@ -153,10 +153,10 @@ export class Course implements StepHost, CheckpointHost {
 
   get guard(): ReplayGuard {
     if (this.#guard !== undefined) return this.#guard;
-    const { steps: { tries, timeline }, after, hold, warn } = this;
+    const { steps: { tries, deliveries }, after, hold, warn } = this;
     const { waits } = this.#facts;
     const { signal, sink } = this.#parts;
-    const parts = { tries, waits, timeline, signal, after, hold, warn };
+    const parts = { tries, waits, deliveries, signal, after, hold, warn };
     return this.#guard = waits?.isTrial ? new TrialGuard(parts, sink.end) : new ReplayGuard(parts);
   }
 
@@ -164,7 +164,7 @@ export class Course implements StepHost, CheckpointHost {
     const { sink, signal, bigint } = this.#parts;
     const { steps, hasRevision, checkpoints, guard, hold, after, log, warn } = this;
     return this.#waits ??= new WaitFunctions(this.#facts.waits, {
-      timeline: steps.timeline,
+      deliveries: steps.deliveries,
       steps,
       checkpoints,
       guard,
@@ -204,7 +204,7 @@ export class Course implements StepHost, CheckpointHost {
   submit(call: SubmitCall): Promise<string> {
     const { steps } = this;
     if (!this.#guard?.needsKeys || this.isInStep) {
-      return steps.timeline.request(() => steps.submit(call));
+      return steps.deliveries.request(() => steps.submit(call));
     }
     this.hold(skippedSubmission("checkpoint"));
     return never();
@@ -239,7 +239,7 @@ export class Course implements StepHost, CheckpointHost {
     const isStored = steps.tries.some(({ name }) => name === marker);
     const isPatched = isStored || !this.guard.isBehind;
     patches.set(marker, isPatched);
-    if (isPatched && !isStored && !steps.timeline.isClosed) void steps.mark(marker);
+    if (isPatched && !isStored && !steps.deliveries.isClosed) void steps.mark(marker);
     return isPatched;
   }
 
@@ -256,7 +256,7 @@ export class Course implements StepHost, CheckpointHost {
 
   /** The attempt has ended. */
   close(): void {
-    endWatching(this.steps.timeline);
+    endWatching(this.steps.deliveries);
   }
 
   isEnding(): boolean {
@@ -301,9 +301,9 @@ export class Course implements StepHost, CheckpointHost {
   returned(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
     const fits = this.#guardEnd({ kind: "end" });
     if (fits !== undefined) return fits.then(() => this.returned(value, encode));
-    const undoable = this.steps.settled("undoable"); // (executor.CO1)
+    const undoable = this.steps.settled("undoable"); // (handler.AT1)
     if (undoable !== undefined) {
-      this.steps.timeline.isClosed = true;
+      this.steps.deliveries.isClosed = true;
       return undoable.then(() => this.returned(value, encode));
     }
     this.#guard?.warnOfUnreached({ isComplete: !this.isEnding() });
@@ -316,10 +316,10 @@ export class Course implements StepHost, CheckpointHost {
     const { steps } = this;
     const fits = this.#guardEnd({ kind: "end", cause: error });
     if (fits !== undefined) await fits;
-    steps.timeline.isClosed = true;
+    steps.deliveries.isClosed = true;
     if (!this.signal.aborted) this.#guard?.warnOfUnreached({ isComplete: false });
     const outcome = this.#judged(error, failure);
-    await steps.settled("undoable"); // (executor.CO1)
+    await steps.settled("undoable"); // (handler.AT1)
     return outcome;
   }
 
@@ -330,7 +330,7 @@ export class Course implements StepHost, CheckpointHost {
   }
 
   #success(value: unknown, encode: Encode): AttemptOutcome {
-    const unread = this.steps.timeline.signals?.unread() ?? [];
+    const unread = this.steps.deliveries.signals?.unread() ?? [];
     if (this.#next === undefined) {
       if (this.#fate !== undefined) return this.#judged(undefined, this.#fate);
       const result = encode(this.#write);
@@ -353,11 +353,11 @@ export class Course implements StepHost, CheckpointHost {
   #judged(error: unknown, reached: AttemptOutcome): AttemptOutcome {
     let outcome = this.#fate ?? reached;
     if (this.signal.aborted && this.#fate === undefined) return outcome;
-    const verdict = this.steps.judge(error);
-    if (verdict === undefined || outcome.kind !== "error" && outcome.kind !== "interrupted") {
+    const decision = this.steps.judge(error);
+    if (decision === undefined || outcome.kind !== "error" && outcome.kind !== "interrupted") {
       return outcome;
     }
-    const { rerun, mayRetry, note } = verdict;
+    const { rerun, mayRetry, note } = decision;
     if (note !== undefined) this.#write(note);
     if (rerun.length > 0) outcome = { ...outcome, rerun };
     if (!mayRetry && outcome.kind === "error" && outcome.retryable) {
@@ -373,10 +373,10 @@ export class Course implements StepHost, CheckpointHost {
   /** Ends the attempt when its running steps have. Meanwhile the handler begins nothing new. */
   async #halt(outcome: AttemptOutcome, stored?: Promise<void>): Promise<void> {
     const { steps } = this;
-    steps.timeline.isClosed = true;
+    steps.deliveries.isClosed = true;
     this.endWith(this.#fate ?? outcome);
     await Promise.allSettled([stored, steps.settled("all")]);
-    steps.timeline.isHalted = true;
+    steps.deliveries.isHalted = true;
     this.#parts.sink.end(outcome);
   }
 

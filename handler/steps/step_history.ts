@@ -1,5 +1,5 @@
 /**
- * Ledger: finds what earlier attempts have stored for a step, by its name and the number of the name's use.
+ * StepHistory: finds what earlier attempts have stored for a step, by its name and the number of the name's use.
  *
  * Intuition: uses of one name that come one after another come in the same order in every attempt, so the nth use is
  * the nth piece of work, and a loop may use one name throughout. A later use never gets the result of the first:
@@ -64,7 +64,7 @@ export class StepUses {
   }
 }
 
-export class Ledger {
+export class StepHistory {
   /** The stored tries of steps. */
   length = 0;
   /** Those of earlier attempts, in order. */

@@ -1,12 +1,12 @@
 /**
- * Timeline: hands the results of steps and waits to a handler in one order, which every replay repeats.
+ * DeliveryQueue: hands the results of steps and waits to a handler in one order, which every replay repeats.
  *
  * Each result has a position: stored ones that of the job's history, new ones the next. They are delivered one at a
  * time, each in a turn of the event loop of its own, so that the handler has reacted to one before it gets the next.
  * Results that the handler doesn't ask for are passed over, so code may remove steps.
  *
- * Invariants: executor.TL1. Of the results that are asked for, the one with the lowest position is delivered first.
- * executor.TL2. No step takes a position while a report of waits is under way, and no report is made while a step's
+ * Invariants: handler.DQ1. Of the results that are asked for, the one with the lowest position is delivered first.
+ * handler.DQ2. No step takes a position while a report of waits is under way, and no report is made while a step's
  * result is: the node and the handler agree on what came first.
  * @module
  */
@@ -27,7 +27,7 @@ interface Delivery {
   deliver: (() => void) | null;
 }
 
-export class Timeline implements Watcher {
+export class DeliveryQueue implements Watcher {
   /** The next new position. */
   length: number;
   /** Steps whose functions run, and items that are being sent. */
@@ -41,7 +41,7 @@ export class Timeline implements Watcher {
   adopted: Set<object> | undefined;
   /** Set by the attempt's first `waitFor`. */
   signals: TakenSignals | undefined;
-  /** Set while a report of waits is under way (executor.TL2). */
+  /** Set while a report of waits is under way (handler.DQ2). */
   reporting: Promise<void> | undefined;
   /** Called when there is nothing to deliver; set by the attempt's first wait. */
   onQuiet: (() => void) | undefined;
@@ -95,7 +95,7 @@ export class Timeline implements Watcher {
     return this.#reached < position;
   }
 
-  /** Resolves when it is the turn of `position` (executor.TL1). */
+  /** Resolves when it is the turn of `position` (handler.DQ1). */
   turnOf(position: number): Promise<void> {
     return new Promise((deliver) => {
       this.#enqueue({ position, deliver });
@@ -153,7 +153,7 @@ export class Timeline implements Watcher {
     return answer;
   }
 
-  /** Runs `work` when every result so far is delivered, and lets no step take a position meanwhile (executor.TL2). */
+  /** Runs `work` when every result so far is delivered, and lets no step take a position meanwhile (handler.DQ2). */
   async exclusively(work: () => Promise<void>): Promise<void> {
     while (this.reporting !== undefined || this.#queue.length > 0) {
       await (this.reporting ?? new Promise<void>((resolve) => this.#whenEmpty.push(resolve)));

@@ -1,5 +1,5 @@
 /**
- * Takes: gives this node's due jobs to remote workers.
+ * WorkerDispatcher: gives this node's due jobs to remote workers.
  *
  * Intuition: when a pool has jobs, the node announces that, first to its own polls and then to the other nodes. A poll
  * that follows the announcement sends a take, for which the matcher is asked with the worker's pools. So a worker's free
@@ -46,7 +46,7 @@ const WAITING_MS = 2_500;
 /** Kinds of jobs whose sizes are remembered; beyond it they are learnt anew. */
 const SIZES_MAX = 1_000;
 
-export interface TakesOptions {
+export interface WorkerDispatcherOptions {
   readonly clock: Clock;
   readonly nodes: Pick<Nodes, "self" | "others">;
   /** With the queues' limits, but without the node's (worker.T1). */
@@ -68,10 +68,10 @@ interface Woken {
 }
 
 /** One per node. */
-export class Takes {
+export class WorkerDispatcher {
   /** Announcements to its own polls so far. */
   calls = 0;
-  readonly #options: TakesOptions;
+  readonly #options: WorkerDispatcherOptions;
   readonly #pools = new WorkerPools();
   readonly #announcer = new Announcer();
   /** Takes that are not answered yet, by id. */
@@ -84,7 +84,7 @@ export class Takes {
   /** When each pool of suspects last had jobs that waited only for a worker (monotonic, ms). */
   readonly #suspects = new Map<WorkerPool, number>();
 
-  constructor(options: TakesOptions) {
+  constructor(options: WorkerDispatcherOptions) {
     this.#options = options;
     options.registry.onChange(({ worker, state }) => {
       // A take that came before its worker was known here has used up an announcement.

@@ -1,5 +1,5 @@
 /**
- * Doubt: since when a job may exist although no answer has said so. A repetition tells the node in `Retry-Age`, so that
+ * RetryAge: since when a job may exist although no answer has said so. A repetition tells the node in `Retry-Age`, so that
  * a job which has run and was deleted meanwhile isn't made again.
  * @module
  */
@@ -9,11 +9,11 @@ const NOT_CONNECTED =
   /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused)$|\btcp connect error\b|\bdns error\b/;
 
 /** One per job, over all its attempts. */
-export class Doubt {
+export class RetryAge {
   #sinceMs: number | undefined;
 
   /** The attempt that began at `beganMs`, as `Date.now()`, may have made the job. */
-  raise(beganMs: number): void {
+  start(beganMs: number): void {
     this.#sinceMs ??= beganMs;
   }
 
@@ -25,9 +25,9 @@ export class Doubt {
 }
 
 /** The `Retry-Age` of a request with these jobs; undefined: it needs none. */
-export function retryAgeOf(doubts: readonly Doubt[]): string | undefined {
-  if (doubts.every(({ ageS }) => ageS === 0)) return undefined;
-  const ages = doubts.map(({ ageS }) => ageS);
+export function retryAgeHeader(retryAges: readonly RetryAge[]): string | undefined {
+  if (retryAges.every(({ ageS }) => ageS === 0)) return undefined;
+  const ages = retryAges.map(({ ageS }) => ageS);
   // The last number holds for the rest.
   while (ages.length > 1 && ages.at(-1) === ages.at(-2)) ages.pop();
   return ages.join();
