@@ -11,6 +11,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { CompiledModule } from "../catalog/handler_code.ts";
 import { isPackage, REQUIRED_FILE } from "../modules/module_kinds.ts";
+import { withoutComments } from "./comments.ts";
 import { computedImports } from "./computed_imports.ts";
 import { withMetadata } from "./decorator_metadata.ts";
 import { esbuild, lexCommonJs } from "./deps.ts";
@@ -89,11 +90,12 @@ export class SourceReader {
   }
 
   async #code(url: string, source: string, settings: FolderSettings): Promise<SourceFile> {
-    const { input, options } = await this.#prepare(url, source, settings);
+    const code = withoutComments(source, { isJsx: url.endsWith("x") });
+    const { input, options } = await this.#prepare({ url, source, code }, settings);
     const moduleText = (await esbuild.transform(input, { ...options, banner: metaOf(url) })).code;
     const { syntax, found } = await scan(moduleText, url);
     const asModule = () => Promise.resolve<Output>({ format: "module", text: moduleText });
-    const isPlain = syntax !== "module" && /\.c?js$/.test(url) && !source.includes("import.meta");
+    const isPlain = syntax !== "module" && /\.c?js$/.test(url) && !code.includes("import.meta");
     let commonJs: Promise<Output> | undefined;
     const asCommonJs = () =>
       commonJs ??= isPlain
@@ -119,15 +121,18 @@ export class SourceReader {
       syntax: /\.cjs$/.test(url) && isPlain ? "commonjs" : syntax,
       declaredModule: /\.m[jt]s$/.test(url) || settings.isModule && !/\.c[jt]s$/.test(url),
       awaits,
-      exportsVariable: /\bexport\s+(let|var)\b/.test(source),
+      exportsVariable: /\bexport\s+(let|var)\b/.test(code),
       settings: settings.files,
       asModule,
       asCommonJs,
     };
   }
 
-  /** What esbuild gets for a file. */
-  async #prepare(url: string, source: string, { compilerOptions }: FolderSettings) {
+  /** What esbuild gets for a file. `code` is its source without comments. */
+  async #prepare(
+    { url, source, code }: Record<"url" | "source" | "code", string>,
+    { compilerOptions }: FolderSettings,
+  ) {
     const isTypeScript = /\.[cm]?tsx?$/.test(url);
     const options: esbuild.TransformOptions = {
       loader: `${isTypeScript ? "ts" : "js"}${url.endsWith("x") ? "x" : ""}`,
@@ -137,13 +142,13 @@ export class SourceReader {
       sourcesContent: false,
       supported: { decorators: false },
       // It adds calls to functions, which then fail when they are sent elsewhere as text, as to a browser.
-      keepNames: /\bclass\b/.test(source),
+      keepNames: /\bclass\b/.test(code),
       tsconfigRaw: { compilerOptions },
       logLevel: "silent",
     };
     const { experimentalDecorators, emitDecoratorMetadata, target } = compilerOptions;
     const hasMetadata = isTypeScript && experimentalDecorators && emitDecoratorMetadata &&
-      DECORATOR.test(source.replace(/^\s*(\/?\*|\/\/).*/gm, ""));
+      DECORATOR.test(code);
     if (!hasMetadata) return { input: source, options };
     const { useDefineForClassFields = !ASSIGNS_FIELDS.test(String(target)) } = compilerOptions;
     const input = await withMetadata(source, {

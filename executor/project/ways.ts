@@ -8,6 +8,7 @@
  * @module
  */
 import type { HandlerFile } from "../catalog/discovery.ts";
+import { withoutComments } from "../compile/comments.ts";
 import { declaresCommonJs, isDenoProject, NO_PROJECT, type Project } from "./project.ts";
 
 const ORRERY_IMPORT = /\bimport\s[\w\s{},]*from\s*["']orrery["']/g;
@@ -39,5 +40,6 @@ export async function waysToLoad(
 /** Tells whether both ways give the same for `file`; then the compiler need not be started. */
 async function isPlainFile({ url }: HandlerFile): Promise<boolean> {
   const text = await Deno.readTextFile(new URL(url)).catch(() => "");
-  return /\.m?[jt]s$/.test(url) && !WAYS_DIFFER.test(text.replace(ORRERY_IMPORT, ""));
+  return /\.m?[jt]s$/.test(url) &&
+    !WAYS_DIFFER.test(withoutComments(text).replace(ORRERY_IMPORT, ""));
 }

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { withoutComments } from "./comments.ts";
+
+Deno.test("withoutComments() puts a space in place of each comment", () => {
+  assert.equal(withoutComments("#!/bin/class\na/* it's\n` */b// class\nc"), " \na b \nc");
+  assert.equal(withoutComments("`${{ a /* class */ }.a}`"), "`${{ a   }.a}`");
+});
+
+Deno.test("withoutComments() keeps code that looks like a comment, and finds the one after it", () => {
+  const samples = [
+    `"https://example.com"; '/*'; "\\"//"`,
+    "`\n// text \\` ${a ? `/*` : { b }} //`",
+    "/[/*]/.test(a); /\\/*'`/",
+    "return /[//]/",
+    "a / 2",
+    "f(a)! / 2",
+    "a++ / 2",
+  ];
+  for (const code of samples) assert.equal(withoutComments(`${code} /* class */`), `${code}  `);
+});
+
+Deno.test("withoutComments() keeps addresses and patterns in the text of JSX", () => {
+  const code = "<p>https://example.com takes image/*</p>;\nclass A {}";
+  assert.equal(withoutComments(`${code} /* class */`, { isJsx: true }), `${code}  `);
+});
