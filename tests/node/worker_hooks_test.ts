@@ -119,6 +119,25 @@ nodeSuite("the hooks of the worker library", {}, {
     assert.doesNotMatch(app.lines.join(), /card-bad/);
   },
 
+  "a held job isn't logged as a failed attempt": async (context) => {
+    const twice = defineJob({
+      name: "twice",
+      strict: true,
+      async run(ctx) {
+        await ctx.step("pay", () => 1);
+        await ctx.step("pay", () => 2);
+      },
+    });
+    await using app = await connect(context, { handlers: [twice] });
+    const { id } = await app.client.submit("twice");
+    await app.until(1);
+    assert.equal(app.events[0]?.kind, "retry");
+    assert.equal(
+      app.lines[0]?.split("\n")[0],
+      `error orrery worker: job ${id} (twice) is held until its code fits again`,
+    );
+  },
+
   "a failure is final if notOn names a base class of its error": async (context) => {
     class PaymentError extends Error {}
     class CardDeclined extends PaymentError {}

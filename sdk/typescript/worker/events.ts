@@ -128,11 +128,10 @@ export class Events {
     const which = `attempt ${attempt.attempt}${
       maxAttempts === undefined ? "" : ` of ${maxAttempts}`
     }`;
+    const tell = (level: "warn" | "error", what: string) =>
+      this.#settings.log(level, `${jobOf(attempt)} ${what}\n${stackText(event.error)}`);
     const log = (level: "warn" | "error", fate: string) =>
-      this.#settings.log(
-        level,
-        `${jobOf(attempt)} failed in ${which}, and ${fate}\n${stackText(event.error)}`,
-      );
+      tell(level, `failed in ${which}, and ${fate}`);
     if (state === undefined) {
       return log(
         "warn",
@@ -141,7 +140,7 @@ export class Events {
     }
     if (state === "cancelled") return log("warn", "was cancelled");
     if (state !== "failed") {
-      if (event.error.name === REPLAY_MISMATCH) log("error", "is held until its code fits again");
+      if (event.error.name === REPLAY_MISMATCH) tell("error", "is held until its code fits again");
       else log("warn", "will be retried");
       return this.#emit("retry", event, attempt);
     }
