@@ -6,7 +6,7 @@
  * at all (no handler of that name). Until its time an attempt is only a timer, so an abort before it
  * costs nothing and nothing was called (executor.E2).
  *
- * Invariants: executor.E1–executor.E4 of port.ts; here: executor.X1. A token is in exactly one of `waiting`, `due`, the
+ * Invariants: executor.E1–executor.E4 of dispatch/executor.ts; here: executor.X1. A token is in exactly one of `waiting`, `due`, the
  * inline runner and the pool.
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module

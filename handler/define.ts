@@ -5,7 +5,7 @@
  * gives editors the type of `ctx`. This file imports only types, so that a handler that uses it stays as small as one that
  * does not.
  *
- * Not here: how definitions are checked when they are loaded (catalog/description.ts).
+ * Not here: how definitions are checked when they are loaded (description.ts).
  * @module
  */
 import type {

@@ -4,7 +4,7 @@
  * Intuition: code in this process cannot be terminated. A time-out or abort fires the signal; code that ignores it is
  * abandoned after its grace period: its attempt ends, and further reports are ignored.
  *
- * Invariants: as in port.ts, executor.E1: an attempt ends once, when its code settles or at the end of its grace
+ * Invariants: as in dispatch/executor.ts, executor.E1: an attempt ends once, when its code settles or at the end of its grace
  * period. handler.I1. Each attempt has an async context of its own, which begins as the runner's.
  * Not here: untrusted code (pool/).
  * @module

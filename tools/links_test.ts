@@ -52,3 +52,15 @@ Deno.test("source files that the manual names exist", () => {
   );
   assert.deepEqual(missing, []);
 });
+
+Deno.test("source files that comments cite exist", () => {
+  const files = readSourceFiles(ROOT, [".ts", ".js", ".go", ".lua"]);
+  // A citation is any ending of a path. Names in quotes are left out, because they may be examples.
+  const missing = files.flatMap(({ path, text }) =>
+    (text.match(/^\s*(\/\/|\/?\*|--).*/gm) ?? [])
+      .flatMap((comment) => comment.match(/(?<=[\s(])\w[\w/]*\.(ts|go|lua)\b/g) ?? [])
+      .filter((cited) => !files.some((file) => `/${file.path}`.endsWith(`/${cited}`)))
+      .map((cited) => `${path}: ${cited}`)
+  );
+  assert.deepEqual(missing, []);
+});

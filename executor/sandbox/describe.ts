@@ -5,7 +5,7 @@
  * before it runs, so that the host knows which one hangs. When this code begins, Deno has already downloaded the files'
  * imports: from here on, the files themselves take the time.
  *
- * Not here: checking the results (catalog/description.ts), time-outs (host/describer.ts).
+ * Not here: checking the results (handler/description.ts), time-outs (host/describer.ts).
  * @module
  */
 import { reportOf } from "../../handler/attempt/error_report.ts";

@@ -7,7 +7,7 @@
  *
  * Invariants: executor.R1. A handler is called only after its claim succeeded (executor.E2). executor.R2. An attempt
  * reports `ended` once. executor.R3. An abandoned one reports nothing else.
- * Not here: shared memory (pool/claims.ts), locking the realm (sandbox.ts), the port (boot.ts).
+ * Not here: shared memory (pool/claims.ts), locking the realm (lock_down.ts), the port (boot.ts).
  * @module
  */
 import { SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";

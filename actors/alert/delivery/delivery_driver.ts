@@ -5,7 +5,7 @@
  * pass is an error that is tried again, for hours: a receiver that is away, a secret that is not there yet,
  * even a door that is closed to us. Only what no repetition mends is the end.
  *
- * Invariants: alert.DD1 (http_driver.ts), secret.SC1 (secret/secrets_driver.ts).
+ * Invariants: alert.DD1 (http_driver.ts), secret.SC1 (runtime/secrets/secrets_driver.ts).
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";

@@ -5,7 +5,7 @@
  * side by side. With a batch of more than one they all go in one request, in their order.
  *
  * Invariants: webhook.WD1. No event is sent before the job's events before it were taken. webhook.WD2. No redirect is
- * followed, and no private address reached unless the configuration allows it. secret.SC1 (secret/secrets_driver.ts).
+ * followed, and no private address reached unless the configuration allows it. secret.SC1 (runtime/secrets/secrets_driver.ts).
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
