@@ -129,7 +129,7 @@ nodeSuite("the hooks of the worker library", {}, {
       },
     });
     await using app = await connect(context, { handlers: [twice] });
-    const { id } = await app.client.submit("twice");
+    const { id } = await app.client.submit("twice", null);
     await app.until(1);
     assert.equal(app.events[0]?.kind, "retry");
     assert.equal(
