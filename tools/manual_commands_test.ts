@@ -21,12 +21,12 @@ END:VCALENDAR
 /** The files that examples name. */
 const readText = (path: string) => path.endsWith(".ics") ? CALENDAR : "{}";
 
-Deno.test("docs/cli.md lists every command, as --help does", () => {
+Deno.test("docs/reference/cli.md lists every command, as --help does", () => {
   const expected = Object.entries(COMMANDS)
     .map((
       [name, { takes, summary }],
     ) => [takes === undefined ? name : `${name} ${takes}`, summary]);
-  assert.deepEqual(new ManualExamples("cli.md").table("command"), expected);
+  assert.deepEqual(new ManualExamples("reference/cli.md").table("command"), expected);
 });
 
 Deno.test("the command line understands the commands in the manual's code blocks", () => {
@@ -36,6 +36,7 @@ Deno.test("the command line understands the commands in the manual's code blocks
     .filter(({ line }) => !Object.hasOwn(START_COMMANDS, line.split(" ")[0]!))
     .filter(({ line }) => !line.startsWith("worker:"));
   assert.ok(examples.length > 40);
+  assert.ok(examples.some(({ path }) => path.startsWith("docs/reference/")));
   const { now } = Date;
   try {
     // An example must work on any day, early and late.

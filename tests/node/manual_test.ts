@@ -73,6 +73,13 @@ Deno.test("the manual's examples work on a real node", async (test) => {
     page.assertAllUsed();
   });
 
+  await test.step("docs/cli.md", async () => {
+    const script = new ManualExamples("cli.md").block("orrery submit");
+    for (const output of await runScript(script, { url, fetch })) {
+      assert.match(output, /order-7[^]*completed/);
+    }
+  });
+
   await test.step("docs/client.md", async () => {
     const page = new ManualExamples("client.md", url);
     const run = (_ctx: unknown, { cents }: { cents: number }) => ({ charge: cents });

@@ -234,23 +234,28 @@ testPage("bulk-actions.md", async (page) => {
 testPage("api.md", async (page) => {
   const { client, sh, jobs } = setup();
   await sh(page.block('"id": "greeting"'));
+  const [read = ""] = await sh(page.block(`curl ${MANUAL_URL}/job/greeting`));
+  assert.equal(JSON.parse(read).state, "scheduled");
   await sh(page.block("-X PATCH"));
   assert.equal((await client.job("greeting").get()).priority, 9);
   await sh(page.block("-X DELETE"));
   assert.equal((await client.job("greeting").get()).state, "cancelled");
-
-  const unique = page.block('"unique"');
-  const [first, second] = (await sh(unique + unique)).map((text) => JSON.parse(text).id);
-  assert.equal(second, first);
 
   await client.submit("echo", null, { queue: "mail", delay: "1h" });
   await sh(page.block("cancel-all"));
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ state }) => state), ["cancelled"]);
 });
 
+testPage("unique-jobs.md", async (page) => {
+  const { sh } = setup();
+  const unique = page.block('"unique"');
+  const [first, second] = (await sh(unique + unique)).map((text) => JSON.parse(text).id);
+  assert.equal(second, first);
+});
+
 testPage("schedules.md", async (page) => {
   const { report } = await page.import<HandlerFile>("defineJob");
-  const { client, sh } = setup([report!]);
+  const { client, sh, pass } = setup([report!]);
   const timesOf = (text = "") => JSON.parse(text).next.map(({ local }: { local: string }) => local);
   const [, nightly] = await sh(page.block("/schedule/nightly"));
   assert.equal(timesOf(nightly)[0], "2027-01-01T02:00:00");
@@ -276,6 +281,10 @@ testPage("schedules.md", async (page) => {
     ["12-31T18:00", "01-31T18:00"],
     ["01-29T17:00", "02-26T17:00"],
   ]);
+
+  await pass("14h");
+  const [ledger = ""] = await sh(page.block("--problems"));
+  assert.match(ledger, /fired +nightly@2027-01-01T01:00:00Z/);
 });
 
 testPage("steps.md", async (page) => {
