@@ -27,7 +27,7 @@ const node = z.strictObject({
   id: field(name().default("a"), {
     description:
       "The node's name in logs, attempts and metrics. Without it, the nodes of a cluster " +
-      "choose different ones; see docs/cluster.md.",
+      "choose different ones; see docs/reference/cluster.md.",
     relation: "Unique in a cluster.",
   }),
   http: field(endpoint().prefault("127.0.0.1:8080"), {
@@ -73,7 +73,7 @@ const node = z.strictObject({
   memoryBudgetMiB: field(z.int().min(8).max(16_384).default(BUDGET_MIB_DEFAULT), {
     description:
       "How much of large request bodies, answers and jobs' stored steps the node holds at once. " +
-      "Beyond it, requests and jobs wait; see docs/capacity.md.",
+      "Beyond it, requests and jobs wait; see docs/reference/capacity.md.",
     unit: "MiB",
   }),
   processes: field(
@@ -225,7 +225,7 @@ const calendars = field(z.record(name(), calendarFile).default({}), {
 
 const alerts = z.strictObject({
   channels: field(channels.default({}), {
-    description: "Channels for alerts, by name; see docs/alerts.md.",
+    description: "Channels for alerts, by name; see docs/reference/alerts.md.",
   }),
   rules: field(rules.prefault([]), { description: "Which alerts go to which channels." }),
 }).prefault({});

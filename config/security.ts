@@ -19,7 +19,7 @@ const key = z.strictObject({
     description: "SHA-256 of the key in hex.",
   }),
   scopes: field(z.array(scope).min(1), {
-    description: "The key's permissions; see docs/security.md.",
+    description: "The key's permissions; see docs/reference/security.md.",
   }),
   namespaces: field(z.array(namespace).min(1).max(100).nullable().default(null), {
     description: "Namespaces that the key can use: `billing` covers the queues `billing` and " +

@@ -20,7 +20,7 @@ export const REFUSALS = {
   unreadable: "the server sent a malformed certificate",
 } as const;
 
-const REISSUE = "issue it again as version 3, see docs/tls.md";
+const REISSUE = "issue it again as version 3, see docs/reference/tls.md";
 
 /** The advice for `error` or one of its causes. `setting` is where the user names the authorities to trust. */
 export function certificateAdvice(error: unknown, setting: string): string | undefined {
@@ -40,7 +40,7 @@ export function certificateAdvice(error: unknown, setting: string): string | und
     [
       /unable to verify the first/,
       "the server's certificate has expired, is of X.509 version 1, or was signed by an authority " +
-      `that isn't trusted: renew it, or ${trust} (docs/tls.md has rarer causes)`,
+      `that isn't trusted: renew it, or ${trust} (docs/reference/tls.md has rarer causes)`,
     ],
     [/no trusted authority signed/, trust],
     [

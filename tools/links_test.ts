@@ -30,7 +30,9 @@ Deno.test("the index links to every page, and the README to the index", () => {
     [...index.matchAll(/\]\(([^)#]+)/g)].map(([, file = ""]) => join("docs", file)),
   );
   const lost = [...pages.keys()]
-    .filter((path) => dirname(path) === "docs" && path !== INDEX && !linked.has(path));
+    .filter((path) =>
+      ["docs", "docs/reference"].includes(dirname(path)) && path !== INDEX && !linked.has(path)
+    );
   assert.deepEqual(lost, []);
   assert.ok(pages.get("README.md")?.includes(`](${INDEX})`));
 });

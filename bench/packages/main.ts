@@ -3,7 +3,7 @@
  *
  *     deno run -A bench/packages/main.ts [--project DIR] [name …]
  *
- * Prints the results behind docs/sandboxes.md. It installs the packages into a temporary folder, or takes `DIR`, where
+ * Prints the results behind docs/reference/sandboxes.md. It installs the packages into a temporary folder, or takes `DIR`, where
  * they are installed already. Servers are this machine's own; nothing is sent to any other.
  * @module
  */

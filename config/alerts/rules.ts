@@ -123,7 +123,7 @@ export const rule = z.strictObject({
     unit: "duration",
   }),
   silence: field(z.array(silence).max(50).default([]), {
-    description: "Periods without notifications; see docs/alerts.md.",
+    description: "Periods without notifications; see docs/reference/alerts.md.",
   }),
 }).transform(({ group, throttle, resolveAfter, groupBy, match, ...rest }) => ({
   ...rest,

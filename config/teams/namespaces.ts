@@ -22,6 +22,6 @@ const quotas = z.strictObject({
 });
 
 export const namespaces = field(z.record(namespace, quotas).default({}), {
-  description: "Quotas of namespaces; see docs/security.md.",
+  description: "Quotas of namespaces; see docs/reference/security.md.",
   relation: "Use the same value on all nodes.",
 });

@@ -1,5 +1,5 @@
 /**
- * TypeDefs: the GraphQL schema. Names, states and shapes are those of the HTTP API, so docs/api.md holds for both: the
+ * TypeDefs: the GraphQL schema. Names, states and shapes are those of the HTTP API, so docs/reference/api.md holds for both: the
  * types are written from its schemas (type_writer.ts); what is here is what GraphQL has besides.
  *
  * Fields are nullable but for ids: a key that may write and not read is told no more of what it wrote.

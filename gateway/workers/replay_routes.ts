@@ -16,7 +16,8 @@ import { Refused } from "../../services/refused.ts";
 import { readReport, WORK_BYTES_MAX } from "./work_request.ts";
 import { attemptView, workAnswerSchema } from "./worker_views.ts";
 
-const description = "It changes nothing. See Trial replay in docs/reference/worker-protocol.md.";
+const description =
+  "It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.";
 const NO_REPLAYS = new Problem("conflict", "this node offers no trial replays");
 
 const pageSchema = z.object({

@@ -18,7 +18,7 @@ const FIELD = "security.encryption";
 
 const UNENCRYPTED =
   "secrets of webhooks and alert channels that are set through the API are stored " +
-  "unencrypted, also in backups: configure an encryption key, see docs/security.md";
+  "unencrypted, also in backups: configure an encryption key, see docs/reference/security.md";
 const NONE_YET = `no secrets are stored yet, but ${UNENCRYPTED}`;
 
 /**

@@ -7,7 +7,7 @@ import (
 )
 
 // This file keeps a replay from new work until it has reached the stored steps and waits that it must,
-// by the rules in docs/reference/worker-protocol.md. The callers of its functions hold a.mu.
+// by the rules in docs/reference/worker-protocol-workflows.md. The callers of its functions hold a.mu.
 
 // guardPatience is how long another goroutine, which Orrery can't see, may take to reach its next entry.
 const guardPatience = 2 * time.Second

@@ -40,8 +40,8 @@ spec:
             periodSeconds: 2 # three failures take it out of the service
             timeoutSeconds: 2 # taking a busy node out would overload the others
           resources:
-            requests: { cpu: 500m, memory: 512Mi } # docs/capacity.md
-            # The node, its workers and one job with runaway memory (docs/capacity.md): at this limit
+            requests: { cpu: 500m, memory: 512Mi } # docs/reference/capacity.md
+            # The node, its workers and one job with runaway memory (docs/reference/capacity.md): at this limit
             # the whole container is killed. No CPU limit, which would make jobs late.
             limits: { memory: 3Gi }
           securityContext:

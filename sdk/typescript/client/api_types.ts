@@ -1586,13 +1586,13 @@ export interface paths {
         };
         /**
          * List a handler's waiting jobs with their histories, for a trial replay
-         * @description It changes nothing. See Trial replay in docs/reference/worker-protocol.md.
+         * @description It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.
          */
         readonly get: operations["listReplays"];
         readonly put?: never;
         /**
          * Get a submission's id or a fan-out's outcomes, for a trial replay
-         * @description It changes nothing. See Trial replay in docs/reference/worker-protocol.md.
+         * @description It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.
          */
         readonly post: operations["answerReplay"];
         readonly delete?: never;
@@ -3724,7 +3724,7 @@ export interface components {
              * @default 1h
              */
             readonly resolveAfter?: number | string;
-            /** @description Periods without notifications; see docs/alerts.md. */
+            /** @description Periods without notifications; see docs/reference/alerts.md. */
             readonly silence?: readonly {
                 readonly from: string;
                 readonly to: string;

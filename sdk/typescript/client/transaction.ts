@@ -8,7 +8,7 @@ import { writeJson } from "./json_text.ts";
 import type { SubmitOptions } from "./shapes.ts";
 
 /**
- * Where the statement runs: anything with the `query` of `pg`, or a function for tagged templates. docs/sql.md has
+ * Where the statement runs: anything with the `query` of `pg`, or a function for tagged templates. docs/reference/sql.md has
  * adapters for Prisma, Drizzle, Knex, Kysely and Sequelize.
  */
 export type SqlTransaction =

@@ -4,7 +4,7 @@
  */
 import { type Block, has, type Program, type Statement, statementsOf, waitsOf } from "./program.ts";
 
-/** Its flaw is one of those that docs/strict.md lists as looking like correct code. */
+/** Its flaw is one of those that docs/reference/strict.md lists as looking like correct code. */
 export function mayGoUnnoticed({ flaw, body }: Program): boolean {
   switch (flaw) {
     case undefined:

@@ -17,7 +17,7 @@ const STATES: Readonly<Record<string, readonly [FaultCode, string?]>> = {
   "28": ["mismatch", "check the user and sslmode in store.url, and the server's pg_hba.conf"],
   "3D000": ["mismatch", "create the database, or correct its name in store.url"],
   "3F000": ["mismatch", "if the store's schema was dropped, restart the node"],
-  "42501": ["mismatch", "the role in store.url needs this right, see docs/stores.md"],
+  "42501": ["mismatch", "the role in store.url needs this right, see docs/reference/stores.md"],
   "42P07": ["mismatch", "give the store a schema of its own, with ?schema=NAME in store.url"],
   "42723": ["mismatch", "give the store a schema of its own, with ?schema=NAME in store.url"],
   "42": ["mismatch"],

@@ -381,7 +381,7 @@ class Calls:
             doubtful = doubtful or (not untouched and method != "GET")
             if not untouched and (isinstance(error, RefusedError) or error._was_sent):
                 for age in ages:
-                    age.note(began)
+                    age.start(began)
             yield max(wait, _backoff(attempt))
 
     def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool | None]:
@@ -426,7 +426,7 @@ class Calls:
                 status = problem["status"] if problem else 202
                 unknown = is_outcome_unknown(status)
                 if unknown:
-                    item.retry_age.note(began)
+                    item.retry_age.start(began)
                 item.doubtful = item.doubtful or doubtful or unknown
                 item.outcome = yield from self._outcome(item, problem)
                 if status in (429, 503) or (

@@ -15,7 +15,7 @@ class RetryAge:
     def __init__(self) -> None:
         self._since: float | None = None
 
-    def note(self, began: float) -> None:
+    def start(self, began: float) -> None:
         """The attempt that began at this `time.time()` may have made the job."""
         if self._since is None:
             self._since = began

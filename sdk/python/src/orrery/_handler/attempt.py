@@ -32,7 +32,6 @@ from .._values.sets import keep_hash_order
 from .atomic_blocks import AtomicBlocks
 from .definition import Handler
 from .guesses.warnings import REPLAY_WARNING
-from .history import Step, current_step
 from .hooks import NO_HOOKS, Hooks
 from .replay.checkpoints import Checkpoints
 from .replay.guard import ReplayGuard, Work
@@ -40,6 +39,7 @@ from .replay.step_errors import StepErrors
 from .replay.steps import Steps
 from .replay.submit_calls import SubmitCalls
 from .replay.waits import REVISION, Waits
+from .step_history import Step, current_step
 from .wait_calls import payload_text
 
 logger = logging.getLogger("orrery")

@@ -10,8 +10,8 @@ from typing import Any
 
 from .._handler.attempt import Attempt, current_attempt
 from .._handler.events import announce, has_news
-from .._handler.history import current_step
 from .._handler.invoke import run_async, run_def
+from .._handler.step_history import current_step
 from ._host import Host
 
 

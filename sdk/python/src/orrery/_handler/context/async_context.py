@@ -23,15 +23,15 @@ from ..._values.durations import Duration
 from .. import wait_calls as calls
 from ..attempt import Attempt
 from ..definition import Handler
-from ..history import Step, Wait
 from ..replay.guard import Work
+from ..step_history import Step, Wait
 from ..step_options import StepOptions, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
 from .base import BaseContext, HandlerSubmitOptions
 from .current_step import AsyncCurrentStep
+from .delivery_queue import DeliveryQueue
 from .fan_out import AsyncFanOut, Items, call_each
 from .step_types import Json, P, Record
-from .timeline import Timeline
 
 if TYPE_CHECKING:
     from typing_extensions import TypeVarTuple, Unpack
@@ -48,7 +48,7 @@ class AsyncContext(BaseContext):
 
     def __init__(self, attempt: Attempt) -> None:
         super().__init__(attempt)
-        self._started_timeline: Timeline | None = None
+        self._started_deliveries: DeliveryQueue | None = None
         self._closed = False
 
     @overload
@@ -128,11 +128,11 @@ class AsyncContext(BaseContext):
         gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
         apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead.
         """
-        steps, timeline = self._attempt.steps, self._timeline
-        with steps.use(name, function, kwargs) as step, timeline.noting_errors():
+        steps, deliveries = self._attempt.steps, self._deliveries
+        with steps.use(name, function, kwargs) as step, deliveries.noting_errors():
             while True:
                 if (backoff := step.backoff) is not None:
-                    await timeline.turn_of(backoff)
+                    await deliveries.turn_of(backoff)
                     steps.end_backoff(step, backoff)
                 if step.stored is None and step.outer is None:
                     try:
@@ -141,7 +141,7 @@ class AsyncContext(BaseContext):
                         steps.fail(step, cancellation)
                         raise
                 if step.stored is not None or steps.must_leave(step):
-                    await timeline.turn_of(step)
+                    await deliveries.turn_of(step)
                     return steps.result_of(step)
                 try:
                     one_try = self._try(step, lambda: function(*args, **kwargs))
@@ -150,10 +150,10 @@ class AsyncContext(BaseContext):
                     if steps.outlasts_error(step, error):
                         continue
                     if isinstance(error, Exception):
-                        await timeline.turn_of_new(step)
+                        await deliveries.turn_of_new(step)
                     raise
                 else:
-                    await timeline.turn_of_new(step)
+                    await deliveries.turn_of_new(step)
                     return steps.result_of(step)
 
     def current_step(self) -> AsyncCurrentStep:
@@ -165,7 +165,7 @@ class AsyncContext(BaseContext):
         if (verdict := self._attempt.checkpoints.write(value)) is not None:
             await self._wait(verdict)
         elif self._attempt.must_halt:
-            await self._timeline.halt()
+            await self._deliveries.halt()
 
     @overload
     async def submit(
@@ -308,7 +308,7 @@ class AsyncContext(BaseContext):
             if wait.is_new:
                 await self._begin_work(Work.of("each", call.name))
             if wait.is_new and self._attempt.leaving is None:
-                with self._timeline.request(), Items(self._attempt, wait, call, job) as pages:
+                with self._deliveries.request(), Items(self._attempt, wait, call, job) as pages:
                     async for item in _each_of(items):
                         for report in pages.add(item):
                             await self._ask(report)
@@ -319,19 +319,19 @@ class AsyncContext(BaseContext):
         return fan_out()
 
     @property
-    def _timeline(self) -> Timeline:
+    def _deliveries(self) -> DeliveryQueue:
         """Created when it is first needed: most attempts have no steps and no waits."""
-        if self._started_timeline is None:
+        if self._started_deliveries is None:
             if self._closed:
                 raise asyncio.CancelledError  # The task has outlived its handler.
-            self._started_timeline = Timeline(self._attempt)
-        return self._started_timeline
+            self._started_deliveries = DeliveryQueue(self._attempt)
+        return self._started_deliveries
 
     def _close(self) -> None:
         """Cancels the handler's tasks that await steps or waits."""
         self._closed = True
-        if self._started_timeline is not None:
-            self._started_timeline.close()
+        if self._started_deliveries is not None:
+            self._started_deliveries.close()
 
     async def _pass_guard(self, work: Work | None) -> None:
         """Returns when the work may be done, or the attempt is leaving or was told to stop."""
@@ -339,12 +339,12 @@ class AsyncContext(BaseContext):
             with self._attempt.lock:
                 is_blocked = self._attempt.guard.blocks(work)
             if is_blocked:
-                await self._timeline.turn_of_work(work)
+                await self._deliveries.turn_of_work(work)
 
     async def _begin_work(self, work: Work) -> None:
         await self._pass_guard(work)
         if self._attempt.is_trial:
-            await self._timeline.last_turn()
+            await self._deliveries.last_turn()
         self._attempt.note_work()
 
     async def _try(self, step: Step, function: Callable[[], Any]) -> None:
@@ -356,7 +356,7 @@ class AsyncContext(BaseContext):
                 result = function()
                 if inspect.isawaitable(result):
                     result = await (result if step.deadline == math.inf else _in_time(step, result))
-            with self._timeline.storing(step):
+            with self._deliveries.storing(step):
                 await self._wait(steps.store(step, result))
 
     async def _outlast_stop(self, one_try: Coroutine[Any, Any, None]) -> None:
@@ -370,7 +370,7 @@ class AsyncContext(BaseContext):
         except asyncio.CancelledError:
             try:
                 stop = attempt.stop_report
-                if self._timeline.has_new_error if stop is None else stop["kind"] != "stale":
+                if self._deliveries.has_new_error if stop is None else stop["kind"] != "stale":
                     left = min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
                     await asyncio.wait([task], timeout=left)
             finally:
@@ -383,20 +383,20 @@ class AsyncContext(BaseContext):
         self._check_may_wait("a wait")
         wait.is_awaited = True
         try:
-            await self._timeline.turn_of(wait)
+            await self._deliveries.turn_of(wait)
         finally:
             wait.is_awaited = False
         with self._attempt.lock:
             self._attempt.waits.note_delivery(wait)
-        with self._timeline.noting_errors():
+        with self._deliveries.noting_errors():
             return call.value_of(wait.outcome or {})
 
     async def _ask(self, report: dict[str, Any]) -> Verdict:
-        with self._timeline.request():
+        with self._deliveries.request():
             return self._check_for_wait(await asyncio.wrap_future(self._attempt.ask(report)))
 
     async def _wait(self, verdict: Future[Verdict]) -> Verdict:
-        with self._timeline.request():
+        with self._deliveries.request():
             return self._attempt.check(await asyncio.wrap_future(verdict))
 
 

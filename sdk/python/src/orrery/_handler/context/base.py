@@ -16,7 +16,7 @@ from ..._protocol.trace_context import with_trace
 from ..._values.durations import Duration, milliseconds, with_time_zone
 from ..._values.parsing import parse
 from ..attempt import Attempt, current_attempt
-from ..history import Wait, current_step
+from ..step_history import Wait, current_step
 from ..wait_calls import WaitCall
 
 R = TypeVar("R")

@@ -13,8 +13,8 @@ from ..._protocol.outbox import Verdict
 from ..._values.json_text import to_text
 from ..._values.parsing import parse
 from ..attempt import Attempt
-from ..history import Step, current_step
 from ..replay.rules import broken_by_saving
+from ..step_history import Step, current_step
 
 _CURSOR_CHARS_MAX = 4_096
 

@@ -22,7 +22,7 @@ from ..._protocol.options import payload_for
 from ..._protocol.outbox import Verdict
 from ..attempt import Attempt
 from ..definition import Handler
-from ..history import Wait
+from ..step_history import Wait
 from ..wait_calls import (
     PAYLOAD_CHARS_MAX,
     ChildOptions,

@@ -21,8 +21,8 @@ from ..._values.durations import Duration
 from .. import wait_calls as calls
 from ..attempt import Attempt
 from ..definition import Handler
-from ..history import Step, Wait, current_step
 from ..replay.guard import Work
+from ..step_history import Step, Wait, current_step
 from ..step_options import StepOptions, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
 from .base import BaseContext, HandlerSubmitOptions

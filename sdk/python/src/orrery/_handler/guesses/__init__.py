@@ -1,4 +1,6 @@
-"""All the guessing of replays. The rules are under "Guesses" in docs/reference/worker-protocol.md.
+"""All the guessing of replays.
+
+The rules are under "Guesses" in docs/reference/worker-protocol-workflows.md.
 
 It keeps programs working that aren't strict, some of which make the same calls and mean different
 things. No guess can serve them all, so add none: keys say what a program means.

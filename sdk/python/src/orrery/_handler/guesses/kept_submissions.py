@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from ..._protocol.keys import SUBMITTED_MARKER, key_of, stored_name, without_key
 from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import untraced
-from ..history import Step
+from ..step_history import Step
 from .warnings import Warn, submission_after_resuming
 
 Call = dict[str, Any]

@@ -14,7 +14,7 @@ from typing import Any, NoReturn, Protocol
 from ..._protocol.outbox import Verdict
 from ..definition import Handler
 from ..guesses.checkpoint_loops import Visit
-from ..history import Step
+from ..step_history import Step
 
 
 class CheckpointState(Protocol):

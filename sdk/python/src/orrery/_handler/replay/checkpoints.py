@@ -17,7 +17,7 @@ from ..._values.json_text import to_text
 from ..guesses.checkpoint_loops import CheckpointLoops, Finding, Visit
 from ..guesses.kept_submissions import KeptSubmissions
 from ..guesses.warnings import checkpoint_given_up
-from ..history import current_step
+from ..step_history import current_step
 from .attempt_state import AttemptState
 from .rules import broken_by_checkpoint
 from .waits import Waits

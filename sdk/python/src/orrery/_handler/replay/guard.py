@@ -1,7 +1,7 @@
 """Keeps a replay from new work while it hasn't reached a stored step or wait that it must.
 
 A parallel branch may still reach it, so the work first waits. The rules are in
-docs/reference/worker-protocol.md.
+docs/reference/worker-protocol-workflows.md.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from ..._protocol.keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
 from ..guesses.warnings import never_reached, not_in_history, out_of_order
-from ..history import Step
+from ..step_history import Step
 from .attempt_state import AttemptState
 
 PATIENCE_SECONDS = 2.0

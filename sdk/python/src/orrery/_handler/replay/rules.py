@@ -6,7 +6,7 @@ Each function returns the message for the rule that is broken, if one is.
 from __future__ import annotations
 
 from ..._protocol.keys import key_of, title_of
-from ..history import Step
+from ..step_history import Step
 from .attempt_state import AttemptState
 
 

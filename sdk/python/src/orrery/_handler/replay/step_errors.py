@@ -1,7 +1,7 @@
 """Follows what a handler does after its steps' errors, to decide which a retry runs again.
 
 An error that the handler has dealt with stays, so that a retry takes the same way. The rules are in
-docs/reference/worker-protocol.md. Only steps outside of other steps count.
+docs/reference/worker-protocol-workflows.md. Only steps outside of other steps count.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import Any
 from ..._protocol.failure import grouped_errors
 from ..._protocol.keys import key_of
 from ..guesses.warnings import retry_after_reaction
-from ..history import Step
+from ..step_history import Step
 
 
 @dataclass(eq=False)
@@ -55,7 +55,7 @@ class _Failure:
 
 
 @dataclass
-class Ruling:
+class RerunDecision:
     """What follows from the steps' errors when the attempt fails or is postponed."""
 
     rerun: list[Step] = field(default_factory=list)
@@ -125,9 +125,11 @@ class StepErrors:
         """Whether this is the last error of a step with `retry`."""
         return any(failure.step.retry is not None for failure in self._escaped(thrown))
 
-    def rule(self, thrown: BaseException | None, is_behind: Callable[[Step], bool]) -> Ruling:
+    def rule(
+        self, thrown: BaseException | None, is_behind: Callable[[Step], bool]
+    ) -> RerunDecision:
         """`is_behind`: after this step, an earlier attempt came further than the replay has."""
-        ruling = Ruling()
+        decision = RerunDecision()
         cause = None if thrown is None else thrown.__cause__
         escaped = self._escaped(thrown)
         followed = set(self._received_by(max([self._half_done_at, *self.under_way.values()])))
@@ -151,21 +153,21 @@ class StepErrors:
                 stays = True
             elif failure.is_cancellation:
                 # A replay never ends it, and the error that had it cancelled may not come again.
-                stays = is_handled and not ruling.rerun
+                stays = is_handled and not decision.rerun
             else:
                 stays = is_handled and failure not in escaped
             if not stays:
-                ruling.rerun.append(step)
-                ruling.sleeps.update(() if failure.is_cancellation else failure.sleeps)
+                decision.rerun.append(step)
+                decision.sleeps.update(() if failure.is_cancellation else failure.sleeps)
             if failure in escaped:
-                self._rule_escaped(failure, stays, ruling)
+                self._rule_escaped(failure, stays, decision)
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
             has_failed = not failure.is_cancellation or failure.error is cause
             is_guess = failure.had_work or failure not in escaped
             reaction = failure.reaction or (None if failure in escaped else self._follower(failure))
             if reaction and is_guess and has_failed and not (stays or self._is_strict):
-                ruling.warning = ruling.warning or retry_after_reaction(step.name, reaction)
-        return ruling
+                decision.warning = decision.warning or retry_after_reaction(step.name, reaction)
+        return decision
 
     def _follower(self, failure: _Failure) -> str | None:
         """A step that has begun since the handler got this error, and is still running."""
@@ -177,16 +179,16 @@ class StepErrors:
         ids, failures = _ids_in(thrown), self._failures.values()
         return [one for one in failures if id(one.error) in ids and not one.is_cancellation]
 
-    def _rule_escaped(self, failure: _Failure, stays: bool, ruling: Ruling) -> None:
+    def _rule_escaped(self, failure: _Failure, stays: bool, decision: RerunDecision) -> None:
         step = failure.step
         if stays:
-            ruling.forbid_retry(_no_longer_caught(step))
+            decision.forbid_retry(_no_longer_caught(step))
         elif step.retry is not None or (step.error is not None and not step.is_retryable):
-            ruling.is_retryable = False
+            decision.is_retryable = False
         elif self._is_strict and not failure.is_untouched:
-            ruling.forbid_retry(_built_on(step))
+            decision.forbid_retry(_built_on(step))
         elif failure.reaction and failure.had_work and failure.waited:
-            ruling.forbid_retry(_not_retried(failure))
+            decision.forbid_retry(_not_retried(failure))
 
     def _received_by(self, moment: int) -> Iterator[_Failure]:
         for failure in self._failures.values():

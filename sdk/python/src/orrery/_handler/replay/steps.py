@@ -30,7 +30,7 @@ from ..._values.parsing import parse
 from ..guesses.checkpoint_loops import Visit
 from ..guesses.error_copies import copy_of_step_error, is_cancellation, step_error_report
 from ..guesses.warnings import result_of_later_use
-from ..history import Step, StepHistory, Wait, current_step
+from ..step_history import Step, StepHistory, Wait, current_step
 from ..step_options import RetryPolicy, UndoCall, take_options, timeout_seconds
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
@@ -274,18 +274,18 @@ class Steps:
             went_further = attempt.is_replaying or self.history.has_unused_results(step.name)
             return went_further and not self._has_run_again
 
-        ruling = self.errors.rule(thrown, is_behind)
-        unstored = self._waits.forget_failures(ruling.rerun)
-        self.rerun += [step.stored_try for step in ruling.rerun if step not in unstored]
-        self.rerun += sorted(ruling.sleeps)[: _RERUN_MAX - len(self.rerun)]
+        decision = self.errors.rule(thrown, is_behind)
+        unstored = self._waits.forget_failures(decision.rerun)
+        self.rerun += [step.stored_try for step in decision.rerun if step not in unstored]
+        self.rerun += sorted(decision.sleeps)[: _RERUN_MAX - len(self.rerun)]
         self._waits.store_failures()
-        if ruling.objection is not None:
-            attempt.explain(ruling.objection)
-        elif ruling.warning is not None:
-            attempt.warn(ruling.warning)
-        if not ruling.is_retryable and report.get("retryable") is not False:
+        if decision.objection is not None:
+            attempt.explain(decision.objection)
+        elif decision.warning is not None:
+            attempt.warn(decision.warning)
+        if not decision.is_retryable and report.get("retryable") is not False:
             report["retryable"] = False
-            if ruling.objection is not None:
+            if decision.objection is not None:
                 report["error"]["message"] += " (not retried: see the job's log)"
 
     def _begin(self, name: str, options: dict[str, Any]) -> Step:

@@ -12,7 +12,7 @@ from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import untraced
 from ..._values.json_text import to_text
 from ..guesses.kept_submissions import Call
-from ..history import Step, StepHistory, current_step
+from ..step_history import Step, StepHistory, current_step
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
 from .rules import broken_by_submission

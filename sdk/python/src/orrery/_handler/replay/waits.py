@@ -1,7 +1,7 @@
 """An attempt's waits: finds their stored outcomes, reports new ones, and suspends the job.
 
-The rules are in docs/reference/worker-protocol.md. Nothing here blocks, so both kinds of handlers
-share it.
+The rules are in docs/reference/worker-protocol-workflows.md. Nothing here blocks, so both kinds of
+handlers share it.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from ..._protocol.failure import failure_report
 from ..._protocol.keys import BACKOFF_SUFFIX, change_of, title_of
 from ..._protocol.outbox import Verdict, pending_verdict
 from ..guesses.checkpoint_loops import Visit
-from ..history import Step, Wait
+from ..step_history import Step, Wait
 from ..wait_calls import PAYLOAD_CHARS_MAX
 from .attempt_state import AttemptState
 from .guard import Entry, ReplayGuard, Work

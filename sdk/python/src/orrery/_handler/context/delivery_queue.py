@@ -15,8 +15,8 @@ from typing import TypeVar
 
 from ..._errors import SignalTimeoutError
 from ..attempt import Attempt
-from ..history import Step, Wait
 from ..replay.guard import Work
+from ..step_history import Step, Wait
 
 T = TypeVar("T")
 
@@ -24,7 +24,7 @@ _ROUNDS_TO_REACT = 64
 """Rounds of a busy event loop. A result takes up to four to pass one `gather` or `TaskGroup`."""
 
 
-class Timeline:
+class DeliveryQueue:
     """Its methods must be called in the handler's event loop."""
 
     def __init__(self, attempt: Attempt) -> None:
