@@ -9,9 +9,9 @@ stored steps and waits in `Attempt.data`. That is a replay. For a strict handler
 1. `ctx.step` in `context` calls `Steps.use` in `replay.steps`. A step is identified by its name,
    which includes its key, and by its turn, which counts the uses of that name. `replay.rules`
    refuses a use that could get another's result, such as a step's second use without a key.
-2. `step_history.StepHistory` looks the step up. If it has ended, its function doesn't run: the handler
-   gets the stored result, or a copy of the stored error. `replay.waits` does the same for sleeps,
-   signals and children. An `async def` handler gets results in their stored order, from
+2. `step_history.StepHistory` looks the step up. If it has ended, its function doesn't run: the
+   handler gets the stored result, or a copy of the stored error. `replay.waits` does the same for
+   sleeps, signals and children. An `async def` handler gets results in their stored order, from
    `context.delivery_queue`, so that the same branch wins each race.
 3. Each use tells the `ReplayGuard` in `replay.guard` that this entry of the history was reached.
 4. Running a step, reporting a wait, returning and raising are new work. The guard blocks that
