@@ -7,28 +7,30 @@
  */
 
 const COMMENT = /\/\/.*|^#!.*|\/\*[^]*?\*\//y;
-/** Not directly after other characters, as in an element's text `https://example.com`. */
-const JSX_COMMENT = new RegExp(`(?<![^\\s{(;,])(?:${COMMENT.source})`, "y");
 /** From the start of a template, or the end of a substitution, up to its end or the next substitution. */
 const TEMPLATE_PART = /[`}](?:\\[^]|[^\\])*?(?:`|\$\{)/y;
 const REGEXP = /\/(?:\\.|\[(?:\\.|[^\\\]\n])*\]|[^\\/[\n])+\//y;
 const OTHER_TOKEN = /(["'])(?:\\\r\n|\\[^]|[^\\\n])*?\1|[\p{ID_Continue}$]+!?|[)\]]!|\+\+|--|\s+/uy;
 const VALUE =
   /^(?!(?:return|typeof|case|else|yield|await|default)$)(?:[\p{ID_Continue}$"')\]]|\+\+|--|\/.)|`$/u;
+const BEFORE_CONDITION = /^(?:if|while|for)$/;
 
-/** `source` with a space in place of each comment. */
-export function withoutComments(source: string, { isJsx = false } = {}): string {
+/** `source` with a space in place of each comment. Not for JSX, whose text may look like a comment. */
+export function withoutComments(source: string): string {
   let code = "";
   let at = 0;
   let followsValue = false;
   /** For each open brace: whether it begins a template's substitution. */
   const braces: boolean[] = [];
+  /** For each open parenthesis: whether it holds a condition, after which a statement begins. */
+  const parentheses: boolean[] = [];
+  let previous = "";
   const match = (pattern: RegExp): string | undefined => {
     pattern.lastIndex = at;
     return pattern.exec(source)?.[0];
   };
   while (at < source.length) {
-    const comment = match(isJsx ? JSX_COMMENT : COMMENT);
+    const comment = match(COMMENT);
     if (comment !== undefined) {
       code += " ";
       at += comment.length;
@@ -37,10 +39,15 @@ export function withoutComments(source: string, { isJsx = false } = {}): string 
     const char = source.charAt(at);
     let pattern = OTHER_TOKEN;
     if (char === "`" || char === "}" && braces.pop()) pattern = TEMPLATE_PART;
-    else if (char === "/" && !followsValue && source[at - 1] !== "<") pattern = REGEXP;
+    else if (char === "/" && !followsValue) pattern = REGEXP;
     const token = match(pattern) ?? char;
     if (token.endsWith("{")) braces.push(pattern === TEMPLATE_PART);
-    if (token.trim() !== "") followsValue = VALUE.test(token);
+    if (token === "(") parentheses.push(BEFORE_CONDITION.test(previous));
+    if (token.trim() !== "") {
+      const endsCondition = char === ")" && parentheses.pop();
+      followsValue = !endsCondition && VALUE.test(token);
+      previous = token;
+    }
     code += token;
     at += token.length;
   }

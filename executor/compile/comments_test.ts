@@ -12,14 +12,10 @@ Deno.test("withoutComments() keeps code that looks like a comment, and finds the
     "`\n// text \\` ${a ? `/*` : { b }} //`",
     "/[/*]/.test(a); /\\/*'`/",
     "return /[//]/",
+    "if (f(a)) /[/*]/.test(b); class A {}",
     "a / 2",
     "f(a)! / 2",
     "a++ / 2",
   ];
   for (const code of samples) assert.equal(withoutComments(`${code} /* class */`), `${code}  `);
-});
-
-Deno.test("withoutComments() keeps addresses and patterns in the text of JSX", () => {
-  const code = "<p>https://example.com takes image/*</p>;\nclass A {}";
-  assert.equal(withoutComments(`${code} /* class */`, { isJsx: true }), `${code}  `);
 });

@@ -90,7 +90,7 @@ export class SourceReader {
   }
 
   async #code(url: string, source: string, settings: FolderSettings): Promise<SourceFile> {
-    const code = withoutComments(source, { isJsx: url.endsWith("x") });
+    const code = url.endsWith("x") ? source : withoutComments(source);
     const { input, options } = await this.#prepare({ url, source, code }, settings);
     const moduleText = (await esbuild.transform(input, { ...options, banner: metaOf(url) })).code;
     const { syntax, found } = await scan(moduleText, url);
