@@ -212,7 +212,7 @@ export class Dispatcher implements WakeAdmission {
         sharesLimits: (pool) => !isPeerPool(pool),
         reserve: (run, pool) => {
           const room = reserve(run, pool);
-          if (room === "no-lane" || room === "no-queue") this.#contests.refused(run[0].lane, room);
+          if (room === "no-key" || room === "no-queue") this.#contests.refused(run[0].lane, room);
           if (typeof room === "string") return room;
           this.#contests.won(run[0].lane);
           for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);

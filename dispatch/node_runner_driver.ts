@@ -116,7 +116,7 @@ export class NodeRunner implements Runner {
     if (name !== undefined) {
       const need = { name, exclusive: isAtMostOnceLane(first.lane) };
       if (!this.knows(name) || this.sandboxes.shortageOf(need) !== null) return "no-slot";
-      if (histories?.admits(first, name) === false) return "no-lane";
+      if (histories?.admits(first, name) === false) return "no-key";
     }
     const wanted = name === undefined ? run.length : 1;
     const hold = holdSlots(slots, { lane: baseLane(first.lane), wanted });

@@ -172,7 +172,7 @@ export class PeerRunner implements Runner {
     }
     const offered = this.#offersIn.get(lane) ?? 0;
     if (offered >= (hasKey(lane) ? OFFERS_MAX.key : OFFERS_MAX.lane)) {
-      return isHere ? "pass" : "no-lane";
+      return isHere ? "pass" : "no-key";
     }
     const nodes = this.handlers.nodesWith(handler);
     const any = nodes.length > 0 && nodes[Math.floor(chance() * nodes.length)];

@@ -188,7 +188,7 @@ export class Slots {
     const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
     // Its next start has come in this very moment.
     if (typeof room === "number") this.#returnPermits(lane);
-    return room === "no-lane" || room === "no-queue" ? room : undefined;
+    return room === "no-key" || room === "no-queue" ? room : undefined;
   }
 
   /** The lane's limit that has the least room, and of such the widest; undefined: it has none. */
@@ -280,7 +280,7 @@ export class Slots {
     const { refused } = this.#queues;
     const line = laneWithoutKey(lane);
     if (name === line) return "no-queue";
-    if (name === lane) return "no-lane";
+    if (name === lane) return "no-key";
     refused.set(name, (refused.get(name) ?? new Set<string>()).add(line));
     return "no-queue";
   }

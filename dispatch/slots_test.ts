@@ -51,7 +51,7 @@ Deno.test("reserve() respects each key's concurrency, and the queue's for all ke
   slots.limit(A, { paused: false, concurrency: 3, keyConcurrency: 1 });
   assert.deepEqual(
     ["job/a/k", "job/a/k", "job/a/l", A, "job/a/m"].map((lane) => slots.reserve(lane, 2)),
-    [1, "no-lane", 1, 1, "no-queue"],
+    [1, "no-key", 1, 1, "no-queue"],
   );
   assert.deepEqual([slots.takenIn(A), slots.takenIn("job/a/k")], [3, 1]);
   slots.began();
@@ -74,7 +74,7 @@ Deno.test("whatever happens, the number of slots stays right (dispatch.Q1, dispa
       if (lanes().length >= 5) return "no-slot";
       if (lane === "job/b") return undefined;
       if (lanes().filter((each) => each !== "job/b").length >= 3) return "no-queue";
-      if (lane !== A && lanes().filter((each) => each === lane).length >= 2) return "no-lane";
+      if (lane !== A && lanes().filter((each) => each === lane).length >= 2) return "no-key";
     };
     for (const { kind, wanted, lane } of steps) {
       if (kind === "reserve") {
@@ -159,7 +159,7 @@ Deno.test("a group with a cluster-wide limit needs permits, and gets unused ones
 });
 
 Deno.test("a job keeps its slot and its queue's room while its permit is claimed (dispatch.Q5)", () => {
-  for (const answer of ["held", "no-lane"] as const) {
+  for (const answer of ["held", "no-key"] as const) {
     const slots = new Slots(10);
     let permit: PermitAnswer = "claiming";
     let answered = () => {};

@@ -69,7 +69,7 @@ export function grantStarts(
   const lastMs = window.starts.at(-1)?.[0] ?? nowMs - rate.perMs;
   let evenMs = Math.min(window.evenMs, lastMs + slackMs + paceMs);
   let left = count;
-  // The log has so many starts more than the limit. One more than that must leave the span before the next start.
+  // Starts in the log minus the limit. Unless negative, the index of the start that must leave the span first.
   let over = countUntil(log, Infinity) - rate.limit;
   for (;;) {
     const atMs = Math.max(nowMs, Math.ceil(evenMs - slackMs), timeOfStart(log, over) + rate.perMs);

@@ -106,7 +106,7 @@ export class WorkAdmission implements WakeLimit {
   reserve([{ id, lane }]: Run): number | NoRoom {
     if (this.#waking + this.#atWork.size >= this.max) return "no-slot";
     // In a lane of its own, an actor with work under way doesn't keep others waiting.
-    if (this.#atWork.has(id)) return hasKey(lane) ? "no-lane" : "pass";
+    if (this.#atWork.has(id)) return hasKey(lane) ? "no-key" : "pass";
     this.#waking++;
     return 1;
   }

@@ -75,7 +75,7 @@ Deno.test("WorkAdmission: an actor with work under way in a lane of its own keep
     id: actorId(id),
   })) as [DueEntry, DueEntry];
   gate.begin(one.id);
-  assert.deepEqual([gate.reserve([one]), gate.reserve([two])], ["no-lane", 1]);
+  assert.deepEqual([gate.reserve([one]), gate.reserve([two])], ["no-key", 1]);
   gate.end(one.id);
   assert.deepEqual([gate.reserve([one]), freed], [1, ["one"]]);
 });

@@ -136,7 +136,7 @@ export class Matcher {
     }
   }
 
-  /** As in `DueActors`. */
+  /** Unblocks the queues and keys that yielded in a contest; false: there are none. */
   reconsider(): boolean {
     if (this.#yielded.length === 0) return false;
     for (const node of this.#yielded.splice(0)) {
@@ -174,10 +174,10 @@ export class Matcher {
         this.#yield(own, contest!);
         continue;
       }
-      const turn = this.#turnOf(queue, perSecond);
+      const turn = this.#leftInTurn(queue, perSecond);
       const isAlone = all.reduce((sum, { size }) => sum + size, 0) === lane.size;
-      const hasRun = all.length === 1 && queue.size === lane.size;
-      const most = isAlone ? left : hasRun ? Math.min(left, turn) : 1; // (wakeups.L7)
+      const isOnlyLaneOfQueue = all.length === 1 && queue.size === lane.size;
+      const most = isAlone ? left : isOnlyLaneOfQueue ? Math.min(left, turn) : 1; // (wakeups.L7)
       const taken = take(lane.name, { most, pool: pool.name });
       if (typeof taken === "number") {
         left -= taken;
@@ -185,14 +185,14 @@ export class Matcher {
         if (taken > 0) this.#endTurn(key, { pools: all, ofQueue: taken >= turn });
       } else if (taken === "no-slot") pools = pools.filter((other) => other !== pool);
       else if (taken === "pass") passed.push(this.#remove(lane));
-      else if (taken === "no-lane") this.#blockedKeys.add(setAside(key));
+      else if (taken === "no-key") this.#blockedKeys.add(setAside(key));
       else this.#blockQueue(queue, sharesLimits);
     }
     for (const lane of passed) this.#restore(lane, lane.key.queue.pool.name);
   }
 
   /** How many more actors the queue has in its present turn (wakeups.L7). */
-  #turnOf({ size, taken }: QueueNode, perSecond: number): number {
+  #leftInTurn({ size, taken }: QueueNode, perSecond: number): number {
     const queues = this.#queues.size;
     if (queues < MANY_QUEUES_MIN) return 1;
     const whole = Math.min(TURN_MAX, Math.floor(perSecond / queues));

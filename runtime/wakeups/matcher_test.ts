@@ -82,7 +82,7 @@ Deno.test("a key that keeps fast workers busy doesn't lose its turns at slow one
 Deno.test("a choice looks at no blocked key, and at no lane of another pool (wakeups.L2)", () => {
   const { matcher, add, take } = setup();
   for (let key = 0; key < 1_000; key++) add(`a ${key % 2 ? "x" : "y"} ${key}`);
-  take("x", { refuse: () => "no-lane" });
+  take("x", { refuse: () => "no-key" });
   add("a x new", { count: 2 });
   const asked: string[] = [];
   take("x", { refuse: (lane) => void asked.push(lane) });

@@ -153,7 +153,7 @@ class World {
       this.nowMs,
       upTo(count, ([{ lane }, ...more]) => {
         if (lane !== closed) return 1 + more.length;
-        return hasKey(lane) ? "no-lane" : "no-queue";
+        return hasKey(lane) ? "no-key" : "no-queue";
       }),
     );
     if (closed !== undefined) this.feed({ kind: "freed", lane: closed });

@@ -61,7 +61,7 @@ Deno.test("a key without capacity is blocked until its capacity is freed (wakeup
   const asked: string[] = [];
   const room = (lane: string): AdmissionResult => {
     asked.push(lane);
-    return lane === "job/a/full" ? "no-lane" : "held";
+    return lane === "job/a/full" ? "no-key" : "held";
   };
   assert.deepEqual(take(1, room), ["job/a/free"]);
   announce("job/a/full");
@@ -69,7 +69,7 @@ Deno.test("a key without capacity is blocked until its capacity is freed (wakeup
   assert.equal(asked.filter((lane) => lane === "job/a/full").length, 1);
   lines.capacityFreed("job/a/full");
   assert.deepEqual(take(1), ["job/a/full"]);
-  take(1, () => "no-lane");
+  take(1, () => "no-key");
   lines.retryAll();
   assert.deepEqual(take(1), ["job/a/full"], "its limit has changed");
 });
@@ -158,7 +158,7 @@ Deno.test("listed lanes wait until there is room (wakeups.L3)", () => {
 Deno.test("a blocked key makes room for a new one, and is read only when it is unblocked (wakeups.L3)", () => {
   const { lines, left, announce, take } = setup();
   for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a%40x/${key}`);
-  take(9, () => "no-lane");
+  take(9, () => "no-key");
   announce("job/a/late");
   assert.deepEqual([take(9), left], [["job/a/late"], ["job/a%40x/0#0"]]);
   lines.lanesFound(["job/a%40x/0"], { first: true, isRoutine: true });
@@ -223,7 +223,7 @@ Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => 
           if (lane !== step.full) return "held";
           if (lane.split("/").length < 3) return "no-queue";
           shut.add(lane);
-          return "no-lane";
+          return "no-key";
         });
         if (taken === undefined) continue;
         waiting.set(taken, waiting.get(taken)! - 1);

@@ -40,7 +40,7 @@ export class QueueNode {
   isBlocked = false;
   /** Actors that it has had in its present turn. */
   taken = 0;
-  /** Turns that it has not used. */
+  /** How often it has given a turn back. */
   returned = 0;
   /** Its part of the pool's size. */
   #counted = 0;

@@ -5,11 +5,11 @@
 import type { DueEntry } from "../snapshot.ts";
 
 /**
- * Why an actor is not taken. A limit of its key (`no-lane`) or its queue (`no-queue`) is reached, which blocks that key
+ * Why an actor is not taken. A limit of its key (`no-key`) or its queue (`no-queue`) is reached, which blocks that key
  * or queue until its capacity is freed. Or the reason lies with whoever asks, and holds only for this demand: it has no
  * room for actors of this pool (`no-slot`), or not for those of this lane (`pass`).
  */
-export type NoRoom = "no-lane" | "no-queue" | "no-slot" | "pass";
+export type NoRoom = "no-key" | "no-queue" | "no-slot" | "pass";
 
 /** The outcome of a reservation for one actor. */
 export type AdmissionResult = "held" | NoRoom;

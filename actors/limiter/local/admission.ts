@@ -5,7 +5,7 @@
 import type { Refusal } from "../limits.ts";
 
 /** Whose limit refuses a job: its key's, or its queue's. */
-export type LimitReached = "no-lane" | "no-queue";
+export type LimitReached = "no-key" | "no-queue";
 
 /** `claiming`: a permit is missing, but the limiter will say in a moment whether there is one. */
 export type PermitAnswer = "held" | "claiming" | LimitReached;

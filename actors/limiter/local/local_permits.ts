@@ -138,7 +138,7 @@ export class LocalPermits {
     const reached = names.find((name) => this.#refusalBy(name, nowMs) !== null);
     let answer: PermitAnswer = "held";
     for (const name of reached === undefined ? names : [reached]) {
-      const refusal = name === line ? "no-queue" : "no-lane";
+      const refusal = name === line ? "no-queue" : "no-key";
       const gate = name === reached ? this.#limits.get(name) : this.#limitOf(name, limits);
       if (gate === undefined) {
         if (name !== reached) this.#surplus.add(name);

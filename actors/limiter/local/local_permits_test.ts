@@ -120,7 +120,7 @@ Deno.test("a job needs permits of its queue and of its key, and takes neither wi
   });
   assert.equal(admit(KEY), "claiming");
   granted(({ gates }) => ({ held: gates[0]!.gate === "" ? 5 : 0 }));
-  assert.equal(admit(KEY), "no-lane");
+  assert.equal(admit(KEY), "no-key");
   permits.called(LINE, ["k"], clock.nowMs);
   assert.deepEqual(granted({ held: 1 }).opened, [KEY]);
   assert.equal(admit(KEY), "held");
@@ -211,11 +211,11 @@ Deno.test("throttled keys need no claims and no limits until their next starts (
   const { permits, admit, granted, pass, clock } = setup({ perKey });
   const keys = Array.from({ length: PERMIT_GATES_MAX + 1 }, (_, at) => `${KEY}${at}`);
   const nextMs = clock.nowMs + HOUR_MS;
-  assert.deepEqual(keys.map((key) => admit(key)).slice(-2), ["claiming", "no-lane"]);
+  assert.deepEqual(keys.map((key) => admit(key)).slice(-2), ["claiming", "no-key"]);
   while (permits.hasClaims) assert.deepEqual(granted({ nextInMs: HOUR_MS }).opened, []);
   assert.deepEqual(permits.review(clock.nowMs, { trusted: true }), [keys.pop()]);
   pass(5_000);
-  assert.ok(keys.every((key) => admit(key) === "no-lane"));
+  assert.ok(keys.every((key) => admit(key) === "no-key"));
   assert.deepEqual([permits.size, permits.hasClaims], [0, false]);
   assert.deepEqual(permits.woken(nextMs - RATE_LEAD_MS), []);
   assert.equal(permits.refusalOf(keys[0]!, clock.nowMs), "rate");

@@ -23,7 +23,7 @@ stored steps and waits in `Attempt.data`. That is a replay. For a strict handler
    catch that, and the node holds the job.
 6. Past the guard, a step runs, and `Steps.store` has its result stored before the handler gets it.
    When only waits are left, `Waits.advance` suspends the job: the handler is unwound by `Suspended`
-   or by the cancellation of its task, and the next attempt begins at 1.
+   or by the cancellation of its task, and the next attempt replays it.
 7. If the handler raises, `replay.step_errors` decides which failed steps a retry runs again. An
    error that the handler has dealt with stays, so that the retry takes the same branch.
 

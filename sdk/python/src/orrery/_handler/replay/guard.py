@@ -57,7 +57,7 @@ class Work:
 
 
 class ReplayGuard:
-    """Not thread-safe: the session's lock guards it."""
+    """Not thread-safe: the host's lock guards it."""
 
     def __init__(
         self, attempt: AttemptState, tries: Sequence[Mapping[str, Any]], wake: Callable[[], object]
@@ -140,7 +140,7 @@ class ReplayGuard:
             if now < self._deadline:
                 return self._deadline - now
         entry, failed = blocker
-        attempt.mismatch(_unreached(work, entry, failed), entry.change, work.thrown)
+        attempt.mismatch(_mismatch_message(work, entry, failed), entry.change, work.thrown)
         return 0
 
     def warn_of_unreached(self, is_complete: bool) -> None:
@@ -266,7 +266,7 @@ def _detours(lines: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
     return detours
 
 
-def _unreached(work: Work, entry: Entry, failed: Step | None) -> str:
+def _mismatch_message(work: Work, entry: Entry, failed: Step | None) -> str:
     start = f"the replay is about to {work.title}, but has not reached {title_of(*entry[:2])}"
     if failed is not None:
         return f'{start}, which followed the error of the step "{failed.name}". {_BY_THE_COPY}'

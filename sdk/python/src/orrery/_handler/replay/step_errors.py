@@ -70,7 +70,7 @@ class RerunDecision:
 
 
 class StepErrors:
-    """Not thread-safe: the session's lock guards it."""
+    """Not thread-safe: the host's lock guards it."""
 
     def __init__(self, is_strict: bool) -> None:
         self.under_way: dict[Step, int] = {}

@@ -24,7 +24,7 @@ class _Attempt(AttemptState, Protocol):
 
 
 class SubmitCalls:
-    """The session's lock guards it. Only `send` takes that itself."""
+    """The host's lock guards it. Only `send` takes that itself."""
 
     def __init__(self, attempt: _Attempt) -> None:
         self.verdicts: list[Future[Verdict]] = []

@@ -47,7 +47,7 @@ class _Attempt(AttemptState, Protocol):
 
 
 class Waits:
-    """Not thread-safe: the session's lock guards it.
+    """Not thread-safe: the host's lock guards it.
 
     A `wait` report and a `step` report are never under way together, so that the node and the
     handler agree on which result came first.
