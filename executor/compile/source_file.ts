@@ -128,7 +128,7 @@ export class SourceReader {
     };
   }
 
-  /** What esbuild gets for a file. `code` is its source without comments. */
+  /** What esbuild gets for a file. `code` is its source without comments, which only JSX keeps. */
   async #prepare(
     { url, source, code }: Record<"url" | "source" | "code", string>,
     { compilerOptions }: FolderSettings,
@@ -148,7 +148,7 @@ export class SourceReader {
     };
     const { experimentalDecorators, emitDecoratorMetadata, target } = compilerOptions;
     const hasMetadata = isTypeScript && experimentalDecorators && emitDecoratorMetadata &&
-      DECORATOR.test(code);
+      DECORATOR.test(code.replace(/^\s*(\/?\*|\/\/).*/gm, ""));
     if (!hasMetadata) return { input: source, options };
     const { useDefineForClassFields = !ASSIGNS_FIELDS.test(String(target)) } = compilerOptions;
     const input = await withMetadata(source, {
