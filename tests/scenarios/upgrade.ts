@@ -58,6 +58,7 @@ const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
   "0.2.0": { request: ["POST /queues/pause", {}], title: "pausing all queues" },
   "0.3.0": BURST,
   "0.4.0": BURST,
+  "0.5.0": null,
 };
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */

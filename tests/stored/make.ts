@@ -7,6 +7,7 @@
  */
 import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
+import { writeRecording } from "../support/recordings.ts";
 import { additionsOf, fileOf, type StoredWorld, workspaceFor } from "./releases.ts";
 import { type StoreKind, STORES } from "./stores.ts";
 import { fill, readAll, tellHook } from "./world.ts";
@@ -32,7 +33,5 @@ async function make(version: Release, kind: StoreKind): Promise<StoredWorld> {
 
 if (import.meta.main) {
   const [version, kind] = Deno.args as [Release, StoreKind];
-  const text = `${JSON.stringify(await make(version, kind), null, 2)}\n`;
-  await Deno.mkdir(new URL(version, import.meta.url), { recursive: true });
-  await Deno.writeTextFile(fileOf(version, kind), text);
+  await writeRecording(fileOf(version, kind), await make(version, kind));
 }

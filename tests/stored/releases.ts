@@ -5,10 +5,12 @@
 import { isOlder } from "../../runtime/version_order.ts";
 import type { Release } from "../support/previous_release.ts";
 import type { Receiver } from "../support/receiver.ts";
+import { readRecording } from "../support/recordings.ts";
 import { Workspace } from "../support/workspace.ts";
 import { SINCE_0_2 } from "./since_0_2.ts";
 import { SINCE_0_3 } from "./since_0_3.ts";
 import { SINCE_0_4 } from "./since_0_4.ts";
+import { SINCE_0_5 } from "./since_0_5.ts";
 import type { StoreKind, Texts } from "./stores.ts";
 import { type Addition, type Answers, configOf, type Message } from "./world.ts";
 
@@ -29,16 +31,18 @@ export function kindsOf(version: Release): StoreKind[] {
 
 /** What its stores have besides the data of `world.ts`, the oldest first. */
 export function additionsOf(version: Release): Addition[] {
-  return [SINCE_0_2, SINCE_0_3, SINCE_0_4].filter(({ since }) => !isOlder(version, since));
+  return [SINCE_0_2, SINCE_0_3, SINCE_0_4, SINCE_0_5].filter(({ since }) =>
+    !isOlder(version, since)
+  );
 }
 
 export function fileOf(version: Release, kind: StoreKind): URL {
-  return new URL(`${version}/${kind}.json`, import.meta.url);
+  return new URL(`${version}/${kind}.json.gz`, import.meta.url);
 }
 
 /** What a release stored, and what its API answered. */
 export async function worldOf(version: Release, kind: StoreKind): Promise<StoredWorld> {
-  return JSON.parse(await Deno.readTextFile(fileOf(version, kind)));
+  return await readRecording(fileOf(version, kind));
 }
 
 /** A workspace with the handlers and configuration of a release's stores. */

@@ -11,7 +11,7 @@ import { assertSuspectsGoOn, makeSuspects, SUSPECT_PATHS } from "./suspects.ts";
 import type { Addition, Opened } from "./world.ts";
 
 const LONG = "3650d";
-const RETRY_LATE = { attempts: 2, backoff: "fixed", base: LONG, max: LONG, jitter: 0 };
+export const RETRY_LATE = { attempts: 2, backoff: "fixed", base: LONG, max: LONG, jitter: 0 };
 
 /** All that they really do goes to the ledger. What fails in them works once the gate `mended` is open. */
 const HANDLERS = `import { existsSync } from "node:fs";
@@ -96,7 +96,7 @@ async function sendAmount(client: Client, amount: number): Promise<number> {
   return (await untilAvailable(() => client.send("/job/tally/signal/amount", request))).status;
 }
 
-function waitsFor(client: Client, id: string, name: string): Promise<JobView> {
+export function waitsFor(client: Client, id: string, name: string): Promise<JobView> {
   return client.until(id, (job) => {
     const { waitingFor } = job as { waitingFor?: { name: string }[] | null };
     return job.state === "scheduled" && waitingFor?.[0]?.name.includes(name) === true;
@@ -141,7 +141,7 @@ async function fill(client: Client): Promise<void> {
 }
 
 /** What a job and its undos have done since the store was restored. */
-async function workOf({ workspace }: Opened, id: string): Promise<string[]> {
+export async function workOf({ workspace }: Opened, id: string): Promise<string[]> {
   const lines = (await workspace.ledger()).filter((line) => line.startsWith(`${id} `));
   return lines.map((line) => line.slice(id.length + 1));
 }

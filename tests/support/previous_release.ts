@@ -5,7 +5,8 @@
 import { fileURLToPath } from "node:url";
 
 /** The commit of each released version, the latest first. */
-const COMMITS = {
+export const COMMITS = {
+  "0.5.0": "10e00131",
   "0.4.0": "462a343b",
   "0.3.0": "3ccafdcf",
   "0.2.0": "9041338e",

@@ -5,6 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { RELEASES } from "../support/previous_release.ts";
+import { readRecording, writeRecording } from "../support/recordings.ts";
 import { partsOf, type Shape } from "./shape.ts";
 
 /** Shorter texts are repeated where they occur. */
@@ -17,7 +18,7 @@ interface Kept {
 }
 
 function fileOf(version: string, kind: string): URL {
-  return new URL(`kept/${version}/${kind}.json`, import.meta.url);
+  return new URL(`kept/${version}/${kind}.json.gz`, import.meta.url);
 }
 
 /** Writes the shape of a kind. */
@@ -45,7 +46,7 @@ export async function keep(version: string, kind: string, shape: Shape): Promise
     return numbers.get(text)!;
   };
   const kept: Kept = { shape: write(shape), shared };
-  await Deno.writeTextFile(fileOf(version, kind), `${JSON.stringify(kept, null, 2)}\n`);
+  await writeRecording(fileOf(version, kind), kept);
 }
 
 /** The shapes of a kind in all releases that have it. */
@@ -56,7 +57,7 @@ export async function readAllKept(kind: string): Promise<Shape[]> {
 }
 
 async function readKept(version: string, kind: string): Promise<Shape> {
-  const { shape, shared }: Kept = JSON.parse(await Deno.readTextFile(fileOf(version, kind)));
+  const { shape, shared } = await readRecording<Kept>(fileOf(version, kind));
   const read: Shape[] = [];
   const whole = (one: Shape): Shape => {
     if (typeof one === "string") return /^#\d+$/.test(one) ? read[+one.slice(1)] as Shape : one;

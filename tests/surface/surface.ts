@@ -34,7 +34,6 @@ export const OTHER_LANGUAGES = {
 } as const;
 
 if (import.meta.main) {
-  await Deno.mkdir(new URL(`kept/${VERSION}`, import.meta.url), { recursive: true });
   for (const [kind, read] of Object.entries(SURFACE)) await keep(VERSION, kind, await read());
   for (const [kind, { read }] of Object.entries(OTHER_LANGUAGES)) {
     await keep(VERSION, kind, await read());

@@ -39,7 +39,7 @@ export function leftScripts(scene: Scene, version: Release): Readonly<Record<str
     },
     submit: { ...plain, actions: [submit, ...GO_ON], said: [[], ["ship"]], submitted: 1 },
     // Version 0.4.0 has deleted the flag before the job waits.
-    ...(version === "0.3.0" && {
+    ...(version !== "0.4.0" && {
       flag: {
         ...plain,
         actions: [loud("load"), ...charge, ...GO_ON],

@@ -25,20 +25,29 @@ for (const version of RELEASES) {
   }
 }
 
-Deno.test("doctor --rollback lets the store of 0.4.0 go back to that version, and no further", async () => {
-  await using store = await STORES.sqlite.start();
-  await store.restore((await worldOf("0.4.0", "sqlite")).texts);
-  const args = ["--config", "cluster.json", "--store", store.url, "--http", "127.0.0.1:0"];
-  const sources = { args, env: {}, readFile: () => '{"shards": 4}' };
-  const findingsFor = async (rollback: string) =>
-    (await Array.fromAsync(examine(sources, { rollback })))
-      .filter(({ subject }) => subject === "rollback");
-  assert.deepEqual(
-    new Set((await findingsFor("0.4.0")).map(({ level }) => level)),
-    new Set(["ok"]),
-  );
-  const text = (await findingsFor("0.3.0")).map(({ message }) => message).join("\n");
-  for (const name of ["workflows-2", "declared-pause", "suspects"] as const) {
-    assert.ok(text.includes(FEATURES[name].title), text);
-  }
-});
+const NEW_FEATURES = [
+  ["0.4.0", ["workflows-2", "declared-pause", "suspects"]],
+  ["0.5.0", ["workflows-3", "named-pauses", "metadata", "rate-burst"]],
+] as const;
+
+for (const [version, features] of NEW_FEATURES) {
+  Deno.test(`doctor --rollback lets the store of ${version} go back to that version, and no further`, async () => {
+    await using store = await STORES.sqlite.start();
+    await store.restore((await worldOf(version, "sqlite")).texts);
+    const args = ["--config", "cluster.json", "--store", store.url, "--http", "127.0.0.1:0"];
+    const sources = { args, env: {}, readFile: () => '{"shards": 4}' };
+    const findingsFor = async (rollback: string) =>
+      (await Array.fromAsync(examine(sources, { rollback })))
+        .filter(({ subject }) => subject === "rollback");
+    assert.deepEqual(
+      new Set((await findingsFor(version)).map(({ level }) => level)),
+      new Set(["ok"]),
+    );
+    const text = (await findingsFor(RELEASES[RELEASES.indexOf(version) + 1]!)).map(({ message }) =>
+      message
+    ).join("\n");
+    for (const name of features) {
+      assert.ok(text.includes(FEATURES[name].title), text);
+    }
+  });
+}

@@ -1,2 +1,2 @@
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 SDK_NAME = f"orrery-python/{__version__}"
