@@ -10,7 +10,7 @@
  * needs no permissions and leaves no files behind.
  * @module
  */
-import type { GivenJob, JobDefinition } from "./handler/define.ts";
+import type { GivenJob, HandlerContext, JobDefinition } from "./handler/define.ts";
 import type { Middleware } from "./handler/middleware.ts";
 import { checkedMiddleware } from "./handler/attempt/middleware_chain.ts";
 import { type AnyHandlers, type Client, createClient } from "./sdk/typescript/client.ts";
@@ -19,6 +19,8 @@ import type { ReplayOptions, ReplayReport } from "./sdk/typescript/trial/report.
 import { TrialSource } from "./sdk/typescript/trial/source.ts";
 import { Trial } from "./sdk/typescript/trial/trial.ts";
 import type { RequesterOptions } from "./sdk/typescript/client/requester.ts";
+import type { Worker, WorkerEvents } from "./sdk/typescript/worker/options.ts";
+import { makeFakeContext, makeFakeWorker } from "./node/test_node/fakes.ts";
 import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
@@ -121,4 +123,26 @@ export function createTestNode<
     pass: (span) => files.afterStart(() => time.pass(span)),
     stop: () => files.stop(),
   };
+}
+
+/**
+ * A `ctx` for calling a handler without a node. Unless `overrides` has them, steps just run, sleeps end at once, and
+ * calls that need a node throw.
+ */
+export function fakeContext(overrides: Partial<HandlerContext> = {}): HandlerContext {
+  return makeFakeContext(overrides, new Date(START));
+}
+
+/** Members of a worker. Its `on` and `off` may return anything, such as a fake that lacks members. */
+export interface WorkerOverrides extends Partial<Omit<Worker, "on" | "off">> {
+  on?<Name extends keyof WorkerEvents>(
+    event: Name,
+    listener: (event: WorkerEvents[Name]) => unknown,
+  ): unknown;
+  off?: WorkerOverrides["on"];
+}
+
+/** A worker that runs nothing. Its `replay` throws, unless `overrides` has one. */
+export function fakeWorker(overrides: WorkerOverrides = {}): Worker {
+  return makeFakeWorker(overrides as Partial<Worker>);
 }

@@ -75,6 +75,7 @@ export interface StopOptions {
   readonly timeout?: DurationLike | undefined;
 }
 
+/** It may gain members: make fakes with `fakeWorker` of `orrery/testing`. */
 export interface Worker {
   /** Calls `listener` when the node has stored the end of an attempt, in its async context. Its errors are logged. */
   on<Name extends keyof WorkerEvents>(
