@@ -17,13 +17,17 @@ import type {
   Deliverable,
   Forwarded,
   IfOptional,
+  IfText,
   InPlaceOfName,
+  Left,
   OnlyInCalls,
   PayloadFor,
   PayloadOf,
   ResultOf,
   Signal,
   SubmitArguments,
+  Unchecked,
+  UndefinedOutsideFakes,
   ValueFor,
 } from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
@@ -156,9 +160,9 @@ export interface SubmitOptions {
 export interface Register extends Record<never, never> {}
 
 /** The arguments of a call that names its handler. */
-type JobArguments<Options> = Register extends { readonly handlers: infer Handlers }
+type JobArguments<Options, Absent = never> = Register extends { readonly handlers: infer Handlers }
   ? SubmitArguments<Handlers, Options>
-  : [name: string, payload?: unknown, options?: Options | undefined];
+  : [name: string, payload?: unknown, options?: Options | Absent];
 
 /** Definitions must be asked for, because here they can't be hidden from a fake that expects names. */
 type RegisteredArguments = Register extends
@@ -170,34 +174,56 @@ type RegisteredArguments = Register extends
 type CommonArguments<Use> = "handlers" extends keyof Register ? [
     name: Forwarded<never, Use> | ByUse<Use, never, JobArguments<never>[0]>,
     payload?: JobArguments<never>[1],
-    options?: CallOptions | undefined,
+    options?: CallOptions & WaitOptions<StepKey> | undefined,
     ...none: unknown[],
   ]
   : JobArguments<OnlyInCalls<Use, Omit<SubmitOptions, "id" | "unique">>>;
 
+/**
+ * Its type parameters match those of `ctx.call` and `client.submit`; see {@link Left}. Options stand in lists, because a
+ * plain optional parameter would add `undefined` to a fake's arguments under `exactOptionalPropertyTypes`.
+ */
 interface OpenSubmit {
   /**
    * Submits a job that is created together with this one's successful end, or not at all: an attempt that fails, is
    * lost, postponed or cancelled submits nothing. Resolves with the new job's id, which a later attempt gets again. One
    * that is refused fails the attempt.
    */
-  submit<Handler extends unknown, _Undo extends unknown, _Named>(
+  submit<Handler extends Left<Named, unknown>, _Undo extends unknown, Named extends unknown>(
     handler: InPlaceOfName<Handler>,
     payload: ValueFor<Handler>,
-    options?: SubmitOptions,
+    ...rest: [options?: SubmitOptions]
   ): Promise<string>;
-  submit<Handler extends unknown, _Undo, _Named>(
+  submit<Handler extends Left<Named, unknown>, _Undo, Named extends unknown>(
     handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
     payload?: undefined,
-    options?: SubmitOptions,
+    ...rest: [options?: SubmitOptions]
   ): Promise<string>;
-  submit<_Handler, _Undo, _Named>(...call: JobArguments<SubmitOptions>): Promise<string>;
+  submit<_Handler extends Left<Named, unknown>, _Undo, Named extends unknown>(
+    ...call: JobArguments<SubmitOptions>
+  ): Promise<string>;
   // Only for `ctx[wait ? "call" : "submit"](…)`, which needs a signature that both have.
-  submit<Result = unknown, Use extends unknown = "call", _Named = unknown>(
+  submit<
+    Result extends Left<Named, unknown> = unknown,
+    Use extends unknown = "call",
+    Named extends unknown = unknown,
+  >(
     ...call: CommonArguments<Use>
   ): Promise<Result>;
+  // Only for a union with a client.
+  submit<
+    const Name extends Left<Named, unknown>,
+    Use extends unknown = "call",
+    Named extends unknown = unknown,
+  >(
+    name: Name & Left<IfText<Name>, string>,
+    payload: Left<IfText<Name>, unknown>,
+    ...rest: [options?: Left<IfText<Name>, OnlyInCalls<Use, SubmitOptions>>]
+  ): Promise<Unchecked>;
   // Again, because `Parameters` and the types of mocks see only the last overload.
-  submit<_Handler, _Undo, _Named>(...call: JobArguments<SubmitOptions>): Promise<string>;
+  submit<_Handler extends Left<Named, unknown>, _Undo, Named extends unknown>(
+    ...call: JobArguments<SubmitOptions, UndefinedOutsideFakes<Named>>
+  ): Promise<string>;
 }
 
 interface RegisteredSubmit {
@@ -228,6 +254,9 @@ type PlainJson =
 /** Tells the uses of one name apart, such as an item's id. Their order and checkpoints then don't matter. */
 export type StepKey = string | number | bigint;
 
+/** A {@link StepKey} that only calls check, so that options also pass for {@link SubmitOptions}, whose key is text. */
+type OpenKey = Unchecked;
+
 /** What a step has of its own. */
 export interface CurrentStep<Cursor = unknown> {
   /** The same for all tries of this step, and for no other step: pass it to services that deduplicate. */
@@ -240,8 +269,8 @@ export interface CurrentStep<Cursor = unknown> {
   saveCursor(value: Cursor): Promise<void>;
 }
 
-export interface StepOptions<Result = unknown> {
-  readonly key?: StepKey;
+export interface StepOptions<Result = unknown, Key = OpenKey> {
+  readonly key?: Key;
   /** The longest run of one try, which then fails with a `StepTimeoutError`. */
   readonly timeout?: DurationLike | undefined;
   /** Tries the step again by these rules before its error is thrown. The job holds no slot in a long backoff. */
@@ -279,7 +308,8 @@ type DefinedUndo<Result, Undo, Named> =
   | UndoJob & { readonly name: Taking<Named, Result>; readonly payload?: never };
 
 /** The options of a step, with classes and definitions. */
-interface CheckedStepOptions<Result, Undo, Named> extends Omit<StepOptions, "retry" | "undo"> {
+interface CheckedStepOptions<Result, Undo, Named>
+  extends Omit<StepOptions<unknown, StepKey>, "retry" | "undo"> {
   readonly retry?: RetryWithClasses | undefined;
   readonly undo?:
     | StepOptions<Result>["undo"]
@@ -290,13 +320,13 @@ interface CheckedStepOptions<Result, Undo, Named> extends Omit<StepOptions, "ret
     };
 }
 
-export interface WaitOptions {
+export interface WaitOptions<Key = OpenKey> {
   /**
    * Identifies the wait when the job resumes, like the name of a step, so that new code can add and remove other waits.
    * Default: `sleep`, the signal's name, or the child's handler.
    */
   readonly name?: string;
-  readonly key?: StepKey;
+  readonly key?: Key;
 }
 
 export interface WaitForOptions extends WaitOptions {
@@ -304,7 +334,9 @@ export interface WaitForOptions extends WaitOptions {
   readonly timeout?: DurationLike | Date;
 }
 
-type TimedWaitOptions = WaitForOptions & { readonly timeout: DurationLike | Date };
+type TimedWaitOptions = WaitForOptions & WaitOptions<StepKey> & {
+  readonly timeout: DurationLike | Date;
+};
 
 /** How a child job runs. Its `delay` counts from its creation. */
 type ChildOptions = WaitOptions & Omit<SubmitOptions, "key" | "id" | "unique">;
@@ -318,6 +350,7 @@ export interface CallOptions extends ChildOptions {
 
 /** The options of a child, with definitions. */
 interface CheckedCallOptions<Undo> extends Omit<CallOptions, "undo"> {
+  readonly key?: StepKey;
   readonly undo?: CallOptions["undo"] | Undo;
 }
 
@@ -326,7 +359,8 @@ type CallOptionsFor<Handler, Undo, Named> = OnlyInCalls<
   CheckedCallOptions<DefinedUndo<ResultOf<NoInfer<Handler>>, Undo, Named>>
 >;
 
-export interface CallEachOptions extends ChildOptions {
+export interface CallEachOptions<Key = OpenKey> extends ChildOptions {
+  readonly key?: Key;
   /** How many children exist unfinished at once: 1 to 1,000. Default: 100. */
   readonly concurrency?: number;
 }
@@ -359,7 +393,7 @@ export interface ParentView {
   readonly omitted?: true;
 }
 
-/** The context of a handler's call. */
+/** The context of a handler's call. It may gain members: make fakes with `fakeContext` of `orrery/testing`. */
 export interface HandlerContext extends Submit {
   readonly jobId: string;
   /** The name of the job, and of its handler. */
@@ -400,7 +434,7 @@ export interface HandlerContext extends Submit {
     name: string,
     fn: () => Result | Promise<Result>,
     options?:
-      | StepOptions<StepResult<NoInfer<Result>>>
+      | StepOptions<StepResult<NoInfer<Result>>, StepKey>
       | OnlyInCalls<Use, CheckedStepOptions<StepResult<NoInfer<Result>>, Undo, Named>>,
   ): Promise<StepResult<Result>>;
   /** The innermost step that is running. Throws outside of steps. */
@@ -418,7 +452,7 @@ export interface HandlerContext extends Submit {
    * Waits for a duration, or until a Date. Like all waits, it frees the job's slot and uses up no attempt: the handler is
    * called again later, and gets the stored results of its steps and waits. So do all work in steps. A step can't wait.
    */
-  sleep(when: DurationLike | Date, options?: WaitOptions): Promise<void>;
+  sleep(when: DurationLike | Date, options?: WaitOptions<StepKey>): Promise<void>;
   /** Waits for the next signal of this name, and resolves with its body; with undefined at the time-out. */
   waitFor<Declared extends unknown = unknown>(
     signal: InPlaceOfName<Declared, Signal>,
@@ -426,34 +460,51 @@ export interface HandlerContext extends Submit {
   ): Promise<BodyOf<Declared> | undefined>;
   waitFor<Declared extends unknown = unknown>(
     signal: InPlaceOfName<Declared, Signal>,
-    options?: WaitOptions,
+    options?: WaitOptions<StepKey>,
   ): Promise<BodyOf<Declared>>;
   waitFor<Body = unknown>(signal: string, options: TimedWaitOptions): Promise<Body | undefined>;
-  waitFor<Body = unknown>(signal: string, options?: WaitOptions): Promise<Body>;
+  waitFor<Body = unknown>(signal: string, options?: WaitOptions<StepKey>): Promise<Body>;
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
-  call<Handler extends unknown = unknown, Undo extends unknown = unknown, Named = unknown>(
+  call<
+    Handler extends Left<Named, unknown> = unknown,
+    Undo extends unknown = unknown,
+    Named extends unknown = unknown,
+  >(
     handler: InPlaceOfName<Handler>,
     // As a list, so that the payload stays optional in a fake.
     ...rest: [
       payload: ValueFor<Handler>,
-      options?: CallOptionsFor<Handler, Undo, Named> | undefined,
+      options?: CallOptionsFor<Handler, Undo, Named>,
     ]
   ): Promise<ChildResult<Handler>>;
-  call<Handler extends unknown = unknown, Undo = unknown, Named = unknown>(
+  call<
+    Handler extends Left<Named, unknown> = unknown,
+    Undo = unknown,
+    Named extends unknown = unknown,
+  >(
     handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
     payload?: undefined,
-    options?: CallOptionsFor<Handler, Undo, Named>,
+    ...rest: [options?: CallOptionsFor<Handler, Undo, Named>]
   ): Promise<ChildResult<Handler>>;
-  call<Result = unknown, Use extends unknown = "call", _Named = unknown>(
+  call<
+    Result extends Left<Named, unknown> = unknown,
+    Use extends unknown = "call",
+    Named extends unknown = unknown,
+  >(
     ...call: CommonArguments<Use>
   ): Promise<Result>;
-  call<Result = unknown, Use extends unknown = "call", _Named = unknown>(
+  call<
+    Result extends Left<Named, unknown> = unknown,
+    Use extends unknown = "call",
+    Named extends unknown = unknown,
+  >(
     ...call: JobArguments<
-      | CallOptions
+      | CallOptions & WaitOptions<StepKey>
       | OnlyInCalls<
         Use,
         CheckedCallOptions<AnyDefinition | UndoJob & { readonly name: AnyDefinition }>
-      >
+      >,
+      UndefinedOutsideFakes<Named>
     >
   ): Promise<Result>;
   /**
@@ -465,12 +516,12 @@ export interface HandlerContext extends Submit {
     items:
       & (Iterable<NoInfer<PayloadFor<Handler>>> | AsyncIterable<NoInfer<PayloadFor<Handler>>>)
       & object,
-    options?: CallEachOptions,
+    options?: CallEachOptions<StepKey>,
   ): Promise<FanOut<ChildResult<Handler>>>;
   callEach<Result = unknown>(
     name: string,
     items: Iterable<unknown> | AsyncIterable<unknown>,
-    options?: CallEachOptions,
+    options?: CallEachOptions<StepKey>,
   ): Promise<FanOut<Result>>;
   /**
    * Return this from the handler: the job then runs again under its id, with this payload, a fresh history and its

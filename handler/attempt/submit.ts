@@ -32,6 +32,12 @@ export function createSubmit(
   };
 }
 
+/** The options of a step or a wait may be given, whose key can be a number. */
+function keyAsText(options: unknown): { readonly key: string } | undefined {
+  const { key } = Object(options);
+  return Number.isFinite(key) || typeof key === "bigint" ? { key: String(key) } : undefined;
+}
+
 function callOf(
   { name, payload, options, isRepeated }: {
     readonly name: string;
@@ -50,7 +56,7 @@ function callOf(
         lost,
         digits: true,
       }),
-      request: encodeJson({ ...withWholeDelay(options) as object, name }, {
+      request: encodeJson({ ...withWholeDelay(options) as object, ...keyAsText(options), name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
         lost,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { defineJob, type HandlerContext } from "../../mod.ts";
+import { type CallOptions, defineJob, type HandlerContext } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
 
 /** Submits `run` as a job. `once(name)` is true the first time that it is called with a name. */
@@ -119,4 +119,12 @@ Deno.test("a step with a refused submission isn't stored, even if it ignores the
   assert.equal((await job.ended()).error?.name, "SubmissionRefused");
   await job.retry();
   assert.deepEqual(await children(), ["a"]);
+});
+
+Deno.test("ctx.submit takes the options of a child, whose key may be a number", async () => {
+  const { children } = await start((ctx) => {
+    const all: CallOptions[] = [{ key: 0 }, { key: 2n ** 64n }, { key: 2n ** 64n + 1n }];
+    return Promise.all(all.map((options, at) => ctx.submit("child", at, options)));
+  });
+  assert.deepEqual(await children(), [0, 1, 2]);
 });

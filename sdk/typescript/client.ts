@@ -29,15 +29,19 @@ import type {
   ByUse,
   Forwarded,
   IfOptional,
+  IfText,
   InPlaceOfName,
   JobName,
   JobOf,
   JobPayload,
   JobResult,
+  Left,
   NamedJob,
   PayloadOf,
   ResultOf,
+  Right,
   SentPayload,
+  Unchecked,
   ValueFor,
 } from "./client/handler_types.ts";
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
@@ -128,7 +132,7 @@ export type BulkJob<Handlers> =
   & BulkOptions;
 
 type HandleOf<Handler> = JobHandle<PayloadOf<Handler>, ResultOf<Handler>>;
-type BulkNames<Handlers> = readonly (AnyDefinition | JobName<Handlers>)[];
+type BulkNames = readonly (AnyDefinition | string)[];
 type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
 
 /**
@@ -190,23 +194,50 @@ export class Client<Handlers extends object> {
    * Submits a job; it is durable when this resolves (client.C2). With a shared key the job may be an earlier one.
    * Concurrent calls share requests, and each has its own outcome. Of a handler's definition, only the name is sent.
    */
-  submit<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+  submit<
+    _Name extends Right<Late, JobName<Handlers>>,
+    Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
     handler: InPlaceOfName<Handler>,
     payload: ValueFor<Handler>,
     options?: SubmitOptions,
   ): Promise<HandleOf<Handler>>;
-  submit<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+  submit<
+    _Name extends Right<Late, JobName<Handlers>>,
+    Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
     handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
     payload?: undefined,
     options?: SubmitOptions,
   ): Promise<HandleOf<Handler>>;
   // For a wrapper, whose arguments have the types of all overloads together.
-  submit<Name extends JobName<Handlers>, Handler extends unknown = "call">(
+  submit<
+    const Name extends Right<Late, JobName<Handlers>>,
+    Handler extends unknown = "call",
+    Late extends unknown = unknown,
+  >(
     name: Forwarded<Name, Handler>,
-    payload: SentPayload<Handlers, Name> | ByUse<Handler, never, undefined>,
+    payload: SentPayload<Handlers, Name> | ByUse<Handler, never, unknown>,
     options?: SubmitOptions,
   ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
-  submit<Name extends JobName<Handlers>, _Handler = unknown>(
+  // These two are only for a union with `ctx`, or with a client of other handlers; see `Left`.
+  submit<const Name extends Left<Late, unknown>, _Use = "call", Late extends unknown = unknown>(
+    name: Name & Left<IfText<Name>, JobName<Handlers>>,
+    payload: Left<IfText<Name>, SentPayload<Handlers, Name>>,
+    options?: Left<IfText<Name>, SubmitOptions>,
+  ): Promise<Unchecked>;
+  submit<const Name extends Left<Late, unknown>, _Use = "call", Late extends unknown = unknown>(
+    name: Name & Right<IfText<Name>, JobName<Handlers>>,
+    payload: Right<IfText<Name>, SentPayload<Handlers, Name>>,
+    options?: Right<IfText<Name>, SubmitOptions>,
+  ): Promise<Unchecked>;
+  submit<
+    const Name extends Right<Late, JobName<Handlers>>,
+    _Handler = unknown,
+    Late extends unknown = unknown,
+  >(
     name: Name,
     payload: SentPayload<Handlers, Name>,
     options?: SubmitOptions,
@@ -239,9 +270,22 @@ export class Client<Handlers extends object> {
   submitIn<Name extends JobName<Handlers>, Handler extends unknown = "call">(
     transaction: SqlTransaction,
     name: Forwarded<Name, Handler>,
-    payload: SentPayload<Handlers, Name> | ByUse<Handler, never, undefined>,
+    payload: SentPayload<Handlers, Name> | ByUse<Handler, never, unknown>,
     options?: TransactionOptions,
   ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
+  // These two are only for a union with a client of other handlers.
+  submitIn<Name extends JobName<Handlers>, Use extends unknown = "call">(
+    transaction: SqlTransaction,
+    name: Name,
+    payload: Left<Use, SentPayload<Handlers, Name>>,
+    options?: TransactionOptions,
+  ): Promise<Unchecked>;
+  submitIn<Name extends JobName<Handlers>, Use extends unknown = "call">(
+    transaction: SqlTransaction,
+    name: Name,
+    payload: Right<Use, SentPayload<Handlers, Name>>,
+    options?: TransactionOptions,
+  ): Promise<Unchecked>;
   submitIn<Name extends JobName<Handlers>, _Handler = unknown>(
     transaction: SqlTransaction,
     name: Name,
@@ -265,11 +309,11 @@ export class Client<Handlers extends object> {
    * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
    * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
    */
-  submitMany<_List extends BulkNames<Handlers>, _Use extends unknown>(
+  submitMany<_List extends BulkNames, _Use extends unknown>(
     jobs: readonly BulkJob<Handlers>[],
     options?: CallOptions,
   ): Promise<BulkOutcome[]>;
-  submitMany<List extends BulkNames<Handlers>, Use extends unknown = "call">(
+  submitMany<List extends BulkNames, Use extends unknown = "call">(
     jobs:
       | readonly [] // Makes the compiler keep the type of each job.
       | readonly ByUse<Use, unknown, BulkJob<Handlers>>[]
@@ -283,8 +327,17 @@ export class Client<Handlers extends object> {
         ],
     options?: CallOptions,
   ): Promise<{ [At in keyof List]: BulkOutcome<PayloadOf<List[At]>, ResultOf<List[At]>> }>;
+  // These two are only for a union with a client of other handlers.
+  submitMany<_List extends BulkNames, Use extends unknown = "call">(
+    jobs: readonly Left<Use, BulkJob<Handlers>>[],
+    options?: CallOptions,
+  ): Promise<BulkOutcome[]>;
+  submitMany<_List extends BulkNames, Use extends unknown = "call">(
+    jobs: readonly Right<Use, BulkJob<Handlers>>[],
+    options?: CallOptions,
+  ): Promise<BulkOutcome[]>;
   // Again, because `Parameters` and the types of mocks see only the last overload.
-  submitMany<_List extends BulkNames<Handlers>, _Use extends unknown>(
+  submitMany<_List extends BulkNames, _Use extends unknown>(
     jobs: readonly BulkJob<Handlers>[],
     options?: CallOptions,
   ): Promise<BulkOutcome[]>;

@@ -77,6 +77,7 @@ const LINES = [
   'ctx.submit(jobs.invoice, { cents: «"1"|1» })',
   "ctx.submit(jobs.«sweep|mail»)",
   'list.submit<"mail">("mail", { to: «"a"|1» })',
+  'list.submitIn(null as never, "mail", { to: «"a"|1» })',
   'ctx.call<unknown>("«sweep|swept»")',
   'ctx.call("«sweep|swept»")',
   "(await ctx.call(jobs.parent)).size.«toFixed|trim»()",

@@ -125,7 +125,58 @@ const fake: typeof client.submit = <N extends string>(name: N, payload: unknown)
 const fake: typeof job.signal = async (name: string, body: unknown) => anything(name, body)
 const wide: c.Client<c.AnyHandlers> = typed as c.Client<any>`;
 
+const UNIONS = `
+(maybe?: o.HandlerContext) => (maybe ?? client).submit("a", 1)
+(maybe?: o.HandlerContext) => (maybe ?? typed).submit("mail", { to: "a" }, { delay: "1s", delivery: "at-most-once" })
+async (to: typeof typed | typeof ctx) => { const made = await to.submit("mail", { to: "a" }); return typeof made === "string" ? made : made.id; }
+(to: typeof client | typeof ctx, options: o.SubmitOptions & c.SubmitOptions) => to.submit("a", 1, options)
+(to?: Pick<typeof client, "submit"> | Pick<typeof ctx, "submit">) => to?.submit("a", 1).then((made) => made)
+<H extends object, N extends c.JobName<H>>(to: c.Client<H> | typeof ctx, name: N, payload: c.JobPayload<H, N>) => to.submit(name, payload)
+<To extends typeof ctx | typeof client>(to: To) => to.submit("a", 1)
+(inJob: boolean) => (inJob ? ctx.submit : client.submit.bind(client))("a", 1)
+(to: typeof client | { submit(name: string, payload: unknown): Promise<void> }) => to.submit("a", 1)
+(to: typeof ctx | { submit(name: string, payload: unknown): Promise<void> }) => to.submit("a", 1)
+(to: typeof typed | typeof client) => to.submitMany([{ name: "mail", payload: { to: "a" } }]).then((all) => all.map((one) => one.kind))
+(to: c.Client<[typeof mail]> | c.Client<{ mail: typeof mail }>) => to.submit("mail", { to: "a" })
+(to: c.Client<[typeof mail]> | c.Client<{ mail: typeof mail }>) => to.submitIn(anything, "mail", { to: "a" })
+(to: typeof typed | c.Client<[typeof mail]>) => to.submitMany([{ name: "mail", payload: { to: "a" } }])
+(method: "submit" | "call", options: o.CallOptions) => ctx[method]("a", 1, options)
+(method: "submit" | "call", options: o.SubmitOptions) => ctx[method]("a", 1, options)`;
+
+const OPTIONS = `
+(call: o.CallOptions, each: o.CallEachOptions, wait: o.WaitForOptions & { timeout: string }) => [ctx.submit("a", 1, call), ctx.submit("a", 1, { ...each }), ctx.submit("a", 1, wait)]
+(options: o.CallOptions): o.SubmitOptions => options
+(options: o.SubmitOptions) => [options.key?.trim(), ctx.call("a", 1, options), ctx.callEach("a", [], options), ctx.step("a", () => 1, options)]
+(options: o.CallOptions) => [client.submit("a", 1, options), ctx.step("a", () => 1, options)]
+const options: o.CallOptions = { key: 1n }; const key: o.StepKey | undefined = options.key; ctx.sleep(1, { key: 1 })
+const fake: typeof ctx.call = (name, payload, options) => ctx.submit(name, payload, options) as never
+(...call: Parameters<typeof ctx.call>) => ctx.submit(...call)
+(options?: o.SubmitOptions): Parameters<typeof ctx.submit> => ["a", 1, options]
+(options?: o.CallOptions): Parameters<typeof ctx.call> => ["a", 1, options]
+(calls: [string, unknown?, o.SubmitOptions?][]): typeof ctx.submit => (...call) => anything(calls.push(call))
+(calls: [string, unknown?, o.CallOptions?][]): typeof ctx.call => (...call) => anything(calls.push(call))
+(calls: Parameters<typeof ctx.submit>[]): typeof ctx.submit => (name, payload, options) => anything(calls.push([name, payload, options]))
+(call: [string, unknown?, o.SubmitOptions?]) => [ctx.submit(...call), ctx.call(...call), ctx.submit("a", 1, undefined), ctx.call("a", 1, undefined)]
+const spy: typeof client.submit = (name, payload, { queue, ...rest } = {}) => client.submit(name, payload, rest)
+const spy: typeof ctx.submit = (name, payload, { queue, ...rest } = {}) => ctx.submit(name, payload, rest)
+const fake: typeof client.submit = async (name, payload, options) => anything(options!.queue, (options ?? {}).delay, { name, payload, ...options }.tags, options?.["queue"])
+(all: (c.SubmitOptions & { name: string })[]): typeof client.submit => (name, _payload, options) => anything(all.push({ name, ...options }))`;
+
+const WRAPPERS = `
+const fake: typeof ctx & { all: string[] } = { ...ctx, all: [], async submit(name) { return this.all.find((one) => one === name)!; } }
+const fake: Pick<typeof client, "submit"> & { all: string[] } = { all: [], submit(name) { return anything(this.all.find((one) => one === name)); } }
+const fake: typeof ctx.submit = (name) => new Promise((resolve) => resolve(name))
+<H extends object>(to: c.Client<H>): typeof to.submit => (name, payload, options) => to.submit(name, payload, options)
+const fake: typeof typed.submit = (name, payload) => typed.submitIn(anything, name, payload)
+const fake: typeof typed.submitIn = (_db, name, payload) => typed.submit(name, payload)
+const fake: typeof client.submit = (name, payload) => client.submit("test-" + name, payload) as never
+const fake: typeof ctx.submit = async (name, payload) => (await client.submit(name, payload)).id
+<N extends c.JobName<Handlers>>(name: N, payload: Parameters<typeof typed.submit<N>>[1]) => typed.submit(name, payload)
+<N extends c.JobName<Handlers>>(name: N, payload: c.JobPayload<Handlers, N>): ReturnType<typeof typed.submit<N>> => typed.submit(name, payload)`;
+
 const REGISTERED = `
+(maybe?: o.HandlerContext) => (maybe ?? typed).submit("mail", { to: "a" }, { delay: "1s", delivery: "at-most-once" })
+(options: o.CallOptions) => ctx.submit("mail", { to: "a" }, options)
 const spy: typeof ctx.call = (...call) => ctx.call(...call)
 const spy: typeof ctx.submit = (...call) => ctx.submit(...call)
 const fake: typeof ctx.submit = async (...[name]) => name.trim()
@@ -143,7 +194,7 @@ function declarationsOf(name: string): string {
 export function nameUses(name: string): TypeUses {
   return {
     declarations: `import * as w from "${name}/worker"; ${declarationsOf(name)}`,
-    lines: (CALLS + DERIVED_TYPES + FAKES).trim().split("\n"),
+    lines: (CALLS + DERIVED_TYPES + FAKES + UNIONS + OPTIONS + WRAPPERS).trim().split("\n"),
   };
 }
 

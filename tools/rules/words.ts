@@ -14,6 +14,9 @@ const NAMED_AFTER_NOTHING = /(^|\/)(utils?|helpers?|common|types|interfaces)(\.t
 /** Deno's runner takes these for tests: one that starts the runner would start itself without end. */
 const TAKEN_FOR_TEST = /(^|\/)test\.ts$|\.test\.ts$/;
 
+/** Its `Unchecked` is the one `any`: without it, programs of one release or of another would not compile. */
+const HAS_AN_ANY = "sdk/typescript/client/handler_types.ts";
+
 /** Every forbidden word of one file. */
 export function checkWords(facts: FileFacts): Finding[] {
   const findings: Finding[] = [];
@@ -23,7 +26,10 @@ export function checkWords(facts: FileFacts): Finding[] {
     report(0, "says nothing about its content: name it after its one noun");
   }
   if (TAKEN_FOR_TEST.test(facts.path)) report(0, "tests are called x_test.ts, and nothing else is");
-  for (const { line } of facts.anys) {
+  const allowedAt = facts.path === HAS_AN_ANY
+    ? facts.exports.find(({ name }) => name === "Unchecked")?.line
+    : undefined;
+  for (const { line } of facts.anys.filter((one) => one.line !== allowedAt)) {
     report(line, "`any` hides mistakes: name the type or use unknown");
   }
   for (const comment of facts.comments) {
@@ -32,7 +38,7 @@ export function checkWords(facts: FileFacts): Finding[] {
       report(lineWithin(comment, unfinished.index), `${unfinished[0]}: do it, or file an issue`);
     }
     const off = SWITCHED_OFF.exec(comment.text);
-    if (off !== null) {
+    if (off !== null && comment.line + 1 !== allowedAt) {
       report(lineWithin(comment, off.index), `${off[0]}: repair the cause instead`);
     }
   }

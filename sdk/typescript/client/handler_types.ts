@@ -172,7 +172,40 @@ export type OnlyInCalls<Given, Value> = Value & ByUse<Given, unknown, never>;
 export type InPlaceOfName<Given, Kind = AnyDefinition> = OnlyInCalls<Given, Given & Kind>;
 
 /** The name that a wrapper passes on. No definition fits, and none is inferred as part of `Name`. */
-export type Forwarded<Name, Given> = Name | InPlaceOfName<Given, symbol>;
+export type Forwarded<Name, Given> = Name | InPlaceOfName<Given, { readonly forwarded: never }>;
+
+/**
+ * A union of overloaded methods, as in `(ctx ?? client).submit(…)`, can be called only through a signature that is
+ * identical in all of them, with its type parameters. `Left` and `Right` are `Value` in a call, but each `Left` counts
+ * as identical to each `Right`, because the compiler compares `this` only where both functions have it. So each method
+ * keeps its own parameters, and a call through the union is checked against one of them. `Use` is a type parameter of
+ * the method, declared `extends unknown`.
+ */
+export type Left<Use, Value> = ThisOf<Use, (this: Value) => void, () => void>["value"];
+export type Right<Use, Value> = ThisOf<Use, () => void, (this: Value) => void>["value"];
+
+/** A `Use` that is settled once `Name` is known to be text. That is so in a client's fake, which thus sees plain types. */
+export type IfText<Name> = [Name & 0] extends [never] ? "text" : "other";
+
+/** `Use` keeps it from being worked out before the call. As a member, the type can be assigned to until then. */
+type ThisOf<Use, First, Second> = Use extends unknown
+  ? [Use, First, Second] extends [unknown, (this: infer One) => void, (this: infer Other) => void]
+    ? { value: One & Other }
+  : never
+  : never;
+
+/**
+ * `undefined` in `Parameters<…>`, and nothing in a fake's own parameters: while `Given` is open, the compiler ignores a
+ * branch of the type `any`.
+ */
+export type UndefinedOutsideFakes<Given> = {
+  [use: string]: undefined;
+  fake: never;
+}[unknown extends Given ? Unchecked : "fake"];
+
+/** For a value that programs use as several types, none of which fits all uses. */
+// deno-lint-ignore no-explicit-any
+export type Unchecked = any;
 
 /** A job as an object, with a definition or with the name of one of `Handlers`. */
 export type JobOf<Handler, Handlers> = Handler extends AnyDefinition
