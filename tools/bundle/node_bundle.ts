@@ -37,12 +37,13 @@ const SOURCE_FILES: esbuild.Plugin = {
     })),
 };
 
-/** Writes the bundle to `folder`, in place of what is there; returns the path of its main module. */
-export async function bundleNode(folder: string): Promise<string> {
-  const { imports } = JSON.parse(Deno.readTextFileSync("deno.json"));
+/** Writes the bundle of the source at `root` to `folder`, in place of what is there; returns the path of its main module. */
+export async function bundleNode(folder: string, root = Deno.cwd()): Promise<string> {
+  const { imports } = JSON.parse(Deno.readTextFileSync(resolve(root, "deno.json")));
   rmSync(folder, { recursive: true, force: true });
   try {
     await esbuild.build({
+      absWorkingDir: root,
       entryPoints: ["main.ts"],
       outdir: folder,
       outExtension: { ".js": ".mjs" },

@@ -1,0 +1,65 @@
+/**
+ * Cases: the outcome of each test of a run, from the JUnit reports of Deno and pytest.
+ * @module
+ */
+export interface Case {
+  readonly name: string;
+  /** Undefined: it has passed, or was skipped. */
+  readonly failure?: string | undefined;
+  readonly isSkipped?: boolean;
+}
+
+/** What a process has left behind. A report that it didn't write is empty. */
+export interface Ended {
+  readonly success: boolean;
+  readonly output: string;
+  readonly denoReport: string;
+  readonly pytestReport: string;
+}
+
+const TEST_CASE = /<testcase\b([^>]*?)(?:\/>|>(.*?)<\/testcase>)/gs;
+const FAILURE = /<(failure|error)\b([^>]*?)(?:\/>|>(.*?)<\/\1>)/s;
+const ENTITIES: Readonly<Record<string, string>> = {
+  lt: "<",
+  gt: ">",
+  amp: "&",
+  quot: '"',
+  apos: "'",
+  "#10": "\n",
+};
+
+/** Where a test of Deno only starts pytest or `go test`, their cases take its place. */
+export function casesOf({ success, output, denoReport, pytestReport }: Ended): Case[] {
+  const cases = casesIn(pytestReport || denoReport)
+    .filter(({ failure = "" }) => !/^\d+ test steps? failed/.test(failure))
+    .flatMap(failuresInGo);
+  if (!success && cases.every(({ failure }) => failure === undefined)) {
+    return [...cases, { name: "its process", failure: output }];
+  }
+  return cases.length > 0 ? cases : [{ name: "its process" }];
+}
+
+function casesIn(report: string): Case[] {
+  return Array.from(report.matchAll(TEST_CASE), ([, attributes = "", body = ""]) => {
+    const failed = FAILURE.exec(body);
+    return {
+      name: attribute("name", attributes),
+      failure: failed ? unescaped(failed[3] ?? "") || attribute("message", failed[2]!) : undefined,
+      isSkipped: body.includes("<skipped"),
+    };
+  });
+}
+
+function failuresInGo(one: Case): Case[] {
+  const [, ...failures] = one.failure?.split(/^--- FAIL: /m) ?? [];
+  if (failures.length === 0) return [one];
+  return failures.map((failure) => ({ name: failure.split(" ")[0]!, failure }));
+}
+
+function attribute(name: string, attributes: string): string {
+  return unescaped(new RegExp(` ${name}="([^"]*)"`).exec(attributes)?.[1] ?? "");
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(/&(#?\w+);/g, (whole, name) => ENTITIES[name] ?? whole);
+}

@@ -1,0 +1,103 @@
+/**
+ * `deno task test:released`: runs those tests of the last release that use only public interfaces, unchanged, against
+ * the working tree. Only the failures in differences.ts are allowed.
+ *
+ *     deno task test:released [WORD…]       only the files with such a word in their path
+ *     deno task test:released --short       the part that CI runs
+ *     deno task test:released --list        names the runs, and starts none
+ *     deno task test:released --release 0.4.0 --against COMMIT
+ *
+ * Exit code 1 for any other failure, or for a listed one that didn't occur; 2 when the command line is wrong.
+ * @module
+ */
+import { parseArgs } from "node:util";
+import { bundleNode } from "../../tools/bundle/node_bundle.ts";
+import { isInstalled, skippedParts, UPGRADE_PROGRAMS } from "../../tools/programs.ts";
+import { provideRedis } from "../../tools/redis.ts";
+import { describeRun, describeTotals } from "../../tools/test_report.ts";
+import { addTotals, type TestTotals } from "../../tools/test_totals.ts";
+import { hasRelease, type Release, RELEASES } from "../support/previous_release.ts";
+import { DIFFERENCES } from "./differences.ts";
+import { perform, type Run, runsOf } from "./runs.ts";
+import { stageOf } from "./stage.ts";
+
+const RUNS_PER_CORE = 2;
+
+function refuse(message: string): never {
+  console.error(message);
+  Deno.exit(2);
+}
+
+function parseArguments() {
+  try {
+    return parseArgs({
+      args: Deno.args,
+      allowPositionals: true,
+      options: {
+        release: { type: "string", default: RELEASES[0]! },
+        against: { type: "string" },
+        short: { type: "boolean", default: false },
+        list: { type: "boolean" },
+      },
+    });
+  } catch (error) {
+    refuse((error as Error).message);
+  }
+}
+
+const startedMs = performance.now();
+const { values: { against, short: isShort, list, ...values }, positionals: words } =
+  parseArguments();
+const release = values.release as Release;
+if (!RELEASES.includes(release)) {
+  refuse(`--release must be one of ${RELEASES.join(", ")}, but is "${release}"`);
+}
+if (!await hasRelease(release)) refuse(`this clone lacks ${release}: run git fetch --unshallow`);
+
+using stage = await stageOf(release, against).catch(({ message }) => refuse(message));
+const runs = await runsOf(stage, { words, isShort });
+if (runs.length === 0) refuse(`no public test of ${release} has ${words.join(" or ")} in its path`);
+if (list) {
+  for (const { name } of runs) console.log(name);
+  Deno.exit(0);
+}
+
+const allowed = DIFFERENCES.filter(({ releases }) => releases.includes(release));
+const unseen = new Set(allowed);
+
+async function judge(run: Run): Promise<TestTotals> {
+  const beganMs = performance.now();
+  const totals = { passed: 0, failed: 0, ignored: 0 };
+  const lines: string[] = [];
+  for (const { name, failure, isSkipped } of await perform(run, stage)) {
+    if (failure === undefined) {
+      totals[isSkipped ? "ignored" : "passed"]++;
+      if (isSkipped) lines.push(`  skipped: ${name}`);
+      continue;
+    }
+    const known = allowed.find((one) => name.includes(one.test) && one.failure.test(failure));
+    if (known === undefined) totals.failed++;
+    else unseen.delete(known);
+    lines.push(known ? `  differs: ${name} (${known.reason})` : `  BROKEN: ${name}\n${failure}\n`);
+  }
+  const tookMs = performance.now() - beganMs;
+  console.log([describeRun(run.name, { ...totals, output: "", tookMs }), ...lines].join("\n"));
+  return totals;
+}
+
+await provideRedis();
+for (const line of skippedParts(isInstalled, UPGRADE_PROGRAMS)) console.log(line);
+Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`${stage.folder}.cache/node`, stage.folder));
+const [left, totals] = [runs.values(), [] as TestTotals[]];
+await Promise.all(
+  Array.from({ length: RUNS_PER_CORE * navigator.hardwareConcurrency }, async () => {
+    for (const run of left) totals.push(await judge(run));
+  }),
+);
+if (words.length === 0 && !isShort && against === undefined) {
+  for (const { test } of unseen) console.log(`differences.ts lists what didn't occur: ${test}`);
+  totals.push({ passed: 0, failed: unseen.size, ignored: 0 });
+}
+const sum = addTotals(totals);
+console.log(describeTotals(sum, performance.now() - startedMs));
+Deno.exit(sum.failed > 0 ? 1 : 0);

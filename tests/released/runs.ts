@@ -1,0 +1,97 @@
+/**
+ * Runs: the processes that run a release's public tests on a stage.
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { isInstalled } from "../../tools/programs.ts";
+import { matchesAny } from "../../tools/rules/layers.ts";
+import { planFiles } from "../../tools/test_plan.ts";
+import { pythonWithTools } from "../sdk/conformance/languages.ts";
+import { type Case, casesOf } from "./cases.ts";
+import { privatePythonTests, publicTests } from "./selection.ts";
+import type { Stage } from "./stage.ts";
+
+export interface Run {
+  /** The path of its tests. */
+  readonly name: string;
+  readonly command: readonly string[];
+  /** Within the stage. */
+  readonly cwd?: string;
+}
+
+/** Ends tests that hang, ms. */
+const RUN_MS_MAX = 1_800_000;
+/** The tests in each of these folders share a process: loading the product takes longer than most of them. */
+const IN_ONE_PROCESS = ["tests/virtual/", "node/test_node/", "sdk/typescript/", "cli/"];
+
+/** What CI runs: workflows in all three languages, types, the command line, and jobs over HTTP. */
+const SHORT: readonly string[] = [
+  ...IN_ONE_PROCESS.map((folder) => `${folder}**`),
+  ...["sdk/python/**", "tests/sdk/*_workflows_test.ts"],
+  ...["tests/node/cli_test.ts", "tests/node/behaviour/api_test.ts"],
+];
+
+/** The runs of the files that have one of `words` in their path, or of all. */
+export async function runsOf(
+  stage: Stage,
+  { words, isShort }: { readonly words: readonly string[]; readonly isShort: boolean },
+): Promise<Run[]> {
+  const isAsked = (path: string) =>
+    (!isShort || matchesAny(path, SHORT)) &&
+    (words.length === 0 || words.some((word) => path.includes(word)));
+  const groups = Map.groupBy(
+    publicTests(stage).filter(isAsked),
+    (path) => IN_ONE_PROCESS.find((folder) => path.startsWith(folder)) ?? path,
+  );
+  const files = [...groups].map(([name, paths]) => {
+    if (!name.endsWith("/")) return name;
+    const imports = paths.map((path) => `import "./${path.slice(name.length)}";\n`);
+    Deno.writeTextFileSync(`${stage.folder}${name}all_test.ts`, imports.join(""));
+    return `${name}all_test.ts`;
+  });
+  return [
+    ...planFiles(files, []).map(({ name, args }) => ({
+      name,
+      command: [Deno.execPath(), ...args],
+    })),
+    ...(await pythonRuns()).filter(({ name }) => isAsked(name) && existsSync(stage.folder + name)),
+  ];
+}
+
+/** Those that need no node. */
+async function pythonRuns(): Promise<Run[]> {
+  if (!isInstalled("python3")) return [];
+  const [python, cwd] = [await pythonWithTools(), "sdk/python"];
+  return [["pytest", "tests/"], ["mypy", "tests/type_claims.py"]].map((args) => ({
+    name: `${cwd}/${args[1]}`,
+    command: [python, "-m", ...args],
+    cwd,
+  }));
+}
+
+export async function perform({ command, cwd = "" }: Run, stage: Stage): Promise<Case[]> {
+  const reports = await Deno.makeTempDir({ prefix: "orrery-released-" });
+  const read = (name: string) => Deno.readTextFile(`${reports}/${name}`).catch(() => "");
+  const [program, ...args] = command;
+  const pytestOptions = [
+    `--junitxml=${reports}/pytest.xml`,
+    ...privatePythonTests(stage).map((path) => `--ignore=${stage.folder}${path}`),
+  ];
+  try {
+    const { success, stdout, stderr } = await new Deno.Command(program!, {
+      args: program === Deno.execPath() ? [...args, `--junit-path=${reports}/deno.xml`] : args,
+      cwd: stage.folder + cwd,
+      env: { NO_COLOR: "1", PYTEST_ADDOPTS: pytestOptions.map((one) => `'${one}'`).join(" ") },
+      stdin: "null",
+      signal: AbortSignal.timeout(RUN_MS_MAX),
+    }).output();
+    return casesOf({
+      success,
+      output: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr),
+      denoReport: await read("deno.xml"),
+      pytestReport: await read("pytest.xml"),
+    });
+  } finally {
+    await Deno.remove(reports, { recursive: true });
+  }
+}

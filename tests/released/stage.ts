@@ -1,0 +1,69 @@
+/**
+ * Stage: a folder with the product of one version, and the tests, examples and manual of a release.
+ *
+ * None of the release's own product is there, so no test can pass by running it.
+ * @module
+ */
+import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { matchesAny } from "../../tools/rules/layers.ts";
+import { run } from "../sdk/conformance/languages.ts";
+import { ROOT } from "../support/node_process.ts";
+import { COMMITS, type Release } from "../support/previous_release.ts";
+
+/** What comes from the release. Its tests run the programs of its manual. */
+export const TEST_SIDE: readonly string[] = [
+  ...[
+    "**/*_test.ts",
+    "tests/**",
+    "bench/**",
+    "cli/testing/fake_world.ts",
+    "sdk/typescript/*/testing/**",
+  ],
+  ...["sdk/python/tests/**", "sdk/go/internal/conformance/**", "sdk/go/internal/workflows/**"],
+  ...["docs/**", "examples/**", "README.md"],
+];
+/** Installed packages stay for the next run. */
+const KEPT = ["node_modules", ".cache"];
+
+export interface Stage extends Disposable {
+  /** With a slash at the end. */
+  readonly folder: string;
+  /** Those from the release. */
+  readonly files: readonly string[];
+}
+
+/** `against`: the commit of the product; undefined: the working tree. Waits while another run has that stage. */
+export async function stageOf(release: Release, against: string | undefined): Promise<Stage> {
+  const name = `${ROOT}.cache/releases/tests-${release}-${against ? "commit" : "tree"}`;
+  const folder = `${name}/`;
+  await Deno.mkdir(folder, { recursive: true });
+  const lock = await Deno.open(`${name}.lock`, { create: true, write: true });
+  await lock.lock(true);
+  for (const entry of readdirSync(folder).filter((one) => !KEPT.includes(one))) {
+    rmSync(folder + entry, { recursive: true });
+  }
+  await copy(against, folder, (path) => !matchesAny(path, TEST_SIDE));
+  const files = await copy(COMMITS[release], folder, (path) => matchesAny(path, TEST_SIDE));
+  await run([Deno.execPath(), "install", "--quiet", "--frozen"], { cwd: folder });
+  return { folder, files, [Symbol.dispose]: () => lock.close() };
+}
+
+/** Copies some files of a commit or of the working tree, and returns their paths. */
+async function copy(
+  commit: string | undefined,
+  folder: string,
+  isWanted: (path: string) => boolean,
+): Promise<string[]> {
+  const listing = commit
+    ? ["ls-tree", "-rz", "--name-only", commit]
+    : ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+  const paths = (await run(["git", ...listing])).split("\0").slice(0, -1).filter(isWanted);
+  if (commit) {
+    await run(["git", "archive", `--output=${folder}source.tar`, commit, ...paths]);
+    await run(["tar", "-xf", "source.tar"], { cwd: folder });
+    rmSync(`${folder}source.tar`);
+  } else {
+    for (const path of paths) if (existsSync(ROOT + path)) cpSync(ROOT + path, folder + path);
+  }
+  return paths;
+}
