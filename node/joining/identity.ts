@@ -10,24 +10,42 @@ import { tmpdir } from "node:os";
 import { type Endpoint, formatEndpoint, isLoopback, isWildcard } from "../../config/endpoint.ts";
 import { givenPeer, isShared } from "../../config/peer.ts";
 import type { Config } from "../../config/schema.ts";
+import { openConfiguredStore } from "../store_retry.ts";
+import { asksForKeys, hasKeylessPort } from "./open_cluster.ts";
 import { ownAddress } from "./own_address.ts";
 
 /** Held until the process ends. */
 const locks: Deno.FsFile[] = [];
 
-/** `isNamed`: the user has set `node.id`. Rejects like {@link ownAddress}. */
+/** `isNamed`: the user has set `node.id`. Rejects like {@link ownAddress}, or as the store does. */
 export async function withIdentity(config: Config, isNamed: boolean): Promise<Config> {
   const { node, store } = config;
   if (node.peer === null || !isShared(store)) return config;
   const advertise = await advertisedBy(config);
   const address = advertise ?? givenPeer(node);
-  const idOf = (): string => {
+  const idOf = async (): Promise<string> => {
     if (address !== null && !isLoopback(address.host)) return isNamed ? node.id : idAt(address);
     // A given id is locked too, so that no other node chooses it.
     if (takes(node.id, store.url) || isNamed) return node.id;
+    if (await isSuccessor(config)) return node.id;
     for (let n = 2;; n++) if (takes(`${node.id}${n}`, store.url)) return `${node.id}${n}`;
   };
-  return { ...config, node: { ...node, advertise, id: idOf() } };
+  return { ...config, node: { ...node, advertise, id: await idOf() } };
+}
+
+/** A node that won't open a port for others replaces a lone one. It doesn't displace a member of a larger cluster. */
+async function isSuccessor(config: Config): Promise<boolean> {
+  if (!hasKeylessPort(config)) return false;
+  // The node gives the store's warnings when it opens it for good.
+  const store = await openConfiguredStore({ config, log: () => {} }, undefined);
+  try {
+    return await asksForKeys(config, store) &&
+      (await store.sessions()).every(({ node, leaseUntilMs }) =>
+        node === config.node.id || leaseUntilMs < Date.now()
+      );
+  } finally {
+    await store.close();
+  }
 }
 
 /** What a node tells the others in place of the address that it listens on. */

@@ -5,6 +5,7 @@
 import { API_KEY_KIND, LABEL_API_KEY } from "../../actors/api_key/behaviour.ts";
 import { isShared, LOOPBACK_PEER } from "../../config/peer.ts";
 import { requiresAuthentication } from "../../config/relations.ts";
+import type { Config } from "../../config/schema.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { NodeCluster, NodeClusterOptions } from "../cluster.ts";
@@ -23,7 +24,7 @@ export async function openCluster(
   store: Pick<Store, "find">,
   options: NodeClusterOptions & { readonly giveUp?: AbortSignal },
 ): Promise<Joining> {
-  const { node: { peer, seeds, roles }, security } = options.config;
+  const { peer, seeds, roles } = options.config.node;
   if (peer === null) return { whyAlone: 'node.peer is null: remove it, or set it to "auto"' };
   if (!isShared(options.config.store)) return { whyAlone: "its store is a file" };
   const { NodeCluster } = await import("../cluster.ts");
@@ -33,10 +34,9 @@ export async function openCluster(
     const message = `a node with seeds or a single role needs a cluster, but ${whyAlone}`;
     throw new Fault("transport.open", "mismatch", { message });
   };
-  if (security.curve === null) {
-    const hasKeys = requiresAuthentication(security) ||
-      await untilReachable(options, () => hasStoredKeys(store));
-    if (hasKeys) return alone(NEEDS_CLUSTER_KEY);
+  const { config } = options;
+  if (hasKeylessPort(config) && await untilReachable(options, () => asksForKeys(config, store))) {
+    return alone(NEEDS_CLUSTER_KEY);
   }
   try {
     return { cluster: await NodeCluster.open(LOOPBACK_PEER, options) };
@@ -55,9 +55,7 @@ export async function guardKeylessPort(
     readonly cluster?: NodeCluster | undefined;
   },
 ): Promise<void> {
-  if (cluster === undefined || config.node.peer !== "auto" || config.security.curve !== null) {
-    return;
-  }
+  if (cluster === undefined || !hasKeylessPort(config)) return;
   if (cluster.nodes.others().length === 0) return await cluster.close();
   const message =
     "any program on this machine can join this cluster, and a node that restarts can't, because " +
@@ -65,7 +63,17 @@ export async function guardKeylessPort(
   log("warn", message, { event: "config.warning" });
 }
 
-async function hasStoredKeys(store: Pick<Store, "find">): Promise<boolean> {
+/** Tells whether nobody has asked for its port for other nodes, and no key protects that. */
+export function hasKeylessPort({ node, security }: Config): boolean {
+  return node.peer === "auto" && security.curve === null;
+}
+
+/** Tells whether the API does, by its configuration or by a stored key. */
+export async function asksForKeys(
+  { security }: Config,
+  store: Pick<Store, "find">,
+): Promise<boolean> {
+  if (requiresAuthentication(security)) return true;
   const query = { kind: API_KEY_KIND, labels: [LABEL_API_KEY], indexOnly: true, limit: 100 };
   for (let next = {};;) {
     const { snapshots, cursor } = await store.find({ ...query, order: "newest", ...next });

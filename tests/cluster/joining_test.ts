@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { hashOfKey } from "../../services/keys/key_ring.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import {
   checkSameConfiguration,
@@ -73,6 +74,34 @@ Deno.test(
     assert.equal((await node.end()).code, 0);
   },
 );
+
+for (const where of ["cluster.json", "the store"]) {
+  Deno.test(
+    `a lone node with an API key in ${where} is replaced on its machine`,
+    { ignore },
+    async () => {
+      await using redis = await RedisProcess.start();
+      let key = "k".repeat(40);
+      const keys = [{ name: "root", sha256: hashOfKey(key), scopes: ["read", "write"] }];
+      const isStored = where === "the store";
+      await using workspace = await Workspace.create({
+        config: isStored ? {} : { security: { keys } },
+      });
+      const blue = await workspace.serve({ store: redis.url });
+      if (isStored) key = await addKey(blue.client);
+      const { id } = await new Client(() => blue.node.url, key).submit({
+        name: "noop",
+        delay: "1h",
+      });
+      const green = await workspace.start({ store: redis.url });
+      const client = new Client(() => green.url, key);
+      await client.send(`/job/${id}/run`);
+      assert.deepEqual((await client.reach(id, "completed")).attempts.map(({ node }) => node), [
+        "a",
+      ]);
+    },
+  );
+}
 
 async function addKey(client: Client): Promise<string> {
   const body = JSON.stringify({ name: "root", scopes: ["admin", "read", "write"] });
