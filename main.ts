@@ -5,6 +5,7 @@
  * problems were printed.
  * @module
  */
+import { COMPAT_VARIABLE, compatProblem } from "./runtime/compat_driver.ts";
 import {
   type ConfigSources,
   describeProblems,
@@ -36,7 +37,7 @@ type Configured = Extract<LoadOutcome, { readonly kind: "config" }>;
 /** The configuration; if it is invalid, or no node can run on this system, prints the problems and ends the process. */
 export function configure(sources: ConfigSources): Configured {
   const outcome = loadConfig(sources);
-  const unsupported = platformProblem(Deno.build.os);
+  const unsupported = compatProblem(sources.env[COMPAT_VARIABLE]) ?? platformProblem(Deno.build.os);
   if (unsupported !== null && outcome.kind !== "help") {
     console.error(`orrery: ${unsupported}`);
     return Deno.exit(EXIT_MISCONFIGURED);

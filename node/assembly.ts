@@ -3,6 +3,8 @@
  * executor, and serves the API.
  * @module
  */
+import { failedOn04 } from "../actors/job/failure/hold.ts";
+import { behavesAs } from "../runtime/compat_driver.ts";
 import { ActorHost } from "../actors/host_driver.ts";
 import { STORED_KINDS } from "../actors/features.ts";
 import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
@@ -115,7 +117,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     pauses: queues.pauses,
     chance: Math.random,
     report: alerts.report,
-    failsOnMismatch: options.failsOnMismatch,
+    failsOnMismatch: options.failsOnMismatch ?? (behavesAs("0.4") ? failedOn04 : undefined),
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),

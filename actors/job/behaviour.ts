@@ -17,6 +17,7 @@
  * Not here: slots and queues (the dispatcher), running (executor/), storage (codec.ts).
  * @module
  */
+import type { ErrorReport } from "./attempt/error.ts";
 import type { Behaviour, ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -70,8 +71,8 @@ export interface JobOptions {
   readonly events?: Pick<JobEvents, "withMessages"> | undefined;
   /** Begins the trace of a job's next run; absent: that is not traced. */
   readonly beginTrace?: BeginTrace | undefined;
-  /** For test nodes: a replay's mismatch fails its job instead of holding it. */
-  readonly failsOnMismatch?: boolean | undefined;
+  /** Tells whether a replay's mismatch fails its job instead of holding it, as on test nodes. */
+  readonly failsOnMismatch?: ((error: ErrorReport, job: JobState) => boolean) | undefined;
 }
 
 /** The job as a kind of actor. */
@@ -94,8 +95,9 @@ export function jobBehaviour(
     decode: decodeJob,
     encode: encodeJob,
     receive: (job, message, context) => {
-      const told = failsOnMismatch && "outcome" in message
-        ? { ...message, failsOnMismatch }
+      const told = failsOnMismatch && "outcome" in message && message.outcome.kind === "error" &&
+          failsOnMismatch(message.outcome.error, job)
+        ? { ...message, failsOnMismatch: true as const }
         : message;
       const received = receive(job, told, context, terms);
       if (received.state === job) return received;

@@ -4,6 +4,7 @@
  * Invariant: cli.B1. A command that doesn't reach its end says how far it got, and doesn't exit with 0.
  * @module
  */
+import { behavesAs, COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import { RefusedError } from "../../sdk/typescript/client.ts";
 import { NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
 import type { ActionPreview, JobActionAnswer } from "../../sdk/typescript/client/api_types.ts";
@@ -41,7 +42,8 @@ export async function actOnAll(
   const { command, body } = action;
   const run: RunWith = (more, total = null) =>
     new Run({ ...action, body: { ...body, ...more } }, { plan, world, total }).toEnd();
-  const asks = world.confirm !== null && !(plan.json || action.yes || body.dryRun);
+  const asks = world.confirm !== null && !(plan.json || action.yes || body.dryRun) &&
+    !behavesAs("0.4", world.env(COMPAT_VARIABLE) ?? "");
   let answer = asks ? await agreedDryRun(command, { run, world }) : await run({});
   if (asks && answer !== null && answer.matched > 0) {
     const { matched, spared = 0, asOf } = answer;

@@ -9,6 +9,7 @@ import { coloured, printable } from "./styles.ts";
 
 /** Of a terminal that doesn't say. */
 const COLUMNS_DEFAULT = 80;
+const NOT_ASKED = "To skip this question in a script, add --yes or set ORRERY_COMPAT=0.4.";
 
 /** `world`, for the streams of this process. */
 export async function terminalWorld(world: World): Promise<World> {
@@ -29,7 +30,7 @@ export async function terminalWorld(world: World): Promise<World> {
 }
 
 function askYesOrNo(question: string): boolean {
-  Deno.stderr.writeSync(new TextEncoder().encode(`${question} [y/N] `));
+  Deno.stderr.writeSync(new TextEncoder().encode(`${NOT_ASKED}\n${question} [y/N] `));
   const line = new Uint8Array(256);
   const typed = new TextDecoder().decode(line.subarray(0, Deno.stdin.readSync(line) ?? 0));
   return /^y(es)?$/i.test(typed.trim());

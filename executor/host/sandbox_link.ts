@@ -8,6 +8,7 @@
  * called at most once.
  * @module
  */
+import { readCompat } from "../../runtime/compat_driver.ts";
 import { STOP_HOOK_MS_MAX } from "../file_hooks.ts";
 import {
   type HostEvent,
@@ -85,6 +86,7 @@ export class SandboxLink {
       code: profile.code,
       modules: MODULES,
       variables: variablesOf(profile.permissions),
+      compat: readCompat(),
     };
     this.#thread.postMessage(message, [port2]);
   }

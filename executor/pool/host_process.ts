@@ -10,6 +10,7 @@
  * @module
  */
 import { dirname } from "node:path";
+import { COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import {
   hostsAreTraced,
@@ -221,7 +222,9 @@ function spawn(
   },
 ): Deno.ChildProcess {
   const env = Object.fromEntries(
-    Object.entries(Deno.env.toObject()).filter(([name]) => !name.startsWith("ORRERY_")),
+    Object.entries(Deno.env.toObject()).filter(([name]) =>
+      !name.startsWith("ORRERY_") || name === COMPAT_VARIABLE
+    ),
   );
   const child = new Deno.Command(Deno.execPath(), {
     args: [

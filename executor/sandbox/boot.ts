@@ -6,6 +6,7 @@
  * (host_port.ts).
  * @module
  */
+import { fixCompat } from "../../runtime/compat_driver.ts";
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { Map } from "../../handler/attempt/primordials.ts";
@@ -40,6 +41,8 @@ export interface BootMessage {
   readonly modules: ModuleOptions;
   /** Names of the environment variables that handlers may read. */
   readonly variables: readonly string[];
+  /** The node's `ORRERY_COMPAT`. */
+  readonly compat: string;
 }
 
 /** What a sandbox tells its host apart from attempts. `stopped` answers the host's second message, `stop`. */
@@ -85,6 +88,7 @@ async function start(
   });
   lockDown();
   softenEnvironment(variables);
+  fixCompat(message.compat);
   addEventListener("unhandledrejection", (event) => {
     event.preventDefault();
     runner.uncaught(event.reason, "unhandled rejection");

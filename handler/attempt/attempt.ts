@@ -6,6 +6,7 @@
  * Not here: the functions of `ctx` (context.ts).
  * @module
  */
+import { behavesAs, type CompatVersion } from "../../runtime/compat_driver.ts";
 import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
@@ -248,8 +249,14 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#currentSteps?.completed(scope);
   }
 
+  /** Never for a strict handler, which neither release had. */
+  behavesAs(version: CompatVersion): boolean {
+    return !this.#parts.strict && behavesAs(version);
+  }
+
   /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
   isShort(delayMs: number): boolean {
+    if (this.behavesAs("0.4")) return false;
     const endsAfterMs = this.#nowMs() + delayMs - this.#begunAtMs;
     return delayMs <= IN_PLACE_MS_MAX && endsAfterMs <= (this.#facts.timeoutMs ?? Infinity) / 2;
   }
@@ -353,7 +360,7 @@ export class Attempt implements StepHost, CheckpointHost {
   #judged(error: unknown, reached: AttemptOutcome): AttemptOutcome {
     let outcome = this.#fate ?? reached;
     if (this.signal.aborted && this.#fate === undefined) return outcome;
-    const decision = this.steps.judge(error);
+    const decision = this.steps.judge(error, { isPostponed: outcome.kind === "interrupted" });
     if (decision === undefined || outcome.kind !== "error" && outcome.kind !== "interrupted") {
       return outcome;
     }

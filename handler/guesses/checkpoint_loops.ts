@@ -35,8 +35,14 @@ export interface LoopNote {
   readonly base?: string;
 }
 
-/** `note`: the stored note is outdated. `refuse`: going back would repeat all of the loop's work. */
-export type Finding = { readonly action: "note" | "go back" | "refuse"; readonly use: Named };
+/**
+ * `note`: the stored note is outdated. `keep`: the checkpoint before the loop becomes final, and the attempt goes on.
+ * `refuse`: going back would repeat all of the loop's work.
+ */
+export type Finding = {
+  readonly action: "note" | "keep" | "go back" | "refuse";
+  readonly use: Named;
+};
 
 export interface LoopParts {
   /** The checkpoint with which the attempt began, and its note. Versions before 0.5.0 stored none. */

@@ -7,6 +7,7 @@
  * what it does with the signal. Every replay finds the same, so nothing is stored.
  * @module
  */
+import { behavesAs } from "../../runtime/compat_driver.ts";
 import type { TakenSignal } from "../../actors/job/attempt/attempt.ts";
 import type { SyncSection } from "./combinators.ts";
 import { signalOfLoser, type Warn } from "./warnings.ts";
@@ -55,7 +56,7 @@ export class TakenSignals {
     const wait = this.#delivered;
     if (wait === undefined) return;
     wait.losers = loser.losers;
-    wait.isUsed ||= value === undefined;
+    wait.isUsed ||= value === undefined && !behavesAs("0.4");
   }
 
   /** The handler begins a step or wait, or ends. */
@@ -86,7 +87,7 @@ export class TakenSignals {
   /** The oldest spare signal of this name, which is then no longer spare. */
   takeSpare(signal: string): SignalWait["taken"] {
     const lost = inOrder(this.#waits.filter((one) => one.signal === signal && isWithLoser(one)));
-    const wait = lost.find(({ isUsed }) => !isUsed);
+    const wait = lost.find(({ isUsed }) => !isUsed && !behavesAs("0.3"));
     if (lost.length > 0) this.warn(signalOfLoser(signal, { isPassedOn: wait !== undefined }));
     if (wait !== undefined) wait.isPassedOn = true;
     return wait?.taken;

@@ -2,9 +2,11 @@
  * Replay warnings: what a job's log says when its result rests on a guess.
  *
  * This folder has all the guessing of replays. It keeps programs working that aren't strict, some of which make the same
- * calls and mean different things. No guess can serve them all, so add none: keys say what a program means.
+ * calls and mean different things. No guess can serve them all, and each change breaks some of them. So the guesses are
+ * frozen: add none, and tune none. Keys say what a program means.
  * @module
  */
+import { compatHint } from "../../runtime/compat_driver.ts";
 import { JSON } from "../attempt/primordials.ts";
 import { withoutKey } from "../../actors/job/attempt/keys.ts";
 import type { Use } from "../replay/entries.ts";
@@ -24,17 +26,18 @@ function the({ kind, name }: Named): string {
 
 export function resultBeforeCheckpoint(use: Named): string {
   return `${the(use)} got a result that was stored before the checkpoint at which the job ` +
-    `resumed. If it is in a loop, that is the result of another round. ${USE_KEYS}`;
+    `resumed. If it is in a loop, that is the result of another round. ${USE_KEYS}` +
+    compatHint("0.4");
 }
 
 export function checkpointGivenUp(use: Named): string {
   return `${the(use)} seems to be in a loop with checkpoints, so the job replays that loop from ` +
-    `its start, and repeats the work outside of steps. ${USE_KEYS}`;
+    `its start, and repeats the work outside of steps. ${USE_KEYS}` + compatHint("0.3");
 }
 
 export function neverReached(stored: Named, { hasResumed }: { hasResumed: boolean }): string {
   const fix = hasResumed
-    ? `A checkpoint may have skipped it. ${USE_KEYS}`
+    ? `A checkpoint may have skipped it. ${USE_KEYS}${compatHint("0.4")}`
     : "Put changes of the code behind ctx.patched, and make decisions in steps";
   return `${the(stored)} is stored, but the replay never came to it. ${fix}`;
 }
@@ -75,10 +78,12 @@ export function fieldNotStored(name: string, field: string): string {
 export function signalOfLoser(name: string, { isPassedOn }: { isPassedOn: boolean }): string {
   const fate = isPassedOn ? "and was also given to the next waitFor" : "and counts as used";
   return `${the({ kind: "signal", name })} went to a function that had lost its race, ${fate}. ` +
-    "Give waitFor directly to Promise.race, or use its `timeout`";
+    "Give waitFor directly to Promise.race, or use its `timeout`" +
+    compatHint(isPassedOn ? "0.3" : "0.4");
 }
 
 export function submissionAfterResuming(job: string): string {
   return `ctx.submit(${JSON.stringify(job)}) was also called before the checkpoint at which the ` +
-    "job resumed, and only its arguments tell whether that is the same job. Give it a `key`";
+    "job resumed, and only its arguments tell whether that is the same job. Give it a `key`" +
+    compatHint("0.4");
 }

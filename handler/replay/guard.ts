@@ -7,9 +7,11 @@
  * Invariant: handler.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
  * @module
  */
+import { behavesAs, compatHint } from "../../runtime/compat_driver.ts";
 import { waitId } from "../../actors/job/attempt/waits.ts";
 import { Promise } from "../attempt/primordials.ts";
 import { ChangedCode, type ChangedCodeParts } from "../guesses/changed_code.ts";
+import { isNextItem } from "../guesses/next_item.ts";
 import { never } from "../waits/watched.ts";
 import { changeOf, entriesOf, type Entry, type Use } from "./entries.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
@@ -108,7 +110,7 @@ export class ReplayGuard {
   /** The handler gets the stored error at this position. */
   thrownAgain(position: number): void {
     const failed = this.entries.find((entry) => entry.position === position);
-    if (failed === undefined) return;
+    if (failed === undefined || !this.#parts.deliveries.isStrict && behavesAs("0.4")) return;
     const { key } = failed;
     const later = this.entries.filter((entry) => entry.position > position);
     const next = later.find((entry) => key === undefined || entry.key === key) ??
@@ -170,13 +172,18 @@ export class ReplayGuard {
 
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
     const key = keyOfWork(work);
-    this.#forks = this.#forks.filter(({ next }) => this.#lacks(next));
+    const { isStrict, isReplaying } = this.#parts.deliveries;
+    this.#forks = this.#forks.filter(({ failed, next }) =>
+      this.#lacks(next) && (isStrict || isReplaying || !isNextItem(failed, next, this.entries))
+    );
     const fork = this.#forks.find(({ failed, next }) =>
       this.hasResumed || failed.key !== undefined && next.key === undefined
         ? key !== undefined && key === failed.key
         : blockerOf(work)(next)
     );
-    if (fork !== undefined) return otherWay(fork.failed, fork.next);
+    if (fork !== undefined) {
+      return otherWay(fork.failed, fork.next, isStrict ? "" : compatHint("0.4"));
+    }
     const entry = this.mayPassOver ? undefined : this.passedOver(work);
     return entry && unreached(entry);
   }

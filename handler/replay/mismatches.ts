@@ -2,6 +2,7 @@
  * Mismatches: the errors with which a job is held, because its code doesn't fit its history or breaks a rule of replays.
  * @module
  */
+import { compatHint } from "../../runtime/compat_driver.ts";
 import { REPLAY_MISMATCH } from "../../actors/job/attempt/error.ts";
 import { Error, JSON } from "../attempt/primordials.ts";
 import { changeOf, type Use } from "./entries.ts";
@@ -31,7 +32,7 @@ export function otherTerms(wait: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${MISFIT} use ${wait.turn} of ${titleOf(wait)} was stored for ${what}. Either the code has ` +
       "changed, or a payload differs from run to run. Roll the code back, or accept the change. " +
-      "The payload of a call with a `name` or a `key` isn't compared",
+      "The payload of a call with a `name` or a `key` isn't compared" + compatHint("0.4"),
     wait,
   );
 }
@@ -46,12 +47,12 @@ export function unreached(stored: Use): ReplayMismatchError {
 }
 
 /** `next` followed the error of the step `failed`. */
-export function otherWay(failed: Use, next: Use): ReplayMismatchError {
+export function otherWay(failed: Use, next: Use, hint: string): ReplayMismatchError {
   return new ReplayMismatchError(
     `${MISFIT} after the error of ${titleOf(failed)}, the handler went on to ${titleOf(next)}, ` +
       "but now it takes another way. A replay throws a copy of the error: let catch decide by its name, code or " +
       "other plain fields. In a loop whose items change, use keys. If the code has changed, " +
-      "roll it back, or accept the change",
+      `roll it back, or accept the change${hint}`,
     next,
   );
 }

@@ -17,15 +17,17 @@ import {
   type Visit,
 } from "../guesses/checkpoint_loops.ts";
 import { KeptSubmissions } from "../guesses/kept_submissions.ts";
+import { LoopsOf04 } from "../guesses/loops_of_0_4.ts";
 import { checkpointGivenUp } from "../guesses/warnings.ts";
-import { skippedSubmission } from "../replay/mismatches.ts";
+import { ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
 import { WaitRefusedError } from "../waits/errors.ts";
 import { never } from "../waits/watched.ts";
 import type { StepHost, Steps } from "./steps.ts";
 
 /** What checkpoints need of the rest of their attempt. */
 export interface CheckpointHost
-  extends Pick<StepHost, "guard" | "hold" | "warn" | "hasRevision" | "hasLatestRevision"> {
+  extends
+    Pick<StepHost, "guard" | "hold" | "warn" | "hasRevision" | "hasLatestRevision" | "behavesAs"> {
   readonly steps: Steps;
   readonly isHeld: boolean;
   /** An earlier attempt has run the code that is running. */
@@ -58,7 +60,11 @@ export class Checkpoints {
   readonly #note: Note | undefined;
   /** The job keeps its stored checkpoint for good. */
   #isFinal: boolean;
+  /** The handler isn't strict, and has read its checkpoint. */
+  #isGuessing = false;
+  /** Then it has one of these; with `ORRERY_COMPAT=0.3`, neither. */
   #loops: CheckpointLoops | undefined;
+  #loopsOf04: LoopsOf04 | undefined;
   #submissions: KeptSubmissions | undefined;
   /** The checkpoint was taken for a repetition, and not stored. */
   #isUnstored = false;
@@ -86,22 +92,31 @@ export class Checkpoints {
 
   /** Tells whether a checkpoint may skip the running code in a handler that isn't strict. What a step reads skips nothing outside. */
   get maySkip(): boolean {
-    if (this.#loops === undefined) return false;
+    if (!this.#isGuessing) return false;
     return this.#wasReadOutside ||
       this.#parts.host.steps.scope?.withOuter.some((one) => one.hasReadCheckpoint) === true;
   }
 
   read(): unknown {
-    const { host: { guard, warn, steps: { scope, deliveries } }, bigint } = this.#parts;
+    const { host: { guard, steps: { scope, deliveries } }, bigint } = this.#parts;
     const start = this.#start;
     if (scope === undefined) this.#wasReadOutside = true;
     else scope.hasReadCheckpoint = true;
     guard.hasResumed = this.#wasReadOutside && start !== "null";
-    if (!deliveries.isStrict) {
-      this.#loops ??= new CheckpointLoops({ start, note: this.#note, deliveries, warn });
-    } else if (scope === undefined) guard.needsKeys = true;
+    if (!deliveries.isStrict) this.#beginGuessing();
+    else if (scope === undefined) guard.needsKeys = true;
     else scope.resumes = true;
     return (this.#parsed ??= { value: parseOwnJson(this.#text, bigint) }).value;
+  }
+
+  #beginGuessing(): void {
+    if (this.#isGuessing) return;
+    this.#isGuessing = true;
+    const [{ host }, start] = [this.#parts, this.#start];
+    const { warn, steps: { deliveries } } = host;
+    if (!host.behavesAs("0.4")) {
+      this.#loops = new CheckpointLoops({ start, note: this.#note, deliveries, warn });
+    } else if (!host.behavesAs("0.3")) this.#loopsOf04 = new LoopsOf04(start);
   }
 
   async write(text: string): Promise<void> {
@@ -118,10 +133,11 @@ export class Checkpoints {
     const finding = !this.#isFinal && text !== this.#written &&
       this.#loops?.changed({ isInStep, position });
     if (finding) return this.#act(finding), await never();
+    if (text !== this.#written) this.#loopsOf04?.changed({ isInStep });
     this.#written = text;
     this.#submissions?.passed();
     if (this.#loops !== undefined) this.#loops.hasGoneOn = true;
-    this.#isUnstored = host.isRepeated && !isStrict;
+    this.#isUnstored = host.isRepeated && !isStrict || this.#loopsOf04?.isHeldBack === true;
     if (!this.#isFinal && !this.#isUnstored) await this.#storeWithSubmissions(text);
     this.#text = text;
     this.#parsed = undefined;
@@ -129,7 +145,7 @@ export class Checkpoints {
 
   /** If there is a promise, the use goes on only after it (handler.CP1). The attempt may be closed by then. */
   before(use: Visit): Promise<void> | undefined {
-    if (this.#loops === undefined || !this.maySkip) return undefined;
+    if (!this.maySkip && this.#loopsOf04 === undefined) return undefined;
     const isStored = use.position !== undefined;
     if (keyOf(use.name) !== undefined) {
       if (isStored || !this.#isUnstored || this.#isFinal) return undefined;
@@ -137,13 +153,16 @@ export class Checkpoints {
       return this.#written === this.#start ? undefined : this.#storeWithSubmissions(this.#written);
     }
     if (this.#isFinal) return void (isStored && this.#warn(use));
-    const finding = this.#loops.visited(use, this.#written);
+    const finding = (this.#loops ?? this.#loopsOf04)?.visited(use, this.#written);
     return finding && this.#act(finding);
   }
 
   #act({ action, use }: Finding): Promise<void> | undefined {
     const { host } = this.#parts;
-    if (action === "refuse") return void host.refuse(new WaitRefusedError(SKIPPED_SLEEP));
+    if (action === "refuse") {
+      const Refusal = this.#loopsOf04 ? ReplayMismatchError : WaitRefusedError;
+      return void host.refuse(new Refusal(SKIPPED_SLEEP));
+    }
     if (action === "note" && host.hasLatestRevision) {
       return this.#isUnstored && host.isRepeated
         ? undefined
@@ -151,6 +170,7 @@ export class Checkpoints {
     }
     this.#isFinal = true;
     this.#warn(use);
+    if (action === "keep") return this.#store(this.#loopsOf04!.base!);
     // An older node has no place for the note, without which the next attempt could skip work.
     if (action === "note") return this.#store(this.#loops!.note.base!);
     host.restartAfter(this.#store(this.#note?.base ?? "null"));

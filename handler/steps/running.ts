@@ -5,12 +5,14 @@
  */
 import { read } from "../attempt/error_report.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
+import { marksOf } from "../attempt/retry_classes.ts";
+import type { StepRetry } from "./options.ts";
 import type { StepScope } from "./scope.ts";
 
 interface Terms {
   readonly hasUndo: boolean;
-  /** Undefined: the step has no retries of its own. */
-  readonly storeFailure: ((error: Error, stored: () => void) => Promise<unknown>) | undefined;
+  /** Undefined: the job's timeout uses up none of the step's tries. */
+  readonly storeTimeout: ((error: Error, stored: () => void) => Promise<unknown>) | undefined;
 }
 
 interface Running extends Terms {
@@ -57,19 +59,27 @@ export class RunningSteps {
   }
 
   #aborted(reason: unknown): void {
-    for (const { scope, storeFailure } of this.#running.filter(({ scope }) => scope.isOpen)) {
+    for (const { scope, storeTimeout } of this.#running.filter(({ scope }) => scope.isOpen)) {
       if (scope.hasFailed) continue;
       this.toldToStop(scope);
-      if (storeFailure === undefined || read(reason, "reason") !== "timeout") continue;
+      if (storeTimeout === undefined || read(reason, "reason") !== "timeout") continue;
       const message = `the job's timeout ran out during the step ${JSON.stringify(scope.name)}`;
       const storing: Promise<unknown> = new Promise<void>((stored) =>
-        storeFailure(new AttemptTimeoutError(message), stored).catch(() => stored())
+        storeTimeout(new AttemptTimeoutError(message), stored).catch(() => stored())
       ).then(() => this.#storing.delete(storing));
       this.#storing.add(storing);
       // A result that still comes takes the place of that failure.
       scope.tries++;
     }
   }
+}
+
+/** False if `on` leaves the job's timeout out, and `notOn` doesn't name it: then the job's rules decide. */
+export function countsTimeout({ policy: { on, notOn }, rules }: StepRetry): boolean {
+  if (on.length === 0) return true;
+  const error = new AttemptTimeoutError();
+  return [error.name, AttemptTimeoutError.name, ...marksOf(error, rules)]
+    .some((name) => on.includes(name) || notOn.includes(name));
 }
 
 /** A step's retry rules know it by both names, like a job's. */

@@ -103,8 +103,14 @@ export class StepErrors {
     this.#hasWork = true;
   }
 
-  /** The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. */
-  judge(thrown: unknown, isEarly: (step: string) => boolean): RerunDecision {
+  /**
+   * The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. `keepsReplayed`:
+   * no step runs again whose error an earlier attempt has kept.
+   */
+  judge(
+    thrown: unknown,
+    { isEarly, keepsReplayed }: { isEarly: (step: string) => boolean; keepsReplayed: boolean },
+  ): RerunDecision {
     const errors = errorsIn(thrown);
     const hasEscaped = ({ step }: Tracked) => errors.has(step.error);
     const isBuiltOn = ({ reaction, hasWaited }: Tracked) => (reaction ?? hasWaited) !== undefined;
@@ -119,7 +125,7 @@ export class StepErrors {
     const rerun = this.#tracked.filter((one) =>
       hasEscaped(one) || !isBuiltOn(one) && !(this.isStrict && isFollowed(one)) ||
       !(this.isStrict || one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
-    );
+    ).filter(({ step }) => !(keepsReplayed && step.stored === "replayed"));
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
     const unsafe = this.isStrict ? rerun.find(isBuiltOn) : risky.find(({ hasWaited }) => hasWaited);
     const guess = risky[0] ??

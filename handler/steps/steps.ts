@@ -15,6 +15,7 @@
  * Not here: stored results (step_history.ts), which steps a retry runs again (step_errors.ts).
  * @module
  */
+import type { CompatVersion } from "../../runtime/compat_driver.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
@@ -56,7 +57,7 @@ import {
   type StoredTry,
 } from "./step_history.ts";
 import { rulesOf, StepRefusedError, type StepRetry, type StepRules } from "./options.ts";
-import { RunningSteps } from "./running.ts";
+import { countsTimeout, RunningSteps } from "./running.ts";
 import { type SentCall, StepScope } from "./scope.ts";
 import { type RerunDecision, StepErrors, type ThrownStep } from "./step_errors.ts";
 
@@ -93,6 +94,8 @@ export interface StepHost {
   hold(error: ReplayMismatchError): void;
   /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
   mayUse(feature: string): boolean;
+  /** Tells whether `ORRERY_COMPAT` asks for the results of this release. */
+  behavesAs(version: CompatVersion): boolean;
   /** Tells whether a backoff is so short that the attempt waits for it in place. */
   isShort(delayMs: number): boolean;
   /** The step's result is stored. */
@@ -231,12 +234,18 @@ export class Steps {
   }
 
   /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
-  judge(thrown: unknown): RerunDecision | undefined {
+  judge(
+    thrown: unknown,
+    { isPostponed }: { readonly isPostponed: boolean },
+  ): RerunDecision | undefined {
     // Keys may come in another order.
     const isEarly = (name: string) =>
       keyOf(name) === undefined &&
       (this.deliveries.isReplaying || this.#history.usesOf(name).hasUnusedResults);
-    const decision = this.#errors?.judge(thrown, isEarly);
+    const decision = this.#errors?.judge(thrown, {
+      isEarly,
+      keepsReplayed: isPostponed && this.#parts.host.behavesAs("0.3"),
+    });
     if (decision === undefined || decision.rerun.length === 0) return decision;
     if (!this.#parts.host.hasRevision) return { rerun: [], mayRetry: false, note: undefined };
     return {
@@ -264,7 +273,7 @@ export class Steps {
       );
     const sent = { call, accepted: submit(call) };
     scope?.submitted.push(sent);
-    if (maySkip) submissions.sent(sent);
+    if (maySkip && !this.#parts.host.behavesAs("0.4")) submissions.sent(sent);
     return sent.accepted;
   }
 
@@ -465,8 +474,9 @@ export class Steps {
     const running = this.#running ??= new RunningSteps(signal(), this.#parts.lost);
     const ended = running.add(scope, {
       hasUndo: undo !== undefined,
-      storeFailure: retry &&
-        ((error, stored) => this.#storeFailure(scope, error, { retry, failures, stored })),
+      storeTimeout: retry && countsTimeout(retry) && !host.behavesAs("0.4")
+        ? (error, stored) => this.#storeFailure(scope, error, { retry, failures, stored })
+        : undefined,
     });
     const work = () => this.#resultOf(call, scope);
     const onTimeout = () => running.toldToStop(scope);

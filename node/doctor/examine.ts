@@ -2,6 +2,7 @@
  * Examine: all checks of `orrery doctor`, for one configuration.
  * @module
  */
+import { COMPAT_VARIABLE, compatProblem } from "../../runtime/compat_driver.ts";
 import { type ConfigSources, loadConfig } from "../../config/load.ts";
 import { platformProblem } from "../platform.ts";
 import type { Config } from "../../config/schema.ts";
@@ -41,6 +42,8 @@ export async function* examine(
 ): AsyncGenerator<Finding> {
   const unsupported = platformProblem(Deno.build.os);
   if (unsupported !== null) return yield error("machine", unsupported);
+  const compat = compatProblem(sources.env[COMPAT_VARIABLE]);
+  if (compat !== undefined) return yield error("configuration", compat);
   const loaded = loadConfig(sources);
   if (loaded.kind === "problems") yield* loaded.problems.map((one) => error(one.path, one.message));
   if (loaded.kind !== "config") return;

@@ -6,6 +6,7 @@
  * on until its time-out.
  * @module
  */
+import { readCompat } from "../../runtime/compat_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
 import type { AnyJob } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
@@ -74,6 +75,7 @@ const log: Log = (level, message, fields) => {
 
 /** Creates the node; it works while its clock is moved. Throws when the configuration or a handler is invalid. */
 export function makeWorld({ handlers, config: given, startMs, ...parts }: TestParts): TestWorld {
+  readCompat();
   const config = configOf(given);
   const clock = new TestClock(startMs);
   // Sessions use the monotonic clock: no jump of the wall clock ends one.
@@ -88,7 +90,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     memory,
     shards: SHARDS,
     boot: BOOT,
-    failsOnMismatch: !parts.holdsJobs,
+    failsOnMismatch: parts.holdsJobs ? undefined : () => true,
   });
   const { system, slots, attempts, alerts, submissions, declarations } = node;
   const executor = new TestExecutor({

@@ -12,10 +12,13 @@ type checkpoints struct {
 	startNote checkpointNote
 	text      string           // of the one to store: the handler's latest, or the final one
 	position  *int             // for its note
-	isMuted   bool             // it wasn't reported, because the handler was replaying
+	isMuted   bool             // it wasn't reported, because the handler was replaying, or it is held back
 	needsNote bool             // the handler isn't strict, and has read the checkpoint
 	loops     *checkpointLoops // nil unless it has done so outside of steps
+	loopsOf04 *loopsOf04       // in its place with ORRERY_COMPAT=0.4; with 0.3, both are nil
 	due       func() error     // stores what must be durable before the next step or wait
+
+	hasWarnedOfFinal bool
 }
 
 func newCheckpoints(a *assignment) checkpoints {
@@ -92,7 +95,8 @@ func (a *attempt) replaceCheckpoint(from caller, text string) error {
 	if c.loops != nil {
 		c.loops.hasGoneOn = true
 	}
-	if c.isMuted = !a.isStrict && !from.inStep && a.isReplaying(); c.isMuted {
+	isHeldBack := c.loopsOf04 != nil && c.loopsOf04.isHeldBack
+	if c.isMuted = isHeldBack || !a.isStrict && !from.inStep && a.isReplaying(); c.isMuted {
 		return nil
 	}
 	err := a.storeCheckpoint()
@@ -172,13 +176,17 @@ func (a *attempt) readCheckpoint(step *runningStep) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	c := &a.checkpoint
-	c.needsNote = !a.isStrict
+	c.needsNote = !a.isStrict && !a.behavesAs("0.4")
 	if step == nil {
 		a.hasReadCheckpoint = true
 	} else if step.hasReadCheckpoint = true; a.isStrict {
 		step.resumesAt = "checkpoint"
 	}
-	if c.loops == nil && a.hasReadCheckpoint && !a.isStrict {
+	switch {
+	case c.loops != nil || c.loopsOf04 != nil || !a.hasReadCheckpoint || a.isStrict || a.behavesAs("0.3"):
+	case a.behavesAs("0.4"):
+		c.loopsOf04 = &loopsOf04{changesAt: map[string]int{}}
+	default:
 		c.loops = newCheckpointLoops(c.startNote.loopNote)
 	}
 	return a.Checkpoint

@@ -76,11 +76,14 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		return nil
 	}
 	g, maySkip := a.openGuard(), a.hasResumed()
+	if !a.isStrict && !a.isReplaying() {
+		g.sequels = slices.DeleteFunc(g.sequels, g.isNextItem)
+	}
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		isOnlyForItem := maySkip || s.failed.key != "" && s.next.key == ""
 		if s.next.isMissing() && (isSameItem || !isOnlyForItem && s.next.blocks(work)) {
-			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
+			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy+a.compatHint("0.4"))
 		}
 	}
 	if a.isStrict || a.isTrial {

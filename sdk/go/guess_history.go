@@ -40,7 +40,7 @@ func (g *replayGuard) noteOwnResult(position int) { g.ownPosition = max(g.ownPos
 // isComplete: the job ends too.
 func (a *attempt) warnOfUnreached(isComplete bool) {
 	if e := a.firstPassedOver(isComplete); e != nil {
-		a.warn(neverReached(e.use, a.hasResumed()))
+		a.warn(a.neverReached(e.use))
 	}
 }
 

@@ -19,8 +19,8 @@ const (
 	positionOfNew = -1
 )
 
-var errSkippedSleep = Permanent(Named("WaitRefusedError", errors.New("a checkpoint has skipped a sleep that the replay needs: "+
-	"in a handler that waits, do the work of each round in a step, or give the sleep a Key")))
+var errSkippedSleep = errors.New("a checkpoint has skipped a sleep that the replay needs: " +
+	"in a handler that waits, do the work of each round in a step, or give the sleep a Key")
 
 // checkpointNote is stored with a checkpoint.
 type checkpointNote struct {
@@ -61,7 +61,6 @@ type checkpointLoops struct {
 
 	hadWorkAtChange    bool
 	hasWaitSinceChange bool
-	hasWarnedOfFinal   bool
 }
 
 type firstUse struct {
@@ -89,6 +88,9 @@ func (a *attempt) noteText() string {
 
 // watchChange is called when the handler writes another checkpoint. It may halt the attempt.
 func (a *attempt) watchChange(from caller) error {
+	if l := a.checkpoint.loopsOf04; l != nil {
+		l.noteChange(from)
+	}
 	l := a.checkpoint.loops
 	if l == nil {
 		return nil
@@ -117,7 +119,9 @@ func (a *attempt) watchUse(v visit) {
 		if !v.isStored() && c.isMuted && c.text != c.start { // it was no repetition after all
 			a.makeCheckpointDue()
 		}
-	case c.loops == nil:
+	case c.loops == nil && c.loopsOf04 == nil:
+	case !a.CheckpointFinal && c.loopsOf04 != nil:
+		a.watchLoopsOf04(v)
 	case !a.CheckpointFinal:
 		a.watchLoops(v)
 	case v.isStored():
@@ -128,7 +132,7 @@ func (a *attempt) watchUse(v visit) {
 // watchInnerStep is called before a step inside outer, which is nil if it isn't known.
 func (a *attempt) watchInnerStep(v visit, outer *runningStep) {
 	if v.key == "" && !a.isStrict && a.checkpointMaySkip(outer) && a.checkpoint.isOld(v) {
-		a.warn(resultBeforeCheckpoint(v.use))
+		a.warn(resultBeforeCheckpoint(v.use) + a.compatHint("0.4"))
 	}
 }
 
@@ -151,7 +155,7 @@ func (a *attempt) watchLoops(v visit) {
 	}
 	switch hasSkipped := a.hasSkippedRounds(v); {
 	case hasSkipped && !l.note.HasWork: // going back would repeat all of the loop's work
-		_ = a.beginFailure(errSkippedSleep)
+		_ = a.beginFailure(Permanent(Named("WaitRefusedError", errSkippedSleep)))
 	case hasSkipped:
 		a.goBack(v.use)
 	case !v.isStored() && a.isReplaying() && a.mayBeInAnotherRound():
@@ -159,7 +163,7 @@ func (a *attempt) watchLoops(v visit) {
 	default:
 		if isOld && l.old == nil {
 			l.old = &v.use
-			a.warn(resultBeforeCheckpoint(v.use))
+			a.warn(resultBeforeCheckpoint(v.use) + a.compatHint("0.4"))
 		}
 		if l.addToNote(v, c.start) {
 			a.renewNote(v.use)
@@ -234,8 +238,8 @@ func (a *attempt) keepForGood(checkpoint string, u use) {
 }
 
 func (a *attempt) warnOfFinalCheckpoint(u use) {
-	if l := a.checkpoint.loops; !l.hasWarnedOfFinal {
-		l.hasWarnedOfFinal = true
-		a.warn(checkpointGivenUp(u))
+	if c := &a.checkpoint; !c.hasWarnedOfFinal {
+		c.hasWarnedOfFinal = true
+		a.warn(checkpointGivenUp(u) + a.compatHint("0.3"))
 	}
 }

@@ -76,7 +76,7 @@ func (a *attempt) keptSubmissionLike(c *call) *call {
 	restored := a.openKeptSubmissions().restored
 	job, look := lookOf(c)
 	if look.key == "" && slices.ContainsFunc(restored, func(k *keptSubmission) bool { return k.job == job }) {
-		a.warn(submissionAfterResuming(job))
+		a.warn(submissionAfterResuming(job) + a.compatHint("0.4"))
 	}
 	alike := slices.DeleteFunc(slices.Clone(restored), func(k *keptSubmission) bool { return k.look != look })
 	isOfEachRound := slices.ContainsFunc(alike, func(k *keptSubmission) bool { return k.batch != alike[0].batch })

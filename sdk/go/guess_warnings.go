@@ -6,8 +6,9 @@ import (
 )
 
 // The files guess_*.go have the guessing of replays. It keeps programs working that aren't strict, some of
-// which make the same calls and mean different things. No guess can serve them all, so add none: keys say
-// what a program means. This file has what a job's log says when its result rests on a guess.
+// which make the same calls and mean different things. No guess can serve them all, and each change breaks
+// some of them. So the guesses are frozen: add none, and tune none. Keys say what a program means.
+// This file has what a job's log says when its result rests on a guess.
 
 const (
 	warningPrefix         = "ReplayWarning: "
@@ -62,10 +63,10 @@ func outOfOrder(u use) string {
 		"Put changes of the code under orrery.Patched, give each sleep a name, and the steps of a loop a Key"
 }
 
-func neverReached(stored use, hasResumed bool) string {
+func (a *attempt) neverReached(stored use) string {
 	fix := "Put changes of the code behind orrery.Patched, and make decisions in steps"
-	if hasResumed {
-		fix = "A checkpoint may have skipped it. " + useKeys
+	if a.hasResumed() {
+		fix = "A checkpoint may have skipped it. " + useKeys + a.compatHint("0.4")
 	}
 	return the(stored) + " is stored, but the replay never came to it. " + fix
 }

@@ -28,13 +28,13 @@ func strayedFrom(stored use, format string, args ...any) *mismatch {
 	}
 }
 
-func changedWait(u use) error {
+func (a *attempt) changedWait(u use) error {
 	other := "another handler or payload"
 	if u.kind == "signal" {
 		other = "another signal"
 	}
 	return strayedFrom(u, "use %d of %v was stored for %s. Either the code has changed, or a payload differs from run to run. "+
-		"Roll the code back, give each wait its own Name or Key, or compute the payload in a step", u.turn, u, other)
+		"Roll the code back, give each wait its own Name or Key, or compute the payload in a step%s", u.turn, u, other, a.compatHint("0.4"))
 }
 
 func (a *assignment) isAccepted(u use) bool {

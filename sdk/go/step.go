@@ -248,7 +248,9 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 	err := a.copyOfError(step.use(), stored)
 	if step.outer == nil {
 		step.try = stored.Try
-		a.guard.noteStoredError(step.use())
+		if !a.behavesAs("0.4") {
+			a.guard.noteStoredError(step.use())
+		}
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
 	}
 	return "", err

@@ -189,7 +189,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		uses := a.steps.usesOf(f.name)
 		return uses.turn < uses.lastStored
 	}
-	d := a.decideRerun(escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults))
+	d := a.decideRerun(escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults), end.Kind == "postponed")
 	a.mu.Unlock()
 	if a.fate() == nil {
 		// If that fails, the retry runs these steps again, as it does after a worker's death.
@@ -232,7 +232,7 @@ type rerunDecision struct {
 // Nobody sees when the handler gets the error of a step in another goroutine. So what came after one
 // that it returns is only worth a warning, but one that it doesn't return may well have been handled.
 // In a strict handler, all that came after an error counts as built on it, but for other items in goroutines.
-func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunDecision) {
+func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bool) (d rerunDecision) {
 	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
 	// What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
 	keepsStored := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.isCopy })
@@ -245,6 +245,8 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
 		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || slices.ContainsFunc(a.running, f.isFollowedBy) ||
 			slices.ContainsFunc(a.stepErrors.failed, f.isFollowedByHalfDone)):
+			stays = true
+		case isPostponed && f.isCopy && a.behavesAs("0.3"):
 			stays = true
 		case f.isUnanswered():
 		case a.isStrict && hasEscaped && f.isOnlyBesideOtherItems():

@@ -54,7 +54,7 @@ func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error
 		if err := a.storeTry(step, failed); err != nil {
 			return "", err
 		}
-		isInPlace = a.hasTimeFor(time.Duration(*failed.BackoffMs) * time.Millisecond)
+		isInPlace = !a.behavesAs("0.4") && a.hasTimeFor(time.Duration(*failed.BackoffMs)*time.Millisecond)
 		a.mu.Lock()
 		uses := a.steps.usesOf(step.name)
 		uses.backoffs++

@@ -24,7 +24,7 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 	if step.undo != nil {
 		defer a.warnAtStop(ctx, step)()
 	}
-	if step.retry != nil {
+	if step.retry != nil && step.retry.countsTimeout() && !a.behavesAs("0.4") {
 		defer a.countAtTimeout(step)()
 	}
 	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
@@ -32,6 +32,12 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 		err = Named("StepTimeoutError", fmt.Errorf("%w: %q took longer than its Timeout of %v: %w", ErrStepTimeout, step.name, step.timeout, err))
 	}
 	return result, err
+}
+
+// countsTimeout is false if On leaves the job's timeout out, and NotOn doesn't name it: then the job's rules decide.
+func (r *Retry) countsTimeout() bool {
+	isTimeout := func(name string) bool { return name == "TimeoutError" || name == "AttemptTimeoutError" }
+	return len(r.On) == 0 || slices.ContainsFunc(r.On, isTimeout) || slices.ContainsFunc(r.NotOn, isTimeout)
 }
 
 // countAtTimeout makes the job's timeout use up the step's try, until stop is called.

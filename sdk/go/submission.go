@@ -73,7 +73,7 @@ func (a *attempt) placeSubmission(s *submission, step *runningStep) {
 			s.call = same
 			return
 		}
-		if !a.isStrict {
+		if !a.isStrict && !a.behavesAs("0.4") {
 			kept.recent = append(kept.recent, s)
 		}
 	}

@@ -62,6 +62,7 @@ func (t *trial) begin(ctx context.Context, job *assignment, handler Handler) *at
 	w := &Worker{
 		middleware:    t.model.middleware,
 		strict:        t.model.strict,
+		compat:        t.model.compat,
 		log:           slog.New(slog.DiscardHandler),
 		base:          context.WithValue(context.WithoutCancel(ctx), runningStepKey{}, nil), // the trial itself may run in a step
 		reportsQueued: make(signal, 1),

@@ -100,7 +100,7 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 	case err != nil:
 		_ = a.beginFailure(err)
 	case v.hasOtherTerms:
-		_ = a.beginFailure(changedWait(w.use))
+		_ = a.beginFailure(a.changedWait(w.use))
 	case w.unsent != nil && w.unsent.Undo != "" && !a.hasLatestRevision():
 		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), latestRelease))
 	}

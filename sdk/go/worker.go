@@ -61,6 +61,7 @@ type Worker struct {
 	listeners    listeners
 	lease        time.Duration
 	strict       bool
+	compat       compat
 	batchEndsMax int
 	log          *slog.Logger
 
@@ -118,12 +119,17 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 	if len(options.Handlers) == 0 {
 		return nil, errors.New("orrery: a worker needs at least one handler")
 	}
+	compat, err := readCompat()
+	if err != nil {
+		return nil, err
+	}
 	w := &Worker{
 		handlers:      map[string]Handler{},
 		middleware:    options.Middleware,
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
 		strict:        options.Strict,
+		compat:        compat,
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),
 		reportsQueued: make(signal, 1),
@@ -150,7 +156,6 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		}
 		w.handlers[handler.name] = handler
 	}
-	var err error
 	if w.connection, err = newConnection(client, options.URLs, w.declare(options)); err != nil {
 		return nil, err
 	}

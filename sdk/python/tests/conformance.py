@@ -53,6 +53,7 @@ def step_options_of(action: Action) -> dict[str, Any]:
         options["timeout"] = timedelta(milliseconds=action["timeoutMs"])
     if "attempts" in action:
         options["retry"] = {"attempts": action["attempts"], "backoff": "fixed", "base": "50ms"}
+        options["retry"]["on"] = action.get("on", [])
     return options
 
 

@@ -141,12 +141,17 @@ def test_a_wait_that_would_roll_back_a_step_is_refused() -> None:
     """Django's `TestCase` has a transaction around the test."""
     answers: list[str] = []
 
+    def write() -> None:
+        answers.extend(["1", "declined"])
+        connection.cursor().execute('update seven set "7" = 7')
+
     @orrery.handler
     def order(ctx: orrery.Context, backoff: str) -> None:
         ctx.step("before", read.function)
         ctx.sleep("1h")
         with transaction.atomic():
-            ctx.step("order", lambda: answers.extend(["1", "declined"]))
+            ctx.step("order", write)
+            ctx.step("read", read.function)
             ctx.step("pay", lambda: int(answers.pop()), retry={"base": backoff})
         ctx.sleep("1h")
 
@@ -155,6 +160,38 @@ def test_a_wait_that_would_roll_back_a_step_is_refused() -> None:
             assert node.client.submit(order, "1s").get().state == "completed"
             with pytest.raises(orrery.WaitRefusedError, match='rolls back "order"'):
                 node.client.submit(order, "1m")
+
+
+def test_a_wait_may_roll_back_steps_that_have_written_nothing() -> None:
+    work = {
+        "nothing": lambda: None,
+        "read": transaction.atomic()(read.function),
+        "on commit": lambda: store.delay_on_commit(""),
+        "by the driver": lambda: connection.connection.execute("delete from seven").rowcount,
+    }
+
+    @orrery.handler
+    def look(ctx: orrery.Context, name: str) -> None:
+        with transaction.atomic():
+            ctx.step(name, work[name])
+            ctx.sleep("1h")
+
+    with TestNode(eager=True) as node:
+        for name in ("nothing", "read"):
+            assert node.client.submit(look, name).get().state == "completed"
+        for name in ("on commit", "by the driver"):
+            with pytest.raises(orrery.WaitRefusedError, match=f'rolls back "{name}"'):
+                node.client.submit(look, name)
+
+
+def test_with_the_setting_a_refusal_is_raised_after_the_commit(
+    orrery_node: TestNode, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("ORRERY_COMPAT", "0.4")
+    unique = store.options(unique={"key": "a"})
+    unique.delay("first")
+    with pytest.raises(orrery.RefusedError, match="409"), transaction.atomic():
+        unique.delay_on_commit("second")
 
 
 def test_the_replay_command_fails_if_a_job_would_stray(

@@ -10,6 +10,7 @@ import * as http from "node:http";
 import * as https from "node:https";
 import { checkServerIdentity } from "node:tls";
 import { urlToHttpOptions } from "node:url";
+import { behavesAs } from "../../../runtime/compat_driver.ts";
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
@@ -33,7 +34,7 @@ export function endpointOf(
   worker: { readonly id: string },
 ): Endpoint {
   const current = new Int32Array(new SharedArrayBuffer(4));
-  current[0] = Math.floor(Math.random() * urls.length);
+  if (!behavesAs("0.4")) current[0] = Math.floor(Math.random() * urls.length);
   return { urls, key, current, id: worker.id, declaration: JSON.stringify(worker) };
 }
 

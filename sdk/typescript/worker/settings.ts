@@ -2,6 +2,7 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
+import { readCompat } from "../../../runtime/compat_driver.ts";
 import type { AnyJob, HandlerContext } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import { scheduleAsJson } from "../../../handler/attempt/json.ts";
@@ -59,6 +60,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { url, key, queues, name, strict = false, concurrency = CONCURRENCY_DEFAULT } = options;
   const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
   check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
+  readCompat();
   const urls = [url].flat();
   check(
     urls.length > 0 && urls.every((one) => /^https?:\/\//i.test(one) && URL.canParse(one)),

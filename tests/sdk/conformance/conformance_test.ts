@@ -4,6 +4,7 @@ import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
 import { ROOT } from "../../support/node_process.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
+import { COMPAT_CASES } from "./compat_cases.ts";
 import { EXCHANGE_CASES, workerWithTwoAddresses } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
 import { GUESS_CASES } from "./guess_cases.ts";
@@ -70,6 +71,7 @@ async function checkLanguage(
     ...WAIT_FAULT_CASES,
     ...UNDO_CASES,
     ...EXCHANGE_CASES,
+    ...COMPAT_CASES,
   }).values();
   await Promise.all(Array.from({ length: FAULT_LANES }, async () => {
     for (const [title, run] of faults) {

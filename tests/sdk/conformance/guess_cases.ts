@@ -8,14 +8,14 @@ import { type Action, CHECKPOINT, CONTEXT, FAIL_FIRST, say, type Scene, step } f
 import { sleep } from "./wait_cases.ts";
 
 /** A checkpoint skips it. */
-const fresh = (action: Action): Action => ({ ...action, fresh: true });
+export const fresh = (action: Action): Action => ({ ...action, fresh: true });
 
 async function warningsOf(scene: Scene, id: string): Promise<string> {
   await scene.ends(id);
   return (await scene.log(id)).filter((line) => line.startsWith("ReplayWarning: ")).join("\n");
 }
 
-async function saidUpTo(worker: Program, id: string, last: string): Promise<string[]> {
+export async function saidUpTo(worker: Program, id: string, last: string): Promise<string[]> {
   await worker.says(id, last);
   return worker.said(id).map(({ text }) => text);
 }

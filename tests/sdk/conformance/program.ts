@@ -42,9 +42,14 @@ export class Program implements AsyncDisposable {
   readonly #reading: Promise<unknown>;
   #status: Deno.CommandStatus | undefined;
 
-  constructor([program, ...args]: readonly string[], mode: string, settings: object) {
+  constructor(
+    [program, ...args]: readonly string[],
+    mode: string,
+    { compat, ...settings }: Readonly<Record<string, unknown>>,
+  ) {
     this.#child = new Deno.Command(program!, {
       args: [...args, mode, JSON.stringify(settings)],
+      env: compat ? { ORRERY_COMPAT: `${compat}` } : {},
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

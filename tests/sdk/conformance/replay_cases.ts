@@ -26,8 +26,8 @@ import { call, rescued, signal, sleep } from "./wait_cases.ts";
 const RETRY = { attempts: 3, backoff: "fixed", base: "50ms" };
 const CURRENT: Action = { op: "current" };
 
-const before = (action: Action): Action => ({ ...action, attempt: 1 });
-const after = (action: Action): Action => ({ ...action, attempt: 2 });
+export const before = (action: Action): Action => ({ ...action, attempt: 1 });
+export const after = (action: Action): Action => ({ ...action, attempt: 2 });
 const cursor = (value: unknown): Action => ({ op: "cursor", value });
 /** A step that says and returns its name and key. */
 const work = (name: string, key?: string): Action => {
@@ -47,7 +47,7 @@ async function hasSaid(worker: Program, id: string, texts: readonly string[]): P
 }
 
 /** Waits until the job is held for `change`. Without one, it can't be accepted, and is cancelled. */
-async function isHeld(scene: Scene, id: string, change?: string): Promise<void> {
+export async function isHeld(scene: Scene, id: string, change?: string): Promise<void> {
   const job = await scene.reach(
     id,
     ({ error, finishedAt }) => error?.name === "ReplayMismatchError" || finishedAt !== null,

@@ -5,7 +5,8 @@
  *     deno task reference --strict                                   draws programs for strict handlers
  *     deno task reference --strict --unnoticeable                    also with mistakes that may go unnoticed
  *     deno task reference --calm                                     kills no worker, and shuffles no loop
- *     deno task reference --compare                                  also lists what 0.3.0 or 0.4.0 did better
+ *     deno task reference --compare                                  also lists what the last release did better
+ *     ORRERY_COMPAT=0.4 deno task reference --compare                the same for that setting and its release
  *     deno task reference --seed 7 --language go --show p12,p40      runs only these, and prints their traces
  *
  * Without `--show`, it prints the smallest program of each kind of violation.
@@ -13,6 +14,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import { isOlder } from "../../../runtime/version_order.ts";
 import { type Release, RELEASES } from "../../support/previous_release.ts";
 import { DIALECTS } from "./dialects.ts";
 import { hasGroundForDoubt } from "./flaws.ts";
@@ -47,7 +49,7 @@ function parseArguments(args: string[]) {
   };
   const { language, release, show, strict, unnoticeable, calm, compare } = values;
   if (unnoticeable && !strict) throw new TypeError("--unnoticeable needs --strict");
-  if (strict && release !== undefined) {
+  if (strict && release !== undefined && isOlder(release, "0.5.0")) {
     throw new TypeError(
       `release ${release} has no strict handlers: leave out --strict or --release`,
     );

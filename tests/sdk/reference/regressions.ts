@@ -1,19 +1,20 @@
 /**
- * Regressions: the programs that aren't right with this source, but were with a release.
+ * Regressions: the programs that aren't right with this source, but were with the last release, or with the one that
+ * `ORRERY_COMPAT` names.
  *
  * All of these runs are calm, so that luck doesn't decide. What goes wrong only when a worker dies is not compared.
  * @module
  */
-import type { Release } from "../../support/previous_release.ts";
+import { readCompat } from "../../../runtime/compat_driver.ts";
+import { type Release, RELEASES } from "../../support/previous_release.ts";
 import { runTrial, type TrialOptions } from "./trial.ts";
 import type { Judged } from "./verdict.ts";
 
 export interface Regression extends Judged {
-  /** Its runs with the releases that could run it. */
-  readonly earlier: readonly (Judged & { readonly release: Release })[];
+  readonly release: Release;
+  /** Its run with that release. */
+  readonly earlier: Judged;
 }
-
-const COMPARED: readonly Release[] = ["0.3.0", "0.4.0"];
 
 /** `calm`: the verdicts of a calm trial of this source. */
 export async function regressionsIn(
@@ -22,11 +23,11 @@ export async function regressionsIn(
 ): Promise<Regression[]> {
   const suspects = calm.filter(({ standing }) => standing !== "right");
   const programs = suspects.map(({ program }) => program);
-  const trials = await Promise.all(COMPARED.map(async (release) => {
-    const all = await runTrial(programs, { ...options, release, isCalm: true });
-    return all.map((one) => ({ ...one, release }));
+  const release = RELEASES.find((one) => one.startsWith(readCompat())) ?? RELEASES[0]!;
+  const all = await runTrial(programs, { ...options, release, isCalm: true });
+  return all.filter(({ standing }) => standing === "right").map((earlier) => ({
+    ...suspects.find(({ program }) => program.name === earlier.program.name)!,
+    release,
+    earlier,
   }));
-  const byName = Map.groupBy(trials.flat(), ({ program }) => program.name);
-  return suspects.map((one) => ({ ...one, earlier: byName.get(one.program.name)! }))
-    .filter(({ earlier }) => earlier.some(({ standing }) => standing === "right"));
 }

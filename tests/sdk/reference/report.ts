@@ -47,19 +47,13 @@ export function examplesOf(all: readonly Judged[]): Judged[] {
 export function textOfRegressions(all: readonly Regression[], dialect: Dialect): string {
   const texts = smallestFirst(all).flatMap((one) => [
     `regression ${textOf(one, dialect)}`,
-    ...one.earlier.map(({ release, standing, real }) =>
-      `${release}:      ${standing}: ${traceOf(real.events)}\n            ${
-        JSON.stringify(real.ending)
-      }`
-    ),
+    `${one.release}:      ${traceOf(one.earlier.real.events)}`,
+    `            ${JSON.stringify(one.earlier.real.ending)}`,
     "",
   ]);
   const kinds = groupsOf(all, (one) => {
-    const right = one.earlier.filter(({ standing }) => standing === "right").map(({ release }) =>
-      release
-    );
     const kind = one.differences[0]?.split(":")[0] ?? one.standing;
-    return `right on ${right.join(" and ")}: ${kind}${shapeOf(one)}`;
+    return `right on ${one.release}: ${kind}${shapeOf(one)}`;
   });
   return [...texts, `${all.length} regressions`, ...kinds].join("\n");
 }

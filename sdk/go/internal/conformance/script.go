@@ -19,6 +19,7 @@ type script struct {
 type action struct {
 	Op, Text, Name, Message, Queue, Key string
 	Attempt, Attempts, Times            int
+	On                                  []string
 	Fresh                               bool
 	Value, Payload                      json.RawMessage
 	Percent                             float64
@@ -122,7 +123,7 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 	case "step":
 		options := orrery.StepOptions[[]any]{Key: a.key(), Timeout: a.TimeoutMs.duration()}
 		if a.Attempts > 0 {
-			options.Retry = &orrery.Retry{Attempts: a.Attempts, Backoff: "fixed", Base: 50 * time.Millisecond}
+			options.Retry = &orrery.Retry{Attempts: a.Attempts, On: a.On, Backoff: "fixed", Base: 50 * time.Millisecond}
 		}
 		if undo := a.Undo; undo != nil {
 			payload := func([]any) json.RawMessage { return undo.Payload }

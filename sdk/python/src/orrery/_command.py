@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ._client.default_client import configure, configured
+from ._compat import behaves_as
 from ._errors import OrreryError
 from ._tasks.discovery import discover, load_middleware
 from ._tasks.task import declared_tasks
@@ -87,7 +88,7 @@ def report_text(report: ReplayReport, as_json: bool) -> str:
 def worker_options(namespace: argparse.Namespace, is_whole_program: bool = True) -> dict[str, Any]:
     """The arguments of `Worker` that were given. Only a whole program is safe to run again."""
     options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
-    if is_whole_program and is_fork_unsafe():
+    if is_whole_program and is_fork_unsafe() and not behaves_as("0.4"):
         options.setdefault("start_method", "spawn")
     if "url" in options:
         options["url"] = _urls(options["url"])

@@ -32,6 +32,7 @@ interface Action extends Submission {
   readonly op: string;
   readonly attempt?: number;
   readonly attempts?: number;
+  readonly on?: readonly string[];
   readonly fresh?: boolean;
   readonly value: unknown;
   readonly text: string;
@@ -192,8 +193,8 @@ async function perform(
       return await ctx.submit(action.name, action.payload, optionsOf(action));
     case "step": {
       const undo = action.undo && { ...action.undo, payload: () => action.undo!.payload };
-      const { key, timeoutMs: timeout, attempts } = action;
-      const retry = attempts ? { attempts, backoff: "fixed", base: 50 } as const : undefined;
+      const { key, timeoutMs: timeout, attempts, on = [] } = action;
+      const retry = attempts ? { attempts, on, backoff: "fixed", base: 50 } as const : undefined;
       const run = () => all(action.do, ctx.currentStep().signal);
       return await ctx.step(action.name, run, { undo, timeout, retry, ...(key && { key }) });
     }

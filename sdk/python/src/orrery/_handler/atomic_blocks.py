@@ -1,7 +1,15 @@
 """Finds the steps whose work a suspension would roll back, if the application uses Django."""
 
+import re
 import sys
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from typing import Any
+
+_WRITES_NOTHING = re.compile(
+    r"[\s(]*(select\b([^(]*$|.*\bfrom\b)|(release |rollback to )?savepoint\b)", re.I | re.S
+)
+"""A `select` that only calls a function may write, as `orrery.submit` does."""
 
 
 class AtomicBlocks:
@@ -13,15 +21,25 @@ class AtomicBlocks:
     def __init__(self) -> None:
         self._depths = {one: len(one.atomic_blocks) for one in _connections()}
         self._steps: dict[Any, tuple[object, str]] = {}
-        """For each connection: the handler's outermost block, and the last step that ran in it."""
+        """For each connection: the handler's outermost block, and a step that wrote in it."""
 
-    def note_step(self, name: str) -> None:
-        """The step has completed in the handler's thread."""
-        self._steps = {
-            one: (own[0], name)
+    @contextmanager
+    def watching(self, name: str) -> Iterator[None]:
+        """Encloses a try of this step in the handler's thread."""
+        blocks = {
+            one: own[0]
             for one in _connections()
             if (own := one.atomic_blocks[self._depths.get(one, 0) :])
         }
+        self._steps = {one: its for one, its in self._steps.items() if its[0] is blocks.get(one)}
+        watches = {one: _Writes(one) for one in blocks if one not in self._steps}
+        with ExitStack() as stack:
+            for connection, writes in watches.items():
+                stack.enter_context(connection.execute_wrapper(writes))
+            yield
+        for connection, writes in watches.items():
+            if writes.has_any():
+                self._steps[connection] = (blocks[connection], name)
 
     def objection(self) -> str | None:
         """Why the handler must not be unwound now."""
@@ -33,6 +51,35 @@ class AtomicBlocks:
                     " waits and steps with retry outside of it; then retry the job from its start"
                 )
         return None
+
+
+class _Writes:
+    """Notices what a rollback would take back, from now on. It wraps Django's queries."""
+
+    def __init__(self, connection: Any) -> None:
+        self._connection = connection
+        self._has_statement = False
+        self._before = self._marks()
+
+    def __call__(self, execute: Callable[..., Any], sql: object, *rest: Any) -> Any:
+        self._has_statement |= not (isinstance(sql, str) and _WRITES_NOTHING.match(sql))
+        return execute(sql, *rest)
+
+    def has_any(self) -> bool:
+        return self._has_statement or self._marks() != self._before
+
+    def _marks(self) -> object:
+        """They change with callbacks for the commit, and with writes that no statement shows."""
+        connection = self._connection
+        driver, callbacks = connection.connection, len(connection.run_on_commit)
+        if connection.vendor != "postgresql":
+            return callbacks, getattr(driver, "total_changes", None)
+        try:
+            with driver.cursor() as cursor:
+                cursor.execute("select txid_current_if_assigned()")
+                return callbacks, cursor.fetchone()
+        except connection.Database.Error:  # The transaction has failed, so nothing is known.
+            return object()
 
 
 def _connections() -> list[Any]:

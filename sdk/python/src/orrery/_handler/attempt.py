@@ -13,6 +13,7 @@ from contextvars import Context, ContextVar
 from types import FrameType
 from typing import Any, Literal, NoReturn, Protocol
 
+from .._compat import Version, behaves_as
 from .._errors import (
     ContinueRefusedError,
     InvalidPayloadError,
@@ -207,6 +208,10 @@ class Attempt:
         if self.is_mismatched:
             return True
         return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
+
+    def behaves_as(self, version: Version) -> bool:
+        """By `ORRERY_COMPAT`. Never for a strict handler, which neither release had."""
+        return not self.is_strict and behaves_as(version)
 
     def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
         """Whether the stored waits have this position, and the handler has not yet got there."""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
-from .._protocol.failure import error_name
+from .._protocol.failure import OVERRUN, error_name
 from .._protocol.keys import Key
 from .._protocol.options import Named, Retry
 from .._values.annotations import signature_of
@@ -102,6 +102,12 @@ class RetryPolicy:
         self._jitter = _number(rules, "jitter", 0.2, 0, 1)
         self._on = _error_names(rules, "on")
         self._not_on = _error_names(rules, "not_on")
+
+    @property
+    def counts_timeout(self) -> bool:
+        """False if `on` leaves the job's timeout out, and `not_on` too: the job's rules decide."""
+        names = {OVERRUN["name"], *OVERRUN["bases"]}
+        return not self._on or bool(names & (self._on | self._not_on))
 
     def backoff_ms(self, failed: Mapping[str, Any], failures: int) -> int | None:
         """The delay after so many failures, the last with this report. `None`: no try follows."""

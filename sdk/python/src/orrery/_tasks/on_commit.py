@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._client.default_client import default_client
+from .._compat import behaves_as, compat_hint
 from .._errors import RefusedError, UnsendableError
 from .._handler.definition import Handler
 from .._protocol.http import check_header
@@ -23,6 +24,7 @@ _ABOUT_ONE_JOB = (400, 403, 409, 413, 422, 429)
 def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
     transaction = importlib.import_module("django.db.transaction")
     is_deferred = transaction.get_connection().in_atomic_block
+    raises_refusals = behaves_as("0.4") or not is_deferred
     if is_deferred:
         _check(job, payload, options)
     variables = contextvars.copy_context()  # With the trace and the metadata of this call.
@@ -32,9 +34,10 @@ def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[s
             variables.run(lambda: default_client().submit(job, payload, **options))
         except RefusedError as error:
             # If this raises, Django drops the transaction's later callbacks.
-            if error.status not in _ABOUT_ONE_JOB or not is_deferred:
+            if error.status not in _ABOUT_ONE_JOB or raises_refusals:
                 raise
             message = "A job of %s was refused after its transaction had committed, and won't run"
+            message += compat_hint("0.4")
             logger.exception(message, job.name, extra={"orrery_job_name": job.name})
 
     transaction.on_commit(submit)
@@ -44,6 +47,8 @@ def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) 
     """A mistake must raise while the transaction can still roll back."""
     request = job_request(job, {**options, "payload": payload})
     text = to_text(request.pop("payload"), "the payload")
+    if behaves_as("0.4"):
+        return
     if (key := request.pop("idempotencyKey", None)) is not None:
         check_header(key, "the idempotency key")
     try:

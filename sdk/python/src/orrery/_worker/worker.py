@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from .._client.default_client import configured
 from .._client.sync_client import Client
+from .._compat import read_compat
 from .._errors import OrreryError
 from .._handler.definition import Handler, by_name
 from .._handler.hooks import Hooks
@@ -103,6 +104,7 @@ class Worker:
         cert_file: str | None = None,
         key_file: str | None = None,
     ) -> None:
+        read_compat()
         self._handlers = by_name(handlers)
         if not self._handlers:
             raise ValueError("a worker needs at least one handler")

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from .._client.async_client import AsyncClient
 from .._client.sync_client import Client
+from .._compat import read_compat
 from .._handler.definition import Handler, by_name
 from .._handler.middleware import Middleware, hooks_of
 from .._protocol import stand_in
@@ -59,6 +60,7 @@ class TestNode:
         raise_failures: bool = True,
         strict: bool = False,
     ) -> None:
+        read_compat()
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
         self._hooks, self._strict = hooks_of([*opentelemetry_middleware(), *middleware]), strict

@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future
+from contextlib import nullcontext
 from datetime import datetime
 from enum import Enum
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
@@ -414,15 +415,15 @@ class Context(BaseContext):
 
     def _try(self, step: Step, function: Callable[[], object]) -> None:
         steps, blocks = self._attempt.steps, self._attempt.atomic_blocks
-        with steps.running(step) as before:
+        is_own = threading.get_ident() == self._thread
+        watching = blocks.watching(step.name) if blocks and is_own else nullcontext()
+        with watching, steps.running(step) as before:
             for verdict in before:
                 self._wait(verdict)
             self._report_started_waits()
             with steps.calling(step):
                 result = function()
             self._wait(steps.store(step, result))
-        if blocks is not None and threading.get_ident() == self._thread:
-            blocks.note_step(step.name)
 
     def _pass_guard(self, work: Work | None) -> None:
         """Returns when the work may be done, or the attempt is leaving or was told to stop."""

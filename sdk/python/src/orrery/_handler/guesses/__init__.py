@@ -3,7 +3,8 @@
 The rules are under "Guesses" in docs/reference/worker-protocol-workflows.md.
 
 It keeps programs working that aren't strict, some of which make the same calls and mean different
-things. No guess can serve them all, so add none: keys say what a program means.
+things. No guess can serve them all, and each change breaks some of them. So the guesses are frozen:
+add none, and tune none. Keys say what a program means.
 
 Begin with `warnings`, which has the message for each guess.
 """

@@ -41,8 +41,11 @@ class Visit(NamedTuple):
 
 
 class Finding(NamedTuple):
-    action: Literal["note", "go back", "refuse"]
-    """`note`: the stored one is outdated. `refuse`: going back would repeat all the loop's work."""
+    action: Literal["note", "keep", "go back", "refuse"]
+    """`note`: the stored one is outdated. `refuse`: going back would repeat all the loop's work.
+
+    `keep`: the checkpoint before the loop becomes final, and the attempt goes on.
+    """
     use: Visit
 
 

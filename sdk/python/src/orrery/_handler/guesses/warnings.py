@@ -5,6 +5,7 @@ import logging
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+from ..._compat import compat_hint
 from ..._protocol.keys import title_of, without_key
 
 logger = logging.getLogger("orrery")
@@ -44,19 +45,19 @@ def result_before_checkpoint(kind: str, name: str) -> str:
     return (
         f"{_the(kind, name)} got a result that was stored before the checkpoint at which the job"
         f" resumed. If it is in a loop, that is the result of another round. {_USE_KEYS}"
-    )
+    ) + compat_hint("0.4")
 
 
 def checkpoint_given_up(kind: str, name: str) -> str:
     return (
         f"{_the(kind, name)} seems to be in a loop with checkpoints, so the job replays that loop"
         f" from its start, and repeats the work outside of steps. {_USE_KEYS}"
-    )
+    ) + compat_hint("0.3")
 
 
 def never_reached(kind: str, name: str, has_resumed: bool) -> str:
     fix = (
-        f"A checkpoint may have skipped it. {_USE_KEYS}"
+        f"A checkpoint may have skipped it. {_USE_KEYS}" + compat_hint("0.4")
         if has_resumed
         else "Put changes of the code behind ctx.patched, and make decisions in steps"
     )
@@ -121,7 +122,7 @@ def submission_after_resuming(job: str) -> str:
     return (
         f'ctx.submit("{job}") was also called before the checkpoint at which the job resumed, and'
         " only its arguments tell whether that is the same job. Give it a `key`"
-    )
+    ) + compat_hint("0.4")
 
 
 def _the(kind: str, name: str) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from concurrent.futures import Future
 from typing import Any, NoReturn, Protocol
 
+from ..._compat import Version
 from ..._protocol.outbox import Verdict
 from ..definition import Handler
 from ..guesses.checkpoint_loops import Visit
@@ -37,6 +38,8 @@ class AttemptState(Protocol):
     is_trial: bool
     is_revised: bool
     has_revision_3: bool
+
+    def behaves_as(self, version: Version) -> bool: ...
 
     # How far the handler has come.
     own_position: float

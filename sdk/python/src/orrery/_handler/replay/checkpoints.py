@@ -10,12 +10,14 @@ import json
 from concurrent.futures import Future
 from typing import Any, Protocol
 
+from ..._errors import ReplayMismatchError, WaitRefusedError
 from ..._protocol.failure import failure_report
 from ..._protocol.keys import key_of
 from ..._protocol.outbox import Verdict, if_accepted
 from ..._values.json_text import to_text
 from ..guesses.checkpoint_loops import CheckpointLoops, Finding, Visit
 from ..guesses.kept_submissions import KeptSubmissions
+from ..guesses.loops_of_0_4 import LoopsOf04
 from ..guesses.warnings import checkpoint_given_up
 from ..step_history import current_step
 from .attempt_state import AttemptState
@@ -50,7 +52,11 @@ class Checkpoints:
         self.submissions = KeptSubmissions(data.get("steps", ()), batches, attempt.warn)
         self.is_read = False
         """Outside of steps: what a step reads skips nothing outside of it."""
+        self._has_guesses = False
+        """The handler isn't strict, and has read its checkpoint."""
         self._loops: CheckpointLoops | None = None
+        self._loops_of_0_4: LoopsOf04 | None = None
+        """Then it has one of these two; with `ORRERY_COMPAT=0.3`, neither."""
         self._is_unstored = False
         """The one in force was taken for a repetition, and not reported."""
         self._has_warned = False
@@ -65,7 +71,7 @@ class Checkpoints:
     @property
     def is_guessing(self) -> bool:
         """Whether a checkpoint may skip the running code, in a handler that isn't strict."""
-        if self._loops is None:
+        if not self._has_guesses:
             return False
         around = () if (step := current_step.get()) is None else step.outwards()
         return self.is_read or any(one.has_read_checkpoint for one in around)
@@ -78,10 +84,9 @@ class Checkpoints:
                 step.resumes |= attempt.is_strict
             else:
                 self.is_read = True
-            if not attempt.is_strict and self._loops is None:
-                note = self._note if self._has_note else None
-                self._loops = CheckpointLoops(attempt, note, has_resumed=self._start != "null")
-            return self._in_force
+            if not (attempt.is_strict or self._has_guesses):
+                self._begin_guessing()
+            return self._start if attempt.behaves_as("0.4") else self._in_force
 
     def write(self, value: object) -> Future[Verdict] | None:
         """Returns the verdict of its report, if it is to be stored."""
@@ -97,19 +102,22 @@ class Checkpoints:
                 if finding := loops.changed(position, is_in_step=step is not None):
                     self._act(finding)
                     return None
+            if (former := self._loops_of_0_4) is not None and _differ(text, self._in_force):
+                former.changed(is_in_step=step is not None)
             self._in_force = text
             self.submissions.note_checkpoint()
             if loops is not None:
                 loops.has_gone_on = True
             may_store = not self._is_final
             self._is_unstored = may_store and attempt.is_repeating and not attempt.is_strict
+            self._is_unstored |= former is not None and former.is_held_back
             return self._store() if may_store and not self._is_unstored else None
 
     def note_use(self, use: Visit) -> None:
         """This may make the attempt leave. Hold the lock."""
-        if self._loops is None or not self.is_guessing or self._attempt.must_halt:
+        if not (self.is_guessing or self._loops_of_0_4) or self._attempt.must_halt:
             return
-        has_moved = _differ(self._in_force, self._start)
+        has_moved, loops = _differ(self._in_force, self._start), self._loops or self._loops_of_0_4
         if key_of(use.name) is not None:
             if use.position is None and self._is_unstored and not self._is_final:
                 self._is_unstored = False
@@ -118,19 +126,32 @@ class Checkpoints:
         elif self._is_final:
             if use.position is not None:
                 self._warn(use)
-        elif finding := self._loops.visited(use, self._in_force, has_moved):
+        elif loops and (finding := loops.visited(use, self._in_force, has_moved)):
             self._act(finding)
+
+    def _begin_guessing(self) -> None:
+        attempt, has_resumed = self._attempt, self._start != "null"
+        self._has_guesses = True
+        if not attempt.behaves_as("0.4"):
+            note = self._note if self._has_note else None
+            self._loops = CheckpointLoops(attempt, note, has_resumed)
+        elif not attempt.behaves_as("0.3"):
+            self._loops_of_0_4 = LoopsOf04(has_resumed)
 
     def _act(self, finding: Finding) -> None:
         attempt = self._attempt
-        assert self._loops is not None
         if finding.action == "refuse":
-            attempt.error = attempt.refuse_wait(_SKIPPED_SLEEP)
+            refusal = ReplayMismatchError if self._loops_of_0_4 else WaitRefusedError
+            attempt.error = attempt.refuse(refusal(_SKIPPED_SLEEP, retryable=False))
             attempt.leave(failure_report(attempt.error))
         elif finding.action == "go back":
             self._keep_for_good(self._note.get("base", "null"), finding.use)
             attempt.restart()
+        elif finding.action == "keep":
+            assert self._loops_of_0_4 is not None
+            self._keep_for_good(self._loops_of_0_4.base, finding.use)
         elif not attempt.has_revision_3:
+            assert self._loops is not None
             self._keep_for_good(self._loops.note["base"], finding.use)
         elif not (self._is_unstored and attempt.is_repeating):
             attempt.waits.require(self._store())

@@ -13,7 +13,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from ..._compat import compat_hint
 from ..._protocol.keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
+from ..guesses.next_item import is_next_item
 from ..guesses.warnings import never_reached, not_in_history, out_of_order
 from ..step_history import Step
 from .attempt_state import AttemptState
@@ -114,7 +116,7 @@ class ReplayGuard:
     def note_stored_error(self, step: Step) -> None:
         """The handler gets it again, and must go on as it did before."""
         own, key, entries = _entry_of(step), key_of(step.name), list(self._entries)
-        if own not in self._entries:
+        if own not in self._entries or self._attempt.behaves_as("0.4"):
             return
         later = entries[entries.index(own) + 1 :]
         next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
@@ -140,7 +142,8 @@ class ReplayGuard:
             if now < self._deadline:
                 return self._deadline - now
         entry, failed = blocker
-        attempt.mismatch(_mismatch_message(work, entry, failed), entry.change, work.thrown)
+        hint = "" if failed is None or attempt.is_strict else compat_hint("0.4")
+        attempt.mismatch(_mismatch_message(work, entry, failed) + hint, entry.change, work.thrown)
         return 0
 
     def warn_of_unreached(self, is_complete: bool) -> None:
@@ -189,6 +192,8 @@ class ReplayGuard:
         if attempt.stop_report is not None or attempt.leaving is not None:
             return None
         may_skip = attempt.checkpoints.may_skip
+        if not (attempt.is_strict or attempt.is_replaying):
+            self._pass_over_items()
         for failed, entry in self._after_errors.items():
             is_last_of_item = key_of(failed.name) is not None and key_of(entry.name) is None
             is_only_for_item = may_skip or is_last_of_item
@@ -205,6 +210,13 @@ class ReplayGuard:
                 if key is None or (not may_skip and (follows_items or key in work.keys)):
                     return entry, None
         return None
+
+    def _pass_over_items(self) -> None:
+        for failed, entry in list(self._after_errors.items()):
+            until, known = self._positions[_entry_of(failed)], self._positions.items()
+            earlier = (one.name for one, at in known if at <= until and one.kind == entry.kind)
+            if is_next_item(failed.name, entry.name, earlier):
+                del self._after_errors[failed]
 
     def _is_other_item(self, work: Work) -> bool:
         """On trial, a loop that isn't strict may have entries without keys between its items."""

@@ -212,9 +212,11 @@ class Steps:
 
     def note_stop(self, timeout: BaseException | None) -> None:
         """The attempt is told to stop, perhaps for its timeout. The caller holds the lock."""
+        if self._attempt.behaves_as("0.4"):
+            timeout = None
         for step in [one for one in self.unfinished if not one.has_ended_try]:
             self._warn_of_stop(step)
-            if timeout is not None and step.retry is not None:
+            if timeout is not None and step.retry is not None and step.retry.counts_timeout:
                 fields = step.report("null") | {"error": step_error_report(timeout)}
                 delay_ms = step.retry.backoff_ms({"error": OVERRUN}, step.failures + 1)
                 backoff = {} if delay_ms is None else {"backoffMs": delay_ms}
@@ -269,10 +271,11 @@ class Steps:
         May change `report`. The caller holds the lock.
         """
         attempt = self._attempt
+        keeps_replayed = report.get("kind") == "postponed" and attempt.behaves_as("0.3")
 
         def is_behind(step: Step) -> bool:
             went_further = attempt.is_replaying or self.history.has_unused_results(step.name)
-            return went_further and not self._has_run_again
+            return keeps_replayed or (went_further and not self._has_run_again)
 
         decision = self.errors.rule(thrown, is_behind)
         unstored = self._waits.forget_failures(decision.rerun)
@@ -379,6 +382,8 @@ class Steps:
             self.errors.note_failure(step)
 
     def _waits_in_place(self, step: Step, delay_ms: int) -> bool:
+        if self._attempt.behaves_as("0.4"):
+            return False
         if delay_ms > _IN_PLACE_MS_MAX or step.calls or step.inner:  # These need a replay anyway.
             return False
         ends_at_ms = (time.monotonic() - self._attempt.began_at) * 1000 + delay_ms

@@ -56,7 +56,7 @@ class SubmitCalls:
             repeated = self._kept.repeated_by(call) if may_skip else None
             call = repeated or call | self._next_place(step)
             verdict = attempt.ask({"kind": "submit", "call": call})
-            if may_skip and repeated is None:
+            if may_skip and repeated is None and not attempt.behaves_as("0.4"):
                 self._kept.note_sent(call, verdict)
             self._calls.append(call)
             self.verdicts.append(verdict)

@@ -13,6 +13,7 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
+from ..._compat import compat_hint
 from ..._protocol.checks import Check, chars
 from ..._protocol.failure import failure_report
 from ..._protocol.keys import BACKOFF_SUFFIX, change_of, title_of
@@ -378,4 +379,4 @@ def _stored_for_another(kind: str, name: str, turn: int) -> str:
         f" stored for {other}. Either the code has changed, or a payload differs from run to run."
         " Restore the earlier code, or retry the job and accept the change. For new jobs, give each"
         " wait its own name= or key=, or compute the payload in a step"
-    )
+    ) + compat_hint("0.4")

@@ -1,0 +1,40 @@
+package orrery
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+)
+
+// compat is the value of ORRERY_COMPAT, such as "0.4", which brings back the results of that release. Its cases
+// are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an option instead.
+type compat string
+
+// compatVersion also takes those after 0.4, which change nothing.
+var compatVersion = regexp.MustCompile(`^(?:v?(0\.[3-6])(?:\.\d+)?)?$`)
+
+func readCompat() (compat, error) {
+	value := strings.TrimSpace(os.Getenv("ORRERY_COMPAT"))
+	found := compatVersion.FindStringSubmatch(value)
+	if found == nil {
+		return "", fmt.Errorf("orrery: ORRERY_COMPAT is %q: set it to 0.3 or 0.4, or remove it", value)
+	}
+	return compat(found[1]), nil
+}
+
+// behavesAs tells whether the setting is this version or an earlier one.
+func (c compat) behavesAs(version compat) bool { return c != "" && c <= version }
+
+// behavesAs is false for a strict handler, which neither release had.
+func (a *attempt) behavesAs(version compat) bool {
+	return !a.isStrict && a.worker.compat.behavesAs(version)
+}
+
+// compatHint is the last sentence of a warning, unless the setting would change nothing.
+func (a *attempt) compatHint(version compat) string {
+	if a.isStrict || a.behavesAs(version) {
+		return ""
+	}
+	return fmt.Sprintf(". For code written for %[1]s.0, set ORRERY_COMPAT=%[1]s", version)
+}

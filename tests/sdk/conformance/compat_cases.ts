@@ -1,0 +1,110 @@
+/**
+ * Cases for programs of earlier releases: with `ORRERY_COMPAT`, and without it.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { fresh, saidUpTo } from "./guess_cases.ts";
+import { after, before, isHeld } from "./replay_cases.ts";
+import {
+  caught,
+  CHECKPOINT,
+  CONTEXT,
+  FAIL,
+  FAIL_FIRST,
+  say,
+  type Scene,
+  step,
+  UNTIL_STOPPED,
+  value,
+} from "./scene.ts";
+import { sleep } from "./wait_cases.ts";
+
+/** A job that resumes at the checkpoint doesn't get the result of `page` again. */
+const PAGES = [fresh(step("page", value(10))), fresh(CHECKPOINT), sleep(1)];
+const HANGS_ONCE = step("fetch", before(UNTIL_STOPPED), value("fetched"));
+const OTHER_WAY = [
+  caught(step("pay", FAIL)),
+  before(step("ask")),
+  after(step("cancel")),
+  sleep(1),
+  FAIL_FIRST,
+];
+
+/** Its payload differs in each attempt. */
+function changingSubmission(scene: Scene) {
+  const submit = (payload: number) => ({ op: "submit", name: scene.name("echo"), payload });
+  return [CONTEXT, before(submit(1)), after(submit(2)), CHECKPOINT, FAIL_FIRST];
+}
+
+export const COMPAT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "programs of 0.4.0 that need no setting go on, and the others are told of it"(scene) {
+    await scene.worker();
+    const picky = await scene.script([{ ...HANGS_ONCE, attempts: 5, on: ["RateLimited"] }], {
+      timeout: "3s",
+    });
+    for (
+      const names of [["send", "send"], ["mail-ann", "mail-bob"], [
+        "render 1",
+        "send 1",
+        "render 2",
+      ]]
+    ) {
+      const [skipped, failed] = [names.pop()!, names.pop()!];
+      const loop = [
+        ...names.map((name) => step(name)),
+        caught(step(failed, FAIL)),
+        before(step(skipped)),
+      ];
+      await scene.ends(await scene.script([...loop, step("report", FAIL_FIRST)]));
+      await scene.ends(await scene.script([...loop, sleep(1), FAIL_FIRST]));
+    }
+    // Such names excuse no new step before the place where the job has waited.
+    const alike = OTHER_WAY.with(1, before(step("pay later")));
+    await isHeld(scene, await scene.script(alike), "step:pay later");
+    assert.deepEqual((await scene.ends(picky)).result, [["fetched"]]);
+
+    const [paged, twice] = [
+      await scene.script(PAGES),
+      await scene.script(changingSubmission(scene)),
+    ];
+    assert.deepEqual((await scene.ends(paged)).result, ["slept"]);
+    assert.equal((await scene.ends(twice)).submitted.length, 2);
+    for (const id of [paged, twice]) {
+      assert.match(`${await scene.log(id)}`, /set ORRERY_COMPAT=0\.4/);
+    }
+  },
+
+  async "ORRERY_COMPAT=0.4 gives the results of 0.4.0, but not to strict handlers"(scene) {
+    await scene.worker({ compat: "0.4" });
+    const lastTry = await scene.script([{ ...HANGS_ONCE, attempts: 1 }], { timeout: "3s" });
+    assert.deepEqual((await scene.ends(await scene.script(PAGES))).result, [[10], "slept"]);
+    assert.equal(
+      (await scene.ends(await scene.script(changingSubmission(scene)))).submitted.length,
+      1,
+    );
+    await scene.ends(await scene.script(OTHER_WAY));
+    const retry = { base: "50ms" };
+    await isHeld(scene, await scene.submit("strict", { do: OTHER_WAY }, { retry }), "step:ask");
+    assert.deepEqual((await scene.ends(lastTry)).result, [["fetched"]]);
+  },
+
+  async "with ORRERY_COMPAT=0.3 no checkpoint is given up"(scene) {
+    const worker = await scene.worker({ compat: "0.3" });
+    const charge = [fresh(say("charge")), fresh(CHECKPOINT)];
+    const id = await scene.script([
+      CONTEXT,
+      step("log"),
+      ...charge,
+      step("log"),
+      FAIL_FIRST,
+      say("end"),
+    ]);
+    assert.deepEqual(await saidUpTo(worker, id, "end"), ["charge", "end"]);
+  },
+
+  async "a worker doesn't start with a wrong ORRERY_COMPAT"(scene) {
+    const worker = scene.launch({ compat: "yes" });
+    assert.notEqual(await worker.exit(), 0);
+    assert.match(worker.errors, /ORRERY_COMPAT is "yes": set it to 0.3 or 0.4/);
+  },
+};
