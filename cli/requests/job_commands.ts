@@ -20,7 +20,7 @@ import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
 import { follow as followJob } from "../runs/watch.ts";
-import { card, pageText, table } from "../table.ts";
+import { addedColumns, card, pageText, table } from "../table.ts";
 import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
 import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
@@ -211,7 +211,8 @@ function jobCard({ attempts, error, waitingFor, undos, ...fields }: Answer): str
 }
 
 function attemptTable(attempts: readonly Answer[]): string {
-  const ifWorkers = <Cell>(cell: Cell) => attempts.some(({ worker }) => worker) ? [cell] : [];
+  const ifWorkers = <Cell>(cell: Cell) =>
+    attempts.some(({ worker }) => worker) ? addedColumns(cell) : [];
   const rows = attempts.map(({ number, node, worker, outcome, startedAt, error }) =>
     [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), errorLine(error)].map(String)
   );

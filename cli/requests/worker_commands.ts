@@ -4,7 +4,7 @@
  */
 import type { Worker, WorkerList } from "../../sdk/typescript/client/api_types.ts";
 import type { Commands } from "../command.ts";
-import { table } from "../table.ts";
+import { addedColumns, table } from "../table.ts";
 import { failedAttempts, failingWorkers } from "./worker_failures.ts";
 
 export const WORKER_COMMANDS: Commands = {
@@ -21,7 +21,16 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
       ? "No worker is connected. A key with namespaces sees only the workers of its team."
       : table(
         workers.map(workerRow),
-        ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES", "FAILED"],
+        [
+          "WORKER",
+          "STATE",
+          "HOST",
+          "SDK",
+          "RUNNING",
+          "HANDLERS",
+          "QUEUES",
+          ...addedColumns("FAILED"),
+        ],
       ),
   ];
   const running = workers.flatMap((worker) =>
@@ -50,7 +59,7 @@ function workerRow(worker: Worker): string[] {
     concurrency === null ? String(running) : `${running}/${concurrency}`,
     handlers.map(({ name }) => name).join(","),
     queues?.join(",") ?? "all",
-    failedAttempts(worker),
+    ...addedColumns(failedAttempts(worker)),
   ];
 }
 

@@ -87,3 +87,7 @@ export function submissionAfterResuming(job: string): string {
     "job resumed, and only its arguments tell whether that is the same job. Give it a `key`" +
     compatHint("0.4");
 }
+
+export const SUBMISSION_NOT_KEPT =
+  "with ORRERY_COMPAT, a submitted job is lost if a later attempt " +
+  "skips its ctx.submit because of a checkpoint. Submit it in a step of its own";

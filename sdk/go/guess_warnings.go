@@ -16,6 +16,9 @@ const (
 
 	useKeys      = "Give each step and wait a Key, such as its item's id"
 	decideByName = "Decide by orrery.ErrorName, which orrery.Named sets, or handle the error inside the step"
+
+	submissionNotKept = "with ORRERY_COMPAT, a submitted job is lost if a later attempt skips its SubmitOnCompletion " +
+		"because of a checkpoint. Submit it in a step of its own"
 )
 
 // warn logs a text once in an attempt, also during a replay. The caller may hold a.mu.

@@ -73,8 +73,12 @@ func (a *attempt) placeSubmission(s *submission, step *runningStep) {
 			s.call = same
 			return
 		}
-		if !a.isStrict && !a.behavesAs("0.4") {
+		switch {
+		case a.isStrict:
+		case !a.behavesAs("0.4"):
 			kept.recent = append(kept.recent, s)
+		case step == nil || step.hasReadCheckpoint:
+			a.warn(submissionNotKept)
 		}
 	}
 	for isTaken := true; isTaken; isTaken = kept.hasPlaceOf(s.call) {

@@ -15,4 +15,36 @@ export interface Difference {
   readonly reason: `${"wrong" | "lifted"}: ${string}`;
 }
 
-export const DIFFERENCES: readonly Difference[] = [];
+export const DIFFERENCES: readonly Difference[] = [
+  {
+    releases: ["0.4.0"],
+    test: "a wrong option fails the job before the step runs",
+    failure: /no option "retries", only key, timeout, retry and undo/,
+    reason: "lifted: steps take key and timeout, so the message lists them too",
+  },
+  {
+    releases: ["0.4.0"],
+    test: "a job waits for a worker, says so, blocks nobody",
+    failure: /\+ +revision: 3\n- +revision: 2/,
+    reason:
+      "lifted: nodes take cursors and the undo of calls, and say so by the protocol's revision",
+  },
+  {
+    releases: ["0.4.0"],
+    test: "the command line > has tried every command",
+    failure: /\+ +'replay',/,
+    reason: "lifted: these were refused as unknown commands",
+  },
+  {
+    releases: ["0.4.0"],
+    test: "test_mistakes_are_refused_at_the_call",
+    failure: /^> +untyped\.apply_async/m,
+    reason: "lifted: tasks take Celery's apply_async",
+  },
+  {
+    releases: ["0.5.0"],
+    test: "test_in_django",
+    failure: /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed/s,
+    reason: "lifted: a wait may roll back a transaction in which no step has written",
+  },
+];

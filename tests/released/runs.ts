@@ -77,11 +77,21 @@ export async function perform({ command, cwd = "" }: Run, stage: Stage): Promise
     `--junitxml=${reports}/pytest.xml`,
     ...privatePythonTests(stage).map((path) => `--ignore=${stage.folder}${path}`),
   ];
+  // A call that the release refused may be sent now, and must not reach a node at the default address.
+  await using noNode = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response(null, { status: 404 }),
+  );
+  const isDeno = program === Deno.execPath();
   try {
     const { success, stdout, stderr } = await new Deno.Command(program!, {
-      args: program === Deno.execPath() ? [...args, `--junit-path=${reports}/deno.xml`] : args,
+      args: isDeno ? [...args, `--junit-path=${reports}/deno.xml`] : args,
       cwd: stage.folder + cwd,
-      env: { NO_COLOR: "1", PYTEST_ADDOPTS: pytestOptions.map((one) => `'${one}'`).join(" ") },
+      env: {
+        ...!isDeno && { ORRERY_URL: `http://127.0.0.1:${noNode.addr.port}` },
+        NO_COLOR: "1",
+        PYTEST_ADDOPTS: pytestOptions.map((one) => `'${one}'`).join(" "),
+      },
       stdin: "null",
       signal: AbortSignal.timeout(RUN_MS_MAX),
     }).output();

@@ -78,10 +78,9 @@ export const COMPAT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await scene.worker({ compat: "0.4" });
     const lastTry = await scene.script([{ ...HANGS_ONCE, attempts: 1 }], { timeout: "3s" });
     assert.deepEqual((await scene.ends(await scene.script(PAGES))).result, [[10], "slept"]);
-    assert.equal(
-      (await scene.ends(await scene.script(changingSubmission(scene)))).submitted.length,
-      1,
-    );
+    const once = await scene.script(changingSubmission(scene));
+    assert.equal((await scene.ends(once)).submitted.length, 1);
+    assert.match(`${await scene.log(once)}`, /with ORRERY_COMPAT, a submitted job is lost if/);
     await scene.ends(await scene.script(OTHER_WAY));
     const retry = { base: "50ms" };
     await isHeld(scene, await scene.submit("strict", { do: OTHER_WAY }, { retry }), "step:ask");

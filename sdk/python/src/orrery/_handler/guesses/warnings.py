@@ -14,6 +14,11 @@ REPLAY_WARNING = "ReplayWarning: "
 Warn = Callable[[str], None]
 """Logs one of these texts, once in an attempt, and also during a replay."""
 
+SUBMISSION_NOT_KEPT = (
+    "with ORRERY_COMPAT, a submitted job is lost if a later attempt skips its ctx.submit because of"
+    " a checkpoint. Submit it in a step of its own"
+)
+
 _PER_HANDLER_MAX = 20
 """Steps that are named after their items make ever new texts."""
 _USE_KEYS = "Give each step and wait a `key`, such as its item's id"
