@@ -5,13 +5,14 @@
  * number of the kept one, so the node makes one job of both. Any other call takes a number that no kept one has.
  * @module
  */
+import { behavesAs } from "../../runtime/compat_driver.ts";
 import { keyOf, withKey } from "../../actors/job/attempt/keys.ts";
 import { isBatch, SUBMITTED } from "../../actors/job/attempt/waits.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import { JSON } from "../attempt/primordials.ts";
 import type { StoredTry } from "../steps/step_history.ts";
 import type { SentCall } from "../steps/scope.ts";
-import { submissionAfterResuming, type Warn } from "./warnings.ts";
+import { SUBMISSION_NOT_KEPT, submissionAfterResuming, type Warn } from "./warnings.ts";
 
 export interface KeptSubmissionParts {
   readonly tries: readonly StoredTry[];
@@ -83,7 +84,9 @@ export class KeptSubmissions {
 
   /** It has written a checkpoint. */
   passed(): void {
-    this.#passed.push(...this.#recent.splice(0));
+    const calls = this.#recent.splice(0);
+    if (calls.length > 0 && behavesAs("0.4")) this.#parts.warn(SUBMISSION_NOT_KEPT);
+    else this.#passed.push(...calls);
   }
 
   /** These were stored with their step. */

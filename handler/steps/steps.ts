@@ -45,7 +45,7 @@ import {
 import { enterSection, outsideOfSection } from "../guesses/combinators.ts";
 import type { Visit } from "../guesses/checkpoint_loops.ts";
 import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
-import { resultOfLaterUse, SUBMISSION_NOT_KEPT, type Warn } from "../guesses/warnings.ts";
+import { resultOfLaterUse, type Warn } from "../guesses/warnings.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
 import { copyOf, storedReportOf } from "./error_copies.ts";
@@ -258,8 +258,7 @@ export class Steps {
   submit(asked: SubmitCall): Promise<string> {
     const { scope } = this;
     if (scope?.failure !== undefined) return Promise.reject(scope.failure);
-    const { submit, host } = this.#parts;
-    const { submissions, maySkip } = host.checkpoints;
+    const { submit, host: { checkpoints: { submissions, maySkip } } } = this.#parts;
     const repeated = maySkip && asked.kind === "submit" ? submissions.repeatedBy(asked) : undefined;
     if (repeated !== undefined) {
       if (scope !== undefined) scope.hasRepeatedCall = true;
@@ -274,8 +273,7 @@ export class Steps {
       );
     const sent = { call, accepted: submit(call) };
     scope?.submitted.push(sent);
-    if (maySkip && !host.behavesAs("0.4")) submissions.sent(sent);
-    else if (maySkip && (scope?.hasReadCheckpoint ?? true)) host.warn(SUBMISSION_NOT_KEPT);
+    if (maySkip) submissions.sent(sent);
     return sent.accepted;
   }
 

@@ -91,7 +91,7 @@ func (a *attempt) replaceCheckpoint(from caller, text string) error {
 		}
 		c.text, c.position = text, a.settledLength()
 	}
-	a.openKeptSubmissions().noteCheckpoint()
+	a.passRecentCalls()
 	if c.loops != nil {
 		c.loops.hasGoneOn = true
 	}

@@ -95,7 +95,16 @@ func (k *keptSubmissions) hasPlaceOf(c *call) bool {
 	})
 }
 
-func (k *keptSubmissions) noteCheckpoint() { k.passed, k.recent = append(k.passed, k.recent...), nil }
+// passRecentCalls is called when the handler writes a checkpoint.
+func (a *attempt) passRecentCalls() {
+	k := a.openKeptSubmissions()
+	if len(k.recent) > 0 && a.behavesAs("0.4") {
+		a.warn(submissionNotKept)
+	} else {
+		k.passed = append(k.passed, k.recent...)
+	}
+	k.recent = nil
+}
 
 // noteStored takes the submissions of a completed step.
 func (k *keptSubmissions) noteStored(stored []*submission) {

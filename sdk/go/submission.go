@@ -73,12 +73,8 @@ func (a *attempt) placeSubmission(s *submission, step *runningStep) {
 			s.call = same
 			return
 		}
-		switch {
-		case a.isStrict:
-		case !a.behavesAs("0.4"):
+		if !a.isStrict {
 			kept.recent = append(kept.recent, s)
-		case step == nil || step.hasReadCheckpoint:
-			a.warn(submissionNotKept)
 		}
 	}
 	for isTaken := true; isTaken; isTaken = kept.hasPlaceOf(s.call) {

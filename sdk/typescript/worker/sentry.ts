@@ -19,7 +19,7 @@ interface Scope {
 
 interface Client {
   flush(timeoutMs: number): PromiseLike<unknown>;
-  getOptions(): { readonly tracesSampleRate?: number; readonly tracesSampler?: unknown };
+  getOptions?(): { readonly tracesSampleRate?: number; readonly tracesSampler?: unknown };
   getSdkMetadata():
     | { readonly sdk?: { readonly packages?: { readonly name: string }[] } }
     | undefined;
@@ -35,7 +35,7 @@ interface Package {
 /** Sentry's "async context strategy". */
 interface Strategy {
   withIsolationScope<Result>(run: (scope: Scope) => Result): Result;
-  withScope<Result>(run: (scope: Scope) => Result): Result;
+  withScope?<Result>(run: (scope: Scope) => Result): Result;
   getCurrentScope(): Scope;
 }
 
@@ -67,7 +67,7 @@ export function inSentryScope(attempt: Attempt, run: () => void): void {
 /** The requests that `run` makes leave no breadcrumbs and no spans. */
 export function hiddenFromSentry<Result>(run: () => Result): Result {
   const sentry = strategy();
-  if (sentry === undefined) return run();
+  if (sentry?.withScope === undefined) return run();
   return sentry.withScope((scope) => {
     scope.setSDKProcessingMetadata({ __SENTRY_SUPPRESS_TRACING__: true });
     return run();
@@ -77,7 +77,7 @@ export function hiddenFromSentry<Result>(run: () => Result): Result {
 /** Undefined: Sentry doesn't trace. Rejects if the package that set it up can't be imported, as in a bundle. */
 export async function loadSentryTracer(): Promise<Tracer | undefined> {
   const client = strategy()?.getCurrentScope().getClient();
-  const { tracesSampleRate, tracesSampler } = client?.getOptions() ?? {};
+  const { tracesSampleRate, tracesSampler } = client?.getOptions?.() ?? {};
   if (!tracesSampleRate && !tracesSampler) return undefined;
   const name = client?.getSdkMetadata()?.sdk?.packages?.[0]?.name.replace(/^npm:/, "") ??
     "@sentry/node";

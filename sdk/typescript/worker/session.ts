@@ -14,6 +14,7 @@ import { hostname } from "node:os";
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
+import { behavesAs } from "../../../runtime/compat_driver.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
@@ -153,7 +154,7 @@ export class Session {
         const isFinal = error instanceof RefusedError && error.status < 500 &&
           ![408, 409, 429].includes(error.status);
         if (isFinal) throw error;
-        if (left === 1) this.#warn((error as Error).message);
+        if (left === 1 || behavesAs("0.4")) this.#warn((error as Error).message);
       }
     }
   }

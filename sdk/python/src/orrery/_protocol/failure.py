@@ -9,6 +9,7 @@ from datetime import datetime
 from types import FrameType, TracebackType
 from typing import Any
 
+from .._compat import behaves_as
 from .._errors import AttemptTimeoutError, ChildError, JobError, ReplayMismatchError
 from .._values.durations import milliseconds
 
@@ -49,7 +50,8 @@ def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> Timeou
     for frame in reversed(list(frames)):
         stack = TracebackType(stack, frame, frame.f_lasti, frame.f_lineno or 0)
     limit = "" if timeout_ms is None else f" of {timeout_ms / 1000:g} s"
-    error = AttemptTimeoutError(f"the attempt ran longer than its timeout{limit}")
+    kind = TimeoutError if behaves_as("0.4") else AttemptTimeoutError
+    error = kind(f"the attempt ran longer than its timeout{limit}")
     return error.with_traceback(stack)
 
 

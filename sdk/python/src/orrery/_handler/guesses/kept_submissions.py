@@ -13,11 +13,12 @@ from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from ..._compat import behaves_as
 from ..._protocol.keys import SUBMITTED_MARKER, key_of, stored_name, without_key
 from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import untraced
 from ..step_history import Step
-from .warnings import Warn, submission_after_resuming
+from .warnings import SUBMISSION_NOT_KEPT, Warn, submission_after_resuming
 
 Call = dict[str, Any]
 
@@ -90,7 +91,10 @@ class KeptSubmissions:
         self._recent.append((call, verdict))
 
     def note_checkpoint(self) -> None:
-        self._passed += self._recent
+        if self._recent and behaves_as("0.4"):
+            self._warn(SUBMISSION_NOT_KEPT)
+        else:
+            self._passed += self._recent
         self._recent = []
 
     def forget(self, calls: list[Call]) -> None:

@@ -12,7 +12,6 @@ from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import untraced
 from ..._values.json_text import to_text
 from ..guesses.kept_submissions import Call
-from ..guesses.warnings import SUBMISSION_NOT_KEPT
 from ..step_history import Step, StepHistory, current_step
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
@@ -58,10 +57,7 @@ class SubmitCalls:
             call = repeated or call | self._next_place(step)
             verdict = attempt.ask({"kind": "submit", "call": call})
             if may_skip and repeated is None:
-                if not attempt.behaves_as("0.4"):
-                    self._kept.note_sent(call, verdict)
-                elif step is None or step.has_read_checkpoint:
-                    attempt.warn(SUBMISSION_NOT_KEPT)
+                self._kept.note_sent(call, verdict)
             self._calls.append(call)
             self.verdicts.append(verdict)
             if step is not None:
