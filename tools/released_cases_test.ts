@@ -26,5 +26,10 @@ Deno.test("a process that fails without a failed test counts as a failure", () =
   for (const denoReport of ["", '<testcase name="a"/>']) {
     assert.deepEqual(failuresOf({ denoReport }), ["its process: crashed"]);
   }
-  assert.deepEqual(failuresOf({ success: true }), []);
+});
+
+Deno.test("so does one that runs no test, or ends early", () => {
+  assert.equal(failuresOf({ success: true }).length, 1);
+  const output = "!!!!!! KeyboardInterrupt !!!!!!";
+  assert.equal(failuresOf({ output, pytestReport: failed("test_a", "allowed") }).length, 2);
 });

@@ -173,8 +173,8 @@ export class ReplayGuard {
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
     const key = keyOfWork(work);
     const { isStrict, isReplaying } = this.#parts.deliveries;
-    this.#forks = this.#forks.filter(({ failed, next }) =>
-      this.#lacks(next) && (isStrict || isReplaying || !isNextItem(failed, next, this.entries))
+    this.#forks = this.#forks.filter((fork) =>
+      this.#lacks(fork.next) && (isStrict || isReplaying || !isNextItem(fork, this, "name" in work))
     );
     const fork = this.#forks.find(({ failed, next }) =>
       this.hasResumed || failed.key !== undefined && next.key === undefined

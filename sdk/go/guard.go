@@ -77,7 +77,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 	}
 	g, maySkip := a.openGuard(), a.hasResumed()
 	if !a.isStrict && !a.isReplaying() {
-		g.sequels = slices.DeleteFunc(g.sequels, g.isNextItem)
+		g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool { return g.isNextItem(s, work) })
 	}
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key

@@ -19,6 +19,8 @@ export interface Ended {
 
 const TEST_CASE = /<testcase\b([^>]*?)(?:\/>|>(.*?)<\/testcase>)/gs;
 const FAILURE = /<(failure|error)\b([^>]*?)(?:\/>|>(.*?)<\/\1>)/s;
+/** pytest then reports only the cases that it came to. */
+const ENDED_EARLY = /^(!{3,} .* !{3,}$|INTERNALERROR>)/m;
 const ENTITIES: Readonly<Record<string, string>> = {
   lt: "<",
   gt: ">",
@@ -33,10 +35,11 @@ export function casesOf({ success, output, denoReport, pytestReport }: Ended): C
   const cases = casesIn(pytestReport || denoReport)
     .filter(({ failure = "" }) => !/^\d+ test steps? failed/.test(failure))
     .flatMap(failuresInGo);
-  if (!success && cases.every(({ failure }) => failure === undefined)) {
+  const isUnexplained = !success && cases.every(({ failure }) => failure === undefined);
+  if (isUnexplained || cases.length === 0 || ENDED_EARLY.test(output)) {
     return [...cases, { name: "its process", failure: output }];
   }
-  return cases.length > 0 ? cases : [{ name: "its process" }];
+  return cases;
 }
 
 function casesIn(report: string): Case[] {

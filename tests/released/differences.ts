@@ -44,7 +44,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.5.0"],
     test: "test_in_django",
-    failure: /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed/s,
+    failure:
+      /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed, \d+ passed in /s,
     reason: "lifted: a wait may roll back a transaction in which no step has written",
   },
 ];

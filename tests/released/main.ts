@@ -4,7 +4,7 @@
  *
  *     deno task test:released [WORD…]       only the files with such a word in their path
  *     deno task test:released --short       the part that CI runs
- *     deno task test:released --list        names the runs, and starts none
+ *     deno task test:released --list        names the runs, and the files that are left out
  *     deno task test:released --release 0.4.0 --against COMMIT
  *
  * Exit code 1 for any other failure, or for a listed one that didn't occur; 2 when the command line is wrong.
@@ -19,6 +19,7 @@ import { addTotals, type TestTotals } from "../../tools/test_totals.ts";
 import { hasRelease, type Release, RELEASES } from "../support/previous_release.ts";
 import { DIFFERENCES } from "./differences.ts";
 import { perform, type Run, runsOf } from "./runs.ts";
+import { privateTests } from "./selection.ts";
 import { stageOf } from "./stage.ts";
 
 const RUNS_PER_CORE = 2;
@@ -57,10 +58,13 @@ if (!await hasRelease(release)) refuse(`this clone lacks ${release}: run git fet
 using stage = await stageOf(release, against).catch(({ message }) => refuse(message));
 const runs = await runsOf(stage, { words, isShort });
 if (runs.length === 0) refuse(`no public test of ${release} has ${words.join(" or ")} in its path`);
+const leftOut = privateTests(stage);
 if (list) {
   for (const { name } of runs) console.log(name);
+  for (const path of leftOut) console.log(`skipped: ${path}`);
   Deno.exit(0);
 }
+console.log(`skipped: ${leftOut.length} files that import private modules (--list names them)`);
 
 const allowed = DIFFERENCES.filter(({ releases }) => releases.includes(release));
 const unseen = new Set(allowed);

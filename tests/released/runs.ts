@@ -95,6 +95,7 @@ export async function perform({ command, cwd = "" }: Run, stage: Stage): Promise
       stdin: "null",
       signal: AbortSignal.timeout(RUN_MS_MAX),
     }).output();
+    if (success && args.includes("mypy")) return [{ name: "its types" }];
     return casesOf({
       success,
       output: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr),

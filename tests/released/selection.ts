@@ -2,6 +2,7 @@
  * Selection: which tests of a release use only public interfaces. Their imports decide.
  * @module
  */
+import { existsSync } from "node:fs";
 import { posix } from "node:path";
 import { ts } from "../../tools/rules/deps.ts";
 import { matchesAny } from "../../tools/rules/layers.ts";
@@ -40,7 +41,7 @@ const ABOUT_THE_SOURCE: readonly string[] = [
   "tests/node/bench_load_test.ts",
 ];
 
-const PRIVATE_IMPORT = /^(from|import) orrery[\w.]*\._/m;
+const PRIVATE_IMPORTS = /(?<=^(?:from|import) )orrery[\w.]*\._[\w.]+/gm;
 
 /** The files for `deno test`. Some of them run the tests in Python and Go that need a node. */
 export function publicTests({ folder, files }: Stage): string[] {
@@ -55,18 +56,33 @@ export function publicTests({ folder, files }: Stage): string[] {
     }
     return true;
   };
+  return files.filter((path) => isCandidate(path) && isPublic(path));
+}
+
+/** The files that pytest must leave out. Tests with a node may set their scene with private modules, while those exist. */
+export function privatePythonTests({ folder, files }: Stage): string[] {
+  const exists = (name: string) =>
+    existsSync(`${folder}sdk/python/src/${name.replaceAll(".", "/")}.py`);
   return files.filter((path) =>
-    path.endsWith("_test.ts") && matchesAny(path, CANDIDATES) &&
-    !ABOUT_THE_SOURCE.includes(path) && isPublic(path)
+    matchesAny(path, ["sdk/python/tests/**/test_*.py"]) &&
+    Deno.readTextFileSync(folder + path).match(PRIVATE_IMPORTS)?.some((name) =>
+      !(path.includes("/with_") && exists(name))
+    )
   );
 }
 
-/** The files that pytest must leave out. */
-export function privatePythonTests({ folder, files }: Stage): string[] {
-  return files.filter((path) =>
-    matchesAny(path, ["sdk/python/tests/**/test_*.py"]) &&
-    PRIVATE_IMPORT.test(Deno.readTextFileSync(folder + path))
-  );
+/** The files that are left out for their imports. */
+export function privateTests(stage: Stage): string[] {
+  const taken = publicTests(stage);
+  return [
+    ...stage.files.filter((path) => isCandidate(path) && !taken.includes(path)),
+    ...privatePythonTests(stage),
+  ];
+}
+
+function isCandidate(path: string): boolean {
+  return path.endsWith("_test.ts") && matchesAny(path, CANDIDATES) &&
+    !ABOUT_THE_SOURCE.includes(path);
 }
 
 /** The files of the repository that it loads. Imports of types load nothing. */

@@ -184,6 +184,24 @@ def test_a_wait_may_roll_back_steps_that_have_written_nothing() -> None:
                 node.client.submit(look, name)
 
 
+def test_the_write_of_a_failed_try_counts_when_a_later_try_completes() -> None:
+    tries: list[object] = []
+
+    def create_once() -> None:
+        if not tries:
+            tries.append(connection.cursor().execute("insert into seven values (7)"))
+            raise ConnectionError
+
+    @orrery.handler
+    def create(ctx: orrery.Context, _: object) -> None:
+        with transaction.atomic():
+            ctx.step("create", create_once, retry={"base": "1s"})
+            ctx.sleep("1h")
+
+    with TestNode(eager=True) as node, pytest.raises(orrery.WaitRefusedError):
+        node.client.submit(create, None)
+
+
 def test_with_the_setting_a_refusal_is_raised_after_the_commit(
     orrery_node: TestNode, monkeypatch: pytest.MonkeyPatch
 ) -> None:

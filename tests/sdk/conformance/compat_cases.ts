@@ -42,25 +42,32 @@ export const COMPAT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     const picky = await scene.script([{ ...HANGS_ONCE, attempts: 5, on: ["RateLimited"] }], {
       timeout: "3s",
     });
-    for (
-      const names of [["send", "send"], ["mail-ann", "mail-bob"], [
-        "render 1",
-        "send 1",
-        "render 2",
-      ]]
-    ) {
-      const [skipped, failed] = [names.pop()!, names.pop()!];
-      const loop = [
-        ...names.map((name) => step(name)),
-        caught(step(failed, FAIL)),
-        before(step(skipped)),
-      ];
-      await scene.ends(await scene.script([...loop, step("report", FAIL_FIRST)]));
-      await scene.ends(await scene.script([...loop, sleep(1), FAIL_FIRST]));
-    }
-    // Such names excuse no new step before the place where the job has waited.
-    const alike = OTHER_WAY.with(1, before(step("pay later")));
-    await isHeld(scene, await scene.script(alike), "step:pay later");
+    const loop = (
+      failed: string,
+      skipped: string,
+    ) => [caught(step(failed, FAIL)), before(step(skipped))];
+    const report = step("report", FAIL_FIRST);
+    const passing = [
+      [...loop("send", "send"), report],
+      [...loop("send 1", "send 2"), report],
+      [before(step("ann")), ...loop("bob", "eve"), report],
+      [...loop("mail-ann", "mail-bob"), sleep(1), report],
+      [...loop("mail-ann", "mail-bob"), step("count"), report],
+    ];
+    await Promise.all(passing.map(async (actions) => scene.ends(await scene.script(actions))));
+    const ship = after(step("order.ship"));
+    await Promise.all([
+      isHeld(
+        scene,
+        await scene.script([...loop("order.charge", "order.cancel"), ship, report]),
+        "step:order.cancel",
+      ),
+      isHeld(
+        scene,
+        await scene.script([...loop("pay 1", "pay 2"), ship, sleep(1), report]),
+        "step:pay 2",
+      ),
+    ]);
     assert.deepEqual((await scene.ends(picky)).result, [["fetched"]]);
 
     const [paged, twice] = [

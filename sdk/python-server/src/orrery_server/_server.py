@@ -35,7 +35,11 @@ class Server:
         return self._log.read_text("utf-8", "replace")
 
     def __enter__(self) -> Server:
-        env = {name: value for name, value in os.environ.items() if not name.startswith("ORRERY_")}
+        env = {
+            name: value
+            for name, value in os.environ.items()
+            if name == "ORRERY_COMPAT" or not name.startswith("ORRERY_")
+        }
         with contextlib.ExitStack() as stack:
             folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="orrery-")))
             (folder / "cluster.json").write_text(self._config)

@@ -22,6 +22,8 @@ class AtomicBlocks:
         self._depths = {one: len(one.atomic_blocks) for one in _connections()}
         self._steps: dict[Any, tuple[object, str]] = {}
         """For each connection: the handler's outermost block, and a step that wrote in it."""
+        self._writers: set[tuple[Any, object, str]] = set()
+        """The connection, block and name of each step of which any try has written."""
 
     @contextmanager
     def watching(self, name: str) -> Iterator[None]:
@@ -33,12 +35,15 @@ class AtomicBlocks:
         }
         self._steps = {one: its for one, its in self._steps.items() if its[0] is blocks.get(one)}
         watches = {one: _Writes(one) for one in blocks if one not in self._steps}
-        with ExitStack() as stack:
-            for connection, writes in watches.items():
-                stack.enter_context(connection.execute_wrapper(writes))
-            yield
-        for connection, writes in watches.items():
-            if writes.has_any():
+        try:
+            with ExitStack() as stack:
+                for connection, writes in watches.items():
+                    stack.enter_context(connection.execute_wrapper(writes))
+                yield
+        finally:
+            self._writers |= {(one, blocks[one], name) for one in watches if watches[one].has_any()}
+        for connection in watches:
+            if (connection, blocks[connection], name) in self._writers:
                 self._steps[connection] = (blocks[connection], name)
 
     def objection(self) -> str | None:
@@ -77,9 +82,12 @@ class _Writes:
         try:
             with driver.cursor() as cursor:
                 cursor.execute("select txid_current_if_assigned()")
-                return callbacks, cursor.fetchone()
+                (transaction,) = cursor.fetchone()
         except connection.Database.Error:  # The transaction has failed, so nothing is known.
             return object()
+        # The id shows only the first write. In a test, that is usually one of a fixture.
+        is_test = any(getattr(one, "_from_testcase", False) for one in connection.atomic_blocks)
+        return (callbacks, transaction) if transaction is None or is_test else object()
 
 
 def _connections() -> list[Any]:

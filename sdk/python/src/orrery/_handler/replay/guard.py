@@ -193,7 +193,7 @@ class ReplayGuard:
             return None
         may_skip = attempt.checkpoints.may_skip
         if not (attempt.is_strict or attempt.is_replaying):
-            self._pass_over_items()
+            self._pass_over_items(work)
         for failed, entry in self._after_errors.items():
             is_last_of_item = key_of(failed.name) is not None and key_of(entry.name) is None
             is_only_for_item = may_skip or is_last_of_item
@@ -211,11 +211,13 @@ class ReplayGuard:
                     return entry, None
         return None
 
-    def _pass_over_items(self) -> None:
+    def _pass_over_items(self, work: Work) -> None:
         for failed, entry in list(self._after_errors.items()):
-            until, known = self._positions[_entry_of(failed)], self._positions.items()
-            earlier = (one.name for one, at in known if at <= until and one.kind == entry.kind)
-            if is_next_item(failed.name, entry.name, earlier):
+            at, failed_at = self._positions, self._positions[_entry_of(failed)]
+            skipped = any(one.kind == "step" and at[one] < failed_at for one in self._unreached)
+            is_past = any(at.get(one, -1) > at[entry] for one in self._reached)
+            is_replaced = bool(work.changes) and not is_past
+            if entry.kind == "step" and is_next_item(failed.name, entry.name, skipped, is_replaced):
                 del self._after_errors[failed]
 
     def _is_other_item(self, work: Work) -> bool:
