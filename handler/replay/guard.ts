@@ -173,8 +173,9 @@ export class ReplayGuard {
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
     const key = keyOfWork(work);
     const { isStrict, isReplaying } = this.#parts.deliveries;
+    const maySkipItems = !(isStrict || isReplaying || "cause" in work);
     this.#forks = this.#forks.filter((fork) =>
-      this.#lacks(fork.next) && (isStrict || isReplaying || !isNextItem(fork, this, "name" in work))
+      this.#lacks(fork.next) && !(maySkipItems && isNextItem(fork, this, "name" in work))
     );
     const fork = this.#forks.find(({ failed, next }) =>
       this.hasResumed || failed.key !== undefined && next.key === undefined

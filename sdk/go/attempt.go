@@ -44,6 +44,7 @@ type attempt struct {
 
 	hasReadCheckpoint bool // outside of steps
 	hasNewWork        bool // the attempt has run a step or reported waits
+	hasReturnedError  bool // its handler has failed
 
 	running        []*runningStep // including those in a backoff
 	hasStepsBeside bool           // a step was used in another goroutine than the handler's

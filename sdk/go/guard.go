@@ -76,7 +76,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		return nil
 	}
 	g, maySkip := a.openGuard(), a.hasResumed()
-	if !a.isStrict && !a.isReplaying() {
+	if !a.isStrict && !a.isReplaying() && !a.hasReturnedError {
 		g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool { return g.isNextItem(s, work) })
 	}
 	for _, s := range g.sequels {
@@ -170,6 +170,7 @@ func (a *attempt) guardReturn(err error) {
 	if a.doomed != nil || a.stopCause() != nil {
 		return
 	}
+	a.hasReturnedError = err != nil && asError[*postponement](err) == nil && asError[*continuation](err) == nil
 	_ = a.passGuard(func() *mismatch {
 		m := cmp.Or(a.changedType(err), a.obstacleTo(use{}))
 		if m != nil {

@@ -52,8 +52,8 @@ def step_options_of(action: Action) -> dict[str, Any]:
     if "timeoutMs" in action:
         options["timeout"] = timedelta(milliseconds=action["timeoutMs"])
     if "attempts" in action:
-        options["retry"] = {"attempts": action["attempts"], "backoff": "fixed", "base": "50ms"}
-        options["retry"]["on"] = action.get("on", [])
+        attempts, on = action["attempts"], action.get("on", [])
+        options["retry"] = {"attempts": attempts, "on": on, "backoff": "fixed", "base": "50ms"}
     return options
 
 

@@ -22,7 +22,8 @@ _STOP_SECONDS_MAX = 5
 class Server:
     """Within `with`, a node on a free port, with an empty store in a temporary folder.
 
-    `config` is its `cluster.json`. It gets no `ORRERY_…` variables, which may name a real store.
+    `config` is its `cluster.json`. Of the `ORRERY_…` variables, which may name a real store, it
+    gets only `ORRERY_COMPAT`.
     """
 
     url: str

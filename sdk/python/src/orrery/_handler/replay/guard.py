@@ -192,7 +192,7 @@ class ReplayGuard:
         if attempt.stop_report is not None or attempt.leaving is not None:
             return None
         may_skip = attempt.checkpoints.may_skip
-        if not (attempt.is_strict or attempt.is_replaying):
+        if work.thrown is None and not (attempt.is_strict or attempt.is_replaying):
             self._pass_over_items(work)
         for failed, entry in self._after_errors.items():
             is_last_of_item = key_of(failed.name) is not None and key_of(entry.name) is None
