@@ -17,6 +17,8 @@ export interface Run {
   readonly command: readonly string[];
   /** Within the stage. */
   readonly cwd?: string;
+  /** The files that pytest leaves out. */
+  readonly ignored?: readonly string[];
 }
 
 /** Ends tests that hang, ms. */
@@ -27,7 +29,11 @@ const IN_ONE_PROCESS = ["tests/virtual/", "node/test_node/", "sdk/typescript/", 
 /** What CI runs: workflows in all three languages, types, the command line, and jobs over HTTP. */
 const SHORT: readonly string[] = [
   ...IN_ONE_PROCESS.map((folder) => `${folder}**`),
-  ...["sdk/python/**", "tests/sdk/*_workflows_test.ts"],
+  ...["tests/sdk/*_workflows_test.ts", "sdk/python/tests/*"],
+  ...[
+    "sdk/python/tests/with_node/test_replays.py",
+    "sdk/python/tests/with_node/test_step_errors.py",
+  ],
   ...["tests/node/cli_test.ts", "tests/node/behaviour/api_test.ts"],
 ];
 
@@ -49,13 +55,19 @@ export async function runsOf(
     Deno.writeTextFileSync(`${stage.folder}${name}all_test.ts`, imports.join(""));
     return `${name}all_test.ts`;
   });
+  const ignored = [
+    ...privatePythonTests(stage),
+    ...stage.files.filter((path) =>
+      isShort && matchesAny(path, ["**/test_*.py"]) && !matchesAny(path, SHORT)
+    ),
+  ];
   return [
     ...planFiles(files, []).map(({ name, args }) => ({
       name,
       command: [Deno.execPath(), ...args],
     })),
     ...(await pythonRuns()).filter(({ name }) => isAsked(name) && existsSync(stage.folder + name)),
-  ];
+  ].map((run) => ({ ...run, ignored }));
 }
 
 /** Those that need no node. */
@@ -69,13 +81,16 @@ async function pythonRuns(): Promise<Run[]> {
   }));
 }
 
-export async function perform({ command, cwd = "" }: Run, stage: Stage): Promise<Case[]> {
+export async function perform(
+  { command, cwd = "", ignored = [] }: Run,
+  stage: Stage,
+): Promise<Case[]> {
   const reports = await Deno.makeTempDir({ prefix: "orrery-released-" });
   const read = (name: string) => Deno.readTextFile(`${reports}/${name}`).catch(() => "");
   const [program, ...args] = command;
   const pytestOptions = [
     `--junitxml=${reports}/pytest.xml`,
-    ...privatePythonTests(stage).map((path) => `--ignore=${stage.folder}${path}`),
+    ...ignored.map((path) => `--ignore=${stage.folder}${path}`),
   ];
   // A call that the release refused may be sent now, and must not reach a node at the default address.
   await using noNode = Deno.serve(

@@ -7,6 +7,7 @@
  */
 import { readCompat } from "../../../runtime/compat_driver.ts";
 import { type Release, RELEASES } from "../../support/previous_release.ts";
+import type { Program } from "./program.ts";
 import { runTrial, type TrialOptions } from "./trial.ts";
 import type { Judged } from "./verdict.ts";
 
@@ -22,7 +23,7 @@ export async function regressionsIn(
   options: TrialOptions,
 ): Promise<Regression[]> {
   const suspects = calm.filter(({ standing }) => standing !== "right");
-  const programs = suspects.map(({ program }) => program);
+  const programs = suspects.map(asItRan);
   const release = RELEASES.find((one) => one.startsWith(readCompat())) ?? RELEASES[0]!;
   const all = await runTrial(programs, { ...options, release, isCalm: true });
   return all.filter(({ standing }) => standing === "right").map((earlier) => ({
@@ -30,4 +31,15 @@ export async function regressionsIn(
     release,
     earlier,
   }));
+}
+
+/** A job can end before its cancellation reaches it. It then gets none with the release either, which would hide its result. */
+function asItRan({ program, real }: Judged): Program {
+  if (!("value" in real.ending)) return program;
+  const body = program.body.map((one) => {
+    if (one.op !== "step") return one;
+    const { cancelsAfterMs: _, ...step } = one;
+    return step;
+  });
+  return { ...program, body };
 }
