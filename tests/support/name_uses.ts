@@ -45,6 +45,7 @@ client.submit.bind(client)("a", 1); client.submit.call(client, "a", 1); ctx.subm
 ctx.step("a", () => 1, { undo: mail.name }); ctx.step("a", () => 1, { undo: { name: mail.name } })`;
 
 const DERIVED_TYPES = `
+(one: o.StepOptions, wait: o.WaitForOptions, call: o.CallOptions, each: o.CallEachOptions): (o.StepKey | undefined)[] => [one.key, wait.key, call.key, each.key]
 (...call: Parameters<typeof client.submit>): ReturnType<typeof client.submit> => (call[0].trim(), client.submit(...call))
 (...call: Parameters<typeof typed.submit>) => [call[0] satisfies "mail" | "call", typed.submit(...call)]
 (...call: Parameters<typeof client.submitMany>) => [call[0][0]?.name.trim(), client.submitMany(...call)]

@@ -128,10 +128,13 @@ const CLIENTS = {
     throw new Error(complaints.join(" ").replaceAll("\n", " "));
   },
   "JWKS": (at) => keyReader(`https://${at}`)(),
+  // Its error doesn't say when its time was up, so it gets more seconds than a busy machine needs.
   "OIDC": (at) =>
-    openid.discovery(new URL(`https://${at}`), "me", "secret").catch(async (error) => {
-      throw await providerErrorOf(error, { host: at, library: openid, secrets: [] });
-    }),
+    openid.discovery(new URL(`https://${at}`), "me", "secret", undefined, { timeout: 600 }).catch(
+      async (error) => {
+        throw await providerErrorOf(error, { host: at, library: openid, secrets: [] });
+      },
+    ),
 } satisfies Record<string, (at: string) => Promise<unknown>>;
 
 const TIME_UP = /timed? ?out|no answer within|stopped before/i;
