@@ -37,7 +37,7 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     // Only in a call; tests/support/name_uses.ts shows that fakes and `Parameters` still get `StepOptions`.
     / › HandlerContext › type › step › 3: may now be object$/,
     // It is `any`, which can be read as before; see tests/support/name_uses.ts.
-    / › (\w+Options › type|HandlerContext › type › waitFor › 2) › key: (was \w+, is|may now be) anything/,
+    / › (\w+Options › type|waitFor › 2) › key: (was \w+, is|may now be) anything/,
   ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.
