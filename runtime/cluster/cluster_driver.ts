@@ -40,6 +40,8 @@ export interface ClusterOptions {
   readonly identity: SwimIdentity;
   /** A fingerprint of the transport's key; absent: it has none. */
   readonly key?: string | undefined;
+  /** That of a further key which it accepts, while the cluster's key is being changed. */
+  readonly secondKey?: string | undefined;
   /** Number of shards of the cluster. */
   readonly shards: number;
   /** Uniform in [0, 1). */
@@ -73,6 +75,7 @@ export class Cluster implements RemoteNodes {
   readonly #addresses = new Map<InstanceId, string>();
   /** True while the cluster has another key than this node (cluster.KY1). */
   #staysOut = false;
+  readonly #keys = new Map<string, string>();
   #delivery: RemoteDelivery | undefined;
   #system: NodeSystem | undefined;
   #versions: readonly { node: NodeName; version: string | null }[] | undefined;
@@ -180,6 +183,11 @@ export class Cluster implements RemoteNodes {
     return contactText(this.ownContact);
   }
 
+  /** The fingerprint of the key with which the node at this address listens, if its session tells. */
+  keyAt(address: string): string | undefined {
+    return this.#keys.get(address);
+  }
+
   /** This node takes no new work: its shards move to others. */
   drain(): void {
     this.#membership.describe({ draining: true });
@@ -238,7 +246,10 @@ export class Cluster implements RemoteNodes {
     );
     const nodes = recent.map(listedNodeOf).map((one) => {
       // Gossip came from it, so its key fits, whatever its session says.
-      const peer = this.#addresses.get(one.boot);
+      const { contact } = one;
+      if (contact && this.isAlive(one.boot)) this.#keys.set(contact.peer, contact.key);
+      const peer = this.#addresses.get(one.boot) ??
+        (contact?.key === this.#options.secondKey ? contact?.peer : undefined);
       return peer === undefined ? one : { ...one, contact: { peer, key: own.key } };
     });
     this.#staysOut = (prevailingKey(nodes, fences) ?? own.key) !== own.key;
