@@ -16,6 +16,8 @@ export interface SimArguments {
   readonly cluster: boolean;
   /** Simulates fleets of workers, and checks fairness and progress. */
   readonly fleet: boolean;
+  /** Simulates lasting partial faults, and checks that the work goes on. */
+  readonly partial: boolean;
   readonly mutations: boolean;
   /** Only the mutation of that name. */
   readonly mutation: string | null;
@@ -42,6 +44,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       threads: { type: "string" },
       cluster: { type: "boolean" },
       fleet: { type: "boolean" },
+      partial: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },
     },
@@ -57,6 +60,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
     threads: count("threads", values.threads, cores),
     cluster: values.cluster === true,
     fleet: values.fleet === true,
+    partial: values.partial === true,
     mutations,
     mutation: values.mutation ?? null,
   };

@@ -5,6 +5,7 @@
  *     deno task sim --seed 42 [--trace 40]                                 one seed, and the end of its trace
  *     deno task sim --cluster …                                            the same with several nodes on one store
  *     deno task sim --fleet [--cluster] …                                  fleets of workers: fairness and progress
+ *     deno task sim --partial …                                            broken links, stray nodes, wrong clocks, a slow store
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
  * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the tests begin theirs.
@@ -21,7 +22,7 @@ const FAILURES_SHOWN_MAX = 5;
 
 /** Runs seeds on all threads; true when no promise was broken. */
 async function runMany(
-  { seeds, seed, ticksMax, threads, cluster, fleet }: SimArguments,
+  { seeds, seed, ticksMax, threads, cluster, fleet, partial }: SimArguments,
 ): Promise<boolean> {
   const beganMs = performance.now();
   const failed: Verdict[] = [];
@@ -32,6 +33,7 @@ async function runMany(
     ticksMax,
     cluster,
     fleet,
+    partial,
     told: (verdict) => {
       virtualMs += verdict.stats.virtualMs;
       commits += verdict.stats.commits;
@@ -51,10 +53,15 @@ async function runMany(
 }
 
 /** Runs one seed and prints the end of its trace. */
-async function runOne({ seed, ticksMax, trace, cluster, fleet }: SimArguments): Promise<boolean> {
+async function runOne(
+  { seed, ticksMax, trace, cluster, fleet, partial }: SimArguments,
+): Promise<boolean> {
   const { run } = await import("./run.ts");
   const { runFleet } = await import("./fleet/run.ts");
-  const verdict = fleet
+  const { runPartial } = await import("./partial/run.ts");
+  const verdict = partial
+    ? await runPartial(seed, trace)
+    : fleet
     ? await runFleet(seed, { cluster, lines: trace })
     : verdictOf(await run(seed, { ticksMax, cluster }), trace);
   if (verdict.failure) console.error(textOfFailure(verdict));

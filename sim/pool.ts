@@ -6,6 +6,7 @@
  * @module
  */
 import { fleetPlanOf } from "./fleet/plan.ts";
+import { partialPlanOf } from "./partial/plan.ts";
 import { planOf } from "./plan.ts";
 import type { Verdict } from "./verdict.ts";
 import type { RunRequest } from "./worker.ts";
@@ -21,16 +22,17 @@ export async function runSeeds(
     readonly ticksMax: number;
     readonly cluster: boolean;
     readonly fleet: boolean;
+    readonly partial?: boolean;
     readonly told: (verdict: Verdict) => void;
   },
 ): Promise<void> {
-  const { ticksMax, cluster, fleet } = options;
+  const { ticksMax, cluster, fleet, partial = false } = options;
   let next = seeds.from;
   const end = seeds.from + seeds.count;
   const serve = async () => {
     let worker = newWorker();
     while (next < end) {
-      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet };
+      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet, partial };
       const verdict = await ask(worker, request);
       if (verdict.failure?.checker === NO_HANG) {
         worker.terminate();
@@ -62,13 +64,18 @@ function ask(worker: Worker, request: RunRequest): Promise<Verdict> {
   });
 }
 
-function hung({ seed, cluster, fleet }: RunRequest): Verdict {
+function hung({ seed, cluster, fleet, partial }: RunRequest): Verdict {
   const message = `no end after ${HANG_MS / 1_000} s of the machine's time`;
   return {
     seed,
-    character: fleet ? fleetPlanOf(seed).shape : planOf(seed).character,
+    character: partial
+      ? partialPlanOf(seed).fault
+      : fleet
+      ? fleetPlanOf(seed).shape
+      : planOf(seed).character,
     cluster,
     fleet,
+    partial,
     failure: { checker: NO_HANG, job: null, message },
     hash: "unknown",
     stats: { virtualMs: 0, commits: 0 },

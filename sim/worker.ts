@@ -3,6 +3,7 @@
  * @module
  */
 import { runFleet } from "./fleet/run.ts";
+import { runPartial } from "./partial/run.ts";
 import { run } from "./run.ts";
 import { verdictOf } from "./verdict.ts";
 
@@ -12,6 +13,7 @@ export interface RunRequest {
   readonly ticksMax: number;
   readonly cluster: boolean;
   readonly fleet: boolean;
+  readonly partial: boolean;
 }
 
 /** Lines of a failed run's trace that are kept. */
@@ -22,7 +24,8 @@ const scope = globalThis as unknown as {
   postMessage: (message: unknown) => void;
 };
 
-scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet } }) => {
+scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet, partial } }) => {
+  if (partial) return scope.postMessage(await runPartial(seed, FAILURE_LINES));
   if (fleet) return scope.postMessage(await runFleet(seed, { cluster, lines: FAILURE_LINES }));
   const report = await run(seed, { ticksMax, cluster });
   scope.postMessage(verdictOf(report, report.failure ? FAILURE_LINES : 0));

@@ -27,6 +27,8 @@ export interface MessageInFlight {
   readonly to: string;
   /** Its size on the wire. */
   readonly bytes: number;
+  /** It goes back on a connection that its receiver has opened. */
+  readonly isReply?: true;
 }
 
 /** Decides when messages arrive, or that they are lost. */
@@ -158,7 +160,7 @@ export class MemoryTransport extends ExchangeTransport {
     const send = (bytes: Uint8Array, length: number): SendResult => {
       if (this.hub.at(to.address) !== to) return "gone";
       const copy = bytes.slice(0, length);
-      this.hub.carry({ from: this.address, to: to.address, bytes: length }, () => {
+      this.hub.carry({ from: this.address, to: to.address, bytes: length, isReply: true }, () => {
         if (this.hub.at(to.address) === to) to.exchange.received(back, copy, copy.length, "");
       });
       return "sent";

@@ -21,6 +21,9 @@ export interface ClusterNodeOptions {
   /** Addresses of processes that may be running. */
   readonly seeds: readonly string[];
   readonly random: Random;
+  readonly address: string;
+  /** Stands for the cluster key. The network keeps different ones apart. */
+  readonly key?: string;
 }
 
 /** The process that joins. */
@@ -36,15 +39,15 @@ export class ClusterNode {
   readonly cluster: Cluster;
   readonly #transport: Transport;
 
-  constructor({ hub, seeds, random }: ClusterNodeOptions, joiner: JoiningProcess) {
+  constructor({ hub, seeds, random, address, key }: ClusterNodeOptions, joiner: JoiningProcess) {
     const { claimant: { node, boot }, clock, life, shards, slots } = joiner;
-    const address = addressOf(node);
     // For a process that was killed: its end of the connections has ended with it.
     void hub.at(address)?.close();
     this.#transport = lifeTransport(hub.open({ node, boot, address }, { log: () => {} }), life);
     this.cluster = new Cluster({
       clock,
       transport: this.#transport,
+      key,
       shards,
       chance: () => random.next(),
       identity: {

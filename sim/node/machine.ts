@@ -22,11 +22,13 @@ import { WallClock } from "../world/wall_clock.ts";
 import type { StoreFaults } from "../world/store_faults.ts";
 import { WORKER_HANDLERS } from "../fleet/plan.ts";
 import { CallRate } from "./call_rate.ts";
-import type { ClusterNodeOptions } from "./cluster_node.ts";
+import { addressOf, type ClusterNodeOptions } from "./cluster_node.ts";
 import { SimProcess } from "./process.ts";
 
 export interface MachineOptions {
   readonly name: string;
+  /** The id of its node; absent: its name. */
+  readonly id?: string | undefined;
   readonly plan: Plan;
   readonly time: VirtualTime;
   readonly random: Random;
@@ -35,7 +37,7 @@ export interface MachineOptions {
   readonly observe: Observe;
   readonly mutation: Mutation | null;
   /** The cluster; null: this machine is alone. */
-  readonly cluster: Omit<ClusterNodeOptions, "random"> | null;
+  readonly cluster: Omit<ClusterNodeOptions, "random" | "address"> | null;
   readonly hasRemoteWorkers?: boolean;
 }
 
@@ -82,14 +84,15 @@ export class Machine {
       },
     });
     this.process = new SimProcess({
-      claimant: { node: name as NodeName, boot: boot as InstanceId },
+      claimant: { node: (this.#options.id ?? name) as NodeName, boot: boot as InstanceId },
       time,
       wall: this.wall,
       store,
       shards: plan.shards,
       slots: plan.slots,
       window: plan.window,
-      cluster: cluster && { ...cluster, random: random.fork(`${boot} company`) },
+      cluster: cluster &&
+        { ...cluster, address: addressOf(name), random: random.fork(`${boot} company`) },
       random: random.fork(boot),
       observe: (event) => this.#pass(event),
       mutation,

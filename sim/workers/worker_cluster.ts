@@ -9,14 +9,15 @@ import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
-import { MemoryHub } from "../../runtime/transport/memory.ts";
+import { MemoryHub, type MessageInFlight } from "../../runtime/transport/memory.ts";
 import {
   type WorkAnswer,
   WorkerService,
   type WorkRequest,
 } from "../../services/workers/worker_service.ts";
 import { addressOf } from "../node/cluster_node.ts";
-import { Machine } from "../node/machine.ts";
+import { Machine, type MachineOptions } from "../node/machine.ts";
+import type { SimProcess } from "../node/process.ts";
 import { planOf } from "../plan.ts";
 import type { Observe } from "../record/events.ts";
 import { Ledger } from "../record/ledger.ts";
@@ -30,7 +31,7 @@ import { WallClock } from "../world/wall_clock.ts";
 export const HANDLER = "newcomer";
 
 export interface WorkerClusterOptions {
-  readonly nodes: 1 | 3;
+  readonly nodes: number;
   /** The share of requests, and of answers, that are lost. */
   readonly loss: number;
   readonly limits: ReturnType<typeof planOf>["limits"];
@@ -39,22 +40,34 @@ export interface WorkerClusterOptions {
   readonly observe?: Observe;
 }
 
+/** How a node differs from the others. */
+interface NodeSettings {
+  readonly id?: string;
+  readonly key?: string;
+  /** It has no port for other nodes. */
+  readonly isSingle?: boolean;
+}
+
 export class WorkerCluster {
   /** Broken promises, and whatever a node has logged. */
   readonly failures: string[] = [];
   readonly time = new VirtualTime(5_000_000);
   readonly random: Random;
   readonly storeFaults: StoreFaults;
-  readonly machines: readonly Machine[];
+  readonly machines: Machine[] = [];
+  /** Those that get requests. */
+  backends: readonly Machine[];
+  readonly store: MemoryStore;
   readonly ledger = new Ledger();
   readonly #wall = new WallClock(this.time);
-  readonly #store: MemoryStore;
+  readonly #common: Omit<MachineOptions, "name" | "random">;
+  readonly #drops = new Set<(message: MessageInFlight) => boolean>();
   readonly #loss: number;
 
   constructor(seed: number, { nodes, loss, limits, slots, observe }: WorkerClusterOptions) {
     const { time } = this;
     const random = this.random = new Random(seed).fork("workers");
-    const names = ["a", "b", "c"].slice(0, nodes);
+    const names = [..."abcdefg"].slice(0, nodes);
     const plan = {
       ...planOf(seed),
       machines: nodes,
@@ -70,33 +83,50 @@ export class WorkerCluster {
       monotonicMs: () => time.nowMs,
       after: (delayMs, fire) => time.after(delayMs, fire),
     };
-    this.#store = new MemoryStore(clock, plan);
+    this.store = new MemoryStore(clock, plan);
     this.storeFaults = new StoreFaults(random.fork("store"), 5);
-    const hub = new MemoryHub(clock, { fate: () => [random.int(1, 3)] });
-    const common = {
+    const hub = new MemoryHub(clock, {
+      fate: (message) =>
+        this.#drops.values().some((isLost) => isLost(message)) ? [] : [random.int(1, 3)],
+    });
+    this.#common = {
       plan,
       time,
       mutation: null,
       hasRemoteWorkers: true,
       storeFaults: this.storeFaults,
       recorder: new Recorder({
-        inner: this.#store,
+        inner: this.store,
         time,
         ledger: this.ledger,
         observe: (event) => this.ledger.record(event, time.nowMs),
       }),
       cluster: names.length === 1 ? null : { hub, seeds: names.map(addressOf) },
+      observe: (event) =>
+        event.kind === "logged" ? this.failures.push(event.text) : observe?.(event),
     };
-    this.machines = names.map((name) =>
-      new Machine({
-        ...common,
-        name,
-        random: random.fork(name),
-        observe: (event) =>
-          event.kind === "logged" ? this.failures.push(event.text) : observe?.(event),
-      })
-    );
+    this.backends = names.map((name) => this.add(name));
     for (const machine of this.machines) machine.boot();
+  }
+
+  /** Adds a machine, whose node is not started yet. */
+  add(name: string, { id, key = "production", isSingle = false }: NodeSettings = {}): Machine {
+    const cluster = isSingle ? null : this.#common.cluster && { ...this.#common.cluster, key };
+    const random = this.random.fork(name);
+    const machine = new Machine({ ...this.#common, name, id, cluster, random });
+    this.machines.push(machine);
+    return machine;
+  }
+
+  /** Such messages between nodes are lost, until the returned function is called. */
+  drop(isLost: (message: MessageInFlight) => boolean): () => void {
+    this.#drops.add(isLost);
+    return () => this.#drops.delete(isLost);
+  }
+
+  /** Where the load balancer sends a request. */
+  anyProcess(): SimProcess | null {
+    return this.backends.length === 0 ? null : this.random.pick(this.backends).process;
   }
 
   fail(message: string): void {
@@ -111,7 +141,7 @@ export class WorkerCluster {
     const { time, random } = this;
     return new Promise((resolve) => {
       time.after(patienceMs, () => resolve(undefined));
-      const { process } = machine ?? random.pick(this.machines);
+      const process = machine ? machine.process : this.anyProcess();
       const workers = process?.workers;
       if (!process || !workers || random.chance(this.#loss)) {
         return void time.after(random.int(1, 50), () => resolve(undefined));
@@ -136,7 +166,7 @@ export class WorkerCluster {
   /** Repeats the submission until a node has answered. */
   async submit(id: string, options: Partial<JobSpec> = {}): Promise<void> {
     const timer = this.time.after(1_000, () => void this.submit(id, options));
-    const { process } = this.random.pick(this.machines);
+    const process = this.anyProcess();
     if (!process?.life.running) return;
     const nowMs = process.clock.wallMs();
     const spec = { ...SPEC_DEFAULTS, name: HANDLER, runAtMs: nowMs, ...options };
@@ -146,7 +176,7 @@ export class WorkerCluster {
   }
 
   async stored(ids: readonly string[]): Promise<(JobState | undefined)[]> {
-    const loaded = await Promise.all(ids.map((id) => this.#store.load([actorId(id)])));
+    const loaded = await Promise.all(ids.map((id) => this.store.load([actorId(id)])));
     return loaded.map(([snapshot]) => snapshot && decodeJob(snapshot));
   }
 }

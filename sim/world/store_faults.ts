@@ -14,6 +14,8 @@ const LATE_MS_MAX = 3_000;
 
 export class StoreFaults {
   profile: FaultProfile = "fair";
+  /** Every answer comes so much later. */
+  addedDelayMs = 0;
 
   constructor(private readonly random: Random, private readonly latencyMsMax: number) {}
 
@@ -23,7 +25,7 @@ export class StoreFaults {
     const latency = {
       delayMs: random.int(0, this.latencyMsMax),
       // No answer comes at once: time must pass, or a busy loop would go unnoticed.
-      replyDelayMs: random.int(1, this.latencyMsMax + 1),
+      replyDelayMs: random.int(1, this.latencyMsMax + 1) + this.addedDelayMs,
     };
     switch (this.profile) {
       case "fair":
