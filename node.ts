@@ -39,6 +39,7 @@ import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { instanceId } from "./runtime/ids.ts";
+import { CheckedClock } from "./runtime/roster/checked_clock.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import { VERSION } from "./runtime/version.ts";
 export type { NodeOptions } from "./node/options.ts";
@@ -95,18 +96,19 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   undo.push(() => store.close());
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
-  const joining = await orUndo(openCluster(store, {
+  const { cluster, whyAlone } = await orUndo(openCluster(store, {
     ...options,
     boot,
     url: served.url,
     running: () => running(),
     onDrain: () => options.onDrain?.(),
   }));
-  const { cluster } = joining;
   undo.push(() => cluster?.close());
   const brokers = await orUndo(brokersOf({ ...options, clock: systemClock }));
+  const process = `${Deno.hostname()}, pid ${Deno.pid}`;
+  const description = { roles: config.node.roles, process, whyAlone };
   const parts = await orUndo(
-    Promise.try(() => partsOf({ store, boot, cluster, metrics, brokers }, options)),
+    Promise.try(() => partsOf({ store, boot, cluster, metrics, brokers, description }, options)),
   );
   parts.features.calendars.cache.setFiles(calendars);
   running = () => parts.slots.running;
@@ -128,7 +130,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   parts.intake?.start();
   const ready = becomeReady(parts, { url: served.url, options });
   void parts.keys.firstKey.then(() => guardKeylessPort(parts));
-  logWhyNotReady(parts, joining);
+  logWhyNotReady(parts);
   brokers?.start(ready);
   const endCollecting = collectWhenIdle(parts.clock, {
     worked: () => parts.system.work,
@@ -197,13 +199,23 @@ interface Parts extends Assembly {
 }
 
 function partsOf(
-  opened: Pick<Parts, "store" | "boot" | "cluster" | "metrics" | "brokers">,
+  opened: Pick<Parts, "store" | "boot" | "cluster" | "metrics" | "brokers" | "description">,
   { config, log, traces, loadKeys }: NodeOptions,
 ): Parts {
   const { store, cluster, metrics, brokers } = opened;
-  const clock = new EndingClock(systemClock);
+  const checkedClock = new CheckedClock(systemClock);
+  const clock = new EndingClock(checkedClock);
   const memory = memoryBudgetOf(config, clock);
-  const node = assemble({ ...opened, config, clock, log, traces, memory, shards: config.shards });
+  const node = assemble({
+    ...opened,
+    config,
+    clock,
+    checkedClock,
+    log,
+    traces,
+    memory,
+    shards: config.shards,
+  });
   const { system, alerts, submissions } = node;
   const guard = openSecurity({ ...node, loadKeys });
   const sqlJobs = sqlJobsOf({

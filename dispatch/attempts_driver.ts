@@ -295,6 +295,20 @@ export class Attempts implements AttemptReports {
     for (const attempt of this.#onThisNode()) this.#abort(attempt, "drain");
   }
 
+  /** The queues of the attempts that run on this node. */
+  queuesOnThisNode(): string[] {
+    return [...new Set(this.#onThisNode().map(({ lane }) => queueOfLane(lane) ?? ""))];
+  }
+
+  /** Aborts the attempts that other nodes have taken over or given up meanwhile (dispatch.X7). */
+  checkAll(): void {
+    const check = async (attempt: Attempt): Promise<void> => {
+      if (attempt.state === "ended" || await this.#writerOf(attempt).check() !== "unknown") return;
+      this.#options.clock.after(CHECK_EVERY_MS, () => void check(attempt));
+    };
+    for (const attempt of this.#attempts.values()) void check(attempt);
+  }
+
   /**
    * When a commit is confirmed only after its actor was dropped, its effects are not performed: this makes up for them
    * (dispatch.X4). `supervisor`: as in {@link Execution}.

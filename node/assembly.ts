@@ -19,7 +19,7 @@ import { Nodes } from "../runtime/cluster/nodes_driver.ts";
 import type { InstanceId, NodeName } from "../runtime/ids.ts";
 import type { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { Store } from "../runtime/store/port.ts";
-import type { NodeSystem } from "../runtime/system/node_system.ts";
+import type { NodeSystem, SystemOptions } from "../runtime/system/node_system.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import { BufferedFeed, feeding, type WritableJobFeed } from "../services/events/buffered_feed.ts";
 import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
@@ -38,7 +38,10 @@ import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 
-export interface AssemblyOptions extends Pick<ActorsOptions, "failsOnMismatch"> {
+export interface AssemblyOptions
+  extends
+    Pick<ActorsOptions, "failsOnMismatch">,
+    Pick<SystemOptions, "checkedClock" | "description"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;

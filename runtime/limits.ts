@@ -94,6 +94,12 @@ export const LAPSE_LOOK_MS = 5;
 /** A node's lease ends this long before the session would by the store's clock, ms. */
 export const SESSION_MARGIN_MS = 500;
 
+/** A node's clock is wrong when it is further from the store's, ms: a hundred times what NTP leaves. */
+export const CLOCK_SKEW_MS_MAX = 5_000;
+/** How long a node that couldn't join leaves the store to members that have gone, ms: longer than their restart. */
+export const REFUSAL_KEPT_MS = 120_000;
+/** A new member is ready when it has its shards, or after this long, ms: a dead owner's session has lapsed by then. */
+export const FIRST_SHARDS_MS = 5_000;
 /** How long the set of nodes must be unchanged before a new node is given shards, ms. */
 export const VIEW_STILL_MS = 1_000;
 /** How long the session of a node that gossip calls alive may be seen lapsed before its shards are claimed, ms. */

@@ -19,6 +19,8 @@ export type RefusalReason =
   | "worker-conflict"
   /** The key that secrets are encrypted with can't be read. */
   | "no-key"
+  /** This node takes no part in its cluster: another one may do it. */
+  | "excluded"
   /** It takes no messages now: nothing happened. */
   | "busy";
 

@@ -73,6 +73,8 @@ export interface LeasesOptions
   readonly attempts: Attempts;
   readonly signal: SignalJob;
   readonly mayWork: () => boolean;
+  /** Tells whether a fault between nodes may keep this worker's heartbeats away (worker.L2). */
+  readonly mayBeUnheard: (worker: LeaseTerms["worker"]) => boolean;
   /** Ends the waiting polls of this worker, on all nodes (worker.L5). */
   readonly endPolls: (workerId: string) => void;
   /** Resolves when the limiters know how many attempts of this lane the node counts. */
@@ -329,15 +331,17 @@ export class Leases {
   }
 
   #lookLater(): void {
-    const { clock, mayWork, endPolls } = this.#options;
+    const { clock, mayWork, mayBeUnheard, endPolls } = this.#options;
     const lookedMs = clock.monotonicMs();
     this.#isLooking = true;
     clock.after(LOOK_EVERY_MS, () => {
       const nowMs = clock.monotonicMs();
-      // A timer that is late shows for how long this process was paused or blocked.
-      const deafMs = Math.max(0, nowMs - lookedMs - (mayWork() ? 2 * LOOK_EVERY_MS : 0));
-      for (const [workerId, leases] of [...this.#byWorker]) {
-        const silent = leases.values().filter((lease) =>
+      for (const [workerId, own] of [...this.#byWorker]) {
+        const leases = own.values();
+        const hears = mayWork() && leases[0] && !mayBeUnheard(leases[0].terms.worker);
+        // A timer that is late shows for how long this process was paused or blocked.
+        const deafMs = Math.max(0, nowMs - lookedMs - (hears ? 2 * LOOK_EVERY_MS : 0));
+        const silent = leases.filter((lease) =>
           lease.state === "held" && lease.isHandedOut && lease.look({ nowMs, deafMs })
         );
         if (silent.length > 0) endPolls(workerId);

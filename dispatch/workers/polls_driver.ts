@@ -168,6 +168,11 @@ export class Polls {
     }
   }
 
+  /** Ends all polls that wait. */
+  endAll(): void {
+    for (const poll of this.#idle) this.#abandon(poll);
+  }
+
   /** Lets `count` waiting polls follow the call. If it needs new ones, it ends more until one has come (worker.P3). */
   #wake(key: string, call: Call, count: number): void {
     const woken: Poll[] = [];

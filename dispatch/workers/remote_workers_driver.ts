@@ -13,6 +13,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
 import type { AbortEffect, ConfirmEffect, Matching, Runner } from "../runner.ts";
+import { Standby, type StandbyOptions } from "../standby_driver.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
 import type { JobEvents } from "../../actors/job/events.ts";
 import type { JobEffect } from "../../actors/job/messages.ts";
@@ -43,12 +44,15 @@ import { Trials } from "./trials_driver.ts";
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
 export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 
-export interface RemoteWorkersOptions
-  extends
-    Omit<LeasesOptions, "registry" | "neighbours" | "onLoss" | "mayWork" | "endPolls">,
-    Pick<AttemptsOptions, "log"> {
+export interface RemoteWorkersOptions extends
+  Omit<
+    LeasesOptions,
+    "registry" | "neighbours" | "onLoss" | "mayWork" | "mayBeUnheard" | "endPolls"
+  >,
+  Pick<AttemptsOptions, "log"> {
   readonly system: Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
+    readonly participation: StandbyOptions["participation"];
     capacityFreed(): void;
     regroup(): void;
   };
@@ -75,6 +79,7 @@ export class RemoteWorkers implements Runner {
   readonly dispatcher: WorkerDispatcher;
   readonly leases: Leases;
   readonly orphans: Orphans;
+  readonly standby: Standby;
   /** Calls to the leases of any node. */
   readonly reports: Channel<{ sender: Sender; reports: readonly Report[] }, LocalVerdict[]>;
   readonly heartbeats: Channel<
@@ -97,6 +102,7 @@ export class RemoteWorkers implements Runner {
     const nodes = this.nodes = options.nodes.since("0.3.0");
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
+    this.standby = this.#standby();
     const silences = nodes.channel(
       "workers/silent",
       (id: string): void => this.polls.finished(id, Infinity),
@@ -112,6 +118,7 @@ export class RemoteWorkers implements Runner {
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
       onLoss: () => trials.lost(),
       mayWork: () => system.mayWork,
+      mayBeUnheard: (worker) => this.standby.mayBeUnheard(worker),
       endPolls,
     });
     this.#announcements = nodes.channel(
@@ -215,6 +222,7 @@ export class RemoteWorkers implements Runner {
             this.orphans.isAlive(boot);
             return true;
           }
+          if (this.standby.runsIn(boot, state.queue)) return true;
           const gates = claim.gates.map(({ gate }) => gate);
           const then = () => call(claim.boot, { queue: state.queue, gates });
           return this.orphans.needsPermits(boot, { waiter: `${claim.boot} ${context.id}`, then });
@@ -222,6 +230,17 @@ export class RemoteWorkers implements Runner {
         return behaviour.receive(state, claim, { ...context, isAlive });
       },
     };
+  }
+
+  #standby(): Standby {
+    const { clock, attempts, system: { participation } } = this.#options;
+    return new Standby({
+      clock,
+      attempts,
+      participation,
+      endPolls: () => this.polls.endAll(),
+      report: (sender, reports) => this.leases.report(sender, reports),
+    });
   }
 
   #reservations(): Reservations {

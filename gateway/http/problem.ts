@@ -100,8 +100,14 @@ export function invalid(errors: readonly FieldError[], kind: ProblemKind = "inva
   return new Problem(kind, detail, { errors });
 }
 
+/** The connection is closed, because a load balancer may choose a node only for new ones. */
+export function goElsewhere(detail: string): Problem {
+  return new Problem("not-ready", detail, { headers: { connection: "close" } });
+}
+
 /** What a {@link Fault} means to clients. Its message stays inside: it may name files and hosts. */
 export function faultProblem(fault: Fault): Problem {
+  if (fault.op === "node.clock") return goElsewhere(fault.message);
   switch (fault.code) {
     case "timeout":
       return new Problem(

@@ -9,12 +9,12 @@ import { type RefusalReason, Refused } from "../../services/refused.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { UnreadableRecord } from "../../runtime/unreadable.ts";
-import { faultProblem, Problem, type ProblemKind } from "./problem.ts";
+import { faultProblem, goElsewhere, Problem, type ProblemKind } from "./problem.ts";
 
 /** Told of failures that nobody expected. */
 export type Unexpected = (error: unknown, where: string) => void;
 
-const KINDS: Readonly<Record<Exclude<RefusalReason, "not-permitted">, ProblemKind>> = {
+const KINDS: Readonly<Record<Exclude<RefusalReason, "not-permitted" | "excluded">, ProblemKind>> = {
   "too-many-waiting": "too-many-waiting",
   "storage-full": "storage-full",
   "older-nodes": "conflict",
@@ -43,6 +43,7 @@ export function failureProblem(
 
 function refusedProblem({ reason, message, retryAfterS }: Refused): Problem {
   if (reason === "not-permitted") return forbidden(message);
+  if (reason === "excluded") return goElsewhere(message);
   if (retryAfterS === undefined) return new Problem(KINDS[reason], message);
   return new Problem(KINDS[reason], message, { headers: { "retry-after": String(retryAfterS) } });
 }

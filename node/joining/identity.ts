@@ -33,16 +33,13 @@ export async function withIdentity(config: Config, isNamed: boolean): Promise<Co
   return { ...config, node: { ...node, advertise, id: await idOf() } };
 }
 
-/** A node that won't open a port for others replaces a lone one. It doesn't displace a member of a larger cluster. */
+/** A node that won't open a port for others replaces a lone one. A larger cluster doesn't admit it. */
 async function isSuccessor(config: Config): Promise<boolean> {
   if (!hasKeylessPort(config)) return false;
   // The node gives the store's warnings when it opens it for good.
   const store = await openConfiguredStore({ config, log: () => {} }, undefined);
   try {
-    return await asksForKeys(config, store) &&
-      (await store.sessions()).every(({ node, leaseUntilMs }) =>
-        node === config.node.id || leaseUntilMs < Date.now()
-      );
+    return await asksForKeys(config, store);
   } finally {
     await store.close();
   }

@@ -27,7 +27,8 @@ import type {
 } from "../system/remote_nodes.ts";
 import type { NodeSystem } from "../system/node_system.ts";
 import type { Transport } from "../transport/port.ts";
-import { type Contact, contactText, listedNodeOf, prevailingKey } from "./contacts.ts";
+import { type Contact, isStandby, keysFit, type ListedNode } from "../roster/session_notes.ts";
+import { SESSION_TTL_MS } from "../limits.ts";
 import { RemoteDelivery } from "./remote_delivery_driver.ts";
 import { OwnershipView, type SessionsReading } from "./ownership_view.ts";
 import { ShardAllocator } from "./shard_allocator_driver.ts";
@@ -58,8 +59,6 @@ export interface ClusterOptions {
   ) => void;
 }
 
-/** How long the key of a lapsed session still counts, ms: a pause must not hand the shards to a stranger. */
-const KEY_COUNTS_MS = 20_000;
 const GOSSIP = "gossip";
 const RELEASED = "shards/released";
 
@@ -73,9 +72,6 @@ export class Cluster implements RemoteNodes {
   readonly #allocator: ShardAllocator;
   /** Addresses of the known members, by instance id. */
   readonly #addresses = new Map<InstanceId, string>();
-  /** True while the cluster has another key than this node (cluster.KY1). */
-  #staysOut = false;
-  readonly #keys = new Map<string, string>();
   #delivery: RemoteDelivery | undefined;
   #system: NodeSystem | undefined;
   #versions: readonly { node: NodeName; version: string | null }[] | undefined;
@@ -95,6 +91,7 @@ export class Cluster implements RemoteNodes {
           transport.serve(GOSSIP, (message, from) => handler(message, from.address)),
       },
       changed: ({ member, from, to }) => this.#memberChanged(member, { from, to }),
+      answered: (boot) => this.#system?.participation.answered(boot),
       superseded: (by) =>
         options.log("error", "another node was started under this node's name", {
           event: "member.superseded",
@@ -106,7 +103,7 @@ export class Cluster implements RemoteNodes {
       clock,
       shards,
       self: identity.boot,
-      members: () => this.#staysOut ? [] : this.#membership.members(),
+      members: () => this.members().filter(({ boot }) => !this.#isOnStandby(boot)),
       isOnlyNode: () => this.isOnlyNode,
       owners: this.#owners,
       want: (wanted, nextOwnerOf) => this.#system?.setWantedShards(wanted, nextOwnerOf),
@@ -148,6 +145,16 @@ export class Cluster implements RemoteNodes {
     return this.#membership.members();
   }
 
+  /** The other nodes that this one works with. Gossip may call one dead for a while after it answers again. */
+  peers(): MemberView[] {
+    const { view, isOut } = this.#system?.participation ?? {};
+    if (isOut) return [];
+    return this.members().slice(1).filter(({ boot, state }) => {
+      if (state === "left" || view?.exclusionOf(boot) && this.#isOnStandby(boot)) return false;
+      return state !== "dead" || this.isAlive(boot) && view!.silenceOf(boot) < SESSION_TTL_MS;
+    });
+  }
+
   /**
    * The other nodes that have a live session or take part in gossip. The version of a node before 0.3.0 is null
    * until gossip has brought it. Undefined until the sessions have been read.
@@ -168,24 +175,34 @@ export class Cluster implements RemoteNodes {
 
   /** True once this node has been given its share of the shards. */
   get joined(): boolean {
-    return this.#allocator.settled && !this.#staysOut;
+    return this.#allocator.settled;
   }
 
   get isOnlyNode(): boolean {
     return this.#options.seeds.length === 0 && this.#versions?.length === 0;
   }
 
-  get ownContact(): Contact {
-    return { peer: this.#options.transport.address, key: this.#options.key ?? "" };
+  get contact(): Contact {
+    const { transport, key = "", secondKey } = this.#options;
+    return { peer: transport.address, key, secondKey };
   }
 
-  get contact(): string {
-    return contactText(this.ownContact);
+  ping({ boot, peer }: ListedNode): void {
+    const address = peer || this.#addresses.get(boot);
+    if (address && address !== this.contact.peer) this.#membership.ping(boot, address);
+  }
+
+  reconnect({ peer }: ListedNode): void {
+    // A stray node may name a member's address.
+    const isItsOwn = this.#others.filter((one) => one.peer === peer).length === 1;
+    if (isItsOwn) this.#options.transport.forget(peer);
   }
 
   /** The fingerprint of the key with which the node at this address listens, if its session tells. */
   keyAt(address: string): string | undefined {
-    return this.#keys.get(address);
+    return this.#others.filter(({ peer }) => peer === address).sort((one, other) =>
+      other.leaseUntilMs - one.leaseUntilMs
+    )[0]?.key;
   }
 
   /** This node takes no new work: its shards move to others. */
@@ -206,11 +223,14 @@ export class Cluster implements RemoteNodes {
     message: ActorMessage,
     settle: (settled: MessageOutcome<unknown>) => void,
   ): void {
-    if (this.#delivery === undefined) return settle({ kind: "busy" });
+    if (this.#delivery === undefined || this.#system?.participation.isOut) {
+      return settle({ kind: "busy" });
+    }
     this.#delivery.deliver(to, message, settle);
   }
 
   append(entry: JournalAppend, shard: ShardId): Promise<boolean> {
+    if (this.#system?.participation.isOut) return Promise.resolve(false);
     return this.#delivery?.append(entry, shard) ?? Promise.resolve(false);
   }
 
@@ -219,8 +239,10 @@ export class Cluster implements RemoteNodes {
   }
 
   observed(fences: readonly Fence[], seen: SessionsReading): void {
-    const ended = this.#owners.observe(fences, seen);
-    this.#findOthers(seen, fences);
+    const sessions = seen.sessions.filter((session) => !isStandby(session));
+    const ended = this.#owners.observe(fences, { ...seen, sessions });
+    const fitting = this.#others.filter((one) => one.peer !== "" && keysFit(this.contact, one));
+    this.#membership.meet(fitting.flatMap(({ peer, isStandby }) => isStandby ? [] : peer));
     this.#noteVersions();
     this.#membership.setOwnLoad(this.#options.load());
     this.#allocator.look();
@@ -239,25 +261,15 @@ export class Cluster implements RemoteNodes {
     return this.#owners.isAlive(boot);
   }
 
-  #findOthers({ sessions, storeNowMs }: SessionsReading, fences: readonly Fence[]): void {
-    const own = this.ownContact;
-    const recent = sessions.filter(({ boot, leaseUntilMs }) =>
-      this.isAlive(boot) || leaseUntilMs + KEY_COUNTS_MS > storeNowMs
-    );
-    const nodes = recent.map(listedNodeOf).map((one) => {
-      // Gossip came from it, so its key fits, whatever its session says.
-      const { contact } = one;
-      if (contact && this.isAlive(one.boot)) this.#keys.set(contact.peer, contact.key);
-      const peer = this.#addresses.get(one.boot) ??
-        (contact?.key === this.#options.secondKey ? contact?.peer : undefined);
-      return peer === undefined ? one : { ...one, contact: { peer, key: own.key } };
-    });
-    this.#staysOut = (prevailingKey(nodes, fences) ?? own.key) !== own.key;
-    this.#membership.meet(
-      nodes.flatMap(({ boot, contact }) =>
-        this.isAlive(boot) && contact?.key === own.key ? contact.peer : []
-      ),
-    );
+  get #others(): readonly ListedNode[] {
+    return this.#system?.participation.view.others ?? [];
+  }
+
+  #isOnStandby(boot: InstanceId): boolean {
+    if (boot === this.#options.identity.boot) {
+      return this.#system?.participation.view.isStandby ?? true;
+    }
+    return this.#others.some((one) => one.boot === boot && one.isStandby);
   }
 
   #noteVersions(): void {
@@ -266,7 +278,7 @@ export class Cluster implements RemoteNodes {
       versions.set(boot, { node, version: versionOfInstance(boot) });
     }
     for (const { boot, name, state, meta } of this.members()) {
-      if (state === "left") versions.delete(boot);
+      if (state === "left" || this.#isOnStandby(boot)) versions.delete(boot);
       else if (state !== "dead" || versions.has(boot)) {
         versions.set(boot, { node: name, version: meta.version });
       }

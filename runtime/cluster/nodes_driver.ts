@@ -12,8 +12,8 @@ export interface Members {
   readonly calls: Pick<InstanceCalls, "ask" | "askUntilHandled" | "tell" | "serve">;
   /** True while no other node is known or expected. */
   readonly isOnlyNode?: boolean;
-  /** This node first. */
-  members(): readonly Peer[];
+  /** The other nodes that this one works with. */
+  peers(): readonly Peer[];
   /** True while that node has a session. */
   isAlive(boot: InstanceId): boolean;
   /** The other nodes that have a session or take part in gossip; undefined: not known yet. */
@@ -48,11 +48,9 @@ export class Nodes {
     return this.isAlone || this.cluster?.isOnlyNode === true;
   }
 
-  /** The other nodes that are not known to have ended. */
+  /** The other nodes that are not known to have ended or to take no part. */
   others(): Peer[] {
-    return (this.cluster?.members() ?? []).slice(1).filter((peer) =>
-      peer.state !== "dead" && peer.state !== "left" && this.isIncluded(peer)
-    );
+    return this.cluster?.peers().filter(this.isIncluded) ?? [];
   }
 
   /** Those of them that have a session and don't drain. */

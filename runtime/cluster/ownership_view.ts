@@ -10,7 +10,7 @@
  * @module
  */
 import type { InstanceId, NodeName, ShardId } from "../ids.ts";
-import { LAPSE_GRACE_MS, SESSION_RENEW_MS } from "../limits.ts";
+import { LAPSE_GRACE_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
 import type { Fence, Session } from "../store/port.ts";
 
 /** Observations that are further apart than this have a gap between them: a renewal was missed, ms. */
@@ -35,23 +35,30 @@ export class OwnershipView {
   /** Those with live sessions, and those that still have time to renew theirs (cluster.OW2). */
   #alive: ReadonlyMap<InstanceId, NodeName> = new Map();
   #observedMs = -Infinity;
-  #graceUntilMs = -Infinity;
+  /** Until when each of those may renew, by the store's clock, ms. */
+  #graceUntilMs: ReadonlyMap<InstanceId, number> = new Map();
 
   /** Takes in what was read; returns the instances that were alive before and have ended. */
   observe(fences: readonly Fence[], { sessions, storeNowMs }: SessionsReading): InstanceId[] {
     for (const fence of fences) this.learn(fence);
-    const before = this.#alive;
+    const [before, wasLive] = [this.#alive, this.#live];
     this.#live = new Map(
       sessions.filter(({ leaseUntilMs }) => leaseUntilMs > storeNowMs)
         .map(({ boot, node }) => [boot, node]),
     );
-    if (storeNowMs - this.#observedMs > GAP_MS) this.#graceUntilMs = storeNowMs + LAPSE_GRACE_MS;
+    const gapMs = storeNowMs - this.#observedMs;
+    // A slow store makes short gaps all the time, which must not keep a dead node alive.
+    const getsGrace = (boot: InstanceId) => gapMs > (wasLive.has(boot) ? GAP_MS : SESSION_TTL_MS);
+    this.#graceUntilMs = new Map(Array.from(before.keys(), (boot) => [
+      boot,
+      getsGrace(boot) ? storeNowMs + LAPSE_GRACE_MS : this.#graceUntilMs.get(boot) ?? -Infinity,
+    ]));
     this.#observedMs = storeNowMs;
     // An instance whose name has another live session was replaced.
     const names = new Set(this.#live.values());
-    const awaited = storeNowMs < this.#graceUntilMs
-      ? [...before].filter(([, node]) => !names.has(node))
-      : [];
+    const awaited = [...before].filter(([boot, node]) =>
+      storeNowMs < this.#graceUntilMs.get(boot)! && !names.has(node)
+    );
     this.#alive = new Map([...this.#live, ...awaited]);
     return [...before.keys()].filter((boot) => !this.#alive.has(boot));
   }

@@ -1,15 +1,15 @@
 /**
  * ShardAllocator: decides which shards this node should own, whenever the set of live nodes changes.
  *
- * Intuition: a node takes part when gossip says that it is alive, its session is live, it works and is not about to
- * leave. A node that gossip calls dead is left out at once, because its shards wait for new owners. A new node takes
+ * Intuition: a node gets shards when its session is live, which only an admitted node's is (roster.P1), and it works
+ * and is not about to leave. A new node takes
  * part only after the view was stable for a while, because nodes often start together. A lapsed session counts only
  * after a while: after an outage of the store all sessions have lapsed, and the first node to renew must not take the
- * shards of those that are about to. A suspect with a lapsed session is left out at once, because two independent signs
+ * shards of those that are about to. One that gossip misses too is left out at once, because two independent signs
  * say that it is gone.
  *
- * Invariants: cluster.PR1. A node that gossip calls dead, or that drains, takes no part, nor does a suspect without a
- * session; one that gossip calls alive is left out when its session was seen lapsed for `LAPSE_GRACE_MS`. cluster.PR2.
+ * Invariants: cluster.PR1. A node that drains takes no part, nor does one without a session that gossip suspects or
+ * calls dead; one that gossip calls alive is left out when its session was seen lapsed for `LAPSE_GRACE_MS`. cluster.PR2.
  * New nodes take no part before the view, with their live sessions, was stable for `VIEW_STILL_MS`, unless there is
  * only one. cluster.PR3. A node
  * without the role `worker` owns nothing while there is a worker; otherwise it serves what needs no slot: deadlines,
@@ -32,7 +32,7 @@ export interface ShardAllocatorOptions {
   /** Number of shards of the cluster. */
   readonly shards: number;
   readonly self: InstanceId;
-  /** All known members, this node included. */
+  /** All nodes that gossip knows, this one included, except those on standby. */
   readonly members: () => readonly MemberView[];
   readonly owners: OwnershipView;
   /** True while there is no other node to wait for. */
@@ -111,7 +111,7 @@ export class ShardAllocator {
     const nowMs = clock.monotonicMs();
     const sinceMs = this.#lapsedSinceMs.get(boot) ?? nowMs;
     this.#lapsedSinceMs.set(boot, sinceMs);
-    return state !== "suspect" && nowMs - sinceMs < LAPSE_GRACE_MS;
+    return state === "alive" && nowMs - sinceMs < LAPSE_GRACE_MS;
   }
 
   #settle(): void {
@@ -124,9 +124,8 @@ export class ShardAllocator {
   }
 }
 
-/** Suspects keep their shards while they have a session: most of them refute the suspicion. */
-function mayOwn(member: MemberView): boolean {
-  return member.state === "alive" || member.state === "suspect";
+function mayOwn({ state, meta }: MemberView): boolean {
+  return state !== "left" && state !== "draining" && !meta.draining;
 }
 
 function works({ meta }: MemberView): boolean {

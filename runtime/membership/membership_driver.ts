@@ -14,10 +14,16 @@
 import type { Clock, Timer } from "../clock.ts";
 import type { InstanceId } from "../ids.ts";
 import { type Resolve, SeedDiscovery } from "./seed_discovery_driver.ts";
-import { type Address, decodeMessage, type Load, type Metadata } from "./messages.ts";
+import {
+  type Address,
+  decodeMessage,
+  type Load,
+  type Metadata,
+  type SwimMessage,
+} from "./messages.ts";
 import type { SwimIdentity } from "./local_member.ts";
 import { isLive } from "./record.ts";
-import { Swim } from "./swim.ts";
+import { SEQ_ASKED, Swim } from "./swim.ts";
 import type { MemberView, SwimCounts, SwimEffect, SwimEvent } from "./swim_events.ts";
 
 /** How membership messages travel: they may be lost, late, duplicated, or come from strangers. */
@@ -41,6 +47,8 @@ export interface MembershipOptions {
   readonly resolve: Resolve;
   /** The set of members, or a member's metadata, changed (not its load). */
   readonly changed: (change: MemberChange) => void;
+  /** That node has answered a message of this one. */
+  readonly answered?: (boot: InstanceId) => void;
   /** Another node was started under this node's name, later than this one. */
   readonly superseded: (by: MemberView) => void;
 }
@@ -89,6 +97,20 @@ export class Membership {
   meet(addresses: readonly Address[]): void {
     const unknown = addresses.filter((address) => !this.#isKnown(address));
     if (unknown.length > 0) this.#feed({ kind: "join", addresses: unknown });
+  }
+
+  /** Asks a node for an answer, directly and whether it is a member or not. */
+  ping(target: InstanceId, address: Address): void {
+    const { wire, identity: { boot: from } } = this.#options;
+    const ping: SwimMessage = {
+      kind: "ping",
+      seq: SEQ_ASKED,
+      target,
+      from,
+      updates: [],
+      loads: [],
+    };
+    if (!this.#closed) wire.send(address, ping);
   }
 
   /** This node, as others should see it. */
@@ -142,6 +164,7 @@ export class Membership {
     const message = decodeMessage(raw);
     if (message === undefined) this.#undecodable++; // (membership.MD2)
     else this.#feed({ kind: "received", message, from });
+    if (message?.kind === "ack") this.#options.answered?.(message.from);
   }
 
   #feed(event: SwimEvent): void {

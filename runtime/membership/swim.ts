@@ -35,8 +35,8 @@ import { isLaterInstance, isLive, type ShownState, shownState } from "./record.t
 import { type Member, MemberTable } from "./member_table.ts";
 import type { MemberView, SwimCounts, SwimEffect, SwimEvent } from "./swim_events.ts";
 
-/** Sequence number of pings that ask suspects to refute: no probe waits for their answer. */
-const SEQ_ASKED = 0;
+/** Sequence number of pings that no probe waits for, such as those that ask suspects to refute. */
+export const SEQ_ASKED = 0;
 
 /** One per node. It has no timers and no sockets: its driver has. */
 export class Swim {

@@ -69,7 +69,7 @@ export class Handover {
     this.#busy = true;
     let done = false;
     try {
-      await this.#rest(shards);
+      await this.rest(shards);
       done = await this.#release(shards);
     } catch {
       // The renewals report the store's health; the next one tries again (shards.HA2).
@@ -84,7 +84,7 @@ export class Handover {
   }
 
   /** Waits for the shards' actors and writes, and gives the shards up (shards.HA1). */
-  async #rest(shards: readonly ShardId[]): Promise<void> {
+  async rest(shards: readonly ShardId[]): Promise<void> {
     const { clock, owned, releasing, quiet, lost } = this.#options;
     owned.beginRelease(shards);
     const present = shards.filter((shard) => owned.epochOf(shard) !== undefined);

@@ -14,12 +14,13 @@
  *   shards.O1. `epochOf` is the epoch of this node's last acquisition, or undefined: never a guess.
  *   shards.O2. A shard whose fence changed is given up before anything else is done with it: after a lapse there is no
  *     valid lease before the fences were compared, and whenever they are read they are compared.
- *   shards.O3. Renewal never stops by itself: every outcome sets the timer of the next one; at most one is under way.
+ *   shards.O3. Renewal never stops by itself: every outcome sets the timer of the next one. Nor does it wait for the reads
+ *     and claims that follow the one before, so a slow store costs no lease.
  *   shards.O4. Every gain of a shard is announced once, and so is its loss; closing gives up everything.
  *   shards.O5. A shard is released only after its loss was announced (shards.HA1); one that is neither owned nor wanted
  *     is not acquired.
- *   shards.O6. A node whose name another process uses owns and claims nothing until that process's session has ended.
- * Not here: which shards should be ours (the ring), their actors (the directory).
+ *   shards.O6. A node whose name another process uses owns and claims nothing until it is started again.
+ * Not here: whether the node takes part (roster/), which shards should be ours (the ring), their actors (the directory).
  * @module
  */
 import type { Clock, Timer } from "../clock.ts";
@@ -34,23 +35,37 @@ import {
   SESSION_TTL_MS,
   STORE_RETRY_MIN_MS,
 } from "../limits.ts";
-import type { Claimant, Fence, Session, Store } from "../store/port.ts";
+import type { Claimant, Fence, Renewal, Session, Store } from "../store/port.ts";
 import { Handover, type HandoverHooks } from "./handover_driver.ts";
 import { type NextOwnerOf, OwnedShards } from "./owned_shards.ts";
 import { Lease } from "./lease.ts";
 
 /** How often an idle node without peers renews its session, ms: twice within its lease. */
 const IDLE_RENEW_MS = (SESSION_TTL_MS - SESSION_MARGIN_MS) / 2;
+/** The pause after a slow beat is cut so that renewals begin no further apart, ms. */
+const RENEWALS_APART_MS_MAX = SESSION_TTL_MS / 3;
 /** How often it reads the sessions, ms. A node that joins doesn't wait for that: it makes itself known by gossip. */
 const IDLE_OBSERVE_MS = 30_000;
+
+/** Who decides whether the node has a session. */
+export interface SessionHooks {
+  /** Stored with each renewal, for other nodes. */
+  contact(): string;
+  /** The store's time at a renewal that began at `askedMs` (monotonic). */
+  renewed(storeNowMs: number, askedMs: number): void;
+  /** True: the sessions are to be read with each renewal, even if the node is idle or alone. */
+  wantsSessions(): boolean;
+  read(reading: SessionsReading): void;
+  /** Another process has opened a session under this node's name (shards.O6). */
+  replaced(): void;
+}
 
 /** What ownership needs, and its callbacks. A loss means: drop the shard's actors without writing (shards.O2). */
 export interface OwnershipOptions extends HandoverHooks {
   readonly clock: Clock;
   readonly store: Store;
   readonly claimant: Claimant;
-  /** Stored with the session, for other nodes. */
-  readonly contact?: string | undefined;
+  readonly session?: SessionHooks;
   /** The shards to own, until {@link ShardOwnership.setWanted} changes them. */
   readonly shards: Iterable<ShardId>;
   /** This node now owns these shards: adopt their actors. */
@@ -63,7 +78,7 @@ export interface OwnershipOptions extends HandoverHooks {
   readonly isOnlyNode?: () => boolean;
   /** True while this node is alone and has nothing to do: it then renews its session less often. */
   readonly isIdle?: () => boolean;
-  /** A session call failed or succeeded, or another process uses this node's name: for health and logs. */
+  /** A session call failed or succeeded: for health and logs. */
   readonly health: (fault: Fault | null) => void;
 }
 
@@ -86,13 +101,18 @@ export class ShardOwnership {
   #timer: Timer | undefined;
   #open = false;
   #closed = false;
-  #beating = false;
+  #stopped = true;
+  #beating: Promise<void> | undefined;
+  /** Renews the session while a beat takes long (shards.O3). */
+  #prolonging: Timer | undefined;
   /** Another renewal must follow at once, because of something that happened during the present one. */
   #hurried = false;
   /** The store may have lost data, and the fences were not compared since. */
   #forgetful = false;
-  /** Set while another process uses this node's name (shards.O6). */
-  #replaced: Fault | null = null;
+  /** When the sessions were last read (monotonic, ms). */
+  #readMs = -Infinity;
+  /** The same for the last renewal. */
+  #askedMs = -Infinity;
 
   readonly #moves = { gained: 0, taken: 0, lost: 0, released: 0 };
   /** The fences and sessions last read, to tell from which node a shard is taken. */
@@ -112,7 +132,22 @@ export class ShardOwnership {
 
   /** Opens the session and acquires the shards, and tries until the store answers (shards.O3). */
   start(): void {
-    void this.#beat();
+    this.#stopped = false;
+    this.#beating = this.#beat();
+  }
+
+  /** Lets the actors finish what they do, then releases all shards and ends the session, until the next start. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#timer?.cancel();
+    await this.#beating;
+    await this.#handover.rest(this.owned());
+    if (!this.#closed) await this.#leave({ hadShards: true });
+  }
+
+  /** Renews at once, because the contact has changed. */
+  renewSoon(): void {
+    this.#schedule(0);
   }
 
   /** Shards gained and lost so far. */
@@ -170,9 +205,9 @@ export class ShardOwnership {
    */
   async reacquire(shard: ShardId): Promise<boolean> {
     const { store, claimant, gained, observed } = this.#options;
-    if (this.#closed || !this.#shards.concerns(shard)) return false;
+    if (this.#closed || this.#stopped || !this.#shards.concerns(shard)) return false;
     const outcomes = await store.acquire(claimant, [shard]);
-    if (this.#closed) return false;
+    if (this.#closed || this.#stopped) return false;
     // After a lapse, and before the fences were compared, another node may have had it in between (shards.O2).
     const skipsEpochs = outcomes.some((outcome) => this.#shards.skipsEpochs(outcome));
     if (skipsEpochs && !this.#open && observed !== undefined) this.#lost([shard]);
@@ -186,16 +221,22 @@ export class ShardOwnership {
   /** Releases all shards and ends the session; after a fault they lapse by themselves. Idempotent. */
   async close(): Promise<void> {
     if (this.#closed) return;
-    const { store, claimant, lost, released } = this.#options;
     this.#closed = true;
     this.#handover.close();
     this.#timer?.cancel();
+    this.#prolonging?.cancel();
+    await this.#leave({ hadShards: this.count > 0 });
+  }
+
+  async #leave({ hadShards }: { hadShards: boolean }): Promise<void> {
+    const { store, claimant, lost, released } = this.#options;
+    this.#open = false;
     this.#lease.lost();
     const owned = this.#shards.loseAll();
     if (owned.length > 0) lost(owned);
     try {
       await store.leave(claimant);
-      if (owned.length > 0) released?.(owned, null);
+      if (hadShards) released?.(owned, null);
     } catch {
       // The session lapses by itself.
     }
@@ -237,39 +278,59 @@ export class ShardOwnership {
   }
 
   async #beat(): Promise<void> {
-    this.#beating = true;
+    this.#prolongLater();
     this.#hurried = false;
     let pauseMs = STORE_RETRY_MIN_MS;
     try {
       pauseMs = await this.#renew();
-      this.#options.health(this.#replaced);
+      this.#options.health(null);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       this.#options.health(error);
     }
-    this.#beating = false;
+    this.#prolonging?.cancel();
+    this.#beating = undefined;
     this.#schedule(this.#hurried ? 0 : pauseMs);
+  }
+
+  /** What such a renewal finds wrong, the next beat finds too. */
+  #prolongLater(): void {
+    const { clock } = this.#options;
+    this.#prolonging = clock.after(SESSION_RENEW_MS, async () => {
+      this.#prolongLater();
+      if (!this.hasValidLease) return;
+      const beganMs = clock.monotonicMs();
+      const renewal = await this.#renewSession({ opening: false }).catch(() => undefined);
+      if (renewal?.kind === "live" && this.#open && !this.#forgetful) this.#lease.renewed(beganMs);
+    });
+  }
+
+  async #renewSession({ opening }: { opening: boolean }): Promise<Renewal> {
+    const { clock, store, claimant, session } = this.#options;
+    const askedMs = this.#askedMs = clock.monotonicMs();
+    const contact = session?.contact();
+    const renewal = await store.renew(claimant, { ttlMs: SESSION_TTL_MS, opening, contact });
+    this.#forgetful ||= renewal.forgetful === true;
+    session?.renewed(renewal.storeNowMs, askedMs);
+    return renewal;
   }
 
   /** One renewal and what follows from it; returns the pause until the next, ms. */
   async #renew(): Promise<number> {
-    const { clock, store, claimant, contact } = this.#options;
+    const { clock, store, claimant, session } = this.#options;
     const beganMs = clock.monotonicMs();
     const wasOpen = this.#open;
-    const opening = !wasOpen && this.#replaced === null;
-    const { kind, storeNowMs, forgetful = false } = await store.renew(claimant, {
-      ttlMs: SESSION_TTL_MS,
-      opening,
-      contact,
-    });
-    this.#forgetful ||= forgetful;
+    const { kind, storeNowMs } = await this.#renewSession({ opening: !wasOpen });
     if (this.#closed) return SESSION_RENEW_MS;
     this.#open = false;
     if (kind !== "live") {
       this.#lease.lost();
       this.#shards.lapsed();
-      if (kind === "replaced") return await this.#standBy(storeNowMs);
-      this.#replaced = null;
+      if (kind === "replaced") {
+        this.#stopped = true; // (shards.O6)
+        this.#lost(this.owned());
+        session?.replaced();
+      }
       return wasOpen ? 0 : STORE_RETRY_MIN_MS;
     }
     if ((!wasOpen || this.#forgetful) && this.count > 0) {
@@ -285,42 +346,38 @@ export class ShardOwnership {
     // Only now: a comparison that failed must be repeated (shards.O2).
     this.#open = true;
     this.#lease.renewed(beganMs);
-    const hasSeen = wasOpen && beganMs - (this.#seen?.askedMs ?? -Infinity) < IDLE_OBSERVE_MS;
+    const hasSeen = wasOpen && beganMs - this.#readMs < IDLE_OBSERVE_MS &&
+      !session?.wantsSessions();
     if (hasSeen && this.#isIdle()) return IDLE_RENEW_MS;
-    const others = await this.#observe({ storeNowMs, askedMs: beganMs });
+    const isAlone = this.#options.observed === undefined;
+    const others = isAlone && (hasSeen || !session)
+      ? []
+      : await this.#observe({ storeNowMs, askedMs: beganMs });
     if (!this.#closed) await this.#takeMissing();
     void this.#handover.begin();
     if (this.#isIdle()) return IDLE_RENEW_MS;
-    return Math.min(SESSION_RENEW_MS, lapseInMs(others, storeNowMs) + LAPSE_LOOK_MS);
+    const leftMs = this.#askedMs + RENEWALS_APART_MS_MAX - clock.monotonicMs();
+    return Math.min(
+      SESSION_RENEW_MS,
+      Math.max(0, leftMs),
+      lapseInMs(others, storeNowMs) + LAPSE_LOOK_MS,
+    );
   }
 
   #isIdle(): boolean {
     return this.missing === 0 && this.#options.isIdle?.() === true;
   }
 
-  /** Another process uses this node's name: gives up everything until its session has ended (shards.O6). */
-  async #standBy(storeNowMs: number): Promise<number> {
-    const { store, claimant: { node } } = this.#options;
-    this.#lost(this.owned());
-    this.#replaced ??= new Fault("session", "mismatch", {
-      message: `another process was started as node ${node}; give one of the two another name ` +
-        "(--id), or remove node.id; on several machines, also set node.peer",
-    });
-    const rival = (await store.sessions()).find((session) => session.node === node);
-    // The other process may only have paused: it gets as long again to come back.
-    const ended = rival === undefined || rival.leaseUntilMs + SESSION_TTL_MS <= storeNowMs;
-    if (ended) this.#replaced = null;
-    return SESSION_RENEW_MS;
-  }
-
   /** Reads and reports all fences and sessions; returns the sessions. */
   async #observe(
     { storeNowMs, askedMs }: { readonly storeNowMs: number; readonly askedMs: number },
   ): Promise<readonly Session[]> {
-    const { store, observed } = this.#options;
-    if (observed === undefined) return [];
-    const [fences, sessions] = await Promise.all([store.fences(), store.sessions()]);
+    const { store, observed, session } = this.#options;
+    const [fences, sessions] = await Promise.all([observed && store.fences(), store.sessions()]);
     if (this.#closed) return [];
+    this.#readMs = askedMs;
+    session?.read({ sessions, storeNowMs });
+    if (observed === undefined || fences === undefined) return [];
     this.#seen = { fences, sessions, storeNowMs, askedMs };
     this.#compare(fences, { doubtful: false });
     observed(fences, { sessions, storeNowMs });
@@ -358,13 +415,13 @@ export class ShardOwnership {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#closed) return;
+    if (this.#closed || this.#stopped) return;
     if (this.#beating) {
       this.#hurried = true;
       return;
     }
     this.#timer?.cancel();
-    this.#timer = this.#options.clock.after(delayMs, () => void this.#beat());
+    this.#timer = this.#options.clock.after(delayMs, () => this.#beating = this.#beat());
   }
 }
 

@@ -217,7 +217,7 @@ export interface Session {
 export interface RenewOptions {
   readonly ttlMs: number;
   readonly opening: boolean;
-  /** How other nodes reach this one: not empty, and the same in all renewals of an instance. */
+  /** What the node tells the others: not empty. Each renewal replaces it. */
   readonly contact?: string | undefined;
 }
 

@@ -5,16 +5,19 @@
  * due; the group commit writes. This file only connects them, and passes what one part learns to those that need it.
  * Actors of other nodes are reached through {@link RemoteNodes}; without it this node owns every shard.
  *
- * Invariants: system.N1. Nothing is woken or deleted unless the node's lease is valid and it does not drain.
+ * Invariants: system.N1. Nothing is woken or deleted unless the node takes part, its lease is valid and it does not drain.
  * @module
  */
 import { deadline } from "../async.ts";
-import { HANDOVER_QUIET_MS } from "../limits.ts";
+import { FIRST_SHARDS_MS, HANDOVER_QUIET_MS } from "../limits.ts";
 import type { ActorRef, Behaviour } from "../actor/behaviour.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
-import type { Fault } from "../fault.ts";
+import { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
+import { CheckedClock } from "../roster/checked_clock.ts";
+import { Participation } from "../roster/participation_driver.ts";
+import type { Description } from "../roster/session_notes.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
@@ -47,6 +50,10 @@ import { WakeMessages } from "../wakeups/wake_messages.ts";
 
 export interface SystemOptions {
   readonly clock: Clock;
+  /** What `clock` takes its time from; absent: that follows every jump of the machine's clock. */
+  readonly checkedClock?: CheckedClock | undefined;
+  /** For the node's session. */
+  readonly description?: Description | undefined;
   readonly store: Store;
   readonly claimant: Claimant;
   /** Number of shards of the cluster. */
@@ -77,6 +84,7 @@ const SWEEPERS_SHARD = 0 as ShardId;
 export class NodeSystem implements ActorSystem {
   readonly deadLetters: DeadLetters;
   readonly router: MessageRouter;
+  readonly participation: Participation;
   readonly #options: SystemOptions;
   readonly #commits: GroupCommit;
   readonly #ownership: ShardOwnership;
@@ -90,6 +98,8 @@ export class NodeSystem implements ActorSystem {
   readonly #unreadable: UnreadableRecords;
   #notices = 0;
   readonly #wakeMessages: WakeMessages;
+  /** Until when missing shards make a new member unready (monotonic, ms); undefined: it has not joined. */
+  #firstShardsByMs: number | undefined;
   #draining = false;
   #closed = false;
 
@@ -99,6 +109,7 @@ export class NodeSystem implements ActorSystem {
     this.deadLetters = new DeadLetters((letter) => this.#logDeadLetter(letter));
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
     this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault));
+    this.participation = this.#makeParticipation();
     this.#ownership = this.#makeOwnership();
     this.#unreadable = new UnreadableRecords({
       clock,
@@ -168,9 +179,9 @@ export class NodeSystem implements ActorSystem {
     if (behaviour.wakes) this.#wakeMessages.register(behaviour.kind, behaviour.wakes);
   }
 
-  /** Opens the session; everything else follows from it. */
+  /** Opens the session once the node is admitted; everything else follows from it. */
   start(): void {
-    this.#ownership.start();
+    this.participation.start();
     this.#wakeups.start();
     this.#sweeper.start();
   }
@@ -216,12 +227,12 @@ export class NodeSystem implements ActorSystem {
 
   /** True while new work may be started here: the lease is valid, and {@link drain} was not called (system.N1). */
   get mayWork(): boolean {
-    return !this.#draining && this.#ownership.hasValidLease;
+    return !this.#draining && this.participation.isMember && this.#ownership.hasValidLease;
   }
 
   /** Starts nothing new from now on; running work goes on. */
   drain(): void {
-    this.#draining = true;
+    this.#draining = this.participation.view.isDraining = true;
   }
 
   /** Waits for the writes under way, then releases the shards. The store stays open. */
@@ -232,7 +243,7 @@ export class NodeSystem implements ActorSystem {
     // On a store that is slow to fail, actors repeat their writes before the others' have ended, so it is never idle.
     await deadline(this.#idle(), HANDOVER_QUIET_MS, this.#options).catch(() => {});
     this.#closed = true;
-    await this.#ownership.close();
+    await Promise.all([this.participation.close(), this.#ownership.close()]);
   }
 
   create(draft: NewActor): Promise<CreateOutcome> {
@@ -242,7 +253,12 @@ export class NodeSystem implements ActorSystem {
   }
 
   createAll(drafts: readonly NewActor[], done: OnCreated): void {
-    this.#inserter.insert(drafts, done);
+    const { firstLook, whyNoJobs } = this.participation;
+    if (firstLook !== undefined) return void firstLook.then(() => this.createAll(drafts, done));
+    if (whyNoJobs === undefined) return this.#inserter.insert(drafts, done);
+    const message = `this node accepts nothing, because ${whyNoJobs}: use another node`;
+    const fault = new Fault("node.clock", "unavailable", { message });
+    drafts.forEach((_, at) => done(at, fault));
   }
 
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing"> {
@@ -301,10 +317,12 @@ export class NodeSystem implements ActorSystem {
     const reasons: string[] = [];
     if (this.#draining) reasons.push("draining");
     const { fault } = this.#health;
-    if (fault) reasons.push(fault.op === "session" ? fault.message : `store: ${fault.code}`);
+    if (fault) reasons.push(`store: ${fault.code}`);
     const { missing, count, hasValidLease: trusted } = this.#ownership;
+    const { whyExcluded } = this.participation;
+    if (whyExcluded !== undefined) return { ready: false, reasons: [...reasons, whyExcluded] };
     if (this.#options.remoteNodes?.joined === false) reasons.push("cluster: joining");
-    if (missing > 0) {
+    if (missing > 0 && (!trusted || this.#awaitsFirstShards())) {
       reasons.push(`shards: ${count} of ${count + missing} owned`);
     } else if (!trusted) reasons.push("session: not renewed in time");
     return { ready: reasons.length === 0, reasons };
@@ -383,13 +401,34 @@ export class NodeSystem implements ActorSystem {
     );
   }
 
+  /** Only a new member waits for its shards: later, those that another node holds are no reason to turn requests away. */
+  #awaitsFirstShards(): boolean {
+    const { clock, remoteNodes } = this.#options;
+    if (!this.participation.isMember || remoteNodes?.joined === false) return false;
+    if (this.#ownership.missing === 0) this.#firstShardsByMs = -Infinity;
+    return clock.monotonicMs() < (this.#firstShardsByMs ??= clock.monotonicMs() + FIRST_SHARDS_MS);
+  }
+
+  #makeParticipation(): Participation {
+    const { clock, checkedClock, description, remoteNodes } = this.#options;
+    return new Participation({
+      ...this.#options,
+      checkedClock: checkedClock ?? new CheckedClock(clock),
+      description: description ?? { roles: [], process: "" },
+      peers: remoteNodes,
+      ownership: () => this.#ownership,
+      observed: remoteNodes && ((fences, seen) => remoteNodes.observed(fences, seen)),
+      health: (fault) => this.#health.renewed(fault),
+    });
+  }
+
   #makeOwnership(): ShardOwnership {
     const { clock, store, claimant, remoteNodes: elsewhere, shards } = this.#options;
     return new ShardOwnership({
       clock,
       store,
       claimant,
-      contact: elsewhere?.contact,
+      session: this.participation,
       shards: elsewhere === undefined
         ? Array.from({ length: shards }, (_, shard) => shard as ShardId)
         : [],
@@ -404,7 +443,10 @@ export class NodeSystem implements ActorSystem {
         released: (shards, nextOwner) => elsewhere.released(shards, nextOwner),
         observed: (fences, seen) => elsewhere.observed(fences, seen),
       }),
-      health: (fault) => this.#health.renewed(fault),
+      health: (fault) => {
+        this.#health.renewed(fault);
+        this.#awaitsFirstShards();
+      },
     });
   }
 

@@ -8,6 +8,7 @@ import type { MessageOutcome } from "../actor/envelope.ts";
 import type { MessagePriority } from "../actor/mailbox.ts";
 import type { SessionsReading } from "../cluster/ownership_view.ts";
 import type { ActorId, InstanceId, NodeName, ShardId } from "../ids.ts";
+import type { PeerLinks } from "../roster/roster_view_driver.ts";
 import type { DueEntry } from "../snapshot.ts";
 import type { Fence } from "../store/port.ts";
 
@@ -32,13 +33,11 @@ export interface JournalAppend {
 }
 
 /** The other nodes, as a node's runtime needs them. */
-export interface RemoteNodes {
+export interface RemoteNodes extends PeerLinks {
   /** True once this node has been given its share of the shards. */
   readonly joined: boolean;
   /** True while no other node is known or expected. */
   readonly isOnlyNode: boolean;
-  /** What this node's session tells the others. */
-  readonly contact: string;
   /** Delivers to an actor of another node; `settle` is called once, with `busy` when no owner is known or reached. */
   deliver(
     to: ActorLocation,

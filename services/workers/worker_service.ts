@@ -119,17 +119,23 @@ export class WorkerService {
     return this.#deps.workers.registry;
   }
 
-  /** Answers one request. Rejects with `Refused`; then nothing was applied. */
+  /** Answers one request. Rejects with `Refused`; then it is to be sent again. */
   async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
-    const { versions, workers: { registry } } = this.#deps;
+    const { versions, workers: { registry, standby } } = this.#deps;
     const { worker, reports, heartbeat } = request;
+    const sender = { id: worker.id, key: worker.key };
+    const { whyNoWorkers } = standby;
+    if (heartbeat !== undefined) standby.heard(sender);
+    if (whyNoWorkers !== undefined) {
+      if (reports.length > 0) standby.heard(sender, reports);
+      throw new Refused("excluded", whyNoWorkers);
+    }
     // An older node that joins later must not cost running attempts their leases.
     const isRunning = reports.length > 0 || heartbeat !== undefined;
     const mayPoll = versions.allows("workers");
     if (!mayPoll && !isRunning) await requireFeature(this.#deps, "workers");
     this.#admit(request, { isRunning });
     try {
-      const sender = { id: worker.id, key: worker.key };
       const verdicts = this.#report(sender, reports);
       const stop = heartbeat && this.#heartbeat(sender, heartbeat);
       const applied = Promise.all([verdicts, stop]);

@@ -53,7 +53,7 @@ export class ClusterNode {
       identity: {
         name: node,
         boot,
-        bornMs: clock.monotonicMs(),
+        bornMs: clock.wallMs(),
         meta: {
           peer: address,
           http: "",

@@ -37,6 +37,7 @@ import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts"
 import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { CheckedClock } from "../../runtime/roster/checked_clock.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
@@ -116,7 +117,7 @@ export class SimProcess {
     this.clock = lifeClock(this.life, options);
     this.slots = new Slots(options.slots);
     for (const [lane, limits] of options.limits) this.limit(lane, limits);
-    const clock = mutation?.clock?.(this.clock) ?? this.clock;
+    const clock = new CheckedClock(mutation?.clock?.(this.clock) ?? this.clock);
     const wire = wireOf(options.store, this.life);
     const log = (level: string, message: string, fields?: object) => {
       if (this.life.dead || level !== "error") return;
@@ -133,6 +134,7 @@ export class SimProcess {
     const cluster = this.#clusterNode?.cluster;
     const host = new ActorHost({
       clock,
+      checkedClock: clock,
       store: mutation?.wire?.(wire) ?? wire,
       claimant,
       shards: options.shards,

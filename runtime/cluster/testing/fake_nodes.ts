@@ -30,7 +30,7 @@ export function fakeNodes(
   });
   const send = (...call: Parameters<typeof ask>) => ask(...call).then(() => {}, () => {});
   return new Nodes(self as InstanceId, {
-    members: () => [{ boot: self as InstanceId }, ...others()].map(peerOf),
+    peers: () => others().map(peerOf).filter(({ state }) => state !== "dead" && state !== "left"),
     isOnlyNode,
     isAlive: () => true,
     versions: () => [...others(), ...unseen].map((one) => ({ node: peerOf(one).name })),

@@ -26,6 +26,7 @@ import MIGRATION_STATE from "./sql/migration_state.sql" with { type: "text" };
 import MOVES from "./sql/moves.sql" with { type: "text" };
 import READ from "./sql/read.sql" with { type: "text" };
 import RIGHTS from "./sql/rights.sql" with { type: "text" };
+import SESSION_NOTES from "./sql/session_notes.sql" with { type: "text" };
 import SESSIONS from "./sql/sessions.sql" with { type: "text" };
 import SETTINGS from "./sql/settings.sql" with { type: "text" };
 import SUBMIT from "./sql/submit.sql" with { type: "text" };
@@ -48,6 +49,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
   { parts: [FIND_IDS], isRequired: false },
   { parts: [CONTACTS, METADATA], isRequired: false },
+  { parts: [SESSION_NOTES], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

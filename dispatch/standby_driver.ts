@@ -1,0 +1,165 @@
+/**
+ * Standby: the attempts of a node that takes no part any more.
+ *
+ * Intuition: the members take over its workers' attempts as from a node that has stopped. Those that run on the node
+ * itself could report to nobody, so they are interrupted. What the members still need to know reaches them through its
+ * standby session, since no link may be left.
+ *
+ * Invariants: dispatch.SB1. A handler that goes on after its signal keeps its node's permits in its queue.
+ * dispatch.SB2. A worker that reaches only such a node keeps its leases, and the ends of its attempts are stored, as
+ * far as they fit into the session.
+ * @module
+ */
+import { delay } from "../runtime/async.ts";
+import type { Clock } from "../runtime/clock.ts";
+import type { InstanceId } from "../runtime/ids.ts";
+import type { Participation, Workload } from "../runtime/roster/participation_driver.ts";
+import type { ListedNode } from "../runtime/roster/session_notes.ts";
+import type { Attempts } from "./attempts_driver.ts";
+import type { Sender } from "./workers/leases_driver.ts";
+import type { Report } from "./workers/protocol.ts";
+
+/** How long attempts may take to finish, and then to obey their signal, ms: the node's shards wait meanwhile. */
+const FINISH_MS = 750;
+const INTERRUPT_MS = 250;
+const LOOK_EVERY_MS = 25;
+/** How long a worker's request is remembered, ms: it sends the next within 2 s. */
+const REQUEST_KEPT_MS = 4_000;
+/** Characters of the workers' ids in the session, and as many of their ends: every node reads it each second. */
+const NOTED_CHARS_MAX = 64 * 1024;
+/** Members answer pings more often than this, ms. */
+const SILENCE_MS_MAX = 1_000;
+
+/** An attempt's last reports. */
+interface End {
+  readonly sender: Sender;
+  readonly reports: readonly Report[];
+}
+
+interface WorkNotes {
+  /** Those in which handlers still run. */
+  readonly queues: readonly string[];
+  readonly workers: readonly string[];
+  readonly ends: readonly End[];
+}
+
+export interface StandbyOptions {
+  readonly clock: Clock;
+  readonly participation: Participation;
+  readonly attempts: Attempts;
+  readonly endPolls: () => void;
+  /** Applies reports, if this node supervises their attempt. */
+  readonly report: (sender: Sender, reports: readonly Report[]) => unknown;
+}
+
+/** One per node. */
+export class Standby implements Workload {
+  readonly #options: StandbyOptions;
+  readonly #workers: Recent<string>;
+  readonly #ends: Recent<End>;
+  #ofOthers: ReadonlyMap<InstanceId, WorkNotes> = new Map();
+  #heardByOthers: ReadonlySet<string> = new Set();
+
+  constructor(options: StandbyOptions) {
+    this.#options = options;
+    this.#workers = new Recent(options.clock);
+    this.#ends = new Recent(options.clock);
+    options.participation.join(this);
+  }
+
+  /** Why workers must go to another node; undefined: they needn't. */
+  get whyNoWorkers(): string | undefined {
+    return this.#options.participation.whyExcluded;
+  }
+
+  /** A worker has sent this node a heartbeat, or reports that it can't pass on (dispatch.SB2). */
+  heard(sender: Sender, unsent: readonly Report[] = []): void {
+    this.#workers.set(sender.id, sender.id);
+    for (const [token, reports] of Map.groupBy(unsent, ({ token }) => token)) {
+      if (reports.at(-1)?.kind === "end") this.#ends.set(token, { sender, reports });
+    }
+  }
+
+  /** Tells whether the worker's heartbeats may go to a node that can't pass them on (worker.L2). */
+  mayBeUnheard({ id, leaseMs }: { readonly id: string; readonly leaseMs: number }): boolean {
+    return this.#heardByOthers.has(id) ||
+      this.#options.participation.view.longestSilenceMs > Math.min(SILENCE_MS_MAX, leaseMs / 2);
+  }
+
+  /** (dispatch.SB1) */
+  runsIn(boot: InstanceId, queue: string): boolean {
+    return this.#ofOthers.get(boot)?.queues.includes(queue) === true;
+  }
+
+  async windDown(): Promise<void> {
+    const { attempts, endPolls } = this.#options;
+    endPolls();
+    await this.#rest(FINISH_MS);
+    attempts.interrupt();
+    await this.#rest(INTERRUPT_MS);
+  }
+
+  notes(): WorkNotes {
+    const queues = this.#options.attempts.queuesOnThisNode();
+    return { queues, workers: this.#workers.newest(), ends: this.#ends.newest() };
+  }
+
+  read(nodes: readonly ListedNode[]): void {
+    this.#ofOthers = new Map(
+      nodes.flatMap(({ boot, notes }) => notes?.work ? [[boot, notes.work as WorkNotes]] : []),
+    );
+    const all = [...this.#ofOthers.values()];
+    this.#heardByOthers = new Set(all.flatMap(({ workers }) => workers));
+    for (const { sender, reports } of all.flatMap(({ ends }) => ends)) {
+      this.#options.report(sender, reports);
+    }
+  }
+
+  returned(): void {
+    this.#options.attempts.checkAll();
+  }
+
+  async #rest(withinMs: number): Promise<void> {
+    const { clock, attempts } = this.#options;
+    const endMs = clock.monotonicMs() + withinMs;
+    const isBusy = () => attempts.queuesOnThisNode().length + attempts.unacknowledged > 0;
+    do await delay(LOOK_EVERY_MS, { clock }); while (isBusy() && clock.monotonicMs() < endMs);
+  }
+}
+
+/** What was set within `REQUEST_KEPT_MS`. */
+class Recent<Item> {
+  /** The oldest first. */
+  readonly #items = new Map<string, { item: Item; chars: number; atMs: number }>();
+  #chars = 0;
+
+  constructor(private readonly clock: Clock) {}
+
+  set(key: string, item: Item): void {
+    const chars = JSON.stringify(item).length;
+    if (chars > NOTED_CHARS_MAX) return;
+    this.#delete(key);
+    this.#items.set(key, { item, chars, atMs: this.clock.monotonicMs() });
+    this.#chars += chars;
+    this.#trim();
+  }
+
+  /** As many as fit into the session. */
+  newest(): Item[] {
+    this.#trim();
+    return Array.from(this.#items.values(), ({ item }) => item);
+  }
+
+  #trim(): void {
+    const sinceMs = this.clock.monotonicMs() - REQUEST_KEPT_MS;
+    for (const [key, { atMs }] of this.#items) {
+      if (atMs >= sinceMs && this.#chars <= NOTED_CHARS_MAX) return;
+      this.#delete(key);
+    }
+  }
+
+  #delete(key: string): void {
+    this.#chars -= this.#items.get(key)?.chars ?? 0;
+    this.#items.delete(key);
+  }
+}

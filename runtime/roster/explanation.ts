@@ -1,0 +1,86 @@
+/**
+ * Explanation: why a process takes no part, and which setting helps.
+ * @module
+ */
+import type { NodeName } from "../ids.ts";
+import { REFUSAL_KEPT_MS } from "../limits.ts";
+import { isLoopback, parseAddress } from "../transport/address.ts";
+import type { Exclusion } from "./roster.ts";
+import { keysFit, type ListedNode } from "./session_notes.ts";
+
+const OTHER_ID = "give one of the two another name (--id), or remove node.id; on several " +
+  "machines, also set node.peer";
+
+/** For callers without a key, so without hosts and addresses. */
+export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
+  const names = by.map((one) => one.node).sort();
+  if (reason === "replaced" && names.includes(node)) {
+    return `another process was started as node ${node}; ${OTHER_ID}`;
+  }
+  const why = {
+    "joining": "it is joining",
+    "unreachable": `it can't reach ${names.join(", ")}`,
+    "key": "its cluster key is not the members'",
+    "clock": "its clock is far from the store's",
+    "members-away": "it couldn't join the members, which are away now",
+    "replaced": `it was replaced by ${names.join(", ")}`,
+  }[reason];
+  return `cluster: this node takes no part, because ${why}`;
+}
+
+/** Completes "the node takes no part: …". */
+export function explain(one: ListedNode, { reason, by }: Exclusion): string {
+  const names = by.map(titleOf).sort().join(", ");
+  switch (reason) {
+    case "joining":
+      return `it waits for an answer from ${names}`;
+    case "key":
+    case "unreachable":
+      return `the store is used by ${names}, ${remedyFor(one, by)}`;
+    case "clock":
+      return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
+    case "members-away":
+      return "it couldn't join the store's members, which may be restarting; it takes over if " +
+        `they stay away for ${REFUSAL_KEPT_MS / 60_000} minutes`;
+    case "replaced":
+      return by.some(({ node }) => node === one.node)
+        ? `another process was started as node ${names}; if that is no deploy, ${OTHER_ID}`
+        : `it was replaced by ${names}; if that is no deploy, stop that side`;
+  }
+}
+
+export function skewText(skewMs: number): string {
+  const side = skewMs > 0 ? "ahead of" : "behind";
+  return `its clock is ${Math.round(Math.abs(skewMs) / 1_000)} s ${side} the store's`;
+}
+
+/** Such as `a (10.0.0.1:7400)`. A loopback address doesn't tell where a node is. */
+export function titleOf(one: ListedNode): string {
+  const place = one.peer === "" || isOnLoopback(one) ? one.notes?.process || one.peer : one.peer;
+  return place === "" ? one.node : `${one.node} (${place})`;
+}
+
+function remedyFor(one: ListedNode, others: readonly ListedNode[]): string {
+  if (one.peer === "") {
+    const why = one.notes?.whyAlone ?? "it has no port for other nodes: set node.peer";
+    return `but this node joins no cluster, because ${why}`;
+  }
+  if (others.some(({ peer }) => peer === "")) {
+    return "without an address for other nodes: restart that side with node.peer and " +
+      "security.curve as here, or, if it is older than 0.5.0, give this node --seeds";
+  }
+  const { key } = others.find((other) => !keysFit(one, other)) ?? {};
+  if (key !== undefined) {
+    const how = key === "" ? "without a" : one.key === "" ? "with a" : "with another";
+    return `${how} cluster key: give all nodes the same file in security.curve.secretKeyFile`;
+  }
+  return [one, ...others].some(isOnLoopback)
+    ? "but a loopback address can't be reached from another machine or container: on all nodes, " +
+      'set node.peer to "0.0.0.0:7400", and security.curve (orrery keygen creates the key)'
+    : `but the link to this node (${one.peer}) is broken, or was lately: open these ports ` +
+      "between the machines in both directions, or correct an address with node.advertise";
+}
+
+function isOnLoopback({ peer }: ListedNode): boolean {
+  return isLoopback(parseAddress(peer)?.host ?? "");
+}

@@ -1,0 +1,274 @@
+/**
+ * Participation: lets this node take part while the roster says so, and keeps it on standby otherwise.
+ *
+ *     standby ──admitted──▶ member ──excluded──▶ stepping out (attempts end, shards are released) ──▶ standby
+ *
+ * Invariants: roster.P1. Only an admitted node opens a session of its own, so no other can hold a shard, a permit or
+ * an attempt. roster.P2. A node that steps out ends that session, so the members take over from it as from one that
+ * has stopped. It stays out for a session's length at least, after which it trusts none of its permits.
+ * @module
+ */
+import type { Timer } from "../clock.ts";
+import type { SessionsReading } from "../cluster/ownership_view.ts";
+import { Fault } from "../fault.ts";
+import type { InstanceId } from "../ids.ts";
+import { SESSION_RENEW_MS, SESSION_TTL_MS, STORE_RETRY_MIN_MS } from "../limits.ts";
+import type { SessionHooks, ShardOwnership } from "../shards/shard_ownership_driver.ts";
+import type { Fence, Store } from "../store/port.ts";
+import { skewText, summaryOf } from "./explanation.ts";
+import type { Exclusion } from "./roster.ts";
+import { RosterLog, type RosterLogOptions } from "./roster_log.ts";
+import { RosterView, type RosterViewOptions } from "./roster_view_driver.ts";
+import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
+
+export interface ParticipationOptions extends RosterViewOptions, RosterLogOptions {
+  readonly store: Store;
+  readonly ownership: () => Pick<ShardOwnership, "start" | "stop" | "renewSoon">;
+  /** What was read on standby. Absent: this node has no cluster. */
+  readonly observed?: ((fences: readonly Fence[], seen: SessionsReading) => void) | undefined;
+  readonly health: (fault: Fault | null) => void;
+}
+
+/** The node's work, which the runtime knows nothing of. */
+export interface Workload {
+  /** Ends what runs here, as far as that is possible within moments. */
+  windDown(): Promise<void>;
+  /** See `Notes.work`. */
+  notes(): unknown;
+  /** The former members that are on standby, after each reading. */
+  read(nodes: readonly ListedNode[]): void;
+  /** This node takes part again. */
+  returned(): void;
+}
+
+/** One per node. */
+export class Participation implements SessionHooks {
+  readonly view: RosterView;
+  readonly #options: ParticipationOptions;
+  readonly #log: RosterLog;
+  #workload: Workload | undefined;
+  #state: "standby" | "member" | "stepping-out" | "closed" = "standby";
+  #exclusion: Exclusion | undefined;
+  #hasStandbySession = false;
+  #hasRead = false;
+  #firstLook: Promise<void> | undefined;
+  /** Undefined while a look is under way. */
+  #timer: Timer | undefined;
+  #hurried = false;
+  /** Monotonic, ms. */
+  #outUntilMs = -Infinity;
+  #watchUntilMs = -Infinity;
+  #publishedLinks = "";
+
+  constructor(options: ParticipationOptions) {
+    this.#options = options;
+    this.view = new RosterView(options);
+    this.#log = new RosterLog(options);
+  }
+
+  /** Before the start. */
+  join(workload: Workload): void {
+    this.#workload = workload;
+  }
+
+  start(): void {
+    this.#firstLook = this.#look().finally(() => this.#firstLook = undefined);
+  }
+
+  /** Defined from the start until the store was first asked. */
+  get firstLook(): Promise<void> | undefined {
+    return this.#firstLook;
+  }
+
+  get isMember(): boolean {
+    return this.#state === "member";
+  }
+
+  /** Why this node takes no part, from the moment at which it begins to step out. */
+  get exclusion(): Exclusion | undefined {
+    return this.#exclusion;
+  }
+
+  /** True once it has stepped out, or was refused. */
+  get isOut(): boolean {
+    return this.#state === "standby" && this.#exclusion !== undefined;
+  }
+
+  /** {@link exclusion} in a few words. */
+  get whyExcluded(): string | undefined {
+    return this.#exclusion && summaryOf(this.#options.claimant.node, this.#exclusion);
+  }
+
+  /** Why it accepts no jobs: their times would be wrong. */
+  get whyNoJobs(): string | undefined {
+    const clock = this.#options.checkedClock;
+    const isOverruled = clock.hasWitness || this.#exclusion !== undefined;
+    return isOverruled && clock.isFar ? skewText(clock.skewMs) : undefined;
+  }
+
+  /** How far this machine's clock is ahead of the store's, ms. */
+  get skewMs(): number {
+    return this.#options.checkedClock.skewMs;
+  }
+
+  /** A ping was answered. */
+  answered(boot: InstanceId): void {
+    if (!this.view.answered(boot) || this.#state !== "standby") return;
+    this.#hurried = true;
+    if (this.#timer !== undefined) this.#lookAfter(0);
+  }
+
+  /** Reads the sessions now if this node is alone, and so reads them seldom. Rejects with a `Fault`. */
+  async refresh(): Promise<void> {
+    if (!this.isMember || this.wantsSessions()) return;
+    const { store, checkedClock } = this.#options;
+    const { storeNowMs } = checkedClock;
+    this.read({ sessions: await store.sessions(), storeNowMs });
+  }
+
+  contact(): string {
+    const { own } = this.view;
+    this.#publishedLinks = linksOf(own);
+    return contactText(own);
+  }
+
+  renewed(storeNowMs: number, askedMs: number): void {
+    this.#options.checkedClock.compare(storeNowMs, askedMs);
+    this.#log.clock();
+    if (this.isMember) void this.#endStandbySession();
+  }
+
+  wantsSessions(): boolean {
+    return this.view.others.length > 0 || this.#options.clock.monotonicMs() < this.#watchUntilMs;
+  }
+
+  read(reading: SessionsReading): void {
+    if (!this.isMember) return;
+    const { view } = this;
+    const exclusion = view.read(reading);
+    if (exclusion !== undefined) return void this.#stepOut(exclusion);
+    this.#log.others(view);
+    this.#workload?.read(
+      view.others.filter(({ isStandby, notes }) => isStandby && notes?.admittedMs !== undefined),
+    );
+    if (linksOf(view.own) !== this.#publishedLinks) this.#options.ownership().renewSoon();
+  }
+
+  replaced(): void {
+    if (!this.isMember) return;
+    const successor = { ...this.view.own, peer: "", notes: undefined };
+    void this.#stepOut({ reason: "replaced", by: [successor] });
+  }
+
+  /** Idempotent. */
+  async close(): Promise<void> {
+    this.#state = "closed";
+    this.#timer?.cancel();
+    this.view.close();
+    await this.#endStandbySession();
+  }
+
+  /** (roster.P2) */
+  async #stepOut(exclusion: Exclusion): Promise<void> {
+    const { ownership, clock } = this.#options;
+    this.#state = "stepping-out";
+    this.#exclude(exclusion);
+    ownership().renewSoon();
+    // The members must find it on standby as soon as its own session is gone.
+    const steps = [
+      () => this.#workload?.windDown(),
+      () => this.#renewStandbySession().catch(() => {}),
+      () => ownership().stop(),
+    ];
+    for (const step of steps) {
+      await step();
+      if (this.#state !== "stepping-out") return;
+    }
+    this.#state = "standby";
+    this.view.isStandby = true;
+    this.#outUntilMs = clock.monotonicMs() + SESSION_TTL_MS;
+    this.#lookAfter(0);
+  }
+
+  #exclude(exclusion: Exclusion | undefined): void {
+    this.#exclusion = exclusion;
+    this.#log.own(this.view.own, exclusion);
+  }
+
+  #lookAfter(delayMs: number): void {
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.after(delayMs, () => void this.#look());
+  }
+
+  async #look(): Promise<void> {
+    const { store, observed, health, clock } = this.#options;
+    this.#timer = undefined;
+    this.#hurried = !this.#hasRead;
+    let nextMs = clock.monotonicMs() + SESSION_RENEW_MS;
+    try {
+      const storeNowMs = await this.#renewStandbySession();
+      const [sessions, fences] = await Promise.all([store.sessions(), observed && store.fences()]);
+      if (this.#state !== "standby") return;
+      this.#hasRead = true;
+      health(null);
+      const exclusion = this.view.read({ sessions, storeNowMs });
+      this.#log.clock();
+      if (exclusion === undefined && this.#mayEnter) return this.#enter();
+      if (exclusion !== undefined && exclusion.reason !== "joining") this.#exclude(exclusion);
+      if (fences) observed?.(fences, { sessions, storeNowMs });
+      if (this.#hurried) nextMs = 0;
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      if (this.#state !== "standby") return;
+      health(error);
+      nextMs = clock.monotonicMs() + STORE_RETRY_MIN_MS;
+    }
+    this.#lookAfter(Math.max(0, nextMs - clock.monotonicMs()));
+  }
+
+  get #mayEnter(): boolean {
+    return this.#options.clock.monotonicMs() >= this.#outUntilMs;
+  }
+
+  /** (roster.P1) */
+  #enter(): void {
+    const { ownership, claimant, clock } = this.#options;
+    const holder = this.view.others.find((one) => one.node === claimant.node && !one.isStandby);
+    if (holder !== undefined) {
+      this.#log.tookId(holder);
+      // If that process lives, it shows up on standby by then.
+      this.#watchUntilMs = clock.monotonicMs() + 2 * SESSION_TTL_MS;
+    }
+    this.#state = "member";
+    this.view.isStandby = false;
+    ownership().start();
+    if (this.#exclusion === undefined) return;
+    this.#exclude(undefined);
+    this.#workload?.returned();
+  }
+
+  /** Returns the store's time. Before the sessions were read there is nothing to note, and it only asks for that. */
+  async #renewStandbySession(): Promise<number> {
+    const { store, claimant, clock, checkedClock } = this.#options;
+    const { own } = this.view;
+    const notes = { ...own.notes, work: this.#workload?.notes() };
+    const contact = contactText({ ...own, notes, isStandby: true });
+    const opening = this.#hasStandbySession = this.#hasRead;
+    const askedMs = clock.monotonicMs();
+    const options = { ttlMs: SESSION_TTL_MS, opening, contact };
+    const { storeNowMs } = await store.renew(standbyOf(claimant), options);
+    checkedClock.compare(storeNowMs, askedMs);
+    return storeNowMs;
+  }
+
+  /** After a fault it lapses by itself. */
+  async #endStandbySession(): Promise<void> {
+    if (!this.#hasStandbySession) return;
+    this.#hasStandbySession = false;
+    await this.#options.store.leave(standbyOf(this.#options.claimant)).catch(() => {});
+  }
+}
+
+function linksOf({ notes }: RosterView["own"]): string {
+  return `${notes.silent} ${notes.unreachable}`;
+}

@@ -1,0 +1,174 @@
+/**
+ * Roster: which processes on a store take part, as a pure function of their sessions. All nodes read the same sessions,
+ * so they agree. [Why](../../docs/adr/roster.md).
+ *
+ * Intuition: the processes line up, members first, and among them those with the fewest broken links. Each is let in
+ * if it reaches all who are in already.
+ *
+ * Invariants:
+ *   roster.R1. All who take part reach each other, and of any living members at least one takes part.
+ *   roster.R2. A newcomer displaces no member, except as {@link mayTakeId} and {@link givesWay} say.
+ *   roster.R3. A node that couldn't join stays out for a while after the members have gone.
+ *   roster.R4. A node with a wrong clock takes no part while a member has a right one.
+ * Cost: O(processes²).
+ * @module
+ */
+import type { InstanceId } from "../ids.ts";
+import { CLOCK_SKEW_MS_MAX, SESSION_TTL_MS } from "../limits.ts";
+import { keysFit, type ListedNode } from "./session_notes.ts";
+
+/** Why a process takes no part. `joining` passes by itself: an answer is still awaited. */
+export interface Exclusion {
+  readonly reason: "joining" | "unreachable" | "key" | "clock" | "replaced" | "members-away";
+  /** The nodes that it loses to. */
+  readonly by: readonly ListedNode[];
+}
+
+export interface Listing {
+  /** One for each living process. */
+  readonly living: readonly ListedNode[];
+  /** Members whose sessions have lapsed: they are dead, or only paused. */
+  readonly lapsed: readonly ListedNode[];
+  readonly storeNowMs: number;
+}
+
+export interface Roster {
+  /** Those who take part. */
+  readonly members: readonly ListedNode[];
+  /** A node on standby that is not among these is about to join. */
+  readonly excluded: ReadonlyMap<InstanceId, Exclusion>;
+}
+
+/** How long a lapsed session keeps newcomers with another key out, ms. */
+const KEY_COUNTS_MS = 20_000;
+
+export function rosterOf(listing: Listing): Roster {
+  const { living } = listing;
+  const excluded = new Map<InstanceId, Exclusion>();
+  const passes = (one: ListedNode, exclusion: Exclusion | undefined) => {
+    if (exclusion !== undefined) excluded.set(one.boot, exclusion);
+    return exclusion === undefined;
+  };
+  const contenders = living.filter((one) => passes(one, replacement(one, listing)));
+  const linked: ListedNode[] = [];
+  for (const one of lineUp(contenders)) {
+    if (passes(one, absence(one, linked, listing) ?? conflict(one, linked))) linked.push(one);
+  }
+  const witnesses = linked.filter((one) => !one.isStandby && hasRightClock(one));
+  const members = linked.filter((one) =>
+    passes(one, because("clock", one.notes?.hasWrongClock ? witnesses : [])) && !one.isStandby
+  );
+  return { members, excluded };
+}
+
+/** Half of the bound, so that two clocks which nearly agree never count as one right and one wrong. */
+export function hasRightClock({ notes }: ListedNode): boolean {
+  return notes !== undefined && !notes.hasWrongClock &&
+    Math.abs(notes.skewMs) <= CLOCK_SKEW_MS_MAX / 2;
+}
+
+function because(reason: Exclusion["reason"], by: readonly ListedNode[]): Exclusion | undefined {
+  return by.length === 0 ? undefined : { reason, by };
+}
+
+/** Another process has taken its place. One that may only have paused gets as long again to come back. */
+function replacement(one: ListedNode, listing: Listing): Exclusion | undefined {
+  const { living } = listing;
+  if (!one.isStandby) {
+    return because("replaced", living.filter((other) => givesWay(one, other, living)));
+  }
+  if (one.notes?.admittedMs === undefined) return undefined;
+  const holders = [...living, ...lapsedWithin(SESSION_TTL_MS, listing)];
+  return because(
+    "replaced",
+    holders.filter((other) => !other.isStandby && other.node === one.node),
+  );
+}
+
+/**
+ * Two kinds of members give way to a newcomer that can't reach them: a lone one without a key to one with a key, and
+ * one that came in while the members were away to any node with their key.
+ */
+function givesWay(member: ListedNode, other: ListedNode, living: readonly ListedNode[]): boolean {
+  if (!other.notes?.unreachable.includes(member.boot) || other.notes.refusal) return false;
+  if (member.notes?.refusal?.key === other.key) return true;
+  return member.key === "" && member.peer !== "" && other.key !== "" &&
+    living.every((one) => one === member || one.isStandby || one.key !== "");
+}
+
+/** A restarted node doesn't wait for its earlier session to lapse, and a deploy may overlap. */
+function mayTakeId(newcomer: ListedNode, holder: ListedNode): boolean {
+  return newcomer.node === holder.node && newcomer.notes?.refusal === undefined &&
+    (holder.key === "" || keysFit(newcomer, holder));
+}
+
+/** (roster.R3) */
+function absence(
+  one: ListedNode,
+  linked: readonly ListedNode[],
+  listing: Listing,
+): Exclusion | undefined {
+  const { admittedMs, refusal } = one.notes ?? {};
+  if (!one.isStandby || admittedMs !== undefined) return undefined;
+  if (linked.some(({ isStandby }) => !isStandby)) return undefined;
+  if (refusal && listing.storeNowMs < refusal.untilMs) return { reason: "members-away", by: [] };
+  const recent = lapsedWithin(KEY_COUNTS_MS, listing);
+  if (recent.some((other) => keysFit(one, other))) return undefined;
+  return because("members-away", recent.filter(({ key }) => key !== ""));
+}
+
+/** A member loses its place to a link that stays broken; a newcomer needs an answer from everybody (roster.R1). */
+function conflict(one: ListedNode, linked: readonly ListedNode[]): Exclusion | undefined {
+  const others = linked.filter((other) => !mayTakeId(one, other));
+  const cut = others.filter((other) => eitherLists("unreachable", one, other));
+  const isForKey = cut.some((other) => !keysFit(one, other));
+  return because(isForKey ? "key" : "unreachable", cut) ??
+    because("joining", others.filter((other) => one.isStandby && isInDoubt(one, other))) ??
+    because("replaced", others.filter(({ node }) => node === one.node));
+}
+
+function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
+  const tiers = Map.groupBy(nodes, (one) => tierOf(one, nodes));
+  return [...tiers].sort(([one], [other]) => one - other).flatMap(([, tier]) => {
+    // Silent links count too, so the order is final before the first of them has lasted long enough to exclude a node.
+    const line = tier.map((one) => ({
+      one,
+      broken: tier.filter((other) => isInDoubt(one, other)).length,
+      sinceMs: one.notes?.admittedMs ?? Number.MAX_SAFE_INTEGER,
+    })).sort((a, b) =>
+      a.broken - b.broken || a.sinceMs - b.sinceMs || (a.one.boot < b.one.boot ? -1 : 1)
+    ).map(({ one }) => one);
+    // A cluster needs one node of each role more than it needs many nodes.
+    const firstOf = (role: string) => line.find(({ notes }) => notes?.roles.includes(role) ?? true);
+    return [...new Set([...["gateway", "worker"].flatMap((role) => firstOf(role) ?? []), ...line])];
+  });
+}
+
+const TIERS = { member: 0, formerMember: 1, lastResort: 2, newcomer: 3, refused: 4 } as const;
+
+function tierOf(one: ListedNode, nodes: readonly ListedNode[]): number {
+  const { notes, isStandby } = one;
+  if (notes === undefined) {
+    // Nothing has admitted a node before 0.6.0, so only its key speaks for it.
+    const fits = nodes.some((other) =>
+      other.notes?.admittedMs !== undefined && keysFit(one, other)
+    );
+    return fits ? TIERS.member : TIERS.lastResort;
+  }
+  if (!isStandby) return notes.isDraining ? TIERS.lastResort : TIERS.member;
+  if (notes.isDraining || notes.refusal) return TIERS.refused;
+  return notes.admittedMs === undefined ? TIERS.newcomer : TIERS.formerMember;
+}
+
+function isInDoubt(one: ListedNode, other: ListedNode): boolean {
+  return eitherLists("silent", one, other) || eitherLists("unreachable", one, other);
+}
+
+function eitherLists(list: "silent" | "unreachable", one: ListedNode, other: ListedNode): boolean {
+  return one.notes?.[list].includes(other.boot) === true ||
+    other.notes?.[list].includes(one.boot) === true;
+}
+
+function lapsedWithin(ms: number, { lapsed, storeNowMs }: Listing): ListedNode[] {
+  return lapsed.filter(({ leaseUntilMs }) => leaseUntilMs + ms > storeNowMs);
+}

@@ -1,0 +1,68 @@
+/**
+ * RosterLog: logs each change of who takes no part, and of this node's clock, once.
+ * @module
+ */
+import type { InstanceId } from "../ids.ts";
+import type { CheckedClock } from "./checked_clock.ts";
+import { explain, skewText, titleOf } from "./explanation.ts";
+import type { Exclusion } from "./roster.ts";
+import type { RosterView } from "./roster_view_driver.ts";
+import type { ListedNode } from "./session_notes.ts";
+
+export interface RosterLogOptions {
+  readonly checkedClock: CheckedClock;
+  readonly log: (
+    level: "info" | "warn",
+    message: string,
+    fields: Readonly<Record<string, unknown>>,
+  ) => void;
+}
+
+export class RosterLog {
+  readonly #options: RosterLogOptions;
+  #ownReason: Exclusion["reason"] | undefined;
+  #excluded: ReadonlySet<InstanceId> = new Set();
+  #wasClockWrong = false;
+
+  constructor(options: RosterLogOptions) {
+    this.#options = options;
+  }
+
+  own(own: ListedNode, exclusion: Exclusion | undefined): void {
+    const { log } = this.#options;
+    const reason = exclusion?.reason;
+    if (reason === this.#ownReason) return;
+    this.#ownReason = reason;
+    if (exclusion === undefined) return log("info", "node takes part", { event: "node.admitted" });
+    const message = `node takes no part: ${explain(own, exclusion)}`;
+    log("warn", message, { event: "node.excluded", reason });
+  }
+
+  others(view: RosterView): void {
+    const before = this.#excluded;
+    const excluded = view.others.filter(({ boot }) => view.exclusionOf(boot));
+    this.#excluded = new Set(excluded.map(({ boot }) => boot));
+    for (const one of excluded.filter(({ boot }) => !before.has(boot))) {
+      const { node, boot } = one;
+      const exclusion = view.exclusionOf(boot)!;
+      const message = `node ${titleOf(one)} takes no part: ${explain(one, exclusion)}`;
+      const fields = { event: "member.excluded", node, boot, reason: exclusion.reason };
+      this.#options.log("warn", message, fields);
+    }
+  }
+
+  /** No warning: mostly that process was killed a moment ago. */
+  tookId(holder: ListedNode): void {
+    const message = `this node replaces ${titleOf(holder)}, whose session was still open`;
+    this.#options.log("info", message, { event: "node.replacing", boot: holder.boot });
+  }
+
+  clock(): void {
+    const { checkedClock: { isWrong, skewMs }, log } = this.#options;
+    if (isWrong === this.#wasClockWrong) return;
+    this.#wasClockWrong = isWrong;
+    const fields = { event: "clock.skew", skewMs: Math.round(skewMs) };
+    if (!isWrong) return log("info", "this node's clock agrees with the store's again", fields);
+    log("warn", `check this node: ${skewText(skewMs)}; synchronize both with NTP`, fields);
+  }
+}

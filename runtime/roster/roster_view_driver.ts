@@ -1,0 +1,168 @@
+/**
+ * RosterView: the roster as this node last read it, and the notes that it adds: it pings the other processes, and
+ * remembers whether it was admitted or refused.
+ * @module
+ */
+import type { Clock, Timer } from "../clock.ts";
+import { OwnershipView, type SessionsReading } from "../cluster/ownership_view.ts";
+import type { InstanceId } from "../ids.ts";
+import { REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
+import type { Claimant } from "../store/port.ts";
+import type { CheckedClock } from "./checked_clock.ts";
+import { Links } from "./links.ts";
+import { listingOf } from "./listing.ts";
+import { type Exclusion, hasRightClock, type Roster, rosterOf } from "./roster.ts";
+import {
+  type Contact,
+  type Description,
+  keysFit,
+  type ListedNode,
+  type Notes,
+} from "./session_notes.ts";
+
+/** A node's way to the others. */
+export interface PeerLinks {
+  readonly contact: Contact;
+  /** The answer comes on a connection that the other node opens, so it proves both directions. */
+  ping(to: ListedNode): void;
+  /** Gives up the connection and the calls that wait on it. */
+  reconnect(to: ListedNode): void;
+}
+
+export interface RosterViewOptions {
+  readonly clock: Clock;
+  readonly checkedClock: CheckedClock;
+  readonly claimant: Claimant;
+  readonly description: Description;
+  /** Absent: this node has no port for others. */
+  readonly peers: PeerLinks | undefined;
+}
+
+/** A difference of clocks is noted in steps of this size, so that the notes seldom change, ms. */
+const SKEW_STEP_MS = 100;
+
+/** One per node. */
+export class RosterView {
+  isStandby = true;
+  isDraining = false;
+  readonly #options: RosterViewOptions;
+  readonly #links = new Links();
+  readonly #sessions = new OwnershipView();
+  #others: readonly ListedNode[] = [];
+  #roster: Roster = { members: [], excluded: new Map() };
+  #admittedMs: Notes["admittedMs"];
+  #refusal: Notes["refusal"];
+  #firstReadMs: number | undefined;
+  #pings: Timer | undefined;
+
+  constructor(options: RosterViewOptions) {
+    this.#options = options;
+  }
+
+  /** This node as it is now. */
+  get own(): ListedNode & { readonly notes: Notes } {
+    const { claimant, peers, description, checkedClock, clock } = this.#options;
+    const { isStandby, isDraining } = this;
+    const notes: Notes = {
+      ...description,
+      isDraining,
+      skewMs: Math.round(checkedClock.skewMs / SKEW_STEP_MS) * SKEW_STEP_MS,
+      hasWrongClock: checkedClock.isWrong,
+      silent: this.#links.silent({ needsAnswer: isStandby }),
+      unreachable: this.#links.unreachable(clock.monotonicMs()),
+      admittedMs: this.#admittedMs,
+      refusal: this.#refusal,
+    };
+    const contact = peers?.contact ?? { peer: "", key: "" };
+    return { ...claimant, ...contact, leaseUntilMs: Infinity, isStandby, notes };
+  }
+
+  /** The other living processes on the store. */
+  get others(): readonly ListedNode[] {
+    return this.#others;
+  }
+
+  /** Why that process takes no part; undefined: it does, is joining, or is not known. */
+  exclusionOf(boot: InstanceId): Exclusion | undefined {
+    const exclusion = this.#roster.excluded.get(boot);
+    return exclusion?.reason === "joining" ? undefined : exclusion;
+  }
+
+  /** How long ago that process last answered, ms; Infinity: never. */
+  silenceOf(boot: InstanceId): number {
+    return this.#options.clock.monotonicMs() - this.#links.answeredMs(boot);
+  }
+
+  /** The same for the member that has been silent for longest. An older version never steps out, so it may not count. */
+  get longestSilenceMs(): number {
+    const counted = this.#others.filter(({ isStandby, notes, boot }) =>
+      !isStandby && (notes !== undefined || !this.#roster.excluded.has(boot))
+    );
+    return Math.max(0, ...counted.map(({ boot }) => this.silenceOf(boot)).filter(Number.isFinite));
+  }
+
+  /** Returns true for a process's first answer. */
+  answered(boot: InstanceId): boolean {
+    return this.#links.answered(boot, this.#options.clock.monotonicMs());
+  }
+
+  /** Takes in the sessions; returns what keeps this node out, if anything does. */
+  read(reading: SessionsReading): Exclusion | undefined {
+    const { claimant: { boot }, clock, checkedClock, peers } = this.#options;
+    const isOther = (one: ListedNode) => one.boot !== boot;
+    this.#sessions.observe([], reading);
+    const listing = listingOf(reading, (session) => this.#sessions.isAlive(session.boot));
+    const others = this.#others = listing.living.filter(isOther);
+    const lapsed = listing.lapsed.filter(isOther);
+    for (const one of this.#links.observe([...others, ...lapsed], clock.monotonicMs())) {
+      peers?.reconnect(one);
+    }
+    this.#ping(others.filter((one) => !this.#links.has(one.boot)));
+    this.#roster = rosterOf({ ...listing, living: [this.own, ...others], lapsed });
+    const members = this.#roster.members.filter(isOther);
+    checkedClock.hasWitness = members.some(hasRightClock);
+    const exclusion = this.#roster.excluded.get(boot);
+    this.#firstReadMs ??= reading.storeNowMs;
+    if (exclusion !== undefined) this.#noteRefusal(exclusion, reading.storeNowMs);
+    else {
+      this.#admittedMs ??= reading.storeNowMs;
+      const isWelcome = (one: ListedNode) =>
+        !one.notes?.refusal && this.silenceOf(one.boot) < Infinity;
+      if (members.some(isWelcome)) this.#refusal = undefined;
+    }
+    return exclusion;
+  }
+
+  close(): void {
+    this.#pings?.cancel();
+  }
+
+  /** (roster.R3) */
+  #noteRefusal({ reason, by }: Exclusion, storeNowMs: number): void {
+    const member = by.find(({ isStandby }) => !isStandby);
+    if (member === undefined || reason === "joining" || !this.isStandby) return;
+    if (reason === "key" || this.#refusal !== undefined) this.#admittedMs = undefined;
+    // The witness of a wrong clock may be this node's dead predecessor.
+    const isEarly = reason === "clock" && storeNowMs - this.#firstReadMs! <= SESSION_TTL_MS;
+    if (this.#admittedMs !== undefined || isEarly) return;
+    // The successor of a lone node without a key doesn't wait once that has ended.
+    const isLone = member.key === "" && this.#roster.members.length === 1;
+    if (isLone && this.#refusal === undefined) return;
+    const untilMs = storeNowMs + (reason === "members-away" ? 0 : REFUSAL_KEPT_MS);
+    this.#refusal = { key: member.key, untilMs };
+  }
+
+  #ping(nodes: readonly ListedNode[]): void {
+    const { clock, peers } = this.#options;
+    for (const one of nodes) {
+      this.#links.asked(one, clock.monotonicMs());
+      // A node before 0.5.0 names no key, but gossip may know it.
+      if (peers && (one.peer === "" || keysFit(peers.contact, one))) peers.ping(one);
+    }
+    if (this.#others.length === 0) return;
+    this.#pings ??= clock.after(SESSION_RENEW_MS, () => {
+      this.#pings = undefined;
+      this.#ping(this.#others);
+    });
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Session notes: what a node says of itself in its session's contact, `PEER KEY JSON`. Nodes of 0.5.0 write and read
+ * only the first two words.
+ *
+ * A node that takes no part has no session of its own, so to the store and to all versions it is like one that has
+ * ended. It shows itself by a standby session: under another name and instance id, and without an address.
+ * @module
+ */
+import type { InstanceId, NodeName } from "../ids.ts";
+import type { Claimant, Session } from "../store/port.ts";
+
+/** How other nodes reach a node. */
+export interface Contact {
+  /** `host:port`; empty: it has no port for them. */
+  readonly peer: string;
+  /** A fingerprint of the cluster key that it listens with; empty: it has none. */
+  readonly key: string;
+  /** That of a further key which it accepts, while the cluster's key is being changed. */
+  readonly secondKey?: string | undefined;
+}
+
+/** What doesn't change while a node runs. */
+export interface Description {
+  readonly roles: readonly string[];
+  /** For people, such as `web1, pid 412`. */
+  readonly process: string;
+  /** Why it has no port for other nodes, and what to do about that. */
+  readonly whyAlone?: string | undefined;
+}
+
+/** Times are by the store's clock, ms. */
+export interface Notes extends Description {
+  readonly isDraining: boolean;
+  /** How far its clock is ahead of the store's. */
+  readonly skewMs: number;
+  /** That is too much, and has been for a while. */
+  readonly hasWrongClock: boolean;
+  /** The nodes that don't answer it at present, and those with which that has lasted (links.ts). */
+  readonly silent: readonly InstanceId[];
+  readonly unreachable: readonly InstanceId[];
+  /** When it was first admitted; absent: never, or a cluster with another key has the store now. */
+  readonly admittedMs?: number | undefined;
+  /** It couldn't join members with this key, and leaves them the store until then. */
+  readonly refusal?: { readonly key: string; readonly untilMs: number } | undefined;
+  /** On standby: what the members need to know of the work that it still has. */
+  readonly work?: unknown;
+}
+
+/** A process on the store. */
+export interface ListedNode extends Claimant, Contact {
+  readonly leaseUntilMs: number;
+  readonly isStandby: boolean;
+  /** Undefined before 0.6.0. */
+  readonly notes: Notes | undefined;
+}
+
+/** No id of a node or instance has it. */
+const STANDBY_MARK = "~";
+
+export function standbyOf({ node, boot }: Claimant): Claimant {
+  const marked = STANDBY_MARK + boot;
+  return { node: node + marked as NodeName, boot: marked as InstanceId };
+}
+
+export function isStandby({ boot }: Session): boolean {
+  return boot.startsWith(STANDBY_MARK);
+}
+
+export function contactText({ peer, key, secondKey, notes, isStandby }: ListedNode): string {
+  return `${isStandby ? "" : peer} ${key} ${JSON.stringify({ peer, secondKey, notes })}`;
+}
+
+export function listedNodeOf(session: Session): ListedNode {
+  const { node, boot, leaseUntilMs, contact = "" } = session;
+  const [, peer = "", key = "", json] = /^(\S*) (\S*)(?: (.+))?$/s.exec(contact) ?? [];
+  const said = { peer, key, notes: undefined, ...parsed(json), leaseUntilMs };
+  if (!isStandby(session)) return { ...said, node, boot, isStandby: false };
+  const name = node.slice(0, -boot.length) as NodeName;
+  return { ...said, node: name, boot: boot.slice(1) as InstanceId, isStandby: true };
+}
+
+/** Tells whether each accepts the key that the other listens with. */
+export function keysFit(one: Contact, other: Contact): boolean {
+  return one.key === other.key || one.key === other.secondKey && other.key === one.secondKey;
+}
+
+/** Notes that can't be read count as none: one damaged session must not stop every node. */
+function parsed(json = "{}"): Partial<ListedNode> {
+  try {
+    const said: ListedNode = JSON.parse(json);
+    const { roles, silent, unreachable } = said.notes ?? {};
+    return [roles, silent, unreachable].every(Array.isArray) ? said : {};
+  } catch {
+    return {};
+  }
+}
