@@ -11,7 +11,7 @@ import type { Executor } from "./dispatch/executor.ts";
 import type { GatewayServices } from "./gateway/options.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
 import type { NodeOptions } from "./node/options.ts";
-import { givenPeer } from "./config/peer.ts";
+import { givenPeer, isShared } from "./config/peer.ts";
 import { hasRole } from "./config/roles.ts";
 import type { JobSpec } from "./actors/job/spec.ts";
 import { decorate } from "./services/decorate.ts";
@@ -211,6 +211,7 @@ function partsOf(
     config,
     clock,
     checkedClock,
+    hasOwnStore: !isShared(config.store),
     log,
     traces,
     memory,

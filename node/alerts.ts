@@ -41,6 +41,7 @@ import { Alerts, type AlertService } from "../services/alerts/alert_service.ts";
 import type { Fault } from "../runtime/fault.ts";
 import type { ActorId, ShardId } from "../runtime/ids.ts";
 import type { NodeCluster } from "./cluster.ts";
+import { watchedNodes } from "./joining/known_nodes.ts";
 
 /** Outbox entries and incidents that are processed at once. */
 const REPORTS_AWAKE_MAX = 512;
@@ -261,8 +262,8 @@ export class NodeAlerts {
   }
 
   #members(): readonly ObservedMember[] {
-    const { node, host: { nodes: { self: boot } }, cluster } = this.#options;
-    return cluster?.cluster.members() ?? [{ name: node, boot, state: "alive" }];
+    const { host, cluster } = this.#options;
+    return watchedNodes(host.system.participation, cluster?.cluster.members());
   }
 
   /** True for the one node that monitors for the whole cluster. */

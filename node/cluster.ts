@@ -8,10 +8,8 @@ import { VersionGate } from "../services/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
 import { hasRole, slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
-import type { NodeView } from "../services/jobs/service.ts";
 import { Cluster } from "../runtime/cluster/cluster_driver.ts";
 import type { InstanceId, NodeName } from "../runtime/ids.ts";
-import type { MemberView } from "../runtime/membership/swim_events.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import type { Transport } from "../runtime/transport/port.ts";
@@ -42,11 +40,9 @@ export class NodeCluster {
   readonly versions: VersionGate = new VersionGate(() => this.cluster.versions());
   readonly #drains: Channel<null, void>;
   readonly #transport: Transport;
-  readonly #options: NodeClusterOptions;
 
   private constructor(transport: Transport, key: string | undefined, options: NodeClusterOptions) {
     const { config, boot, url, running, log } = options;
-    this.#options = options;
     this.#transport = transport;
     const { node } = config;
     this.cluster = new Cluster({
@@ -100,24 +96,13 @@ export class NodeCluster {
     return new NodeCluster(transport, key, options);
   }
 
-  /** Every node as users see it, this one first. `fences`: how many shards each owns. */
-  views(): NodeView[] {
-    const shards = new Map<string, number>();
-    for (const { owner } of this.cluster.fences()) {
-      if (owner !== null) shards.set(owner.boot, (shards.get(owner.boot) ?? 0) + 1);
-    }
-    return this.cluster.members().map((member, at) =>
-      viewOf(member, {
-        scheme: new URL(this.#options.url).protocol,
-        running: at === 0 ? this.#options.running() : member.load?.running ?? 0,
-        shards: shards.get(member.boot) ?? 0,
-      })
-    );
-  }
-
   /** Starts draining another node; false when there is none of that name. Rejects with a `Fault`. */
   async drain(name: string): Promise<boolean> {
-    const member = this.nodes.others().find((other) => other.name === name);
+    // One that takes no part may still be reached.
+    const living = this.cluster.members().filter(({ state }) =>
+      state !== "dead" && state !== "left"
+    );
+    const member = [...this.nodes.others(), ...living].find((other) => other.name === name);
     if (member === undefined) return false;
     await this.#drains.ask(member.boot, null);
     return true;
@@ -127,27 +112,6 @@ export class NodeCluster {
   close(): Promise<void> {
     return this.#transport.close();
   }
-}
-
-/** `scheme` is this node's: all nodes of a cluster have HTTPS, or none. */
-function viewOf(
-  { name, state, meta }: MemberView,
-  { scheme, running, shards }: {
-    readonly scheme: string;
-    readonly running: number;
-    readonly shards: number;
-  },
-): NodeView {
-  return {
-    id: name,
-    state,
-    roles: meta.roles,
-    http: meta.http === "" ? null : `${scheme}//${meta.http}`,
-    peer: meta.peer,
-    load: { running, slots: meta.slots },
-    shards,
-    version: meta.version,
-  };
 }
 
 /** The `host:port` of `url`. One that stands for all interfaces, as in a container, gets the host of `peer`. */

@@ -166,7 +166,7 @@ class World {
       const name = NAMES.charAt(at);
       return new Machine({ ...machine, name, random: random.fork(at === 0 ? "machine" : name) });
     });
-    this.#wall = fastestOf(this.#machines.map(({ wall }) => wall));
+    this.#wall = fastestOf(this.#machines.map(({ nodeWall }) => nodeWall));
     let request = 0;
     const next = () => this.#machines[request++ % plan.machines] as Machine;
     this.#clients = new Clients({ next, time, observe, mutation });
@@ -294,8 +294,20 @@ class World {
     this.#observe({ kind: "healed" });
     this.#setFaultProfile("fair");
     this.#cut.clear();
+    this.#alignClocks();
     for (const machine of this.#machines) machine.heal();
     this.#schedulers.endAll();
+  }
+
+  /** A node whose clock is far from the others' would take no part for ever. */
+  #alignClocks(): void {
+    const fastestMs = Math.max(...this.#machines.map(({ wall }) => wall.nowMs()));
+    for (const { wall } of this.#machines) {
+      const byMs = fastestMs - wall.nowMs();
+      if (byMs <= this.#plan.clocksApartMs) continue;
+      wall.jump(byMs);
+      this.#observe({ kind: "jumped", clock: "node", byMs });
+    }
   }
 
   /** The network between the nodes: loses messages by the plan, and all messages of nodes that are cut off. */

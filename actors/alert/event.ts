@@ -33,7 +33,7 @@ export const ALERT_KINDS = [
   "queue.backlog",
   /** Too large a part of the jobs that end fail. */
   "failure-rate",
-  /** A node died; resolved when one of its name lives. */
+  /** A node died or takes no part; resolved when one of its name does. */
   "node.lost",
   /** An actor cannot be loaded, or crashes on everything: it is left alone for a while. */
   "shard.quarantined",

@@ -105,24 +105,27 @@ interface HandlerProblemRow {
 
 function nodeTable({ nodes }: Answer): string {
   const rows = (nodes as NodeRow[]).map((
-    { id, state, roles, shards, load, http, peer, version },
+    { id, state, excluded, roles, shards, load, http, peer, version },
   ) => [
     id,
-    state,
-    roles.join(","),
+    excluded ? "excluded" : state,
+    roles.join(",") || "-",
     String(shards),
     `${load.running}/${load.slots}`,
     http ?? "-",
     peer ?? "-",
     version ?? "-",
   ]);
-  return table(rows, ["NODE", "STATE", "ROLES", "SHARDS", "RUNNING", "HTTP", "PEER", "VERSION"]);
+  const heads = ["NODE", "STATE", "ROLES", "SHARDS", "RUNNING", "HTTP", "PEER", "VERSION"];
+  const reasons = (nodes as NodeRow[]).flatMap(({ excluded }) => excluded?.message ?? []);
+  return [table(rows, heads), ...reasons].join("\n");
 }
 
 /** What is shown of a node. */
 interface NodeRow {
   readonly id: string;
   readonly state: string;
+  readonly excluded?: { readonly message: string };
   readonly roles: readonly string[];
   readonly shards: number;
   readonly load: { readonly running: number; readonly slots: number };

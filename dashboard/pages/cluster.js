@@ -57,10 +57,15 @@ function draw(body, { nodes, shards, load }) {
   const note = orphans === 0 ? null : el("span", {}, `${count(orphans)} without an owner`);
   const alive = nodes.filter(({ state }) => state === "alive").length;
   const told = el("span", {}, `${count(alive)} of ${count(nodes.length)} alive`);
-  const rows = nodes.map((node) => nodeRow(node, { colour: colourOf(nodes)(node.id), load }));
+  const rows = nodes.map((node) =>
+    nodeRow(node, { colour: colourOf(nodes)(node.excluded ? null : node.id), load })
+  );
   const ringCard = card("Ring", { aside: note }, el("div", { class: "ring" }, ring(shards, nodes)));
   const nodesCard = card("Nodes", { aside: told }, table("Nodes", NODE_COLUMNS, rows));
-  refresh(body, el("div", { class: "cluster" }, ringCard, nodesCard));
+  const reasons = nodes.flatMap(({ excluded }) =>
+    excluded ? el("p", { class: "note" }, excluded.message) : []
+  );
+  refresh(body, ...reasons, el("div", { class: "cluster" }, ringCard, nodesCard));
 }
 
 /**
@@ -85,10 +90,10 @@ function nodeRow(node, { colour, load }) {
   const stays = !["alive", "suspect"].includes(node.state);
   const label = { "aria-label": `Drain ${node.id}` };
   return {
-    key: node.id,
+    key: node.excluded?.message ?? node.id,
     cells: [
       [el("i", { class: `owner ${colour}`, "aria-hidden": "true" }), node.id],
-      badge(node.state),
+      node.excluded ? badge("excluded", "warning") : badge(node.state),
       node.version ?? "–",
       node.roles.join(", "),
       el("div", { class: "use" }, use),

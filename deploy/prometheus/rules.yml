@@ -71,7 +71,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Nodes disagree about cluster membership
-          description: Some nodes cannot reach each other at node.peer. Jobs are safe, but requests may be slower.
+          description: Some nodes cannot reach each other at node.peer, so one side takes no part. Run orrery nodes.
+      - alert: OrreryNodeExcluded
+        expr: max(orrery_nodes_excluded) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A node on the store takes no part
+          description: The others do its work. orrery nodes names it, and gives the reason.
+      - alert: OrreryClockWrong
+        expr: abs(orrery_clock_skew_seconds) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from the store's
+          description: Jobs may start early or late. Synchronize both machines with NTP.
 
   - name: orrery-queues
     rules:

@@ -135,7 +135,34 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: Nodes disagree about cluster membership
-              description: Some nodes cannot reach each other at node.peer. Jobs are safe, but requests may be slower.
+              description: Some nodes cannot reach each other at node.peer, so one side takes no part. Run orrery nodes.
+
+  - name: a node whose clock is behind takes no part
+    interval: 15s
+    input_series:
+      - series: orrery_nodes_excluded{instance="a"}
+        values: 0x8 1x40
+      - series: orrery_clock_skew_seconds{instance="a"}
+        values: 0.02x48
+      - series: orrery_clock_skew_seconds{instance="b"}
+        values: 0x8 -3600x40
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: OrreryNodeExcluded
+      - eval_time: 5m
+        alertname: OrreryNodeExcluded
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: A node on the store takes no part
+              description: The others do its work. orrery nodes names it, and gives the reason.
+      - eval_time: 9m
+        alertname: OrreryClockWrong
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: b }
+            exp_annotations:
+              summary: The clock of b differs from the store's
+              description: Jobs may start early or late. Synchronize both machines with NTP.
 
   - name: queues, one behind, one paused, one on time, as two nodes tell it
     interval: 15s

@@ -48,8 +48,8 @@ function twoNodes(otherVersion: string) {
         return served.get(to + name)!(structuredClone(body), { boot });
       },
     };
-    const members = () => [{ boot }, { boot: boots[1 - at] }];
-    return new WorkerRegistry(clock, new Nodes(boot, { calls, members } as unknown as Members));
+    const peers = () => [{ boot: boots[1 - at] }];
+    return new WorkerRegistry(clock, new Nodes(boot, { calls, peers } as unknown as Members));
   };
   const [here, there] = [start(0), start(1)];
   /** Sends requests for several leases, each with a new copy of the declaration. */

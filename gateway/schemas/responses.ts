@@ -109,6 +109,8 @@ export const clusterResponseSchema = z.strictObject({
   nodes: z.array(z.strictObject({
     id: z.string(),
     state: z.enum(["alive", "suspect", "dead", "left", "draining"]),
+    excluded: z.strictObject({ reason: z.string(), message: z.string() }).optional()
+      .describe("Why a process that is still running takes no part; its state is `left` then"),
     roles: z.array(z.string()),
     http: z.string().nullable(),
     peer: z.string().nullable(),

@@ -4,6 +4,7 @@
  */
 import { COMPAT_VARIABLE, compatProblem } from "../../runtime/compat_driver.ts";
 import { type ConfigSources, loadConfig } from "../../config/load.ts";
+import { isShared } from "../../config/peer.ts";
 import { platformProblem } from "../platform.ts";
 import type { Config } from "../../config/schema.ts";
 import { examineStore } from "../../runtime/store/open_driver.ts";
@@ -24,6 +25,7 @@ import {
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
 import { checkMail, checkStoredMail } from "./mail.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
+import { checkNodes } from "./nodes.ts";
 import { checkRecords } from "./records.ts";
 import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
 
@@ -91,6 +93,7 @@ async function* checkContent(
 ): Findings {
   const store = await openConfiguredStore({ config, log: () => {} }, undefined);
   try {
+    if (isShared(config.store)) yield* about("nodes", checkNodes(store, Deno.hostname()));
     yield* checkRecords(store);
     yield* checkStoredSecrets(store, config, env);
     yield* checkStoredMail(store, config, env);

@@ -7,12 +7,15 @@ import type { Attempts } from "../../dispatch/attempts_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
 import type { Cluster } from "../../runtime/cluster/cluster_driver.ts";
 import type { MemberView } from "../../runtime/membership/swim_events.ts";
+import type { Participation } from "../../runtime/roster/participation_driver.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import { type Metric, numberMetric, type Sample } from "../../runtime/telemetry/meters.ts";
 import type { NodeAlerts } from "../alerts.ts";
 
 export interface ReadParts {
-  readonly system: Pick<NodeSystem, "load" | "tally" | "readiness" | "owned" | "deadLetters">;
+  readonly system: Pick<NodeSystem, "load" | "tally" | "readiness" | "owned" | "deadLetters"> & {
+    readonly participation: Pick<Participation, "skewMs" | "excludedCount">;
+  };
   readonly slots: Pick<Slots, "total" | "running" | "taken">;
   readonly attempts: Pick<Attempts, "unacknowledged" | "laneOf">;
   readonly alerts: Pick<NodeAlerts, "raised">;
@@ -35,6 +38,7 @@ export function nodeMetrics(parts: ReadParts): Metric[] {
   return [
     ...workMetrics(parts),
     ...shardMetrics(parts),
+    ...rosterMetrics(parts),
     alertMetric(parts),
     ...cluster === undefined ? [] : memberMetrics(cluster),
   ];
@@ -123,6 +127,21 @@ function shardMetrics({ system, cluster, shards }: ReadParts): Metric[] {
       "orrery_shard_handoffs_total",
       "Shards that this node handed over voluntarily.",
       () => moves().released,
+    ),
+  ];
+}
+
+function rosterMetrics({ system: { participation } }: ReadParts): Metric[] {
+  return [
+    gaugeOf(
+      "orrery_nodes_excluded",
+      "Processes on the store that take no part, including this one.",
+      () => participation.excludedCount,
+    ),
+    gaugeOf(
+      "orrery_clock_skew_seconds",
+      "How far this node's clock is ahead of the store's.",
+      () => Math.round(participation.skewMs) / 1_000,
     ),
   ];
 }

@@ -20,6 +20,7 @@ const SYSTEM: ReadParts["system"] = {
   }),
   readiness: () => ({ ready: false, reasons: ["draining"] }),
   owned: () => OWNED,
+  participation: { skewMs: -1_500.2, excludedCount: 2 },
   deadLetters: new DeadLetters(),
 };
 
@@ -60,6 +61,8 @@ Deno.test("nodeMetrics() of a node that is alone has its work and its shards", a
   assert.equal(value("orrery_shard_takeovers_total"), 2);
   assert.equal(value("orrery_alerts_raised_total", { kind: "job.failed" }), 5);
   assert.equal(value("orrery_alerts_raised_total", { kind: "node.lost" }), 0);
+  assert.equal(value("orrery_clock_skew_seconds"), -1.5);
+  assert.equal(value("orrery_nodes_excluded"), 2);
   assert.ok(Number.isNaN(value("orrery_members", { state: "alive" })), "it has no members");
 });
 

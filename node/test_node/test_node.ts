@@ -90,6 +90,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     memory,
     shards: SHARDS,
     boot: BOOT,
+    hasOwnStore: true,
     failsOnMismatch: parts.holdsJobs ? undefined : () => true,
   });
   const { system, slots, attempts, alerts, submissions, declarations } = node;

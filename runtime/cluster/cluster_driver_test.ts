@@ -129,18 +129,6 @@ Deno.test("a node that joins takes its share, and what is acknowledged meanwhile
   }
 });
 
-Deno.test("a gossip partition in which all reach the store moves nothing (promise.P5)", async () => {
-  const cluster = new TestCluster();
-  await cluster.settled("a1", "b1", "c1");
-  const before = await cluster.owners();
-  cluster.cut.add("c1:1");
-  await cluster.clock.pass(60_000);
-  assert.deepEqual(await cluster.owners(), before);
-  cluster.cut.clear();
-  await cluster.clock.pass(30_000);
-  assert.deepEqual(await cluster.owners(), before);
-});
-
 Deno.test("a node that no longer reaches the store starts nothing, and its shards move (promise.P5)", async () => {
   const cluster = new TestCluster();
   const [a, b, c] = await cluster.settled("a1", "b1", "c1") as [

@@ -73,7 +73,7 @@ Deno.test("a newcomer is given its share only after the view was stable (cluster
   assert.equal(wanted().length, Math.ceil(1.1 * SHARDS / 2));
 });
 
-Deno.test("a node that gossip calls dead, or that drains, is left out at once (cluster.PR1)", () => {
+Deno.test("a node that drains, or is dead and has no session, is left out at once (cluster.PR1)", () => {
   for (const how of ["dead", "draining"] as const) {
     const { member, sessions, still, wanted } = setup();
     member("a1");
@@ -83,6 +83,8 @@ Deno.test("a node that gossip calls dead, or that drains, is left out at once (c
     assert.ok(wanted().length < SHARDS);
     member("b1", how);
     sessions("a1", "b1");
+    assert.equal(wanted().length === SHARDS, how === "draining");
+    sessions("a1");
     assert.equal(wanted().length, SHARDS, how);
   }
 });

@@ -31,12 +31,16 @@ export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
 /** Completes "the node takes no part: …". */
 export function explain(one: ListedNode, { reason, by }: Exclusion): string {
   const names = by.map(titleOf).sort().join(", ");
+  if (one.notes === undefined) {
+    return `it can't reach ${names}, and a version before 0.6.0 keeps its shards even so: stop it`;
+  }
   switch (reason) {
     case "joining":
-      return `it waits for an answer from ${names}`;
+      return "it is joining";
     case "key":
     case "unreachable":
-      return `the store is used by ${names}, ${remedyFor(one, by)}`;
+      return mismatchOf(one, by, names) ?? `it can't reach ${names}, or couldn't lately: open ` +
+          "node.peer's port between the machines in both directions, or correct node.advertise";
     case "clock":
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
     case "members-away":
@@ -60,25 +64,26 @@ export function titleOf(one: ListedNode): string {
   return place === "" ? one.node : `${one.node} (${place})`;
 }
 
-function remedyFor(one: ListedNode, others: readonly ListedNode[]): string {
+/** A setting that keeps the nodes apart. */
+function mismatchOf(one: ListedNode, others: readonly ListedNode[], names: string): string | null {
+  const used = `the store is used by ${names}`;
   if (one.peer === "") {
     const why = one.notes?.whyAlone ?? "it has no port for other nodes: set node.peer";
-    return `but this node joins no cluster, because ${why}`;
+    return `${used}, but it joins no cluster, because ${why}`;
   }
   if (others.some(({ peer }) => peer === "")) {
-    return "without an address for other nodes: restart that side with node.peer and " +
-      "security.curve as here, or, if it is older than 0.5.0, give this node --seeds";
+    return `${used}, without an address for other nodes: restart that side with node.peer and ` +
+      "security.curve, or, if it is older than 0.5.0, give this one --seeds";
   }
   const { key } = others.find((other) => !keysFit(one, other)) ?? {};
   if (key !== undefined) {
     const how = key === "" ? "without a" : one.key === "" ? "with a" : "with another";
-    return `${how} cluster key: give all nodes the same file in security.curve.secretKeyFile`;
+    return `${used}, ${how} cluster key: check store.url, and give all nodes of a cluster the ` +
+      "same file in security.curve.secretKeyFile";
   }
-  return [one, ...others].some(isOnLoopback)
-    ? "but a loopback address can't be reached from another machine or container: on all nodes, " +
-      'set node.peer to "0.0.0.0:7400", and security.curve (orrery keygen creates the key)'
-    : `but the link to this node (${one.peer}) is broken, or was lately: open these ports ` +
-      "between the machines in both directions, or correct an address with node.advertise";
+  if (![one, ...others].some(isOnLoopback)) return null;
+  return `${used}, but a loopback address can't be reached from another machine or container: on ` +
+    'all nodes, set node.peer to "0.0.0.0:7400", and security.curve (orrery keygen creates the key)';
 }
 
 function isOnLoopback({ peer }: ListedNode): boolean {

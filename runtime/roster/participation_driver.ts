@@ -23,6 +23,8 @@ import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
 
 export interface ParticipationOptions extends RosterViewOptions, RosterLogOptions {
   readonly store: Store;
+  /** No other process can use it. */
+  readonly hasOwnStore?: boolean | undefined;
   readonly ownership: () => Pick<ShardOwnership, "start" | "stop" | "renewSoon">;
   /** What was read on standby. Absent: this node has no cluster. */
   readonly observed?: ((fences: readonly Fence[], seen: SessionsReading) => void) | undefined;
@@ -72,6 +74,7 @@ export class Participation implements SessionHooks {
   }
 
   start(): void {
+    if (this.#options.hasOwnStore) return this.#enter();
     this.#firstLook = this.#look().finally(() => this.#firstLook = undefined);
   }
 
@@ -111,6 +114,13 @@ export class Participation implements SessionHooks {
     return this.#options.checkedClock.skewMs;
   }
 
+  /** How many processes on the store take no part. */
+  get excludedCount(): number {
+    const { view } = this;
+    return view.others.filter(({ boot }) => view.exclusionOf(boot)).length +
+      (this.#exclusion ? 1 : 0);
+  }
+
   /** A ping was answered. */
   answered(boot: InstanceId): void {
     if (!this.view.answered(boot) || this.#state !== "standby") return;
@@ -120,8 +130,8 @@ export class Participation implements SessionHooks {
 
   /** Reads the sessions now if this node is alone, and so reads them seldom. Rejects with a `Fault`. */
   async refresh(): Promise<void> {
-    if (!this.isMember || this.wantsSessions()) return;
-    const { store, checkedClock } = this.#options;
+    const { store, hasOwnStore, checkedClock } = this.#options;
+    if (hasOwnStore || !this.isMember || this.wantsSessions()) return;
     const { storeNowMs } = checkedClock;
     this.read({ sessions: await store.sessions(), storeNowMs });
   }

@@ -292,12 +292,12 @@ Deno.test("fenced() during a renewal that takes other shards is not forgotten un
   assert.deepEqual(events, ["lost 1", "lost 0", "gained 1", "gained 0"]);
 });
 
-Deno.test("a node whose name another process uses reports it and claims nothing while that process lives (shards.O6)", async () => {
+Deno.test("a node whose name another process uses claims nothing while that process lives (shards.O6)", async () => {
   const { ownership, wire, clock, start, events, rival } = setup();
   await start();
   await rival("a2", []);
   await clock.pass(SESSION_RENEW_MS);
-  assert.deepEqual(events, ["lost 0,1,2,3", "mismatch"]);
+  assert.deepEqual(events, ["lost 0,1,2,3"]);
   assert.equal(ownership.hasValidLease, false);
   await rival("a2", shardsOf(SHARDS));
   for (let beat = 0; beat < 20; beat++) {
@@ -308,17 +308,15 @@ Deno.test("a node whose name another process uses reports it and claims nothing 
   assert.ok((await wire.truth.fences()).every(({ owner }) => owner?.boot === "a2"));
 });
 
-Deno.test("a node whose name another process used resumes when that process has ended (shards.O6)", async () => {
-  for (const how of ["leaves", "dies"] as const) {
-    const { ownership, wire, clock, start, events, rival } = setup();
+Deno.test("a slow store costs no lease (shards.O3)", async () => {
+  for (const replyDelayMs of [300, 600, 1_000, 1_400]) {
+    const { ownership, wire, clock, start } = setup({ observed: () => {} });
     await start();
-    await rival("a2", []);
-    await clock.pass(SESSION_RENEW_MS);
-    events.length = 0;
-    if (how === "leaves") await wire.truth.leave(claimantOf("a2"));
-    await clock.pass(2 * SESSION_TTL_MS + 3 * SESSION_RENEW_MS);
-    assert.equal(events.at(-1), "gained 0,1,2,3", how);
-    assert.ok(ownership.hasValidLease);
+    wire.always(() => ({ replyDelayMs }));
+    for (let ms = 0; ms < 20_000; ms += 25) {
+      await clock.pass(25);
+      assert.ok(ownership.hasValidLease, `after ${ms} ms with answers ${replyDelayMs} ms late`);
+    }
   }
 });
 

@@ -55,6 +55,8 @@ export interface SystemOptions {
   /** For the node's session. */
   readonly description?: Description | undefined;
   readonly store: Store;
+  /** No other process can use the store, so there is nobody to admit this node. */
+  readonly hasOwnStore?: boolean | undefined;
   readonly claimant: Claimant;
   /** Number of shards of the cluster. */
   readonly shards: number;
@@ -428,7 +430,7 @@ export class NodeSystem implements ActorSystem {
       clock,
       store,
       claimant,
-      session: this.participation,
+      ...(!this.#options.hasOwnStore && { session: this.participation }),
       shards: elsewhere === undefined
         ? Array.from({ length: shards }, (_, shard) => shard as ShardId)
         : [],

@@ -245,7 +245,8 @@ Deno.test("after a lapse, actors of shards that moved are dropped; and none of t
   await clock.pass(200);
   assert.equal((await stale).kind, "busy");
   assert.equal(await count("c"), 0);
-  assert.deepEqual(system.readiness().reasons, ["shards: 3 of 4 owned"]);
+  assert.deepEqual(system.readiness().reasons, [], "another node's shard leaves it ready");
+  assert.equal(system.owned().length, 3);
 });
 
 Deno.test("nothing is woken while the lease is invalid or the node drains (system.N1)", async () => {

@@ -255,6 +255,8 @@ export interface JobService {
 export interface NodeView {
   readonly id: string;
   readonly state: "alive" | "suspect" | "dead" | "left" | "draining";
+  /** Why a process that is still running takes no part; its state is `left` then. */
+  readonly excluded?: { readonly reason: string; readonly message: string };
   readonly roles: readonly string[];
   /** Where its API is; null when it has none. */
   readonly http: string | null;

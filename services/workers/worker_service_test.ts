@@ -6,8 +6,13 @@ import { WorkerService, type WorkerServiceDeps, type WorkRequest } from "./worke
 Deno.test("WorkerService refuses a poll while an older node is in the cluster, and names it", async () => {
   const versions = new VersionGate(() => [{ node: "b", version: "0.2.0" }]);
   // The refusal comes before anything else is used.
-  const deps = { clock: new VirtualClock(), versions, workers: {} } as unknown as WorkerServiceDeps;
+  const deps = {
+    clock: new VirtualClock(),
+    versions,
+    workers: { standby: {} },
+  } as unknown as WorkerServiceDeps;
   const request = {
+    worker: {},
     reports: [],
     poll: { number: 1, free: 1, waitMs: 0 },
   } as unknown as WorkRequest;

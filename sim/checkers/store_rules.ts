@@ -49,6 +49,9 @@ export const takeover: Checker = {
       see: (event) => {
         if (event.kind === "session") {
           sessions.set(event.boot, event.untilMs);
+          for (const [shard, owner] of event.untilMs === 0 ? owners : []) {
+            if (owner === event.boot) owners.delete(shard); // Leaving releases them.
+          }
           // A newer instance of the same node ends the session of the older one.
           const node = nodeOf(event.boot);
           for (const boot of sessions.keys()) {

@@ -62,11 +62,23 @@ export class Machine {
     if (clocksApartMs > 0) this.wall.jump(options.random.fork("wall").int(0, clocksApartMs));
   }
 
-  /** True when its process runs, is to stay, and knows those of all machines. */
+  /** True when its process runs, is to stay, takes part, and knows those of all machines. */
   get steady(): boolean {
     const { process } = this;
     if (process === null || process === this.#leaving || !process.life.running) return false;
-    return process.known === this.#options.plan.machines;
+    return process.system.participation.isMember && process.known === this.#options.plan.machines;
+  }
+
+  /** Its clock, or the time that its node keeps to while that clock is set back too far (roster.C1). */
+  get nodeWall(): Pick<WallClock, "nowMs" | "latestSince"> {
+    const keptMs = () => {
+      const clock = this.process?.checkedClock;
+      return clock?.hasWitness && clock.isFar ? clock.wallMs() : 0;
+    };
+    return {
+      nowMs: () => Math.max(this.wall.nowMs(), keptMs()),
+      latestSince: (sinceMs) => Math.max(this.wall.latestSince(sinceMs), keptMs()),
+    };
   }
 
   /** Starts a process if none is alive (sim.M1). */

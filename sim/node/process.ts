@@ -94,6 +94,7 @@ export class SimProcess {
   readonly boot: string;
   readonly life: ProcessLife;
   readonly clock: Clock;
+  readonly checkedClock: CheckedClock;
   readonly slots: Slots;
   readonly system: NodeSystem;
   readonly executor: SimExecutor;
@@ -117,7 +118,7 @@ export class SimProcess {
     this.clock = lifeClock(this.life, options);
     this.slots = new Slots(options.slots);
     for (const [lane, limits] of options.limits) this.limit(lane, limits);
-    const clock = new CheckedClock(mutation?.clock?.(this.clock) ?? this.clock);
+    const clock = this.checkedClock = new CheckedClock(mutation?.clock?.(this.clock) ?? this.clock);
     const wire = wireOf(options.store, this.life);
     const log = (level: string, message: string, fields?: object) => {
       if (this.life.dead || level !== "error") return;

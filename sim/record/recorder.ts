@@ -44,12 +44,12 @@ export class Recorder {
       renew: async (claimant, options) => {
         const renewal = await inner.renew(claimant, options);
         const untilMs = renewal.storeNowMs + options.ttlMs;
-        if (renewal.kind === "live") observe({ kind: "session", boot, untilMs });
+        if (renewal.kind === "live") observe({ kind: "session", boot: claimant.boot, untilMs });
         return renewal;
       },
       leave: async (claimant) => {
         await inner.leave(claimant);
-        observe({ kind: "session", boot, untilMs: 0 });
+        observe({ kind: "session", boot: claimant.boot, untilMs: 0 });
       },
       release: async (claimant, shards, reservation) => {
         await inner.release(claimant, shards, reservation);

@@ -39,7 +39,9 @@ export class WallClock {
 }
 
 /** Several machines' wall clocks as one: it shows the time of the fastest. */
-export function fastestOf(walls: readonly WallClock[]): Pick<WallClock, "nowMs" | "latestSince"> {
+export function fastestOf(
+  walls: readonly Pick<WallClock, "nowMs" | "latestSince">[],
+): Pick<WallClock, "nowMs" | "latestSince"> {
   return {
     nowMs: () => Math.max(...walls.map((wall) => wall.nowMs())),
     latestSince: (sinceMs) => Math.max(...walls.map((wall) => wall.latestSince(sinceMs))),

@@ -125,6 +125,11 @@ function nodeBack(
   if (hasSettled && members.some((one) => one.name === name && one.state === "alive")) {
     return Promise.resolve({ message: `node ${name} is back` });
   }
+  if (members.some(({ excluded }) => excluded?.subject === name)) return Promise.resolve(null);
+  // A stray process is named with its place, and nobody waits for its return.
+  if (hasSettled && name.includes(" ")) {
+    return Promise.resolve({ message: `node ${name} has joined or ended` });
+  }
   const message = `node ${name} has been away for a day and counts as removed`;
   return Promise.resolve(
     nowMs - sinceMs < NODE_REMOVED_AFTER_MS ? null : { message, closes: true },

@@ -1,5 +1,5 @@
 /**
- * Nodes: which nodes were lost, and which are back, from one look at the members to the next.
+ * Nodes: which nodes were lost or take no part, and which are back, from one look at the members to the next.
  *
  * Intuition: every node sees it and tells it; the incident knows events again by their ids, which all give
  * alike. That a node is back is told of every one that comes, lost or not: whoever saw it go may be gone too.
@@ -9,31 +9,57 @@ import type { AlertEvent } from "../event.ts";
 
 /** Whoever sees a node go within this time sees the same, ms. */
 const SEEN_TOGETHER_MS = 60_000;
+/** The same for an exclusion, ms: no node returns and is excluded again within it. */
+const EXCLUDED_TOGETHER_MS = 10_000;
 
 /** A member of the cluster. */
 export interface ObservedMember {
   readonly name: string;
   readonly boot: string;
   readonly state: "alive" | "suspect" | "dead" | "left" | "draining";
+  /** It runs, but takes no part. A stray process may have a member's name, so its subject is another. */
+  readonly excluded?: { readonly subject: string; readonly message: string };
 }
 
 /** What one node knows of the others. */
 export class NodeMonitor {
-  /** By process start: whether it was seen dead. */
-  #dead: ReadonlyMap<string, boolean> | null = null;
+  /** By process start, at the last look. */
+  #known: ReadonlyMap<string, ObservedMember> = new Map();
 
-  /** What is to be told after a look at all members, this node included. */
+  /** What is to be told after a look at all members, this node included; none: it doesn't watch now. */
   check(members: readonly ObservedMember[], nowMs: number): readonly AlertEvent[] {
-    const before = this.#dead;
-    this.#dead = new Map(members.map(({ boot, state }) => [boot, state === "dead"]));
+    const before = this.#known;
+    // A suspect is what it was before.
+    const known = this.#known = new Map(
+      members.map((one) => [one.boot, one.state === "suspect" && before.get(one.boot) || one]),
+    );
     const events: AlertEvent[] = [];
-    for (const { name, boot, state } of members) {
-      const known = before?.get(boot);
-      // Who is dead at the first look was told by those who saw it.
-      if (state === "dead" && known === false) {
-        events.push(eventOf({ name, boot }, "firing", nowMs));
-      } else if (state === "alive" && known !== false) {
-        events.push(eventOf({ name, boot }, "resolved", nowMs));
+    for (const was of members.length === 0 ? [] : before.values()) {
+      const { excluded, state } = known.get(was.boot) ?? {};
+      if (was.excluded === undefined || was.excluded.subject === excluded?.subject) continue;
+      // A member's alert goes on until it is back, or has left in order.
+      const { subject } = was.excluded;
+      if (subject === was.name && state !== "left") continue;
+      const message = `node ${subject} has joined or ended`;
+      events.push({
+        ...eventOf(was, "resolved", nowMs),
+        id: `node/${was.boot}/ended/${nowMs}`,
+        subject,
+        message,
+      });
+    }
+    for (const one of known.values()) {
+      const was = before.get(one.boot);
+      const wasUp = was !== undefined && was.state !== "dead" && was.excluded === undefined;
+      if (one.excluded !== undefined) {
+        if (one.excluded.subject === was?.excluded?.subject) continue;
+        const id = `node/${one.boot}/excluded/${Math.floor(nowMs / EXCLUDED_TOGETHER_MS)}`;
+        events.push({ ...eventOf(one, "firing", nowMs), id, ...one.excluded });
+      } else if (one.state === "dead" && wasUp) {
+        // Who is dead at the first look was told by those who saw it.
+        events.push(eventOf(one, "firing", nowMs));
+      } else if (one.state === "alive" && (!wasUp || was.state === "suspect")) {
+        events.push(eventOf(one, "resolved", nowMs));
       }
     }
     return events;

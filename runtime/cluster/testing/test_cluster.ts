@@ -7,6 +7,7 @@
  */
 import { type ActorId, actorId, type InstanceId, type NodeName, shardOf } from "../../ids.ts";
 import { metaOf } from "../../membership/testing/member_fixtures.ts";
+import { CheckedClock } from "../../roster/checked_clock.ts";
 import { type FaultPlan, faultyStore } from "../../store/faulty_store.ts";
 import { MemoryStore } from "../../store/memory.ts";
 import { NodeSystem } from "../../system/node_system.ts";
@@ -31,6 +32,8 @@ export interface TestClusterNode {
   readonly cluster: Cluster;
   /** Effects of its actors: `id effect`. */
   readonly effects: string[];
+  /** The events that its runtime has logged. */
+  readonly events: unknown[];
   /** The faults that its store calls meet from now on. */
   storeFaults: () => FaultPlan;
   /** Ends it without notice to others. */
@@ -42,7 +45,11 @@ export interface TestClusterNode {
 /** See the module's header. */
 export class TestCluster {
   readonly clock = new VirtualClock();
-  readonly truth = new MemoryStore(this.clock, { shards: SHARDS });
+  /** How far the store's clock is ahead. */
+  storeSkewMs = 0;
+  readonly truth = new MemoryStore({ wallMs: () => this.clock.wallMs() + this.storeSkewMs }, {
+    shards: SHARDS,
+  });
   readonly hub = new MemoryHub(this.clock);
   readonly nodes: TestClusterNode[] = [];
   /** Addresses whose messages to and from others are lost. */
@@ -61,11 +68,19 @@ export class TestCluster {
   }
 
   /** Starts a node such as `a1`, whose seeds are all nodes before it unless given. */
-  start(name: string, more: Partial<Pick<ClusterOptions, "seeds" | "key">> = {}): TestClusterNode {
+  start(
+    name: string,
+    more: Partial<Pick<ClusterOptions, "seeds" | "key">> & { skewMs?: () => number } = {},
+  ): TestClusterNode {
     const boot = name as InstanceId;
     const node = name.slice(0, 1) as NodeName;
     const address = `${name}:1`;
-    const { clock } = this;
+    const clock = new CheckedClock({
+      wallMs: () => this.clock.wallMs() + (more.skewMs?.() ?? 0),
+      monotonicMs: () => this.clock.monotonicMs(),
+      after: (delayMs, fire) => this.clock.after(delayMs, fire),
+    });
+    const events: unknown[] = [];
     const effects: string[] = [];
     const transport = this.#losing(this.hub.open({ node, boot, address }));
     let faults = (): FaultPlan => ({});
@@ -95,7 +110,8 @@ export class TestCluster {
         wakeEnded: () => {},
       }),
       remoteNodes: cluster,
-      log: () => {},
+      checkedClock: clock,
+      log: (_level, _message, { event }) => events.push(event),
     });
     system.register(counter, (effect, { id }) => {
       effects.push(`${id} ${effect}`);
@@ -113,6 +129,7 @@ export class TestCluster {
       system,
       cluster,
       effects,
+      events,
       get storeFaults() {
         return faults;
       },

@@ -47,12 +47,13 @@ export function ownershipContract(check: Check): void {
   });
 
   check(
-    "sessions() returns the contact of each, and never that of an earlier boot",
+    "sessions() returns the latest contact of each, and never that of an earlier boot",
     async (store) => {
       const contacts = async () => (await store.sessions()).map(({ contact }) => contact);
       for (const opening of [true, false]) {
-        await store.renew(ME, { ttlMs: ALIVE_MS, opening, contact: "[::1]:7400 key" });
-        assert.deepEqual(await contacts(), ["[::1]:7400 key"]);
+        const contact = `[::1]:7400 key {"ü": ${opening}}`;
+        await store.renew(ME, { ttlMs: ALIVE_MS, opening, contact });
+        assert.deepEqual(await contacts(), [contact]);
       }
       await live(store, REBORN);
       assert.deepEqual(await contacts(), [undefined]);

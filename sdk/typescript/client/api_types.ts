@@ -4269,6 +4269,11 @@ export interface components {
                 readonly id: string;
                 /** @enum {string} */
                 readonly state: "alive" | "suspect" | "dead" | "left" | "draining";
+                /** @description Why a process that is still running takes no part; its state is `left` then */
+                readonly excluded?: {
+                    readonly reason: string;
+                    readonly message: string;
+                };
                 readonly roles: readonly string[];
                 readonly http: string | null;
                 readonly peer: string | null;

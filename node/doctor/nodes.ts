@@ -1,0 +1,38 @@
+/**
+ * Nodes: lists the processes on the store, and says why one takes no part.
+ * @module
+ */
+import { error, type Findings, ok, warning } from "../../runtime/finding.ts";
+import type { InstanceId, NodeName } from "../../runtime/ids.ts";
+import { explain, skewText, titleOf } from "../../runtime/roster/explanation.ts";
+import { listingOf } from "../../runtime/roster/listing.ts";
+import { rosterOf } from "../../runtime/roster/roster.ts";
+import { standbyOf } from "../../runtime/roster/session_notes.ts";
+import type { Store } from "../../runtime/store/port.ts";
+
+const NOBODY = standbyOf({ node: "doctor" as NodeName, boot: "doctor" as InstanceId });
+
+/** A node on the machine `host` that can't join is an error. */
+export async function* checkNodes(
+  store: Pick<Store, "renew" | "sessions">,
+  host: string,
+): Findings {
+  // There is no such session, so this only tells the store's time.
+  const { storeNowMs } = await store.renew(NOBODY, { ttlMs: 1, opening: false });
+  const listing = listingOf({ sessions: await store.sessions(), storeNowMs });
+  const { excluded } = rosterOf(listing);
+  for (const one of listing.living.toSorted((a, b) => a.node < b.node ? -1 : 1)) {
+    const { boot, notes, isStandby } = one;
+    const title = titleOf(one);
+    const exclusion = excluded.get(boot);
+    if (exclusion !== undefined && exclusion.reason !== "joining") {
+      const isOurs = notes?.process.startsWith(`${host},`) && exclusion.reason !== "replaced";
+      yield (isOurs ? error : warning)(
+        "nodes",
+        `${title} takes no part: ${explain(one, exclusion)}`,
+      );
+    } else if (notes?.hasWrongClock) {
+      yield warning("nodes", `${title} takes part, but ${skewText(notes.skewMs)}: use NTP on both`);
+    } else yield ok("nodes", `${title} ${isStandby ? "is joining" : "takes part"}`);
+  }
+}

@@ -1,0 +1,13 @@
+import assert from "node:assert/strict";
+import { FAULTS } from "../../sim/partial/plan.ts";
+import { runPartial } from "../../sim/partial/run.ts";
+import { textOfFailure } from "../../sim/verdict.ts";
+
+FAULTS.forEach((fault, first) => {
+  Deno.test(`the work goes on while a partial fault lasts: ${fault}`, async () => {
+    for (let round = 0; round < 3; round++) {
+      const verdict = await runPartial(first + round * FAULTS.length, 20);
+      assert.ok(verdict.failure === null, textOfFailure(verdict));
+    }
+  });
+});
