@@ -307,7 +307,7 @@ async function stop(
   const rest = async (withinMs: number): Promise<void> => {
     const deadlineMs = clock.monotonicMs() + withinMs;
     // The job's next owner would count an end that was not handled as a loss.
-    const busy = () => slots.taken + attempts.unacknowledged > 0;
+    const busy = () => slots.taken + attempts.unacknowledged > 0 && !system.participation.isOut;
     while (busy() && clock.monotonicMs() < deadlineMs) await delay(LOOK_EVERY_MS, { clock });
   };
   await rest(config.timings.drainTimeoutMs);

@@ -76,14 +76,19 @@ export class Standby implements Workload {
   heard(sender: Sender, unsent: readonly Report[] = []): void {
     this.#workers.set(sender.id, sender.id);
     for (const [token, reports] of Map.groupBy(unsent, ({ token }) => token)) {
-      if (reports.at(-1)?.kind === "end") this.#ends.set(token, { sender, reports });
+      // The worker waits for the verdict on any other report, and none could come back.
+      const [last, ...earlier] = reports.map(({ kind }) => kind).reverse();
+      const isEnd = last === "end" &&
+        earlier.every((kind) => kind === "log" || kind === "progress");
+      if (isEnd) this.#ends.set(token, { sender, reports });
     }
   }
 
-  /** Tells whether the worker's heartbeats may go to a node that can't pass them on (worker.L2). */
-  mayBeUnheard({ id, leaseMs }: { readonly id: string; readonly leaseMs: number }): boolean {
-    return this.#heardByOthers.has(id) ||
-      this.#options.participation.view.longestSilenceMs > Math.min(SILENCE_MS_MAX, leaseMs / 2);
+  /** Tells for now whether a worker's heartbeats may go to a node that can't pass them on (worker.L2). */
+  unheard(): (worker: { readonly id: string; readonly leaseMs: number }) => boolean {
+    const { longestSilenceMs } = this.#options.participation.view;
+    return ({ id, leaseMs }) =>
+      this.#heardByOthers.has(id) || longestSilenceMs > Math.min(SILENCE_MS_MAX, leaseMs / 2);
   }
 
   /** (dispatch.SB1) */

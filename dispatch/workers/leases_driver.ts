@@ -73,8 +73,8 @@ export interface LeasesOptions
   readonly attempts: Attempts;
   readonly signal: SignalJob;
   readonly mayWork: () => boolean;
-  /** Tells whether a fault between nodes may keep this worker's heartbeats away (worker.L2). */
-  readonly mayBeUnheard: (worker: LeaseTerms["worker"]) => boolean;
+  /** Tells for now whether a fault between nodes may keep a worker's heartbeats away (worker.L2). */
+  readonly unheard: () => (worker: LeaseTerms["worker"]) => boolean;
   /** Ends the waiting polls of this worker, on all nodes (worker.L5). */
   readonly endPolls: (workerId: string) => void;
   /** Resolves when the limiters know how many attempts of this lane the node counts. */
@@ -331,11 +331,12 @@ export class Leases {
   }
 
   #lookLater(): void {
-    const { clock, mayWork, mayBeUnheard, endPolls } = this.#options;
+    const { clock, mayWork, unheard, endPolls } = this.#options;
     const lookedMs = clock.monotonicMs();
     this.#isLooking = true;
     clock.after(LOOK_EVERY_MS, () => {
       const nowMs = clock.monotonicMs();
+      const mayBeUnheard = unheard();
       for (const [workerId, own] of [...this.#byWorker]) {
         const leases = own.values();
         const hears = mayWork() && leases[0] && !mayBeUnheard(leases[0].terms.worker);

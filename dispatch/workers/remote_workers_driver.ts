@@ -47,7 +47,7 @@ export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 export interface RemoteWorkersOptions extends
   Omit<
     LeasesOptions,
-    "registry" | "neighbours" | "onLoss" | "mayWork" | "mayBeUnheard" | "endPolls"
+    "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls"
   >,
   Pick<AttemptsOptions, "log"> {
   readonly system: Pick<ActorSystem, "labelCounts"> & {
@@ -118,7 +118,7 @@ export class RemoteWorkers implements Runner {
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
       onLoss: () => trials.lost(),
       mayWork: () => system.mayWork,
-      mayBeUnheard: (worker) => this.standby.mayBeUnheard(worker),
+      unheard: () => this.standby.unheard(),
       endPolls,
     });
     this.#announcements = nodes.channel(

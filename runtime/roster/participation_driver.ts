@@ -196,6 +196,8 @@ export class Participation implements SessionHooks {
     }
     this.#state = "standby";
     this.view.isStandby = true;
+    // Starts that were still being committed have begun by now.
+    void this.#workload?.windDown();
     this.#outUntilMs = clock.monotonicMs() + SESSION_TTL_MS;
     this.#lookAfter(0);
   }

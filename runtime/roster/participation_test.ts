@@ -190,3 +190,16 @@ Deno.test("if the store's clock is the wrong one, all go on and warn (roster.R4)
     }
   }
 });
+
+Deno.test("a node with a wrong clock waits out a restart of the members, and then goes on (roster.R4)", async () => {
+  const cluster = new TestCluster();
+  const right = await add(cluster, "a1");
+  await add(cluster, "b1", { skewMs: () => HOUR_MS });
+  await stop(cluster, right);
+  await cluster.clock.pass(15_000);
+  assert.deepEqual(await ownersOf(cluster), [null]);
+  await cluster.clock.pass(6_000);
+  assert.deepEqual(await ownersOf(cluster), ["b1"]);
+  await add(cluster, "a2");
+  assert.deepEqual(await ownersOf(cluster), ["a2"]);
+});

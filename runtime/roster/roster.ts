@@ -39,8 +39,8 @@ export interface Roster {
   readonly excluded: ReadonlyMap<InstanceId, Exclusion>;
 }
 
-/** How long a lapsed session keeps newcomers with another key out, ms. */
-const KEY_COUNTS_MS = 20_000;
+/** How long the key and the clock of a member that has gone still keep others out, ms: it may be restarting. */
+const STILL_COUNTS_MS = 20_000;
 
 export function rosterOf(listing: Listing): Roster {
   const { living } = listing;
@@ -108,11 +108,14 @@ function absence(
   linked: readonly ListedNode[],
   listing: Listing,
 ): Exclusion | undefined {
-  const { admittedMs, refusal } = one.notes ?? {};
-  if (!one.isStandby || admittedMs !== undefined) return undefined;
-  if (linked.some(({ isStandby }) => !isStandby)) return undefined;
+  const { admittedMs, refusal, hasWrongClock, overruledMs = -Infinity } = one.notes ?? {};
+  if (!one.isStandby || linked.some(({ isStandby }) => !isStandby)) return undefined;
+  if (hasWrongClock && listing.storeNowMs < overruledMs + STILL_COUNTS_MS) {
+    return { reason: "clock", by: [] };
+  }
+  if (admittedMs !== undefined) return undefined;
   if (refusal && listing.storeNowMs < refusal.untilMs) return { reason: "members-away", by: [] };
-  const recent = lapsedWithin(KEY_COUNTS_MS, listing);
+  const recent = lapsedWithin(STILL_COUNTS_MS, listing);
   if (recent.some((other) => keysFit(one, other))) return undefined;
   return because("members-away", recent.filter(({ key }) => key !== ""));
 }

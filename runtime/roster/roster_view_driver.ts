@@ -6,7 +6,7 @@
 import type { Clock, Timer } from "../clock.ts";
 import { OwnershipView, type SessionsReading } from "../cluster/ownership_view.ts";
 import type { InstanceId } from "../ids.ts";
-import { REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
+import { REFUSAL_KEPT_MS, SESSION_RENEW_MS } from "../limits.ts";
 import type { Claimant } from "../store/port.ts";
 import type { CheckedClock } from "./checked_clock.ts";
 import { Links } from "./links.ts";
@@ -52,7 +52,7 @@ export class RosterView {
   #roster: Roster = { members: [], excluded: new Map() };
   #admittedMs: Notes["admittedMs"];
   #refusal: Notes["refusal"];
-  #firstReadMs: number | undefined;
+  #overruledMs: Notes["overruledMs"];
   #pings: Timer | undefined;
 
   constructor(options: RosterViewOptions) {
@@ -68,6 +68,7 @@ export class RosterView {
       isDraining,
       skewMs: Math.round(checkedClock.skewMs / SKEW_STEP_MS) * SKEW_STEP_MS,
       hasWrongClock: checkedClock.isWrong,
+      overruledMs: this.#overruledMs,
       silent: this.#links.silent({ needsAnswer: isStandby }),
       unreachable: this.#links.unreachable(clock.monotonicMs()),
       admittedMs: this.#admittedMs,
@@ -122,7 +123,6 @@ export class RosterView {
     const members = this.#roster.members.filter(isOther);
     checkedClock.hasWitness = members.some(hasRightClock);
     const exclusion = this.#roster.excluded.get(boot);
-    this.#firstReadMs ??= reading.storeNowMs;
     if (exclusion !== undefined) this.#noteRefusal(exclusion, reading.storeNowMs);
     else {
       this.#admittedMs ??= reading.storeNowMs;
@@ -141,10 +141,9 @@ export class RosterView {
   #noteRefusal({ reason, by }: Exclusion, storeNowMs: number): void {
     const member = by.find(({ isStandby }) => !isStandby);
     if (member === undefined || reason === "joining" || !this.isStandby) return;
+    if (reason === "clock") return void (this.#overruledMs = storeNowMs);
     if (reason === "key" || this.#refusal !== undefined) this.#admittedMs = undefined;
-    // The witness of a wrong clock may be this node's dead predecessor.
-    const isEarly = reason === "clock" && storeNowMs - this.#firstReadMs! <= SESSION_TTL_MS;
-    if (this.#admittedMs !== undefined || isEarly) return;
+    if (this.#admittedMs !== undefined) return;
     // The successor of a lone node without a key doesn't wait once that has ended.
     const isLone = member.key === "" && this.#roster.members.length === 1;
     if (isLone && this.#refusal === undefined) return;

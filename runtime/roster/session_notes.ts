@@ -35,6 +35,8 @@ export interface Notes extends Description {
   readonly skewMs: number;
   /** That is too much, and has been for a while. */
   readonly hasWrongClock: boolean;
+  /** When a member's right clock last kept it out. */
+  readonly overruledMs?: number | undefined;
   /** The nodes that don't answer it at present, and those with which that has lasted (links.ts). */
   readonly silent: readonly InstanceId[];
   readonly unreachable: readonly InstanceId[];

@@ -141,8 +141,9 @@ export class ShardOwnership {
     this.#stopped = true;
     this.#timer?.cancel();
     await this.#beating;
-    await this.#handover.rest(this.owned());
-    if (!this.#closed) await this.#leave({ hadShards: true });
+    const shards = this.owned();
+    await this.#handover.rest(shards);
+    if (!this.#closed) await this.#leave(shards);
   }
 
   /** Renews at once, because the contact has changed. */
@@ -225,10 +226,10 @@ export class ShardOwnership {
     this.#handover.close();
     this.#timer?.cancel();
     this.#prolonging?.cancel();
-    await this.#leave({ hadShards: this.count > 0 });
+    await this.#leave(this.owned());
   }
 
-  async #leave({ hadShards }: { hadShards: boolean }): Promise<void> {
+  async #leave(shards: readonly ShardId[]): Promise<void> {
     const { store, claimant, lost, released } = this.#options;
     this.#open = false;
     this.#lease.lost();
@@ -236,7 +237,7 @@ export class ShardOwnership {
     if (owned.length > 0) lost(owned);
     try {
       await store.leave(claimant);
-      if (hadShards) released?.(owned, null);
+      if (shards.length > 0) released?.(shards, null);
     } catch {
       // The session lapses by itself.
     }

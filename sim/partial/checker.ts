@@ -92,6 +92,12 @@ export class ProgressChecker {
 
   /** (sim.PF1) */
   look(): void {
+    // A queue whose jobs take long may rightly be full.
+    for (const [queue, running] of Map.groupBy(this.#running.values(), (queue) => queue)) {
+      const what = startOf({ id: "", queue });
+      const isFull = queue.startsWith("narrow") && running.length === NARROW.concurrency;
+      if (isFull && this.#awaited.has(what)) this.expect(what);
+    }
     for (const [what, sinceMs] of this.#awaited) {
       if (this.time.nowMs - Math.max(sinceMs, this.#excusedUntilMs) <= PATIENCE_MS) continue;
       this.fail("progress", `waited for ${what} since ${sinceMs} ms`);
@@ -99,6 +105,6 @@ export class ProgressChecker {
   }
 }
 
-function startOf({ id, queue }: CheckedJob): string {
+function startOf({ id, queue }: Pick<CheckedJob, "id" | "queue">): string {
   return queue === "default" ? `the start of ${id}` : `a start in ${queue}`;
 }

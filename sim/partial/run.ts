@@ -40,6 +40,7 @@ const STREAMS = [
   ["paced-workers", HANDLER],
   ["default", "work"],
   ["narrow-nodes", "work"],
+  ["narrow-stubborn", "stubborn"],
   ["paced-nodes", "quick"],
 ] as const;
 
@@ -103,6 +104,11 @@ class World {
     };
     const heal = BEGIN[this.#plan.fault]({ cluster, members, disturbed });
     await this.#pass(FAULT_MS);
+    // Also that of the worker which may reach only a node on standby (dispatch.SB2).
+    const long = await cluster.stored(this.#ids.filter((id) => id.startsWith("long")));
+    if (long.some((job) => job?.state !== "completed")) {
+      checker.fail("progress", "a long job has not completed");
+    }
     this.#note("the fault ends");
     heal();
     const endMs = time.nowMs + RECOVERY_MS;
@@ -183,7 +189,11 @@ class World {
     if (!this.#isLoaded) return;
     const { cluster, checker } = this;
     const { time } = cluster;
-    for (const [queue, name] of STREAMS) this.#submit(`${queue}-${name}-${round}`, queue, name);
+    for (const [queue, name] of STREAMS) {
+      // These take seconds, also after their signal.
+      if (name === "stubborn" && round % 2 === 0) continue;
+      this.#submit(`${queue}-${name}-${round}`, queue, name);
+    }
     const id = `delayed-${round}`;
     const dueMs = time.nowMs + DELAY_MS;
     checker.submitted({ id, queue: "default", dueMs, isForWorkers: false });
