@@ -151,6 +151,7 @@ export function runNode(
       siblings: supervised?.ids,
       // One process that drains alone would refuse its share of the requests to the port.
       onDrain: () => report ? report("drain") : signals.drain(),
+      onRefused: () => Deno.exit(EXIT_FAILED),
       giveUp: giveUp.signal,
       loadKeys: () => loadKeys(sources),
     });

@@ -24,6 +24,7 @@ import { nodeServiceOf } from "./node/processes/node_service.ts";
 import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_brokers.ts";
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
+import { checkClusterName, claimClusterName } from "./node/joining/cluster_name.ts";
 import { guardKeylessPort, openCluster } from "./node/joining/open_cluster.ts";
 import { logWhyNotReady } from "./node/joining/readiness_log.ts";
 import { memoryBudgetOf } from "./node/memory.ts";
@@ -93,6 +94,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   undo.push(() => metrics?.close());
   const store = await orUndo(untilReachable(options, () => openConfiguredStore(options, metrics)));
   undo.push(() => store.close());
+  await orUndo(untilReachable(options, () => checkClusterName({ store, config })));
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
   const joining = await orUndo(openCluster(store, {
@@ -136,7 +138,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   });
   const upcoming = watchUpcomingJobs(parts);
   let stopped: Promise<void> | undefined;
-  return {
+  const node: RunningNode = {
     url: served.url,
     ...parts.services,
     jobs: {
@@ -157,6 +159,15 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
       return stopped ??= stop({ ...parts, gateway, served }, options);
     },
   };
+  claimClusterName(parts, ready).catch((error) => stopRefused(node, error, options));
+  return node;
+}
+
+/** Stops a node whose store got another cluster's name while it was joining. */
+async function stopRefused(node: RunningNode, error: Error, options: NodeOptions): Promise<void> {
+  options.log("error", error.message, { event: "node.failed", error });
+  await node.stop();
+  options.onRefused?.();
 }
 
 /** The node's connections to brokers; undefined when it has none: then these modules are not loaded. */

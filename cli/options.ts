@@ -41,6 +41,10 @@ export const OPTIONS = {
   "json": flag("print the output as JSON"),
   "help": flag("show this help"),
   "version": flag("show the version"),
+  "rotate": text(
+    "add|switch|finish|undo",
+    "change the file's key in three steps, restarting all nodes after each; undo takes one back",
+  ),
   "idempotency-key": text("KEY", "repeating a submission with this key returns the original job"),
   "follow": flag("keep printing updates until the job finishes"),
   "payload": text("JSON", "the payload; @FILE reads it from a file, - from stdin"),

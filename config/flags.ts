@@ -67,6 +67,10 @@ export const FLAGS: readonly Flag[] = [
     field: ["node", "processes"],
     about: "number of node processes on one HTTP port (not with SQLite); auto: one per core",
   }),
+  flag("cluster-name", "NAME", {
+    field: ["cluster", "name"],
+    about: "the store records it, and refuses nodes with another name or none",
+  }),
   flag("store", "URL", {
     field: ["store", "url"],
     about: "sqlite:PATH, redis://…, postgres://… or mongodb://…",

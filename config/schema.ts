@@ -88,6 +88,15 @@ const node = z.strictObject({
   ),
 }).prefault({});
 
+const cluster = z.strictObject({
+  name: field(name().nullable().default(null), {
+    description:
+      "The cluster's name, such as `shop-production`. The store records it, and then refuses nodes " +
+      "with another name or none; see docs/reference/cluster-identity.md.",
+    relation: "Use the same value on all nodes, and another in each environment.",
+  }),
+}).prefault({});
+
 const store = z.strictObject({
   url: field(storeUrl().default("sqlite:./data/orrery.db"), {
     description:
@@ -309,6 +318,7 @@ const telemetry = z.strictObject({
 /** The sections, in the order in which they are documented and checked. */
 export const SECTIONS = {
   node,
+  cluster,
   store,
   shards,
   handlers,

@@ -2,7 +2,6 @@
  * The node's part in a cluster: transport, membership and shards.
  * @module
  */
-import { createHash } from "node:crypto";
 import { type Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { VersionGate } from "../services/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
@@ -16,7 +15,7 @@ import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import type { Transport } from "../runtime/transport/port.ts";
 import { PROTOCOL } from "../runtime/transport/wire/message.ts";
-import { readKeys } from "../runtime/transport/zmq/keys.ts";
+import { type CurveKeys, fingerprintOf, readKeys } from "../runtime/transport/zmq/keys.ts";
 import { openZmqTransport } from "../runtime/transport/zmq/driver.ts";
 import { VERSION } from "../runtime/version.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
@@ -44,7 +43,11 @@ export class NodeCluster {
   readonly #transport: Transport;
   readonly #options: NodeClusterOptions;
 
-  private constructor(transport: Transport, key: string | undefined, options: NodeClusterOptions) {
+  private constructor(
+    transport: Transport,
+    keys: CurveKeys | undefined,
+    options: NodeClusterOptions,
+  ) {
     const { config, boot, url, running, log } = options;
     this.#options = options;
     this.#transport = transport;
@@ -52,7 +55,8 @@ export class NodeCluster {
     this.cluster = new Cluster({
       clock: systemClock,
       transport,
-      key,
+      key: keys && fingerprintOf(keys),
+      secondKey: keys?.second?.fingerprint,
       shards: config.shards,
       chance: Math.random,
       identity: {
@@ -95,9 +99,10 @@ export class NodeCluster {
       log: options.log,
       ...(tracer && { within: (traceparent, _channel, run) => tracer.runInSpan(traceparent, run) }),
       ...(keys && { curve: keys }),
+      keyAt: (address) => opened.cluster.keyAt(address),
     });
-    const key = keys && createHash("sha256").update(keys.publicKey).digest("hex").slice(0, 16);
-    return new NodeCluster(transport, key, options);
+    const opened: NodeCluster = new NodeCluster(transport, keys, options);
+    return opened;
   }
 
   /** Every node as users see it, this one first. `fences`: how many shards each owns. */

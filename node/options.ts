@@ -20,4 +20,6 @@ export interface NodeOptions {
   readonly loadKeys?: NodeSecurityOptions["loadKeys"];
   /** Ids of the nodes that share its HTTP port; absent: the port is its own. */
   readonly siblings?: readonly string[] | undefined;
+  /** The node has stopped by itself, because its store belongs to another cluster. */
+  readonly onRefused?: () => void;
 }

@@ -83,5 +83,5 @@ function cyrb53(text: string, seed: number): number {
   return 4294967296 * (0xfffff & two) + (one >>> 0);
 }
 
-/** `Snapshot.kind` of the record with the installation's name. */
+/** `Snapshot.kind` of the records with the installation's name, and with the cluster's. */
 export const INSTALLATION_KIND = "installation";

@@ -14,6 +14,8 @@ x-orrery: &orrery
 x-node: &node
   <<: *orrery
   environment:
+    # Set another in each environment: the store then refuses the nodes of the others.
+    ORRERY_CLUSTER_NAME: ${ORRERY_CLUSTER_NAME:-}
     OTEL_EXPORTER_OTLP_ENDPOINT: http://jaeger:4318
   volumes:
     - ./cluster.json:/app/cluster.json:ro

@@ -80,7 +80,9 @@ export async function runDevNode(args: string[]): Promise<RunningNode> {
   if (hasOwnStore) makeOwnDir();
   const paint: Paint = Deno.stdout.isTerminal() && !Deno.env.has("NO_COLOR") ? COLOURS : PLAIN;
   let last: string | undefined;
-  const node = await runNode(await identify(configured), {
+  // A name from `.env` is that of another store, and would lock this one when it changes.
+  const config = { ...configured.config, ...hasOwnStore && { cluster: { name: null } } };
+  const node = await runNode(await identify({ ...configured, config }), {
     sources,
     write: (line) => {
       const said = JSON.parse(line);

@@ -9,6 +9,7 @@ import type { Config } from "../../config/schema.ts";
 import { examineStore } from "../../runtime/store/open_driver.ts";
 import { openConfiguredStore } from "../store_retry.ts";
 import { about } from "./about.ts";
+import { checkName } from "./cluster_name.ts";
 import { checkConnections } from "./connections.ts";
 import { checkCredentials } from "./credentials.ts";
 import { checkEgress } from "./egress.ts";
@@ -91,6 +92,7 @@ async function* checkContent(
 ): Findings {
   const store = await openConfiguredStore({ config, log: () => {} }, undefined);
   try {
+    yield* about("cluster.name", checkName(store, config));
     yield* checkRecords(store);
     yield* checkStoredSecrets(store, config, env);
     yield* checkStoredMail(store, config, env);

@@ -66,8 +66,15 @@ export async function* checkPeer(config: Config): Findings {
     yield error("node.advertise", reasonOf(thrown));
   }
   if (curve === null) return;
-  const { publicKey } = await readKeys(curve.secretKeyFile, curve.allowed);
+  const { publicKey, second } = await readKeys(curve.secretKeyFile, curve.allowed);
   yield ok("security.curve", `the public key, which all nodes must share, is ${publicKey}`);
+  if (second === undefined) return;
+  const [which, step] = second.isNext ? ["next", "switch"] : ["previous", "finish"];
+  yield warning(
+    "security.curve",
+    `the ${which} key, ${second.publicKey}, is accepted too: when all nodes run with this file, ` +
+      `go on with orrery keygen FILE --rotate ${step}`,
+  );
 }
 
 function checkUnsetPeer({ node, security }: Config): Finding {

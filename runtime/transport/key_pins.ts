@@ -3,7 +3,7 @@
  *
  * Intuition: a connection authenticates a key, but the name in a message is only a claim. The first key that uses a
  * name keeps it while its messages go on, and a minute longer: another key that claims the same name meanwhile is
- * refused. A node whose key was replaced waits that minute.
+ * refused. A program whose key was replaced waits that minute.
  *
  * Invariant: transport.K1. At any time a name belongs to one key.
  * @module

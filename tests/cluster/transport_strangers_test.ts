@@ -6,7 +6,7 @@ import type { ZmqTransport } from "../../runtime/transport/zmq/driver.ts";
 import { eventually } from "../support/eventually.ts";
 import { claim, dial, frameOf, readToEnd, shakeHands, writeAll } from "../support/zmtp.ts";
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
-import { parseKeys } from "../../runtime/transport/zmq/keys.ts";
+import { fingerprintOf, parseKeys } from "../../runtime/transport/zmq/keys.ts";
 
 const DEADLINE_MS = 60_000;
 const cluster = await newKeyPair();
@@ -103,6 +103,43 @@ Deno.test("an allowed key may ask, but not under the name of a node", async () =
   await tools.close();
   await unanswered;
   await scene.close();
+});
+
+Deno.test("with two keys, a link follows the one that its peer listens with", async () => {
+  const [fresh, tool] = [await newKeyPair(), await newKeyPair()];
+  const listening = new Map<string, string>();
+  await using stack = new AsyncDisposableStack();
+  const open = async (name: string, file: string, address = "127.0.0.1:0") => {
+    const keys = parseKeys(file, "cluster.key", [tool.publicKey]);
+    const fixture = new ZmqTransportFixture(keys, (address) => listening.get(address));
+    stack.defer(() => fixture.close());
+    const transport = await fixture.open(name, { address });
+    transport.serve("note", () => name);
+    return transport;
+  };
+  const ask = (from: ZmqTransport, to: ZmqTransport) =>
+    from.ask(to.address, "note", null, { deadlineMs: DEADLINE_MS });
+  const added = keyFileText(cluster, { next: fresh.secretKey });
+  const [a, before] = [await open("a", added), await open("b", added)];
+  listening.set(a.address, fingerprintOf(cluster));
+  assert.deepEqual([await ask(a, before), await ask(before, a)], ["b", "a"]);
+
+  // The same name and address with the other key, which `a` learns late.
+  await before.close();
+  const b = await open("b", keyFileText(fresh, { previous: cluster.secretKey }), before.address);
+  await eventually(() => b.refusals.of("handshake") > 0 || undefined, { what: "the wrong key" });
+  const waiting = ask(a, b);
+  assert.equal(await ask(b, a), "a");
+  listening.set(b.address, fingerprintOf(fresh));
+  assert.deepEqual(await Promise.all([waiting, ask(a, b)]), ["b", "b"]);
+  // Its session ends before its last messages.
+  listening.delete(b.address);
+  assert.equal(await ask(a, b), "b");
+
+  const server = `server = ${fresh.publicKey}`;
+  assert.equal(await ask(await open("tool", keyFileText(tool) + server), b), "b");
+  await failsUndelivered(await open("old", keyFileText(cluster) + server), b.address);
+  await eventually(() => b.refusals.of("key") > 0 || undefined, { what: "the old key's refusal" });
 });
 
 Deno.test("bytes that aren't the protocol are refused, with keys and without", async () => {

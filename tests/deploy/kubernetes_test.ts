@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { parse, stringify } from "yaml";
-import { manifestsOf } from "./manifests.ts";
+import { loadConfig } from "../../config/load.ts";
+import { manifestsOf, podEnvironment } from "./manifests.ts";
 import { needs, ROOT, run, shipped, tempFolder } from "./shipped.ts";
 
 const MODELS = ["kubernetes-models@5.1.0", "@kubernetes-models/keda@2.0.0"];
@@ -23,6 +24,17 @@ Deno.test("every field of the manifests has its reason beside or above it", () =
 Deno.test("a single node's pod is replaced even if it isn't ready", () => {
   const { spec } = parse(shipped("kubernetes/single/statefulset.yaml"));
   assert.deepEqual([spec.podManagementPolicy, spec.replicas], ["Parallel", 1]);
+});
+
+Deno.test("a cluster has the name that its environment gives it, or none", () => {
+  const manifests = [parse(shipped("kubernetes/cluster/deployment.yaml"))];
+  const readFile = () => shipped("kubernetes/cluster/cluster.json");
+  for (const name of ["shop-staging", null]) {
+    const sources = { "status.podIP": "10.0.0.1", store: "redis://redis", ...name && { name } };
+    const loaded = loadConfig({ args: [], env: podEnvironment(manifests, sources), readFile });
+    assert.ok(loaded.kind === "config", Deno.inspect(loaded));
+    assert.equal(loaded.config.cluster.name, name);
+  }
 });
 
 Deno.test("the manifests have the types of their APIs", needs("kubectl", "npm"), async () => {

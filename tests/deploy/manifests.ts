@@ -15,7 +15,11 @@ export interface Manifest {
 interface Variable {
   readonly name: string;
   readonly value?: string;
-  readonly valueFrom?: { fieldRef?: { fieldPath: string }; secretKeyRef?: { key: string } };
+  readonly valueFrom?: {
+    fieldRef?: { fieldPath: string };
+    secretKeyRef?: { key: string };
+    configMapKeyRef?: { key: string };
+  };
 }
 
 /** The objects of one variant. */
@@ -24,7 +28,7 @@ export async function manifestsOf(variant: string): Promise<Manifest[]> {
   return parseAllDocuments(text).map((document) => document.toJS());
 }
 
-/** The pod's variables as a kubelet sets them. `sources`: the pod's fields and the secret's keys. */
+/** The pod's variables as a kubelet sets them. `sources`: the pod's fields and the keys of secrets and maps. */
 export function podEnvironment(
   manifests: readonly Manifest[],
   sources: Readonly<Record<string, string>>,
@@ -32,7 +36,9 @@ export function podEnvironment(
   const env: Record<string, string> = {};
   const variables = manifests.flatMap(({ spec }) => spec?.template?.spec.containers[0]?.env ?? []);
   for (const { name, value = "", valueFrom: from } of variables) {
-    env[name] = sources[from?.fieldRef?.fieldPath ?? from?.secretKeyRef?.key ?? ""] ??
+    env[name] = sources[
+      from?.fieldRef?.fieldPath ?? (from?.secretKeyRef ?? from?.configMapKeyRef)?.key ?? ""
+    ] ??
       value.replace(/\$\((\w+)\)/g, (whole, earlier) => env[earlier] ?? whole);
   }
   return env;

@@ -19,6 +19,9 @@ spec:
           env:
             - name: ORRERY_STORE
               valueFrom: { secretKeyRef: { name: orrery, key: store } } # the URL has a password
+            - name: ORRERY_CLUSTER_NAME # the store then refuses the nodes of other clusters
+              # made by hand in each environment, so that staging doesn't get production's name
+              valueFrom: { configMapKeyRef: { name: orrery-cluster, key: name, optional: true } }
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } } # for the next one
             # pods reach it directly, so no `advertise` is needed

@@ -6,7 +6,7 @@ import type { InstanceId, NodeName } from "../../ids.ts";
 import { systemClock } from "../../system/system_clock.ts";
 import type { LogFields } from "../../telemetry/log.ts";
 import type { CurveKeys } from "../zmq/keys.ts";
-import { openZmqTransport, type ZmqTransport } from "../zmq/driver.ts";
+import { openZmqTransport, type ZmqOptions, type ZmqTransport } from "../zmq/driver.ts";
 import type { LoggedLine, NodeOptions, TransportFixture } from "./transport_fixture.ts";
 
 /** A fixture of the ZeroMQ driver, with keys or without. */
@@ -14,7 +14,7 @@ export class ZmqTransportFixture implements TransportFixture {
   readonly logged: LoggedLine[] = [];
   readonly #open: ZmqTransport[] = [];
 
-  constructor(private readonly curve?: CurveKeys) {}
+  constructor(private readonly curve?: CurveKeys, private readonly keyAt?: ZmqOptions["keyAt"]) {}
 
   open(name: string, options: NodeOptions = {}): Promise<ZmqTransport> {
     const { address = "127.0.0.1:0", within } = options;
@@ -26,6 +26,7 @@ export class ZmqTransportFixture implements TransportFixture {
       bind: address,
       clock: systemClock,
       log,
+      keyAt: this.keyAt,
       ...(this.curve && { curve: this.curve }),
       ...(within && { within }),
     });

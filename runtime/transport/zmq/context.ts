@@ -4,7 +4,7 @@
  * @module
  */
 import { TRANSPORT_LINKS_MAX, TRANSPORT_MESSAGE_BYTES_MAX } from "../../limits.ts";
-import type { CurveKeys } from "./keys.ts";
+import type { ClientKeys, CurveKeys } from "./keys.ts";
 import { openZmq } from "./library.ts";
 import { zmqFault, ZmqSocket } from "./socket.ts";
 import { decodeZ85 } from "./z85.ts";
@@ -90,7 +90,7 @@ export function listeningSocket(
 export function connectingSocket(
   context: Deno.PointerValue,
   address: string,
-  keys: CurveKeys | undefined,
+  keys: ClientKeys | undefined,
 ): ZmqSocket {
   const socket = new ZmqSocket(context, "dealer").set({
     ...SHARED,

@@ -39,6 +39,8 @@ export interface ZmqOptions {
   readonly advertise?: string;
   /** Absent: no keys, loopback only (transport.W3). */
   readonly curve?: CurveKeys;
+  /** The fingerprint of the key with which the node at an address listens, if that is known. For `curve.second`. */
+  readonly keyAt?: ((address: string) => string | undefined) | undefined;
   readonly clock: Clock;
   readonly log?: Log;
   readonly within?: NonNullable<ExchangeOptions["within"]>;
@@ -86,6 +88,7 @@ export class ZmqTransport extends ExchangeTransport {
     this.#warnOfLoopback(options.bind, bound);
     const connections = new ZmqDealers(this.#context, {
       curve,
+      keyAt: options.keyAt,
       touched,
       exchange,
       opened: (watched) => this.#watch(watched),

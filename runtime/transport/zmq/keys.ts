@@ -5,64 +5,70 @@
  * that they have the secret key. Programs whose public keys are in `allowed` may connect as well, without being nodes:
  * they have a pair of their own and know the cluster's public key. All others are refused.
  *
+ * While the key is being changed, a node has a second pair. It still listens with one, and connects to each node with
+ * the pair that this one listens with. So a listener sees one key for all nodes, and their names stay pinned to it
+ * (transport.K1).
+ *
  * The file: `key_file.ts`.
  * @module
  */
-import { Fault } from "../../fault.ts";
-import { LINE_END, plainly, TextError, textOf, trimmed } from "../../files/text.ts";
+import { createHash } from "node:crypto";
+import {
+  isKey,
+  KEY_CHARS,
+  type KeyPair,
+  parseKeyFile,
+  readKeyFile,
+  wrongKeys,
+} from "./key_file.ts";
 import { openZmq } from "./library.ts";
 import { cText } from "./socket.ts";
-import { decodeZ85 } from "./z85.ts";
 
-/** The keys of one transport, each 40 characters of Z85. */
-export interface CurveKeys {
-  readonly secretKey: string;
-  readonly publicKey: string;
+export { isKey };
+
+/** The keys with which a connection is opened. */
+export interface ClientKeys extends KeyPair {
   /** The public key that a node must prove when this one connects to it. */
   readonly serverKey: string;
+}
+
+/** The keys of one transport, each 40 characters of Z85. */
+export interface CurveKeys extends ClientKeys {
   /** Further public keys that may connect, besides this node's own. */
   readonly allowed: ReadonlySet<string>;
+  /** For nodes that listen with the cluster's next or previous key. */
+  readonly second?: ClientKeys & { readonly isNext: boolean; readonly fingerprint: string };
 }
 
-const KEY_CHARS = 40;
-const LINE = /^(secret|server)\s*=\s*(\S+)$/;
-
-/** True when `text` is a key: 40 characters of Z85. */
-export function isKey(text: string): boolean {
-  return text.length === KEY_CHARS && decodeZ85(text) !== undefined;
-}
-
-/** Parses a key file; throws a Fault `mismatch` that names the problem and never a key. `path` is for the message. */
+/** The keys in a file's text; throws like {@link parseKeyFile}. */
 export function parseKeys(text: string, path: string, allowed: readonly string[]): CurveKeys {
-  const found = new Map<string, string>();
-  for (const [index, line] of text.split(LINE_END).entries()) {
-    if (/^\s*(#.*)?$/.test(line.trimEnd())) continue;
-    const [, name = "", key = ""] = LINE.exec(trimmed(line)) ?? [];
-    if (!isKey(key)) {
-      throw wrongKeys(`${path}:${index + 1} isn't \`secret = KEY\` (40 characters of Z85)`);
-    }
-    found.set(name, key);
-  }
-  const secretKey = found.get("secret");
-  if (secretKey === undefined) throw wrongKeys(`${path} has no line \`secret = KEY\``);
+  const { secret, server, next, previous } = parseKeyFile(text, path);
   const wrong = allowed.findIndex((key) => !isKey(key));
   if (wrong >= 0) throw wrongKeys(`security.curve.allowed[${wrong}] isn't 40 characters of Z85`);
-  const publicKey = publicKeyOf(secretKey);
-  const serverKey = found.get("server") ?? publicKey;
-  return { secretKey, publicKey, serverKey, allowed: new Set([publicKey, ...allowed]) };
+  const own = clientKeysOf(secret, server);
+  const other = next ?? previous;
+  const second = other === undefined ? undefined : clientKeysOf(other);
+  return {
+    ...own,
+    allowed: new Set([own.publicKey, ...allowed]),
+    ...second &&
+      { second: { ...second, isNext: other === next, fingerprint: fingerprintOf(second) } },
+  };
 }
 
 /** Reads the key file at `path`; throws like {@link parseKeys}, also when it can't be read. */
 export async function readKeys(path: string, allowed: readonly string[]): Promise<CurveKeys> {
-  let text: string;
-  try {
-    const bytes = await Deno.readFile(path);
-    text = plainly(() => textOf(bytes));
-  } catch (cause) {
-    if (cause instanceof TextError) throw wrongKeys(`${path} ${cause.message}`, cause);
-    throw wrongKeys(`${path} can't be read: make one with \`orrery keygen\``, cause);
-  }
-  return parseKeys(text, path, allowed);
+  return parseKeys(await readKeyFile(path), path, allowed);
+}
+
+/** How sessions name a key. */
+export function fingerprintOf({ publicKey }: KeyPair): string {
+  return createHash("sha256").update(publicKey).digest("hex").slice(0, 16);
+}
+
+function clientKeysOf(secretKey: string, serverKey?: string): ClientKeys {
+  const publicKey = publicKeyOf(secretKey);
+  return { secretKey, publicKey, serverKey: serverKey ?? publicKey };
 }
 
 function publicKeyOf(secretKey: string): string {
@@ -75,8 +81,4 @@ function publicKeyOf(secretKey: string): string {
 
 function keyText(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes.subarray(0, KEY_CHARS));
-}
-
-function wrongKeys(message: string, cause?: unknown): Fault {
-  return new Fault("transport.keys", "mismatch", { message, cause });
 }
