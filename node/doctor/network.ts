@@ -48,6 +48,7 @@ export async function* checkPeer(config: Config): Findings {
   const given = givenPeer(node);
   if (given === null) {
     if (isShared(store) && node.processes === 1) yield checkUnsetPeer(config);
+    if (isShared(store) && node.peer !== null) yield* checkClusterKey(curve);
     return;
   }
   for (const { peer } of nodesOf(node, { count: processCount(node), freePort: () => 0 })) {
@@ -65,6 +66,10 @@ export async function* checkPeer(config: Config): Findings {
   } catch (thrown) {
     yield error("node.advertise", reasonOf(thrown));
   }
+  yield* checkClusterKey(curve);
+}
+
+async function* checkClusterKey(curve: Config["security"]["curve"]): Findings {
   if (curve === null) return;
   const { publicKey, second } = await readKeys(curve.secretKeyFile, curve.allowed);
   yield ok("security.curve", `the public key, which all nodes must share, is ${publicKey}`);

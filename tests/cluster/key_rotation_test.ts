@@ -1,6 +1,7 @@
 /** The cluster key is changed under load, by rollouts that wait for readiness like that of `deploy/kubernetes`. */
 import assert from "node:assert/strict";
 import { keygen } from "../../cli/offline/keygen.ts";
+import { examine } from "../../node/doctor/examine.ts";
 import { delay } from "../../runtime/async.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { hasRedis } from "../../tools/redis.ts";
@@ -33,9 +34,17 @@ Deno.test("a cluster changes its key", { ignore: !await hasRedis() }, async (tes
     await Promise.all([load(), change.finally(() => isOver = true)]);
   };
 
-  for (const step of ["add", "switch", "finish"]) {
+  const stepThatDoctorNames = async () => {
+    const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
+    const readFile = () => JSON.stringify({ security: { curve: { secretKeyFile: path } } });
+    const findings = await Array.fromAsync(examine({ args, env: {}, readFile }));
+    return /--rotate (\w+)/.exec(JSON.stringify(findings))?.[1];
+  };
+
+  for (const [step, next] of [["add", "switch"], ["switch", "finish"], ["finish"]]) {
     await test.step(`--rotate ${step}`, async () => {
       assert.equal((await keygen([path], step)).code, 0);
+      assert.equal(await stepThatDoctorNames(), next);
       for (const name of NAMES) {
         const old = rig.nodes[0]!;
         await underLoad(old, rig.add(`${name}-${step}`).then(() => rig.untilAgreed()));
