@@ -48,6 +48,7 @@ export async function* checkPeer(config: Config): Findings {
   const given = givenPeer(node);
   if (given === null) {
     if (isShared(store) && node.processes === 1) yield checkUnsetPeer(config);
+    if (isShared(store) && node.peer !== null) yield* checkClusterKey(curve);
     return;
   }
   for (const { peer } of nodesOf(node, { count: processCount(node), freePort: () => 0 })) {
@@ -65,9 +66,20 @@ export async function* checkPeer(config: Config): Findings {
   } catch (thrown) {
     yield error("node.advertise", reasonOf(thrown));
   }
+  yield* checkClusterKey(curve);
+}
+
+async function* checkClusterKey(curve: Config["security"]["curve"]): Findings {
   if (curve === null) return;
-  const { publicKey } = await readKeys(curve.secretKeyFile, curve.allowed);
+  const { publicKey, second } = await readKeys(curve.secretKeyFile, curve.allowed);
   yield ok("security.curve", `the public key, which all nodes must share, is ${publicKey}`);
+  if (second === undefined) return;
+  const [which, step] = second.isNext ? ["next", "switch"] : ["previous", "finish"];
+  yield warning(
+    "security.curve",
+    `the ${which} key, ${second.publicKey}, is accepted too: when all nodes run with this file, ` +
+      `go on with orrery keygen FILE --rotate ${step}`,
+  );
 }
 
 function checkUnsetPeer({ node, security }: Config): Finding {
