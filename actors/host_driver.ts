@@ -8,6 +8,7 @@ import type { SettingsCache } from "../runtime/actor/settings_cache_driver.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Nodes } from "../runtime/cluster/nodes_driver.ts";
 import type { ActorId } from "../runtime/ids.ts";
+import { CommitTimer } from "../runtime/store/commit_timer_driver.ts";
 import type { Store } from "../runtime/store/port.ts";
 import type { Perform } from "../runtime/system/directory.ts";
 import { NodeSystem, type SystemOptions } from "../runtime/system/node_system.ts";
@@ -54,6 +55,7 @@ export class ActorHost {
   /** Changes of jobs. */
   readonly events = new JobEvents();
   readonly #options: ActorHostOptions;
+  readonly #commits: CommitTimer;
   readonly #admission = new AdmissionByKind();
   readonly #caches: Pick<SettingsCache<unknown>, "load" | "keepRead">[] = [];
 
@@ -63,7 +65,14 @@ export class ActorHost {
     this.log = options.log;
     this.store = options.store;
     this.nodes = options.nodes;
-    this.system = new NodeSystem({ ...options, admission: this.#admission });
+    this.#commits = new CommitTimer(options.store, options.clock);
+    const { store } = this.#commits;
+    this.system = new NodeSystem({ ...options, store, admission: this.#admission });
+  }
+
+  /** How long the store takes for a commit at present, ms. */
+  get commitMs(): number {
+    return this.#commits.commitMs;
   }
 
   register<State, Message, Reply, Effect>(kind: HostedKind<State, Message, Reply, Effect>): void {

@@ -10,6 +10,7 @@ import { jobBehaviour, type JobOptions } from "../actors/job/behaviour.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
 import { type IsForWorkers, withRoutedJobs } from "../actors/job/worker_lanes.ts";
 import { limiterBehaviour } from "../actors/limiter/behaviour.ts";
+import { lagOf } from "../actors/limiter/lag.ts";
 import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
@@ -135,8 +136,10 @@ function hostLimiters(
     "limiter/claim",
     ({ queue, gates }: ClaimCall) => permits.called(laneOf(queue), gates),
   );
+  const receive: typeof limiterBehaviour.receive = (state, claim, context) =>
+    limiterBehaviour.receive(state, { ...claim, lagMs: lagOf(host.commitMs) }, context);
   host.register({
-    behaviour: workers.limiter(limiterBehaviour, tell),
+    behaviour: workers.limiter({ ...limiterBehaviour, receive }, tell),
     perform: ({ queue, calls }) => {
       for (const { boot, gates } of calls) tell(boot, { queue, gates });
     },

@@ -232,8 +232,16 @@ export const PERMIT_RENEW_MS = 10_000;
 export const PERMIT_TRUST_MS = 2_000;
 /** Limits of one claim; more wait for the next. */
 export const CLAIM_GATES_MAX = 256;
+/** How often a limiter that has not answered a claim is asked whether it has lost it, ms. */
+export const CLAIM_PROBE_MS = 2_000;
+/** A store whose commits take this long is slow, ms: a claim then outlasts `PERMIT_UNUSED_MS`. */
+export const SLOW_COMMIT_MS = 25;
+/** A shorter lag doesn't lower rates, ms: a store that is merely busy has it, too. */
+export const RATE_LAG_MS_MIN = 300;
+/** The most that a slow store adds to the times above, ms: with slower commits, nodes lose their sessions. */
+export const LAG_MS_MAX = 10_000;
 /** A claim without an answer is given up after this long, ms. */
-export const CLAIM_DEADLINE_MS = 2_000;
+export const CLAIM_DEADLINE_MS = LAG_MS_MAX + CLAIM_PROBE_MS;
 /** A job keeps its slot for this long while its permit is claimed, ms: a limiter that takes longer is probably moving. */
 export const CLAIM_WAIT_MS = 250;
 /** Keys whose permits or requests a node remembers; more wait until one is dropped. Throttled keys don't count. */

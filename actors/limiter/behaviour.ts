@@ -35,6 +35,7 @@ export const limiterBehaviour: Behaviour<
   decode: decodeLimiter,
   encode: encodeLimiter,
   receive: claim,
+  sharesCommits: true,
   resident: ({ gates }) =>
     [...gates.values()].some(({ holders }) => holders.some(({ held }) => held > 0)),
 };
@@ -44,7 +45,7 @@ function claim(
   message: LimiterMessage,
   context: ReducerContext,
 ): LimiterStep {
-  const { boot, turn, version } = message;
+  const { boot, turn, version, lagMs = 0 } = message;
   const { nowMs, isAlive } = context;
   if (turn <= (before.turns.get(boot) ?? 0)) {
     return { state: before, reply: { kind: "overtaken" }, effects: [] };
@@ -54,6 +55,7 @@ function claim(
   const sceneOf = (key: string) => ({
     boot,
     nowMs,
+    lagMs,
     limits: limitsOfKey({ perKey: limits, keys }, key),
     lives: isAlive,
   });

@@ -34,6 +34,8 @@ export type LimiterMessage = {
   /** Those of the limiter's keys that have their own. */
   readonly keys?: KeyLimits;
   readonly gates: readonly PermitClaim[];
+  /** See lag.ts. The limiter's own node adds it; absent: 0. */
+  readonly lagMs?: number;
 };
 
 /** The grant for one limit. */
@@ -51,6 +53,8 @@ export interface PermitGrant {
   }[];
   /** In how many ms there may be more; null: no starts were claimed. */
   readonly nextInMs: number | null;
+  /** See lag.ts; absent: 0. */
+  readonly lagMs?: number;
 }
 
 /** A limiter's reply. `overtaken`: a later claim came first. */

@@ -20,6 +20,7 @@ import {
   RATE_PORTION_MS,
   WANT_KEPT_MS,
 } from "../../runtime/limits.ts";
+import { withLag } from "./lag.ts";
 import type { Rate, RunLimits } from "./limits.ts";
 import type { PermitClaim, PermitGrant } from "./messages.ts";
 import { giveBackStarts, grantStarts, type RateGrant, type RateWindow } from "./rate_window.ts";
@@ -30,6 +31,7 @@ import type { LimitState, PermitHolder } from "./state.ts";
 export interface ClaimContext {
   readonly boot: InstanceId;
   readonly nowMs: number;
+  readonly lagMs: number;
   readonly limits: RunLimits;
   readonly lives: (boot: InstanceId) => boolean;
 }
@@ -62,11 +64,9 @@ export function handleClaim(
     askedMs: claim.starts > 0 ? scene.nowMs : before?.askedMs ?? 0,
     heardMs: scene.nowMs,
   };
-  const keeps = holder.held > 0 || holder.want > 0 || isRival(holder, scene.nowMs);
+  const keeps = holder.held > 0 || holder.want > 0 || isRival(holder, scene);
   // They would wait for the next start that they were told of (limiter.LG4).
-  const throttled = claim.unused.length > 0
-    ? others.filter((one) => isRival(one, scene.nowMs))
-    : [];
+  const throttled = claim.unused.length > 0 ? others.filter((one) => isRival(one, scene)) : [];
   return {
     state: {
       holders: keeps ? [...others, holder] : others,
@@ -82,6 +82,7 @@ export function handleClaim(
         count,
       })),
       nextInMs: starts === null ? null : Math.max(0, starts.nextMs - scene.nowMs),
+      ...(scene.lagMs > 0 && { lagMs: scene.lagMs }),
     },
     calls: [...new Set([...permits.calls, ...throttled.map(({ boot }) => boot)])],
   };
@@ -95,11 +96,12 @@ export function isOver(
   { holders, window }: LimitState,
   { limits: { rate }, ...scene }: Omit<ClaimContext, "boot">,
 ): boolean {
-  const { nowMs } = scene;
+  const { nowMs, lagMs } = scene;
   const isIdle = ({ held, heardMs }: PermitHolder) =>
-    held === 0 && Math.abs(nowMs - heardMs) > WANT_KEPT_MS;
+    held === 0 && Math.abs(nowMs - heardMs) > WANT_KEPT_MS + lagMs;
   if (!holders.every((holder) => isIdle(holder) || isGone(holder, scene))) return false;
-  return rate === null || window.starts.every(([atMs]) => atMs <= nowMs - rate.perMs);
+  return rate === null ||
+    window.starts.every(([atMs]) => atMs <= nowMs - withLag(rate, lagMs).perMs);
 }
 
 /**
@@ -108,18 +110,18 @@ export function isOver(
  */
 function isGone(
   { boot, heardMs }: PermitHolder,
-  { nowMs, lives: isAlive }: Pick<ClaimContext, "nowMs" | "lives">,
+  { nowMs, lagMs, lives: isAlive }: Pick<ClaimContext, "nowMs" | "lagMs" | "lives">,
 ): boolean {
-  return !isAlive(boot) && Math.abs(nowMs - heardMs) > HOLDER_QUIET_MS;
+  return !isAlive(boot) && Math.abs(nowMs - heardMs) > HOLDER_QUIET_MS + lagMs;
 }
 
 /** It has lately claimed starts. */
-function isRival({ askedMs }: PermitHolder, nowMs: number): boolean {
-  return askedMs > 0 && nowMs - askedMs <= WANT_KEPT_MS;
+function isRival({ askedMs }: PermitHolder, { nowMs, lagMs }: ClaimContext): boolean {
+  return askedMs > 0 && nowMs - askedMs <= WANT_KEPT_MS + lagMs;
 }
 
-function wantOf({ held, want, heardMs }: PermitHolder, nowMs: number): number {
-  return nowMs - heardMs > WANT_KEPT_MS ? held : Math.max(held, want); // (limiter.LG3)
+function wantOf({ held, want, heardMs }: PermitHolder, { nowMs, lagMs }: ClaimContext): number {
+  return nowMs - heardMs > WANT_KEPT_MS + lagMs ? held : Math.max(held, want); // (limiter.LG3)
 }
 
 function permitsOf(
@@ -130,17 +132,18 @@ function permitsOf(
     readonly scene: ClaimContext;
   },
 ): { readonly held: number; readonly share: number | null; readonly calls: readonly InstanceId[] } {
-  const { nowMs, limits } = scene;
+  const { nowMs, lagMs, limits } = scene;
   const limit = limits.concurrency;
   if (limit === null) return { held: claim.keep, share: null, calls: [] };
   const all = [...others, { boot: scene.boot, servedMs: before?.servedMs ?? 0 }]
     .sort((one, other) => one.boot < other.boot ? -1 : 1);
   const shares = sharesOf(
     all.map((one) => ({
-      want: Math.min(limit, "held" in one ? wantOf(one, nowMs) : Math.max(claim.keep, claim.want)),
+      want: Math.min(limit, "held" in one ? wantOf(one, scene) : Math.max(claim.keep, claim.want)),
       servedMs: one.servedMs,
+      holdsNone: ("held" in one ? one.held : claim.keep) === 0,
     })),
-    { limit, nowMs },
+    { limit, nowMs, lagMs },
   );
   const shareOf = (boot: InstanceId) => shares[all.findIndex((one) => one.boot === boot)]!;
   const share = shareOf(scene.boot);
@@ -169,20 +172,25 @@ function permitsOf(
 /** A part of the next starts, so that all claiming nodes get some. */
 function startsOf(
   window: RateWindow,
-  { claim, others, scene: { limits: { rate }, nowMs } }: {
+  { claim, others, scene }: {
     readonly claim: PermitClaim;
     readonly others: readonly PermitHolder[];
     readonly scene: ClaimContext;
   },
 ): RateGrant | null {
-  if (rate === null) return null;
+  const { limits, nowMs, lagMs } = scene;
+  if (limits.rate === null) return null;
+  const rate = withLag(limits.rate, lagMs);
   const back = giveBackStarts(window, rate, claim.unused);
-  const rivals = others.filter((one) => isRival(one, nowMs)).length;
-  const count = Math.min(claim.starts, portionOf(rate, rivals + 1));
-  const untilMs = nowMs + (claim.aheadMs ?? RATE_AHEAD_MS);
+  const rivals = others.filter((one) => isRival(one, scene)).length;
+  const count = Math.min(claim.starts, portionOf(rate, { nodes: rivals + 1, lagMs }));
+  const untilMs = nowMs + (claim.aheadMs ?? RATE_AHEAD_MS) + lagMs;
   return grantStarts(back, rate, { nowMs, untilMs, count });
 }
 
-function portionOf({ limit, perMs }: Rate, nodes: number): number {
-  return Math.max(1, Math.ceil(limit * RATE_PORTION_MS / perMs / nodes));
+function portionOf(
+  { limit, perMs }: Rate,
+  { nodes, lagMs }: { nodes: number; lagMs: number },
+): number {
+  return Math.max(1, Math.ceil(limit * (RATE_PORTION_MS + lagMs) / perMs / nodes));
 }

@@ -6,7 +6,8 @@
  * reducer wants done comes out as data.
  *
  * Invariants (kept by the host, cited there):
- *   actor.B1. One message at a time: a reducer never sees a state that is not committed.
+ *   actor.B1. One message at a time: a reducer never sees a state that is not committed, except with
+ *       `sharesCommits`.
  *   actor.B2. Effects are performed in order after the commit of the state that asked for them, and not at all if it
  *       fails.
  *   actor.B3. Reducers are pure: time, chance and names come in with {@link ReducerContext}.
@@ -88,6 +89,11 @@ export interface Behaviour<State, Message, Reply, Effect> {
   resident?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */
   readonly cached?: true;
+  /**
+   * The messages that wait for it are committed together, so that a sender doesn't wait for a commit of each other one.
+   * They get the same context, and its steps must have no `carries`.
+   */
+  readonly sharesCommits?: true;
   /** True: it is due and only waits for capacity, so its snapshot is kept with those of new actors; absent: never. */
   wakesSoon?(state: State): boolean;
   /**

@@ -19,7 +19,8 @@
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
-import type { Behaviour, Step, Stored } from "../actor/behaviour.ts";
+import type { Behaviour, ReducerContext, Step, Stored } from "../actor/behaviour.ts";
+import { Bundle } from "../actor/bundle.ts";
 import type { Envelope, MessageOutcome } from "../actor/envelope.ts";
 import { Mailbox } from "../actor/mailbox.ts";
 import { Fault, InvariantError, unreachable } from "../fault.ts";
@@ -156,7 +157,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   decide(nowMs: number): boolean {
     if (this.#status !== "ready" || this.#state === undefined) return false;
-    const envelope = this.#mailbox.take();
+    const envelope = this.#take();
     if (envelope === undefined || this.host.epochOf(this.shard) === undefined) {
       envelope?.settle({ kind: "busy" });
       this.#goOn();
@@ -166,12 +167,30 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     this.#envelope = envelope;
     try {
       const context = this.host.context(this.id, (this.#snapshot as Snapshot).version + 1, nowMs);
-      this.#step = this.behaviour.receive(this.#state, envelope.message, context);
+      this.#step = envelope instanceof Bundle
+        ? this.#receiveAll(envelope, context)
+        : this.behaviour.receive(this.#state, envelope.message, context);
       return true;
     } catch (error) {
       this.#crashed(envelope, error);
       return false;
     }
+  }
+
+  /** The next message, or all of them. A bundle that was put back is tried again as it is. */
+  #take(): Envelope<Message, Reply> | undefined {
+    const first = this.#mailbox.take();
+    if (!this.behaviour.sharesCommits || first === undefined || first instanceof Bundle) {
+      return first;
+    }
+    return this.#mailbox.size === 0 ? first : new Bundle(first, this.#mailbox.drain());
+  }
+
+  #receiveAll(bundle: Bundle<Message, Reply>, context: ReducerContext): Step<State, Reply, Effect> {
+    return bundle.reduce(
+      this.#state as State,
+      (state, message) => this.behaviour.receive(state, message, context),
+    );
   }
 
   encode(): Transition | "unchanged" | undefined {

@@ -119,7 +119,7 @@ export class MessageRouter {
   ): Promise<AskOutcome<Reply>> {
     return new Promise((resolve) => {
       const timer = this.options.clock.after(deadlineMs, () => resolve({ kind: "deadline" }));
-      this.send(to, { lane: "user", message }, (settled) => {
+      this.send(to, { lane: "user", message, deadlineMs }, (settled) => {
         timer.cancel();
         if (settled.kind === "unknown") return resolve({ kind: "deadline" });
         if (settled.kind !== "handled") return resolve(settled);

@@ -23,6 +23,8 @@ export interface ActorLocation {
 export interface ActorMessage {
   readonly lane: MessagePriority;
   readonly message: unknown;
+  /** How long its sender waits for the outcome, ms. */
+  readonly deadlineMs?: number;
 }
 
 /** Lines for one of an actor's journals. */

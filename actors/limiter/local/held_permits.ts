@@ -19,6 +19,7 @@ import {
   PERMIT_SLICE_MS,
   PERMIT_UNUSED_MS,
 } from "../../../runtime/limits.ts";
+import { GATHERING_LAGS } from "../lag.ts";
 import type { PermitClaim, PermitGrant } from "../messages.ts";
 
 /** The running attempts of the limit on this node, and the time by a monotonic clock. */
@@ -45,6 +46,9 @@ export class HeldPermits {
   #peak = 0;
   #peakBefore = 0;
   #periodMs = -Infinity;
+  #lagMs = 0;
+  /** Until then a job that has a permit here waits for its other limits (limiter.PB6). */
+  #keptUntilMs = -Infinity;
 
   /** `firstWish`: permits requested when there was no attempt before. */
   constructor(private readonly firstWish: number) {}
@@ -73,6 +77,12 @@ export class HeldPermits {
   admitted(taken: number): void {
     if (taken > this.#peak) this.#peak = taken;
     this.#unusedSinceMs = Infinity;
+    this.#keptUntilMs = -Infinity;
+  }
+
+  /** A job could have a permit, but lacks something else (limiter.PB6). */
+  keep(nowMs: number, lagMs: number): void {
+    this.#keptUntilMs = nowMs + GATHERING_LAGS * lagMs;
   }
 
   /** An attempt was refused; returns when to claim, ms. */
@@ -87,16 +97,21 @@ export class HeldPermits {
   review({ taken, nowMs }: LimitUsage): number {
     const isWanted = this.#share !== null;
     if (this.#held > Math.max(taken, this.#share ?? Infinity)) return nowMs;
+    if (nowMs < this.#keptUntilMs) return this.#claimedMs + PERMIT_RENEW_MS;
     this.#unusedSinceMs = this.room(taken) > 0 ? Math.min(this.#unusedSinceMs, nowMs) : Infinity;
-    if ((this.#wished || isWanted) && nowMs - this.#unusedSinceMs >= PERMIT_UNUSED_MS) {
+    if (
+      (this.#wished || isWanted) &&
+      nowMs - this.#unusedSinceMs >= PERMIT_UNUSED_MS + this.#lagMs / 2
+    ) {
       this.#refusedMs = -Infinity; // (limiter.PG4)
       this.#peak = this.#peakBefore = taken;
       return nowMs;
     }
     if (this.#wished && !this.#inDemand(nowMs)) return nowMs;
     let atMs = this.#held > 0 ? this.#claimedMs + PERMIT_RENEW_MS : Infinity;
-    if (isWanted) atMs = this.#claimedMs + 2 * PERMIT_SLICE_MS;
-    if (nowMs < this.#periodMs + (isWanted ? PERMIT_IDLE_WANTED_MS : PERMIT_IDLE_MS)) return atMs;
+    if (isWanted) atMs = this.#claimedMs + 2 * (PERMIT_SLICE_MS + this.#lagMs);
+    const idleMs = (isWanted ? PERMIT_IDLE_WANTED_MS : PERMIT_IDLE_MS) + this.#lagMs;
+    if (nowMs < this.#periodMs + idleMs) return atMs;
     const isSurplus = this.#held > this.#needed(taken);
     this.#periodMs = nowMs;
     this.#peakBefore = this.#peak;
@@ -112,7 +127,11 @@ export class HeldPermits {
   /** The fields of a claim now (limiter.PG3). */
   claim({ taken, nowMs }: LimitUsage): Pick<PermitClaim, "keep" | "want"> {
     const wishes = this.#inDemand(nowMs);
-    const useful = !this.#confirmed ? 0 : wishes ? this.#held : this.#needed(taken);
+    const useful = !this.#confirmed
+      ? 0
+      : wishes || nowMs < this.#keptUntilMs
+      ? this.#held
+      : this.#needed(taken);
     const keep = Math.max(taken, Math.min(this.#held, useful, this.#share ?? Infinity));
     this.#held = keep;
     this.#claimedMs = nowMs;
@@ -121,7 +140,8 @@ export class HeldPermits {
   }
 
   /** Takes the answer to the last claim. */
-  granted({ held, share }: PermitGrant): void {
+  granted({ held, share, lagMs = 0 }: PermitGrant): void {
+    this.#lagMs = lagMs;
     this.#unsatisfied = this.#wished && held <= this.#held;
     this.#confirmed = true;
     this.#held = held;
@@ -129,7 +149,7 @@ export class HeldPermits {
   }
 
   #inDemand(nowMs: number): boolean {
-    return nowMs - this.#refusedMs < PERMIT_DEMAND_MS;
+    return nowMs - this.#refusedMs < PERMIT_DEMAND_MS + 2 * this.#lagMs;
   }
 
   #needed(taken: number): number {

@@ -57,6 +57,9 @@ export class HeldStarts {
   #promptSlots = 0;
   /** A job has a slot now, and waits for the next claim. */
   #isNeeded = false;
+  /** That need came after the last claim was sent, so its answer doesn't meet it. */
+  #isNeedNew = false;
+  #lagMs = 0;
 
   constructor(private rate: Rate) {}
 
@@ -113,8 +116,10 @@ export class HeldStarts {
   refused(nowMs: number): number {
     this.#refusedMs = nowMs;
     if (this.nextMs <= nowMs && !this.#isNeeded && !this.#claimsAhead) {
-      this.#isNeeded = true;
-      this.#promptSlots = nowMs - this.#moreAtMs < PERMIT_UNUSED_MS ? this.#promptSlots + 1 : 0;
+      this.#isNeeded = this.#isNeedNew = true;
+      this.#promptSlots = nowMs - this.#moreAtMs < PERMIT_UNUSED_MS + this.#lagMs
+        ? this.#promptSlots + 1
+        : 0;
     }
     if (!this.#claimsAhead) return this.#isNeeded ? nowMs : Infinity;
     const last = this.#granted.at(-1)?.fromMs ?? -Infinity;
@@ -125,7 +130,7 @@ export class HeldStarts {
   /** When to claim at the latest, ms: unneeded starts are returned, needed ones are claimed in time. */
   review(nowMs: number): number {
     this.#dropOld(nowMs);
-    if (this.#unused.length > 0) return nowMs;
+    if (this.#unused.length > 0 || this.#isNeeded && this.#isNeedNew) return nowMs;
     if (this.#granted.length === 0 && this.#claimsAhead && this.#inDemand(nowMs)) {
       return Math.max(nowMs, this.#moreAtMs - RATE_AHEAD_MS / 2);
     }
@@ -140,6 +145,7 @@ export class HeldStarts {
   /** The fields of a claim now (limiter.HS2). */
   claim(nowMs: number): Pick<PermitClaim, "starts" | "aheadMs" | "unused"> {
     this.#dropOld(nowMs);
+    this.#isNeedNew = false;
     const isWanted = this.#inDemand(nowMs) && !this.#isUnneeded(nowMs);
     if (!isWanted) {
       this.#giveUp(this.#granted.length);
@@ -154,13 +160,14 @@ export class HeldStarts {
   }
 
   /** Takes the answer to a claim. */
-  granted({ starts, nextInMs }: PermitGrant, nowMs: number): void {
+  granted({ starts, nextInMs, lagMs = 0 }: PermitGrant, nowMs: number): void {
+    this.#lagMs = lagMs;
     for (const { inMs, atMs, count } of starts) {
       this.#granted.push({ fromMs: nowMs + inMs, atMs, count });
     }
     this.#granted.sort((one, other) => one.fromMs - other.fromMs);
     this.#moreAtMs = nextInMs === null ? -Infinity : nowMs + nextInMs;
-    this.#isNeeded = false;
+    this.#isNeeded = this.#isNeedNew && starts.length === 0;
     if (starts.length > 0 && this.#claimsAhead) {
       this.#portion = Math.min(PORTION_MAX, 2 * this.#portion);
     }
@@ -176,19 +183,20 @@ export class HeldStarts {
 
   /** A job was refused lately, and its start is near. */
   #inDemand(nowMs: number): boolean {
-    return Math.max(nowMs, this.nextMs - RATE_AHEAD_MS / 2) - this.#refusedMs < PERMIT_DEMAND_MS;
+    return Math.max(nowMs, this.nextMs - RATE_AHEAD_MS / 2) - this.#refusedMs <
+      PERMIT_DEMAND_MS + 2 * this.#lagMs;
   }
 
   /** There are some, and no job waits for them, although one could be used. */
   #isUnneeded(nowMs: number): boolean {
     const sinceMs = Math.max(this.#refusedMs, this.nextMs);
     const idleMs = this.isLow ? PERMIT_UNUSED_MS : RATE_IDLE_MS;
-    return this.#granted.length > 0 && nowMs - sinceMs >= idleMs;
+    return this.#granted.length > 0 && nowMs - sinceMs >= idleMs + this.#lagMs;
   }
 
   #dropOld(nowMs: number): void {
     const burstMs = Math.max(KEPT_MS_MIN, (this.rate.burst ?? Infinity) * this.#paceMs);
-    const oldestMs = nowMs - Math.min(RATE_START_KEPT_MS, burstMs);
+    const oldestMs = nowMs - Math.min(RATE_START_KEPT_MS, burstMs) - this.#lagMs;
     const first = this.#granted.findIndex(({ fromMs }) => fromMs >= oldestMs);
     this.#giveUp(first < 0 ? this.#granted.length : first);
   }

@@ -12,6 +12,8 @@
  * limiter.PB4. Returned permits are reported until the limiter has confirmed it.
  * limiter.PB5. A queue or key whose job was refused is reported when it has room, or a claim may bring some. Of one that
  * waits for its rate, only the time of its next start is kept.
+ * limiter.PB6. On a slow store a job gets its key's permit, then its queue's, then its starts, and keeps what it has
+ * meanwhile. Otherwise each node would hold a part of what a job needs, and return it before the rest has come.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
@@ -96,6 +98,8 @@ export class LocalPermits {
   readonly #nextStarts = new NextStarts();
   /** Lanes that were refused because there are too many limits (limiter.PB3). */
   readonly #surplus = new Set<string>();
+  /** Of each limiter whose last answer had one (../lag.ts). */
+  readonly #lagsMs = new Map<ActorId, number>();
   #turn = 0;
   #trustedMs = -Infinity;
 
@@ -137,7 +141,9 @@ export class LocalPermits {
     // Nothing is claimed for a job that another limit is known to refuse.
     const reached = names.find((name) => this.#refusalBy(name, nowMs) !== null);
     let answer: PermitAnswer = "held";
-    for (const name of reached === undefined ? names : [reached]) {
+    const first = this.#gather(names, { limits, nowMs });
+    const only = reached ?? first;
+    for (const name of only === undefined ? names : [only]) {
       const refusal = name === line ? "no-queue" : "no-key";
       const gate = name === reached ? this.#limits.get(name) : this.#limitOf(name, limits);
       if (gate === undefined) {
@@ -251,6 +257,9 @@ export class LocalPermits {
     const gates = this.#asking.get(limiter)?.gates ?? [];
     this.#asking.delete(limiter);
     this.#silent.delete(limiter);
+    const lagMs = grants[0]?.lagMs;
+    if (lagMs) this.#lagsMs.set(limiter, lagMs);
+    else this.#lagsMs.delete(limiter);
     const byKey = new Map(grants.map((grant) => [grant.gate, grant]));
     const opened: string[] = [];
     for (const gate of gates) {
@@ -316,6 +325,28 @@ export class LocalPermits {
     return this.#limits.size;
   }
 
+  /** Keeps the permits that a job under these limits has; returns the limit whose permit is next (limiter.PB6). */
+  #gather(
+    names: readonly string[],
+    { limits, nowMs }: { limits: SharedLimits; nowMs: number },
+  ): string | undefined {
+    if (this.#lagsMs.size === 0) return undefined;
+    const lagMs = Math.max(...names.map((name) => this.#lagOf(this.#limits.get(name))));
+    if (lagMs <= 0) return undefined;
+    for (const name of names.toReversed()) {
+      const key = name.slice(laneWithoutKey(name).length + 1);
+      if (limitsOf(key, limits)!.concurrency === null) continue;
+      const permits = this.#limits.get(name)?.permits;
+      if (!permits?.room(this.taken(name))) return name;
+      permits.keep(nowMs, lagMs);
+    }
+    return undefined;
+  }
+
+  #lagOf(gate: LocalLimit | undefined): number {
+    return (gate && this.#lagsMs.get(gate.limiter)) ?? 0;
+  }
+
   #isLimited(name: string): boolean {
     const line = laneWithoutKey(name);
     const limits = this.#lines.get(line);
@@ -341,7 +372,8 @@ export class LocalPermits {
     const { name, permits, starts } = gate;
     const why = this.#refusalBy(name, nowMs);
     const lacksPermit = why !== "rate" && permits && permits.room(this.taken(name)) <= ahead;
-    const lacksStart = why !== "concurrency" && starts && starts.room(nowMs) <= ahead;
+    const waitsForPermit = why === "concurrency" || lacksPermit && this.#lagOf(gate) > 0; // (limiter.PB6)
+    const lacksStart = !waitsForPermit && starts && starts.room(nowMs) <= ahead;
     const claimAtMs = Math.min(
       lacksPermit ? permits.refused(nowMs) : Infinity,
       lacksStart ? starts.refused(nowMs) : Infinity,

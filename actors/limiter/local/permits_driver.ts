@@ -3,13 +3,15 @@
  *
  * Invariant: limiter.PD1. However a claim ends, its limits may claim again. limiter.PD2. Without limits there is no
  * timer. limiter.PD3. Rates go by the wall clock, so when that jumps ahead, the limiters are asked again.
+ * limiter.PD4. A slow answer is waited for, and a lost one is not. To tell them apart, empty claims of the same turn
+ * follow: the limiter answers in order, so if one of them is answered first, the claim or its answer was lost.
  * @module
  */
-import type { ActorRef } from "../../../runtime/actor/behaviour.ts";
+import type { ActorRef, AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { InstanceId } from "../../../runtime/ids.ts";
-import { CLAIM_DEADLINE_MS, PERMIT_REVIEW_MS } from "../../../runtime/limits.ts";
+import { CLAIM_DEADLINE_MS, CLAIM_PROBE_MS, PERMIT_REVIEW_MS } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { draftOfLimiter, LIMITER_KIND } from "../codec.ts";
 import type { Refusal } from "../limits.ts";
@@ -19,6 +21,9 @@ import { type Claim, LocalPermits, type SharedLimits } from "./local_permits.ts"
 
 /** Less is an ordinary correction of the clock, ms. */
 const JUMP_MS_MIN = 50;
+/** Answers that were sent together may arrive in another order within this time, ms. */
+const OVERTAKING_MS = 50;
+const CLAIM_DEADLINE = { deadlineMs: CLAIM_DEADLINE_MS } as const;
 
 export interface PermitsOptions {
   readonly clock: Clock;
@@ -162,13 +167,30 @@ export class PermitsDriver implements Admission {
     const { instance: boot, system, clock } = this.#options;
     const message: LimiterMessage = { kind: "claim", boot, ...claim };
     const ref: ActorRef<LimiterMessage, LimiterReply> = system.ref(LIMITER_KIND, limiter);
-    const deadline = { deadlineMs: CLAIM_DEADLINE_MS };
-    let outcome = await ref.ask(message, deadline);
+    let outcome = await this.#askUnlessLost(ref, message);
     if (outcome.kind === "missing") {
       await system.create(draftOfLimiter(queue, { id: limiter, nowMs: clock.wallMs() }));
-      outcome = await ref.ask(message, deadline);
+      outcome = await this.#askUnlessLost(ref, message);
     }
     return outcome.kind === "replied" ? outcome.reply : undefined;
+  }
+
+  /** (limiter.PD4) */
+  #askUnlessLost(
+    ref: ActorRef<LimiterMessage, LimiterReply>,
+    message: LimiterMessage,
+  ): Promise<AskOutcome<LimiterReply>> {
+    const { clock } = this.#options;
+    const { promise, resolve, reject } = Promise.withResolvers<AskOutcome<LimiterReply>>();
+    const giveUp = () => clock.after(OVERTAKING_MS, () => resolve({ kind: "deadline" }));
+    const probe = () => {
+      if (this.#closed) return;
+      timer = clock.after(CLAIM_PROBE_MS, probe);
+      ref.ask({ ...message, gates: [] }, CLAIM_DEADLINE).then(giveUp, reject);
+    };
+    let timer = clock.after(CLAIM_PROBE_MS, probe);
+    ref.ask(message, CLAIM_DEADLINE).then(resolve, reject);
+    return promise.finally(() => timer.cancel());
   }
 
   /** (limiter.PD3) */
