@@ -113,7 +113,10 @@ export function hostActors(options: ActorsOptions): NodeActors {
     nodes,
     owns: (id) => system.ownsShardOf(id),
     hasHandler: (name) => dispatcher.hasHandler(name),
+    mayWork: () => system.mayWork && !workers.orphans.holdsBack,
     causeOf: (lane) => dispatcher.causeOf(lane),
+    unansweredOf: (lane) =>
+      slots.sharedOf(lane).map((name) => permits.unansweredOf(name)).find(Boolean) ?? null,
   });
   return {
     features,

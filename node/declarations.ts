@@ -62,6 +62,7 @@ export class NodeDeclarations {
       clock,
       system,
       whyUndeclared: (id, spec) => this.#declarations.whyUndeclared(id, spec),
+      mayTellAhead: () => versions.allows("schedules-ahead"),
       isOurs: () =>
         this.#isRunning && options.watchesForAll() && versions.allows("schedule-problems") &&
         this.#peers?.hasHeardAll() !== false,

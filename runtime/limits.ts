@@ -143,6 +143,8 @@ export const QUARANTINE_MS = RESTARTS_WINDOW_MS;
 export const QUARANTINED_MAX = 10_000;
 /** Crashes by one message before it goes to the dead letters. */
 export const MESSAGE_CRASHES_MAX = 3;
+/** A rate or a schedule that has got further than this beyond the present was written by a wrong clock, ms. */
+export const STORED_AHEAD_MS_MAX = 30_000;
 /** How long an ask waits by default, ms. */
 export const ASK_DEADLINE_MS = 5_000;
 
@@ -389,6 +391,10 @@ invariant(
   PERMIT_REVIEW_MS < PERMIT_DEMAND_MS && PERMIT_POLL_MS * 2 < WANT_KEPT_MS &&
     PERMIT_RENEW_MS < HOLDER_SILENT_MS,
   "what a node says must count until it says it again",
+);
+invariant(
+  RATE_AHEAD_MS + LAG_MS_MAX + CLOCK_SKEW_MS_MAX < STORED_AHEAD_MS_MAX,
+  "starts that are granted ahead must not look like those of a wrong clock",
 );
 invariant(NACK_AFTER_MS < PROBE_TIMEOUT_MS, "a helper's answer must come within the probe");
 invariant(

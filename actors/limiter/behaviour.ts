@@ -7,7 +7,7 @@
  *
  * Invariants: limiter.LG1–limiter.LG3, limiter.RW1–limiter.RW4, and limiter.LI1. Claims of one instance are handled in
  * order; one that was overtaken changes nothing. limiter.LI2. An unused key is remembered until the next claim after
- * its span.
+ * its span. limiter.LI3. After a clock was far ahead, a rate waits for one span at most.
  * Not here: the use of permits on a node (local/).
  * @module
  */
@@ -18,7 +18,7 @@ import { handleClaim, isOver } from "./permit_claim.ts";
 import { limitsOfKey, sameLimits } from "./limits.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply, PermitGrant } from "./messages.ts";
 import { EMPTY_WINDOW } from "./rate_window.ts";
-import type { LimiterState, LimitState } from "./state.ts";
+import { inPresent, type LimiterState, type LimitState } from "./state.ts";
 
 const NEW_LIMIT: LimitState = { holders: [], window: EMPTY_WINDOW };
 
@@ -60,7 +60,10 @@ function claim(
     lives: isAlive,
   });
   // Unused keys would stay for ever, because keys come and go (limiter.LI2).
-  const gates = new Map([...before.gates].filter(([key, gate]) => !isOver(gate, sceneOf(key))));
+  const gates = new Map<string, LimitState>();
+  for (const [key, gate] of before.gates) {
+    if (!isOver(gate, sceneOf(key))) gates.set(key, inPresent(gate, nowMs));
+  }
   const grants: PermitGrant[] = [];
   const calls = new Map<InstanceId, string[]>();
   for (const one of message.gates) {

@@ -3,6 +3,7 @@
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
+import { STORED_AHEAD_MS_MAX } from "../../runtime/limits.ts";
 import type { KeyLimits, RunLimits } from "./limits.ts";
 import type { RateWindow } from "./rate_window.ts";
 
@@ -23,6 +24,31 @@ export interface PermitHolder {
 export interface LimitState {
   readonly holders: readonly PermitHolder[];
   readonly window: RateWindow;
+}
+
+/** The limit without times of a clock that was ahead: what happened then has happened by `nowMs` (limiter.LI3). */
+export function inPresent(limit: LimitState, nowMs: number): LimitState {
+  const { holders, window: { starts, evenMs } } = limit;
+  const isWrong = (atMs: number) => atMs > nowMs + STORED_AHEAD_MS_MAX;
+  const hasWrongTime = isWrong(starts.at(-1)?.[0] ?? 0) ||
+    holders.some((one) => isWrong(Math.max(one.servedMs, one.askedMs, one.heardMs)));
+  if (!hasWrongTime) return limit;
+  const right = (atMs: number) => isWrong(atMs) ? nowMs : atMs;
+  return {
+    holders: holders.map((one) => ({
+      ...one,
+      servedMs: right(one.servedMs),
+      askedMs: right(one.askedMs),
+      heardMs: right(one.heardMs),
+    })),
+    window: {
+      starts: starts.map(([atMs, count]) => [right(atMs), count] as const).sort(([one], [other]) =>
+        one - other
+      ),
+      // The next grant bounds it by the last start (limiter.RW5).
+      evenMs,
+    },
+  };
 }
 
 /** A limiter. */

@@ -17,6 +17,7 @@ import { unreachable } from "../../runtime/fault.ts";
 import type { ReportEvents } from "../alert/event.ts";
 import type { QuotaCheck } from "../job/quota/quota_counter.ts";
 import type { BeginTrace } from "../job/job_trace.ts";
+import { backTo } from "./ahead.ts";
 import {
   decodeSchedule,
   encodeSchedule,
@@ -97,6 +98,9 @@ function receive(
       return { state: { ...state }, reply: { kind: "done" }, effects: [] };
     case "undeclared":
       turn.set({ undeclared: message.mark });
+      return turn.step();
+    case "ahead":
+      turn.foundAhead(message);
       return turn.step();
     case "resume":
     case "trigger":
@@ -206,6 +210,7 @@ function commanded(
       return turn.step();
     case "resume":
       if (turn.state.state === "paused") resume(turn);
+      else if (turn.state.blockage?.cause === "clock") turn.set(backTo(nowMs, turn.state));
       return turn.step();
     case "trigger":
       return turn.step({ kind: "fired", jobIds: [turn.trigger()] });

@@ -2,6 +2,7 @@
  * Messages: a schedule's messages, replies and effects.
  * @module
  */
+import type { AheadFinding } from "./ahead.ts";
 import type { ProblemKind } from "./problems.ts";
 import type { RunEnds } from "./run/streak.ts";
 import type { ScheduleSpec } from "./spec.ts";
@@ -19,6 +20,8 @@ export type ScheduleMessage =
   | { readonly kind: "reindex" }
   /** No code declares it any more; null: some does again. */
   | { readonly kind: "undeclared"; readonly mark: Undeclared | null }
+  /** It has decided times that are still to come, or is marked so. */
+  | ({ readonly kind: "ahead" } & AheadFinding)
   | ScheduleCommand;
 
 /** A user's command. */

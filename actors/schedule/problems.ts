@@ -40,7 +40,7 @@ const RARE_AFTER_MS = 3_600_000;
 /** Its blockage, unless that is over. */
 export function blockageOf({ blockage, state, fired, open, spec }: ScheduleState): Blockage | null {
   if (!blockage || state !== "active" || blockage.fired !== fired) return null;
-  return blockage.cause === "quota" || spec.overlap !== "allow" && open.length > 0
+  return blockage.cause !== "overlap" || spec.overlap !== "allow" && open.length > 0
     ? blockage
     : null;
 }
@@ -57,7 +57,9 @@ export function blockageAfter(
   { atMs, cause }: { readonly atMs: number; readonly cause: Blockage["cause"] },
 ): Blockage {
   const { fired, decidedToMs, last } = schedule;
-  const { sinceMs = atMs, times = 0, isProblem = false } = blockageOf(schedule) ?? {};
+  const before = blockageOf(schedule);
+  const { sinceMs = atMs, times = 0, isProblem = false } = before?.cause !== "clock" && before ||
+    {};
   const isRare = atMs - Math.max(decidedToMs, last?.nominalAtMs ?? 0) > RARE_AFTER_MS;
   const isLong = atMs - sinceMs >= PROBLEM_AFTER_MS;
   return { cause, fired, sinceMs, times: times + 1, isProblem: isProblem || isRare || isLong };
@@ -98,10 +100,20 @@ export function endingOf(
 }
 
 function blockedProblem(
-  { open: [oldest = ""], waiting }: ScheduleState,
+  { open: [oldest = ""], waiting, decidedToMs }: ScheduleState,
   { cause, times, sinceMs }: Blockage,
   { runId, status, advice }: Blocker = unfinishedRun(oldest),
 ): ScheduleProblem {
+  if (cause === "clock") {
+    return {
+      kind: "blocked",
+      sinceMs,
+      message: `it has no runs until ${
+        new Date(decidedToMs).toISOString()
+      }, because a node's clock has shown that time already`,
+      advice: "check the nodes' clocks; if they are right now, resume the schedule",
+    };
+  }
   const runs = times === 1 ? "1 run was" : `${times} runs in a row were`;
   const lost = `${runs} ${waiting.length === 0 ? "skipped" : "delayed or skipped"}`;
   if (cause === "quota") {

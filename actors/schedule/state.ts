@@ -20,9 +20,9 @@ export type ScheduleStateName = typeof SCHEDULE_STATES[number];
 /** Every state, for schemas. */
 export const SCHEDULE_STATES = ["active", "paused", "ended", "deleted"] as const;
 
-/** Times in a row that got no run, because an earlier run had not ended or a quota was used up. */
+/** Times in a row that got no run, because an earlier run had not ended, a quota was used up, or a clock was wrong. */
 export interface Blockage {
-  readonly cause: "overlap" | "quota";
+  readonly cause: "overlap" | "quota" | "clock";
   readonly times: number;
   /** The first of them, ms. */
   readonly sinceMs: number;
@@ -69,6 +69,8 @@ export interface ScheduleState {
   /** See problems.ts for both; absent or null: none. */
   readonly blockage?: Blockage | null;
   readonly undeclared?: Undeclared | null;
+  /** Times that got their run from a clock that was ahead (ahead.ts); absent: none. */
+  readonly ranEarlyMs?: readonly number[];
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
 }

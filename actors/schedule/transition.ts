@@ -15,7 +15,7 @@
  *
  * Invariants:
  *   schedule.H1. Every nominal time is decided once: `decidedToMs` passes it in the commit that holds its decision
- *       (promise.P3).
+ *       (promise.P3). Only those that a wrong clock has passed without a run are decided again (ahead.ts).
  *   schedule.H2. A job's id names schedule and nominal time, so that no time has two jobs, whatever is repeated
  *       (promise.P3).
  *   schedule.H3. With any overlap policy except `allow`, a job is created only when no earlier one is known to be open.
@@ -30,6 +30,7 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import { ScheduleEvents } from "../alert/schedule_alert_events.ts";
 import { flowActorId } from "../flow/ids.ts";
+import { afterFinding, type AheadFinding } from "./ahead.ts";
 import { encodeBody } from "./codec.ts";
 import { fireId, scheduleIdOf } from "./ids.ts";
 import { Coming } from "./run/coming.ts";
@@ -118,6 +119,12 @@ export class ScheduleTransition {
     this.#notes.body = encodeBody(spec);
   }
 
+  /** See ahead.ts. */
+  foundAhead(finding: AheadFinding): void {
+    const { nowMs } = this.scene.context;
+    this.set(afterFinding(this.#state, finding, { timetable: this.#coming.timetable, nowMs }));
+  }
+
   /** These jobs have ended. */
   over(jobIds: readonly string[]): void {
     const open = this.#state.open.filter((id) => !jobIds.includes(id));
@@ -179,19 +186,29 @@ export class ScheduleTransition {
 
   #decideAll(due: readonly TimedOccurrence[]): void {
     const { nowMs } = this.scene.context;
-    const fires = due.filter(({ fires }) => fires);
+    const ranEarly = new Set(this.#state.ranEarlyMs);
+    const fires = due.filter(({ fires, atMs }) => fires && !ranEarly.has(atMs));
     const missed = fires.filter((one) => isMissed(one, nowMs));
     const inTime = fires.find((one) => !isMissed(one, nowMs));
     const { misfire } = this.#state.spec;
     const madeUp = new Set(madeUpFor(missed, { policy: misfire, nowMs, inTime }));
     this.#report(missed, missed.filter((one) => madeUp.has(one)).length);
     for (const one of due) {
-      if (!one.fires) this.#notes.decided(one, skipReasonOf(one));
+      if (ranEarly.has(one.atMs)) this.#passEarlyRun(one);
+      else if (!one.fires) this.#notes.decided(one, skipReasonOf(one));
       else if (madeUp.has(one)) this.#makeUp(one);
       else if (isMissed(one, nowMs)) this.#notes.decided(one, "misfired");
       else this.#admit(one);
       this.set({ decidedToMs: one.atMs });
     }
+  }
+
+  /** Its time has a run and a line in the ledger already (schedule.H8). That run may have waited until now. */
+  #passEarlyRun({ atMs }: TimedOccurrence): void {
+    const { spec, open, ranEarlyMs = [] } = this.#state;
+    this.set({ ranEarlyMs: ranEarlyMs.filter((otherMs) => otherMs > atMs) });
+    if (spec.overlap === "allow") return;
+    this.set({ open: [...new Set([...open, runId(spec, this.#id, atMs)])].slice(-OPEN_MAX) });
   }
 
   /** Admits a fire that is made up for: an earlier run may delay it, but not prevent it (schedule.H6). */

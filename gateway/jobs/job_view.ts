@@ -190,6 +190,7 @@ export const jobResponseSchema = z.strictObject({
       "handler-paused",
       "tenant-paused",
       "worker-paused",
+      "node-unavailable",
     ]),
     detail: z.string(),
     blockedBy: z.string().optional().meta({

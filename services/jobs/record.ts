@@ -16,6 +16,8 @@ import type { JobRecord, JobWaitReason } from "./requests.ts";
 
 /** A due job that has waited this long for a slot says so, ms: shorter waits are nobody's worry. */
 const SLOT_WAIT_SHOWN_MS = 1_000;
+const NO_PERMIT_YET =
+  "its permit has not come yet: the store is slow, or the node that keeps the limit doesn't answer";
 
 /** What a record is seen with. */
 export interface RecordContext {
@@ -118,9 +120,21 @@ function pauseReason({ kind, name, pattern }: PlacedPause): JobWaitReason {
 function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): JobWaitReason {
   switch (cause.kind) {
     case "rate":
-      return { reason: "rate-limit", detail: "the rate limit is reached" };
+      return {
+        reason: "rate-limit",
+        detail: cause.isUnanswered ? NO_PERMIT_YET : "the rate limit is reached",
+      };
     case "concurrency":
-      return { reason: "concurrency-limit", detail: concurrencyDetail(job, queues) };
+      return {
+        reason: "concurrency-limit",
+        detail: cause.isUnanswered ? NO_PERMIT_YET : concurrencyDetail(job, queues),
+      };
+    case "owner": {
+      const detail = cause.silent.length === 0
+        ? "its shard has no owner that can be reached and can start jobs"
+        : `the owner of its shard can't be reached: no answer from node ${cause.silent.join(", ")}`;
+      return { reason: "node-unavailable", detail: `${detail}; see orrery nodes` };
+    }
     case "slot":
       return { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" };
     case "worker":

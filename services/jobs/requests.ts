@@ -38,6 +38,7 @@ export interface JobWaitReason {
     | "rate-limit"
     | "no-free-slot"
     | "kept-apart"
+    | "node-unavailable"
     | "key-order";
   readonly detail: string;
   /** With `key-order`: the job that has the key's turn, if it is known. */

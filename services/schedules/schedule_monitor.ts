@@ -1,6 +1,6 @@
 /**
- * ScheduleMonitor: tells schedules what they can't see between their times: whether any code still declares them, and
- * that the run which blocked them has ended.
+ * ScheduleMonitor: tells schedules what they can't see between their times: whether any code still declares them,
+ * that the run which blocked them has ended, and that a wrong clock has pushed them ahead.
  *
  * Intuition: one node does this for all. It must itself have missed a declaration for a while, so a restart, a change
  * of that node or an outage of the store begins the wait again. The schedule stores the finding, and reports it once.
@@ -19,19 +19,19 @@ import type { ScheduleMessage } from "../../actors/schedule/messages.ts";
 import { isReported, PROBLEM_AFTER_MS, undeclaredOf } from "../../actors/schedule/problems.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState, Undeclared } from "../../actors/schedule/state.ts";
-import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { Timer } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { AheadSearch, type AheadSearchDeps } from "./ahead_search.ts";
 
 const CHECK_EVERY_MS = 15_000;
 const PAGE_SIZE = 100;
 /** How long a declaration must be missing, ms. A handler that runs without it is not merely restarting. */
 const MISSING_MS = { "removed": 60_000, "handler-gone": PROBLEM_AFTER_MS };
 
-export interface ScheduleMonitorDeps {
-  readonly clock: Clock;
-  readonly system: Pick<ActorSystem, "find" | "readAll" | "ref">;
+export interface ScheduleMonitorDeps extends AheadSearchDeps {
+  /** False while older nodes, which don't know that message, may own schedules. */
+  readonly mayTellAhead: () => boolean;
   /** Null: it is declared. */
   readonly whyUndeclared: (id: string, spec: ScheduleSpec) => Undeclared["cause"] | null;
   /** True while this node is the one that monitors, and knows the handlers of all others. */
@@ -50,8 +50,11 @@ export class ScheduleMonitor {
   #missing = new Map<string, number>();
   #hasLabelled = false;
   #timer: Timer | undefined;
+  readonly #ahead: AheadSearch;
 
-  constructor(private readonly deps: ScheduleMonitorDeps) {}
+  constructor(private readonly deps: ScheduleMonitorDeps) {
+    this.#ahead = new AheadSearch(deps);
+  }
 
   start(): void {
     this.#timer = this.deps.clock.after(CHECK_EVERY_MS, async () => {
@@ -74,6 +77,7 @@ export class ScheduleMonitor {
       if (!this.deps.isOurs()) return;
       await Promise.all([this.#checkRuns(page), ...page.map((one) => this.#checkDeclaration(one))]);
     }
+    if (this.deps.mayTellAhead()) await this.#ahead.step();
   }
 
   /** Earlier versions stored declared schedules without the label. True: all have it now. */

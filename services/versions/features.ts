@@ -220,6 +220,7 @@ const TABLE = {
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
     stored: { [JOB_KIND]: usesThirdRevision },
   },
+  "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "schedule-problems": {
     since: "0.5.0",
     title: "an alert rule for schedule.blocked or schedule.undeclared",

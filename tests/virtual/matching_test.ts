@@ -105,3 +105,20 @@ Deno.test("with busy workers or slots, a job names none of the limits that have 
     { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" },
   ]);
 });
+
+Deno.test("beside a free worker, a job names the permit that has not come, or its node", async () => {
+  const { submit, job, pass, workerOf, world } = await protocolNode({
+    queues: { default: { rate: { limit: 5, per: "second" } } },
+  });
+  const { system } = world;
+  const ref = system.ref.bind(system);
+  system.ref = (kind, id) =>
+    kind === "limiter" ? { ...ref(kind, id), ask: () => new Promise(() => {}) } : ref(kind, id);
+  await submit({ id: "j", name: "greet" });
+  await workerOf("w").poll();
+  await pass(1_100);
+  const { waiting } = await job("j");
+  assert.match(`${waiting?.reason}: ${waiting?.detail}`, /^rate-limit: its permit has not come/);
+  system.drain();
+  assert.equal((await job("j")).waiting?.reason, "node-unavailable");
+});

@@ -191,6 +191,18 @@ export class LocalPermits {
     return this.#refusalBy(laneWithoutKey(lane), nowMs) ?? this.#refusalBy(lane, nowMs);
   }
 
+  /** The limit of this lane for which a job lacks a permit, and the limiter's answer; null: none. */
+  unansweredOf(lane: string, nowMs: number): Refusal | null {
+    const isReached = this.refusalOf(lane, nowMs) !== null;
+    // What a limiter said before it fell silent may be out of date.
+    const gate = this.#limitsOfLane(lane).find((gate) =>
+      this.#roomOf(gate, nowMs) === 0 &&
+      (gate.unconfirmed || !isReached && gate.isAwaited && !this.#isConfirmed(gate))
+    );
+    if (gate === undefined) return null;
+    return gate.permits?.room(this.taken(gate.name)) === 0 ? "concurrency" : "rate";
+  }
+
   /**
    * Checks all limits, and gives up unneeded permits. `trusted`: this node's lease is valid. Returns the queues and
    * lanes that may have capacity now.

@@ -94,6 +94,11 @@ export class PermitsDriver implements Admission {
     return this.#permits.refusalOf(lane, this.#nowMs);
   }
 
+  /** The limit of this lane for which a job lacks a permit, and the limiter's answer; null: none. */
+  unansweredOf(lane: string): Refusal | null {
+    return this.#permits.unansweredOf(lane, this.#nowMs);
+  }
+
   /** Permits held for a queue's concurrency, and for all its keys together; absent: without such a limit. */
   held(line: string): { readonly queue?: number; readonly keys?: number } {
     return this.#permits.held(line);
