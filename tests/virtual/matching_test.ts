@@ -118,7 +118,7 @@ Deno.test("beside a free worker, a job names the permit that has not come, or it
   await workerOf("w").poll();
   await pass(1_100);
   const { waiting } = await job("j");
-  assert.match(`${waiting?.reason}: ${waiting?.detail}`, /^rate-limit: its permit has not come/);
+  assert.match(JSON.stringify(waiting), /"rate-limit".*"its permit has not come/);
   system.drain();
   assert.equal((await job("j")).waiting?.reason, "node-unavailable");
 });
