@@ -7,7 +7,7 @@
  *
  * Invariants: limiter.LG1–limiter.LG3, limiter.RW1–limiter.RW4, and limiter.LI1. Claims of one instance are handled in
  * order; one that was overtaken changes nothing. limiter.LI2. An unused key is remembered until the next claim after
- * its span.
+ * its span. limiter.LI3. After a clock was far ahead, a rate waits for one span at most.
  * Not here: the use of permits on a node (local/).
  * @module
  */
@@ -18,7 +18,7 @@ import { handleClaim, isOver } from "./permit_claim.ts";
 import { limitsOfKey, sameLimits } from "./limits.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply, PermitGrant } from "./messages.ts";
 import { EMPTY_WINDOW } from "./rate_window.ts";
-import type { LimiterState, LimitState } from "./state.ts";
+import { inPresent, type LimiterState, type LimitState } from "./state.ts";
 
 const NEW_LIMIT: LimitState = { holders: [], window: EMPTY_WINDOW };
 
@@ -35,6 +35,7 @@ export const limiterBehaviour: Behaviour<
   decode: decodeLimiter,
   encode: encodeLimiter,
   receive: claim,
+  sharesCommits: true,
   resident: ({ gates }) =>
     [...gates.values()].some(({ holders }) => holders.some(({ held }) => held > 0)),
 };
@@ -44,7 +45,7 @@ function claim(
   message: LimiterMessage,
   context: ReducerContext,
 ): LimiterStep {
-  const { boot, turn, version } = message;
+  const { boot, turn, version, lagMs = 0 } = message;
   const { nowMs, isAlive } = context;
   if (turn <= (before.turns.get(boot) ?? 0)) {
     return { state: before, reply: { kind: "overtaken" }, effects: [] };
@@ -54,11 +55,15 @@ function claim(
   const sceneOf = (key: string) => ({
     boot,
     nowMs,
+    lagMs,
     limits: limitsOfKey({ perKey: limits, keys }, key),
     lives: isAlive,
   });
   // Unused keys would stay for ever, because keys come and go (limiter.LI2).
-  const gates = new Map([...before.gates].filter(([key, gate]) => !isOver(gate, sceneOf(key))));
+  const gates = new Map<string, LimitState>();
+  for (const [key, gate] of before.gates) {
+    if (!isOver(gate, sceneOf(key))) gates.set(key, inPresent(gate, nowMs));
+  }
   const grants: PermitGrant[] = [];
   const calls = new Map<InstanceId, string[]>();
   for (const one of message.gates) {
