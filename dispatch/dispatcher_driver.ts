@@ -171,9 +171,17 @@ export class Dispatcher implements WakeAdmission {
     switch (effect.kind) {
       case "changed": {
         if (this.#changes.length === 0) this.#changedAtMs = this.#options.clock.wallMs();
-        const { before, after, runMs } = effect;
+        const { before, after, runMs, skippedVersions } = effect;
         const atMs = this.#changedAtMs;
-        return void this.#changes.push({ id, version, atMs, before, after, runMs });
+        return void this.#changes.push({
+          id,
+          version,
+          skippedVersions,
+          atMs,
+          before,
+          after,
+          runMs,
+        });
       }
       case "run":
         return this.#run(id, effect);

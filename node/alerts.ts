@@ -27,6 +27,10 @@ import { failureOf } from "../actors/job/failure/group.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
 import type { Encryption } from "../services/secrets/encryption.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
+import {
+  StoreMonitor,
+  type StoreMonitorOptions,
+} from "../actors/alert/outage/store_monitor_driver.ts";
 import type { EgressSettings } from "../runtime/http/proxy.ts";
 import type { InlineRun } from "../handler/inline_runner.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
@@ -75,6 +79,7 @@ export class NodeAlerts {
   readonly #settings: AlertSettingsService;
   readonly #driver: AlertDriver;
   readonly #watch: MonitorDriver;
+  readonly #store: StoreMonitor;
   readonly #resend: ResendDriver;
   readonly #routingKeys = new RoutingKeys();
   #installation: string | undefined;
@@ -140,6 +145,7 @@ export class NodeAlerts {
       egress: options.egress,
     });
     this.handlers = new Map([[DELIVERY_HANDLER, run]]);
+    this.#store = this.#monitorStore(run);
   }
 
   /** What alerts take of jobs' changes; where there is no rule, jobs cost nothing more. */
@@ -241,6 +247,7 @@ export class NodeAlerts {
   /** Stops the monitors. */
   close(): void {
     this.#watch.close();
+    this.#store.close();
     this.#resend.close();
   }
 
@@ -257,7 +264,7 @@ export class NodeAlerts {
 
   /** The store's health has changed. */
   storeHealth(fault: Fault | null): void {
-    this.#watch.store(fault === null);
+    this.#store.health(fault);
   }
 
   #members(): readonly ObservedMember[] {
@@ -284,8 +291,29 @@ export class NodeAlerts {
       tallies: () => system.tallies(JOB_KIND),
       oldestDue: (query) => oldestDue(store, query),
       raise: (event, only) => this.#driver.raise(event, only),
+      checkStore: () => this.#store.check(),
       countEnds: (counts) => this.#driver.countEnds(counts),
     });
+  }
+
+  #monitorStore(deliver: StoreMonitorOptions["deliver"]): StoreMonitor {
+    const { node, host: { clock, log, nodes, store, system } } = this.#options;
+    const { rules, channels } = this.#settings;
+    const monitor = new StoreMonitor({
+      clock,
+      log,
+      node,
+      nodes,
+      rules,
+      channels,
+      deliver,
+      installation: () => this.#installation,
+      silentMs: () => system.storeSilentMs,
+      count: () => this.#driver.count({ kind: "store.down", status: "firing" }),
+      tell: (event, rule) => this.#driver.tell(event, rule),
+    });
+    store.server?.onReplaced((server) => monitor.replaced(server));
+    return monitor;
   }
 
   async #checkPasswords(): Promise<void> {

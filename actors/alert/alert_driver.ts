@@ -67,7 +67,7 @@ export class AlertDriver {
       outbox: ALERT_OUTBOX,
       recipient: INCIDENT_KIND,
       items: (events) => {
-        for (const event of events) this.#count(event);
+        for (const event of events) this.count(event);
         return events.flatMap((event) => this.#itemsOf(event));
       },
       messageOf: (items): IncidentMessage => ({
@@ -89,13 +89,18 @@ export class AlertDriver {
 
   /** This node noticed it by itself (alert.AD3); `only`: it is for the incidents of that rule alone. */
   raise(event: AlertEvent, only?: AlertRule): void {
+    if (this.#noticedCount < PENDING_LOCAL_EVENTS_MAX) this.count(event);
+    this.tell(event, only);
+  }
+
+  /** The same for an event that has been counted. */
+  tell(event: AlertEvent, only?: AlertRule): void {
     const { kind, subject } = event;
     if (this.#noticedCount >= PENDING_LOCAL_EVENTS_MAX) {
       const fields = { event: "alerts.dropped", kind, subject };
       return this.options.log("warn", "an alert was dropped: too many alerts are waiting", fields);
     }
     this.#noticedCount++;
-    this.#count(event);
     const key = JSON.stringify([kind, subject, only?.name]);
     const line = this.#localEvents.get(key) ?? [];
     this.#localEvents.set(key, line);
@@ -115,7 +120,8 @@ export class AlertDriver {
     }
   }
 
-  #count({ kind, status }: AlertEvent): void {
+  /** Adds to {@link raised}. */
+  count({ kind, status }: Pick<AlertEvent, "kind" | "status">): void {
     if (status === "firing") this.#raised.set(kind, (this.#raised.get(kind) ?? 0) + 1);
   }
 

@@ -39,7 +39,7 @@ export const ALERT_KINDS = [
   "shard.quarantined",
   /** A webhook's receiver failed for too long and is sent nothing more; resolved when it is again. */
   "webhook.paused",
-  /** The store was out of reach; told when it is back. */
+  /** The store is out of reach, or may have lost writes; resolved when it is back. */
   "store.down",
   /** A node can't reach a broker, or one of its sources can't read; resolved when it can. */
   "connection.down",
@@ -85,6 +85,18 @@ export interface AlertEvent {
   readonly atMs: number;
   /** W3C traceparent of the job that it is about; absent: that is not traced. */
   readonly trace?: string;
+  /** The channels that were told of it without the store; `isOutdated`: the message says more than they heard. */
+  readonly sent?: {
+    readonly to: Readonly<Record<string, SentNotice>>;
+    readonly isOutdated: boolean;
+  };
+}
+
+/** By what a receiver knows a notice that no job has sent; see `ChannelState`. */
+export interface SentNotice {
+  readonly asEpisode: number;
+  readonly installation?: string;
+  readonly keys?: readonly string[];
 }
 
 /** Returns what a transition must insert to report its events: at most one outbox entry. Call it once per transition. */

@@ -22,7 +22,7 @@ export interface AlertNotification {
   readonly incident: string;
   /** Names the installation: others may have an incident of the same name. Absent: the channel was told without. */
   readonly installation?: string;
-  /** Which time it is that the incident is open, from 1. */
+  /** Which time it is that the incident is open, from 1; or the second at which an outage of the store began. */
   readonly episode: number;
   readonly status: AlertStatus;
   readonly kind: AlertKind;
@@ -127,7 +127,7 @@ const HEADLINES: Readonly<Record<AlertKind, string>> = {
   "node.lost": "A node is down",
   "shard.quarantined": "Stored data can't be processed",
   "webhook.paused": "A webhook was paused",
-  "store.down": "The store was unreachable",
+  "store.down": "The store is down",
   "connection.down": "A connection to a broker is down",
   "source.backlog": "Messages are waiting",
 };

@@ -40,7 +40,7 @@ import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
-import { type JobStep, refused, unchanged, withState } from "./step.ts";
+import { type JobStep, refused, unchanged, withSkipped, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
 import { update } from "./commands/update.ts";
@@ -94,6 +94,7 @@ export function jobBehaviour(
     kind: JOB_KIND,
     decode: decodeJob,
     encode: encodeJob,
+    needsUnusedVersion: ({ kind }) => kind === "start", // (job.J23)
     receive: (job, message, context) => {
       const told = failsOnMismatch && "outcome" in message && message.outcome.kind === "error" &&
           failsOnMismatch(message.outcome.error, job)
@@ -102,7 +103,7 @@ export function jobBehaviour(
       const received = receive(job, told, context, terms);
       if (received.state === job) return received;
       const changed = withAftermath(withChangedBy(received, message), job, context);
-      const step = withState(changed, routed(changed.state, isForWorkers));
+      const step = withSkipped(withState(changed, routed(changed.state, isForWorkers)), context);
       if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });

@@ -19,6 +19,8 @@ export interface JobEvent {
   readonly id: ActorId;
   /** The version of the job that the change made. */
   readonly version: number;
+  /** How many versions before that never existed; absent: none. */
+  readonly skippedVersions?: number | undefined;
   readonly atMs: number;
   readonly before: JobState;
   readonly after: JobState;

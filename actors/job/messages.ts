@@ -276,6 +276,7 @@ export type JobEffect =
   /** Tell whoever listens what the job was, and what it has become. `runMs`: as in `JobEvent`. */
   | {
     readonly kind: "changed";
+    readonly skippedVersions?: number;
     readonly before: JobState;
     readonly after: JobState;
     readonly runMs?: number | undefined;

@@ -6,7 +6,8 @@
  * waits in the executor for its due time.
  *
  * Invariants: job.J3. No attempt is ordered before `runAtMs`, none is recorded as started before it.
- * job.J23. Every attempt has a higher fence than all before it: the version that its start has made.
+ * job.J23. Every attempt has a higher fence than all before it: the version that its start has made,
+ * which leaps over those that the store may have lost (runtime/system/lost_versions.ts).
  * job.J4. A start that is refused changes nothing, so that its slot is free again.
  * @module
  */

@@ -73,3 +73,15 @@ export function unchanged(state: JobState, reply: JobReply = DONE): JobStep {
 export function refused(state: JobState, why: string): JobStep {
   return unchanged(state, { kind: "refused", state: state.state, why });
 }
+
+/** `step`, whose change says which versions it leaves out, so that event streams don't miss them. */
+export function withSkipped(
+  step: JobStep,
+  { skippedVersions }: { readonly skippedVersions?: number },
+): JobStep {
+  if (skippedVersions === undefined) return step;
+  const effects = step.effects.map((one) =>
+    one.kind === "changed" ? { ...one, skippedVersions } : one
+  );
+  return { ...step, effects };
+}

@@ -33,6 +33,7 @@ const UP_TO_DATE: Catchup = { hasGap: false, before: [], includesState: false, a
 /** The story of one job, for one reader. */
 export class EventSequencer {
   #told: number;
+  /** By the version that each follows. */
   readonly #ahead = new Map<number, StreamedEvent>();
 
   /** `told`: the version that the reader saw last; 0: none. */
@@ -53,8 +54,9 @@ export class EventSequencer {
   /** Takes in an event; those that can be told now (events.Y1, events.Y2). */
   accept(event: StreamedEvent): StreamedEvent[] {
     if (event.version <= this.#told) return [];
-    if (event.version > this.#told + 1 && this.#ahead.size >= EVENTS_AHEAD_MAX) return []; // (events.Y3)
-    this.#ahead.set(event.version, event);
+    if (versionBefore(event) > this.#told && this.#ahead.size >= EVENTS_AHEAD_MAX) return []; // (events.Y3)
+    // After lost writes, the reader may have seen some of the versions that it skips.
+    this.#ahead.set(Math.max(versionBefore(event), this.#told), event);
     return this.#next();
   }
 
@@ -64,9 +66,10 @@ export class EventSequencer {
     const before = [...this.#ahead.values()]
       .filter((event) => event.version <= version)
       .sort((one, other) => one.version - other.version);
-    const tellsState = !this.#ahead.has(version);
-    const missing = version - this.#told > before.length + (tellsState ? 1 : 0);
-    for (const event of before) this.#ahead.delete(event.version);
+    const tellsState = before.at(-1)?.version !== version;
+    const covered = before.reduce((sum, event) => sum + event.version - versionBefore(event), 0);
+    const missing = version - this.#told > covered + (tellsState ? 1 : 0);
+    for (const event of before) this.#ahead.delete(versionBefore(event));
     this.#told = version;
     return { hasGap: missing, before, includesState: tellsState, after: this.#next() };
   }
@@ -74,11 +77,15 @@ export class EventSequencer {
   #next(): StreamedEvent[] {
     const events: StreamedEvent[] = [];
     for (;;) {
-      const event = this.#ahead.get(this.#told + 1);
+      const event = this.#ahead.get(this.#told);
       if (event === undefined) return events;
-      this.#ahead.delete(event.version);
+      this.#ahead.delete(this.#told);
       this.#told = event.version;
       events.push(event);
     }
   }
+}
+
+function versionBefore({ version, skippedVersions = 0 }: StreamedEvent): number {
+  return version - 1 - skippedVersions;
 }

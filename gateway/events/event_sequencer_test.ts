@@ -62,3 +62,12 @@ Deno.test("Story holds few events behind a hole: the job stands for the rest (ev
   assert.deepEqual([before.length, tellsState], [EVENTS_AHEAD_MAX, true]);
   assert.deepEqual(hear(story, EVENTS_AHEAD_MAX + 51), [EVENTS_AHEAD_MAX + 51]);
 });
+
+Deno.test("versions that a job has skipped are no hole, but those before them are", () => {
+  const leap = { ...event(1_000), skippedVersions: 997 };
+  const [whole, holed] = [new EventSequencer(1), new EventSequencer(1)];
+  assert.deepEqual([whole.accept(leap), holed.accept(leap)], [[], []]);
+  assert.deepEqual(hear(whole, 1_001, 2), [2, 1_000, 1_001]);
+  assert.deepEqual([holed.catchUp(1_000).hasGap, holed.hasGap], [true, false]);
+  assert.deepEqual(versions(new EventSequencer(5).accept(leap)), [1_000], "3 to 5 were lost");
+});

@@ -30,6 +30,8 @@ export interface ReducerContext {
   readonly isAlive: (boot: InstanceId) => boolean;
   /** The version that the state will have if it changes. */
   readonly nextVersion: number;
+  /** How many versions before that are left out (`needsUnusedVersion`); absent: none. */
+  readonly skippedVersions?: number;
 }
 
 /** A reducer's answer. The same `state` object means: nothing to commit. */
@@ -84,6 +86,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   receive(state: State, message: Message, context: ReducerContext): Step<State, Reply, Effect>;
   /** True: the message doesn't fit this state, so its sender may know a later one (system.C5); absent: never. */
   mayBeOutdated?(state: State, message: Message): boolean;
+  /** True: the version that this message makes must also exceed those that the store has lost; absent: never. */
+  needsUnusedVersion?(message: Message): boolean;
   /** True while the actor must stay in memory, e.g. because an attempt of it is running here; absent: never. */
   resident?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */

@@ -15,7 +15,8 @@ const LARGE_HEAD_CHARS = 4_096;
 /** The write of what a step made of `snapshot`, under `epoch`. */
 export function transitionOf(
   { id, shard, version, head: before }: Snapshot,
-  { epoch, stored, step: { carries } }: {
+  { epoch, nextVersion = version + 1, stored, step: { carries } }: {
+    readonly nextVersion?: number;
     readonly epoch: number;
     readonly stored: Stored;
     readonly step: Pick<Step<unknown, unknown, unknown>, "carries">;
@@ -31,6 +32,7 @@ export function transitionOf(
     head,
     index,
   };
+  if (nextVersion > version + 1) write.skippedVersions = nextVersion - version - 1;
   if (before.length > LARGE_HEAD_CHARS) write.replacedBytes = utf8Bytes(before);
   if (carries === undefined) return write;
   const { inserts, ...rest } = carries;

@@ -6,7 +6,8 @@
  *
  * Invariants:
  *   store.S1. A shard's epoch only grows; a write with an owner's epoch is applied only when it equals the stored one.
- *   store.S2. A transition is applied only when the stored version equals `expectedVersion`; the version grows by one.
+ *   store.S2. A transition is applied only when the stored version equals `expectedVersion`; the version grows by one,
+ *     and by `skippedVersions`.
  *   store.S3. An insert is applied only when the id is absent.
  *   store.S4. A write whose outcome was reported is durable, and every later read sees it.
  *   store.S5. Writes of one batch take effect in their order; reads see whole batches. (A read of more than
@@ -22,6 +23,7 @@
  * means: nothing of the call was applied. `timeout` means: unknown; re-acquire the shard, then read.
  * @module
  */
+import type { ServerWatch } from "./server_watch.ts";
 import type { ActorId, InstanceId, NodeName, ShardId } from "../ids.ts";
 import type { Draft, DueEntry, Indexing, Snapshot } from "../snapshot.ts";
 import type { Inbox } from "./inbox.ts";
@@ -60,6 +62,8 @@ export interface Transition {
   readonly shard: ShardId;
   readonly epoch: number;
   readonly expectedVersion: number;
+  /** Only for a store with a `server`; absent: 0. */
+  readonly skippedVersions?: number;
   readonly head: string;
   readonly index: Indexing;
   readonly carries?: TransitionWrites;
@@ -268,6 +272,8 @@ export interface StoreBackup {
 export interface Store {
   /** The preferred number of writes in a commit; absent: `BATCH_WRITES_MAX`. More are still one commit. */
   readonly commitWritesMax?: number;
+  /** Absent unless a restart or failover of its server can lose acknowledged writes. */
+  readonly server?: ServerWatch | undefined;
   /** Submissions from SQL. Absent unless applications can write to the store's database. */
   readonly inbox?: Inbox | undefined;
   /** Begins a backup; null while another is under way. Absent unless the store is a file. */

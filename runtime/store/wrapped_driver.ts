@@ -5,7 +5,10 @@
 import type { Store } from "./port.ts";
 
 /** A method of the store that can fail. */
-export type StoreOp = Exclude<keyof Store, "close" | "commitWritesMax" | "backup" | "inbox">;
+export type StoreOp = Exclude<
+  keyof Store,
+  "close" | "commitWritesMax" | "backup" | "inbox" | "server"
+>;
 
 /** Runs in place of a call: it may call `work` once, later or never, and may change the answer. */
 export type StoreInterceptor = <Answer>(
@@ -37,6 +40,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     fences: () => around("fences", () => inner.fences()),
     backup: inner.backup,
     inbox: inner.inbox,
+    server: inner.server,
     eraseOldData: inner.eraseOldData,
     close: () => inner.close(),
   };

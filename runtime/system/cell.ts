@@ -19,6 +19,7 @@
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
+import { beyondLostVersions } from "./lost_versions.ts";
 import type { Behaviour, Step, Stored } from "../actor/behaviour.ts";
 import type { Envelope, MessageOutcome } from "../actor/envelope.ts";
 import { Mailbox } from "../actor/mailbox.ts";
@@ -64,6 +65,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   /** The message under way, the reducer's answer to it, and the write of that. */
   #envelope: Envelope<Message, Reply> | undefined;
   #step: Step<State, Reply, Effect> | undefined;
+  /** The version that the message under way makes. */
+  #nextVersion = 0;
   #transition: Transition | undefined;
 
   constructor(
@@ -165,7 +168,10 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     this.#status = "deciding";
     this.#envelope = envelope;
     try {
-      const context = this.host.context(this.id, (this.#snapshot as Snapshot).version + 1, nowMs);
+      this.#nextVersion = this.#versionAfter(envelope.message);
+      const skippedVersions = this.#nextVersion - (this.#snapshot as Snapshot).version - 1;
+      const usual = this.host.context(this.id, this.#nextVersion, nowMs);
+      const context = skippedVersions === 0 ? usual : { ...usual, skippedVersions };
       this.#step = this.behaviour.receive(this.#state, envelope.message, context);
       return true;
     } catch (error) {
@@ -197,7 +203,12 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       return void this.#crashed(envelope, error);
     }
     this.#status = "committing";
-    return this.#transition = transitionOf(before, { epoch, stored, step });
+    return this.#transition = transitionOf(before, {
+      epoch,
+      nextVersion: this.#nextVersion,
+      stored,
+      step,
+    });
   }
 
   applied(): Move | undefined {
@@ -205,7 +216,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const before = this.#snapshot as Snapshot;
     const { head, index, carries } = this.#transition!;
     const { id, shard, kind, createdAtMs } = before;
-    const [version, body] = [before.version + 1, carries?.body ?? before.body];
+    const [version, body] = [this.#nextVersion, carries?.body ?? before.body];
     const after: Snapshot = { id, shard, kind, version, createdAtMs, index, head, body };
     this.#snapshot = after;
     this.#state = this.#step!.state;
@@ -244,6 +255,13 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     settle({ kind: "handled", reply, snapshot: this.#snapshot as Snapshot });
     if (this.#status === "performing") this.#status = "ready";
     this.#goOn();
+  }
+
+  #versionAfter(message: Message): number {
+    const { version, createdAtMs } = this.#snapshot as Snapshot;
+    const { server } = this.host;
+    if (server === undefined || !this.behaviour.needsUnusedVersion?.(message)) return version + 1;
+    return Math.max(version + 1, beyondLostVersions(createdAtMs, server.connectedAtMs));
   }
 
   /** Nothing has happened to the message under way, and nothing will. */
@@ -318,7 +336,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     this.#status = "recovering";
     this.host.readBehindFence(this.id, this.shard, (snapshot) => {
       if (this.#status !== "recovering") return envelope.settle({ kind: "unknown" });
-      if (snapshot?.version === expectedVersion + 1 && snapshot.head === head) {
+      if (snapshot?.version === this.#nextVersion && snapshot.head === head) {
         this.#status = "committing";
         return this.host.rounds.applied([this]);
       }

@@ -170,6 +170,7 @@ export class Directory {
     return {
       clock,
       rounds: this.#rounds,
+      server: this.#options.store.server,
       epochOf: (shard) => ownership.epochOf(shard),
       hasValidLease: () => ownership.hasValidLease,
       context: (id, nextVersion, nowMs) => this.#context(id, nextVersion, nowMs),

@@ -376,6 +376,11 @@ export class NodeSystem implements ActorSystem {
     this.#wakeups.scheduled(entries.filter(({ id }) => this.ownsShardOf(id)));
   }
 
+  /** The time since a renewal of the session last succeeded or failed, ms. */
+  get storeSilentMs(): number {
+    return this.#health.silentMs;
+  }
+
   /** An actor whose write is answered goes on with its next message. */
   async #idle(): Promise<void> {
     do await this.#commits.idle(); while (

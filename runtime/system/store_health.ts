@@ -20,6 +20,7 @@ export class StoreHealth {
   #session: Fault | null = null;
   #write: { readonly fault: Fault; readonly untilMs: number } | null = null;
   #reported: Fault | null = null;
+  #renewedMs: number | undefined;
 
   constructor(
     { clock, tell }: {
@@ -39,9 +40,15 @@ export class StoreHealth {
     return write !== null && this.#clock.monotonicMs() < write.untilMs ? write.fault : null; // (system.H2)
   }
 
+  /** The time since a renewal last succeeded or failed, ms; 0 before the first. */
+  get silentMs(): number {
+    return this.#renewedMs === undefined ? 0 : this.#clock.monotonicMs() - this.#renewedMs;
+  }
+
   /** A renewal of the session succeeded (null) or failed. */
   renewed(fault: Fault | null): void {
     this.#session = fault;
+    this.#renewedMs = this.#clock.monotonicMs();
     this.#compare();
   }
 

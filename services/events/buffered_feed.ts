@@ -59,7 +59,7 @@ const NO_PEERS: RemoteSubscription = { heard: Promise.resolve([]), stop: () => {
 
 /** What streams tell of a job's change, or of its beginning. */
 export function jobChangeOf(
-  { id, version, atMs, after: job }: Omit<JobEvent, "before">,
+  { id, version, skippedVersions, atMs, after: job }: Omit<JobEvent, "before">,
 ): JobChange {
   const change: JobChange = {
     jobId: id,
@@ -73,7 +73,7 @@ export function jobChangeOf(
     atMs,
   };
   if (job.finishedAtMs !== null && !job.purged) change.ended = job;
-  return change;
+  return skippedVersions === undefined ? change : { ...change, skippedVersions };
 }
 
 /** The subscriber that publishes the changes of a node's jobs in its feed. */
@@ -130,6 +130,9 @@ export class BufferedFeed implements WritableJobFeed {
     held.lagMs = change.lagMs;
     held.atMs = change.atMs;
     held.sequence = sequence;
+    if (held.skippedVersions !== change.skippedVersions) {
+      held.skippedVersions = change.skippedVersions;
+    }
     if (this.#everything.size === 0 && this.#byJob.size === 0) return;
     const event = { ...held };
     this.publishing = change;

@@ -125,6 +125,8 @@ export interface StreamedEvent {
   readonly jobId: string;
   /** The job's version that the event made: ordered per job, across restarts. */
   readonly version: number;
+  /** How many versions before that never existed; absent: none. */
+  readonly skippedVersions?: number | undefined;
   readonly state: JobStateName;
   readonly name: string;
   readonly queue: string;

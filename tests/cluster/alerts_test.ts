@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CHECK_EVERY_MS, STORE_DOWN_MIN_MS } from "../../actors/alert/monitor/monitor_driver.ts";
+import { CHECK_EVERY_MS } from "../../actors/alert/monitor/monitor_driver.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
@@ -53,19 +53,61 @@ Deno.test("a killed node is reported once, whichever node noticed, and so is its
   assert.deepEqual(await hears(2), ["firing: node c is down", "resolved: node c is up"]);
 });
 
-Deno.test("an outage of the store is logged at once, and reported when it has ended", {
+Deno.test("an outage of the store is reported while it lasts, and resolved under the same key", {
   ignore,
 }, async () => {
   await using receiver = Receiver.start();
-  await using rig = await start(receiver, ["a"], "store.down");
-  const { process } = rig.nodes[0] as RigNode;
+  await using rig = await start(receiver, ["a", "b", "c"], "store.down");
+  await rig.untilAgreed();
   await rig.redis.kill();
-  await process.line(({ message }) => message === "store fault", {
-    what: "a line about the store",
-  });
-  await pause(STORE_DOWN_MIN_MS + 1_000);
+  assert.match(told(await receiver.took(1))[0]!, /^firing: nodes? .* can't use the store/);
   await rig.redis.restart();
-  const [first, second] = told(await receiver.took(2));
-  assert.match(first ?? "", /^firing: node a could not reach the store for \d+ s$/);
-  assert.equal(second, "resolved: the store is reachable again");
+  // On a busy machine, nodes that don't answer each other in time may each send it.
+  await eventually(
+    () => told(receiver.requests).find((one) => /^resolved: .*may have lost/.test(one)),
+    {
+      what: () => `the end: ${told(receiver.requests)}`,
+    },
+  );
+  const keys = new Set(receiver.requests.map(({ body }) => `${body["source"]} ${body["subject"]}`));
+  assert.equal(keys.size, 1);
+  const incident = await rig.anyone.get(`/alerts/${receiver.requests[0]!.body["subject"]}`);
+  assert.match(JSON.stringify(incident.body), /could not reach the store for \d+ s/);
+});
+
+Deno.test("a store that hangs is reported to a channel from the API, which fails at first", {
+  ignore,
+}, async () => {
+  await using receiver = Receiver.start();
+  await using rig = await ClusterRig.start(["a"], { config: { webhooks: { allowPrivate: true } } });
+  const { client, process } = rig.nodes[0] as RigNode;
+  const put = async (path: string, body: object) => {
+    const headers = { "content-type": "application/json" };
+    const answer = await client.request(path, {
+      method: "PUT",
+      headers,
+      body: JSON.stringify(body),
+    });
+    assert.ok(answer.status < 300, JSON.stringify(answer.body));
+  };
+  await put("/alerts/channels/pager", {
+    type: "pagerduty",
+    url: receiver.url,
+    secret: "k".repeat(32),
+  });
+  await put("/alerts/rules/store", { on: ["store.down"], channels: ["pager"] });
+  await receiver.down();
+  rig.redis.signal("SIGSTOP");
+  try {
+    await process.line(({ message }) => /could not send the alert/.test(`${message}`), {
+      what: "a failed delivery",
+    });
+    receiver.up();
+    await receiver.took(1);
+  } finally {
+    rig.redis.signal("SIGCONT");
+  }
+  const [first, second] = (await receiver.took(2)).map(({ body }) => body);
+  assert.deepEqual([first!["event_action"], second!["event_action"]], ["trigger", "resolve"]);
+  assert.equal(first!["dedup_key"], second!["dedup_key"]);
 });

@@ -20,6 +20,8 @@ export interface ChannelState {
   readonly job: { readonly id: string; readonly tells: AlertStatus } | null;
   /** By which name of the installation it knows the incident; absent: by none, as before there were names. */
   readonly installation?: string;
+  /** By which number it knows the episode; absent: by the incident's own. */
+  readonly asEpisode?: number;
   /** By which keys the receiver knows it, where it knows several (delivery/routing_keys.ts); absent: nobody has noted it. */
   readonly keys?: readonly string[];
   /** When the latest of those jobs failed, ms; absent: it did not. */

@@ -183,6 +183,21 @@ export class IncidentTransition {
       first: this.#state.first ?? sample,
       last: sample,
     });
+    this.#noteSent(event);
+  }
+
+  /** Channels that a node has told by itself (outage/) only need to hear of the end. */
+  #noteSent({ sent, atMs }: AlertEvent): void {
+    if (sent === undefined) return;
+    const { episode, count, channels, openedAtMs } = this.#state;
+    this.#set({ openedAtMs: Math.min(openedAtMs, atMs) });
+    for (const [name, known] of Object.entries(sent.to)) {
+      // What that job tells may have arrived before or after, so the channel is told anew (alert.IN3).
+      if (channels[name]?.job) continue;
+      this.#channel(name, { ...known, told: "firing", episode, count, atMs, job: null });
+      // PagerDuty, the one receiver with keys, takes no text with an end, and adds this to the open incident.
+      if (sent.isOutdated && known.keys !== undefined) this.#send(name, "firing");
+    }
   }
 
   #addOpen(subject: string): void {
@@ -319,7 +334,12 @@ export class IncidentTransition {
     const { bornAtMs, episode, count } = this.#state;
     const mark = `${bornAtMs.toString(36)}-${nextVersion.toString(36)}-${this.#inserts.length}`;
     const job = notificationId(id, mark);
-    const notification = { ...notificationOf(this.#state, { id, tells, nowMs }), ...named };
+    const asEpisode = known.told === "firing" ? known.asEpisode : undefined;
+    const notification = {
+      ...notificationOf(this.#state, { id, tells, nowMs }),
+      ...named,
+      episode: asEpisode ?? episode,
+    };
     const knownBy = tells === "resolved" && known.keys !== undefined && { keys: known.keys };
     const made = deliveryJob({ channel: name, notice: notification, ...knownBy }, {
       nowMs,
@@ -330,7 +350,11 @@ export class IncidentTransition {
     this.#inserts.push(draftOfJob(spec, { id: job, nowMs }));
     const { told, keys } = known;
     const now = { episode, count, atMs: nowMs, job: { id: job, tells } };
-    this.#channel(name, { told, ...now, ...named, ...(keys !== undefined && { keys }) });
+    const kept = {
+      ...(keys !== undefined && { keys }),
+      ...(asEpisode !== undefined && { asEpisode }),
+    };
+    this.#channel(name, { told, ...now, ...named, ...kept });
   }
 
   /** Says when it must look at itself again. */

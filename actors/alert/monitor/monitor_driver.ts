@@ -3,8 +3,8 @@
  *
  * Intuition: queues are watched by one node for all, whoever owns a certain shard; all else each node tells of itself
  * or of the others, and incidents know what they have heard. What is noticed here is told from memory: a crash loses
- * it, but a queue that is behind is seen again by the next watch. That the store is away can only be told when it is
- * back, because incidents live in it: it is logged at once.
+ * it, but a queue that is behind is seen again by the next watch. The store has a monitor of its own (outage/),
+ * because incidents live in it.
  * @module
  */
 import type { Clock, Timer } from "../../../runtime/clock.ts";
@@ -22,8 +22,6 @@ import { NodeMonitor, type ObservedMember } from "./node_monitor.ts";
 export const CHECK_EVERY_MS = 1_000;
 /** How often queues are looked at, ms: a look reads every tally. */
 export const CHECK_QUEUES_EVERY_MS = 5_000;
-/** An outage of the store that is shorter than this is nothing to tell, ms. */
-export const STORE_DOWN_MIN_MS = 3_000;
 
 /** What the driver needs of its node. */
 export interface MonitorOptions {
@@ -41,6 +39,7 @@ export interface MonitorOptions {
   /** The due time of each queue's oldest waiting job. */
   readonly oldestDue: (query: OldestDueQuery) => Promise<ReadonlyMap<string, number>>;
   readonly raise: (event: AlertEvent, only?: AlertRule) => void;
+  readonly checkStore: () => void;
   readonly countEnds: (counts: EndCounts) => void;
 }
 
@@ -56,7 +55,6 @@ export class MonitorDriver {
   #ratesOf: readonly AlertRule[] = [];
   #checking = false;
   #nextQueuesMs = 0;
-  #downSinceMs: number | null = null;
   #timer: Timer | undefined;
 
   constructor(options: MonitorOptions) {
@@ -113,32 +111,13 @@ export class MonitorDriver {
     });
   }
 
-  /** The store is out of reach, or back. */
-  store(reachable: boolean): void {
-    const { clock, boot, node, raise: notification } = this.#options;
-    const nowMs = clock.wallMs();
-    if (!reachable) {
-      this.#downSinceMs ??= nowMs;
-      return;
-    }
-    const sinceMs = this.#downSinceMs;
-    this.#downSinceMs = null;
-    if (sinceMs === null || nowMs - sinceMs < STORE_DOWN_MIN_MS) return;
-    const seconds = Math.round((nowMs - sinceMs) / 1_000);
-    const event = { kind: "store.down", subject: node, labels: { node } } as const;
-    const id = `store/${boot}/${sinceMs}`;
-    const remote = `node ${node} could not reach the store for ${seconds} s`;
-    notification({ ...event, id, status: "firing", message: remote, atMs: sinceMs });
-    const back = "the store is reachable again";
-    notification({ ...event, id: `${id}/back`, status: "resolved", message: back, atMs: nowMs });
-  }
-
   #check(): void {
     const { clock } = this.#options;
     this.#timer = clock.after(CHECK_EVERY_MS, () => this.#check());
     const nowMs = clock.wallMs();
     if (this.#wantsNodes) this.#raise(this.#nodes.check(this.#options.members(), nowMs));
     this.#reportEnds();
+    this.#options.checkStore();
     const connections = this.#options.connections?.() ?? [];
     this.#raiseForRules(this.#connections.check(connections, { rules: this.#rules, nowMs }));
     if (!this.#backlog.needed || this.#checking || clock.monotonicMs() < this.#nextQueuesMs) return;

@@ -5,12 +5,7 @@ import type { AlertEvent, EndCounts } from "../event.ts";
 import type { AlertRule } from "../rule.ts";
 import { ruleOf } from "../testing/samples.ts";
 import { NodeMonitor, type ObservedMember } from "./node_monitor.ts";
-import {
-  CHECK_EVERY_MS,
-  CHECK_QUEUES_EVERY_MS,
-  MonitorDriver,
-  STORE_DOWN_MIN_MS,
-} from "./monitor_driver.ts";
+import { CHECK_EVERY_MS, CHECK_QUEUES_EVERY_MS, MonitorDriver } from "./monitor_driver.ts";
 
 function setup(rules: readonly AlertRule[]) {
   const clock = new VirtualClock();
@@ -37,6 +32,7 @@ function setup(rules: readonly AlertRule[]) {
     oldestDue: ({ untilMs }) =>
       Promise.resolve(new Map(world.due.filter(([, dueMs]) => dueMs < untilMs))),
     raise: ({ kind, subject, status }: AlertEvent) => told.push(`${kind} ${subject} ${status}`),
+    checkStore: () => {},
     countEnds: (counts) => ends.push(counts),
   });
   const pass = async (ms: number) => {
@@ -92,21 +88,6 @@ Deno.test("ended jobs are counted by queue and told together", async () => {
   await pass(CHECK_EVERY_MS);
   assert.deepEqual(ends, [{ queue: "mail", ok: 1, failed: 2 }]);
   watch.close();
-});
-
-Deno.test("an outage of the store is told when it is over, if it was one", () => {
-  const { clock, watch, told } = setup([]);
-  watch.store(false);
-  clock.advance(STORE_DOWN_MIN_MS - 1);
-  watch.store(true);
-  assert.deepEqual(told, []);
-  watch.store(false);
-  clock.advance(STORE_DOWN_MIN_MS / 2);
-  watch.store(false);
-  clock.advance(STORE_DOWN_MIN_MS / 2);
-  watch.store(true);
-  watch.store(true);
-  assert.deepEqual(told, ["store.down a firing", "store.down a resolved"]);
 });
 
 Deno.test("an actor that was set aside is told with its shard", () => {

@@ -189,7 +189,8 @@ export class Commit {
   #moves(step: Step): [rows: string, carried: string | null] {
     const carried: object[] = [];
     const rows = step.map((at) => {
-      const { id, expectedVersion, index, head, carries } = this.#batch[at] as Transition;
+      const write = this.#batch[at] as Transition;
+      const { id, expectedVersion, skippedVersions, index, head, carries } = write;
       this.#noteFronts(index);
       if (carries !== undefined) {
         const { body, inserts = [], lines } = carries;
@@ -203,7 +204,8 @@ export class Commit {
         });
       }
       return `${id}\x1f${this.#claimOf[at]}\x1f${expectedVersion}` +
-        `\x1f${this.#rows.indexing(index)}\x1f${escaped(head)}`;
+        `\x1f${this.#rows.indexing(index)}\x1f${escaped(head)}` +
+        (skippedVersions === undefined ? "" : `\x1f${skippedVersions}`);
     });
     return [rows.join(ROW), carried.length === 0 ? null : JSON.stringify(carried)];
   }

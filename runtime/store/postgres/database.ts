@@ -5,6 +5,7 @@
  * refuses writes, the others look again, too.
  * @module
  */
+import { ServerWatch } from "../server_watch.ts";
 import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row } from "./link/link.ts";
 import { type Connection, Server, type ServerFacts } from "./link/server.ts";
@@ -30,6 +31,7 @@ export class Database {
   readonly #links: Readonly<Record<Purpose, Link>>;
   /** How often a connection was made. After each time, the server may be another one, which lacks some commits. */
   connections = 0;
+  readonly watch = new ServerWatch(Date.now);
 
   private constructor(server: Server) {
     this.#server = server;
@@ -85,6 +87,7 @@ export class Database {
 
   #connected({ host }: Connection): void {
     this.connections++;
+    this.watch.connected();
     for (const link of this.#all()) {
       if (link.connection?.host !== host) link.disconnect(); // (postgres.PD1)
     }

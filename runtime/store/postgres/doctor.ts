@@ -21,7 +21,7 @@ const FREE_CONNECTIONS_MIN = 6;
 interface Health {
   readonly autovacuum: boolean;
   readonly freeConnections: number;
-  readonly standbys: number;
+  readonly standbys: readonly string[];
   readonly bytes: number;
   readonly holder: SnapshotHolder | null;
 }
@@ -69,7 +69,7 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
 
 function* checkStandbys(
   { standbyNames, synchronousCommit }: ServerFacts,
-  { standbys, isRequired }: { readonly standbys: number; readonly isRequired: boolean },
+  { standbys, isRequired }: Pick<Health, "standbys"> & { readonly isRequired: boolean },
 ): Findings {
   const waits = standbyNames !== "" && !["off", "local"].includes(synchronousCommit);
   if (isRequired && !waits) {
@@ -79,11 +79,24 @@ function* checkStandbys(
         "synchronous_standby_names, and synchronous_commit to on",
     );
   }
-  if (waits && standbys === 0) {
+  if (!waits) return;
+  // `a, b`, `2 (a, b)` or `ANY 2 (a, "b")`.
+  const [, count = "1", list = standbyNames] =
+    /^\s*(?:any|first)?\s*(\d+)\s*\((.*)\)/i.exec(standbyNames) ?? [];
+  const names = [...list.toLowerCase().matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g)]
+    .map(([plain, quoted]) => quoted?.replaceAll('""', '"') ?? plain);
+  const connected = standbys.filter((name) => names.includes("*") || names.includes(name)).length;
+  if (connected === 0) {
     yield error(
       "store",
       "PostgreSQL's commits wait for a synchronous standby, and none is connected: start it, or " +
         "empty synchronous_standby_names",
+    );
+  } else if (connected < Number(count)) {
+    yield error(
+      "store",
+      `PostgreSQL's commits wait for ${count} synchronous standbys, and only ${connected} of them ` +
+        "can answer: start the others, or lower the number in synchronous_standby_names",
     );
   }
 }

@@ -9,6 +9,7 @@
  * Known limit: durability is the server's. A failover to an asynchronous standby loses the last commits.
  * @module
  */
+import type { ServerWatch } from "../server_watch.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
 import {
   FIND_VISITS_MAX,
@@ -89,6 +90,7 @@ type Counts = [name: string, count: number][];
 
 export class PostgresStore implements Store {
   readonly inbox: PostgresInbox;
+  readonly server: ServerWatch;
   readonly #database: Database;
   readonly #folder: Folder;
   readonly #request: OpenRequest;
@@ -97,6 +99,7 @@ export class PostgresStore implements Store {
 
   private constructor(database: Database, request: OpenRequest) {
     this.#database = database;
+    this.server = database.watch;
     this.inbox = new PostgresInbox(database);
     this.#folder = new Folder(database);
     this.#request = request;
@@ -247,6 +250,7 @@ export class PostgresStore implements Store {
     );
     const [last, { connections }] = [this.#last, this.#database];
     this.#last = { connections, server };
+    this.server.saw([`${server}`]);
     const forgetful = connections !== last.connections || server !== (last.server ?? server);
     return forgetful ? { ...renewal, forgetful } : renewal;
   }

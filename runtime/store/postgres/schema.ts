@@ -30,6 +30,7 @@ import SESSIONS from "./sql/sessions.sql" with { type: "text" };
 import SETTINGS from "./sql/settings.sql" with { type: "text" };
 import SUBMIT from "./sql/submit.sql" with { type: "text" };
 import TABLES from "./sql/tables.sql" with { type: "text" };
+import VERSIONS from "./sql/versions.sql" with { type: "text" };
 import WRITE from "./sql/write.sql" with { type: "text" };
 
 export interface Migration {
@@ -48,6 +49,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
   { parts: [FIND_IDS], isRequired: false },
   { parts: [CONTACTS, METADATA], isRequired: false },
+  { parts: [VERSIONS], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

@@ -95,7 +95,12 @@ class WriteList {
       case "transition": {
         const carried = write.carries !== undefined && this.#carried(write.carries, serial);
         this.#begin(2, write);
-        return void this.fields.push(write.epoch, write.expectedVersion, carried, 0);
+        return void this.fields.push(
+          write.epoch,
+          write.expectedVersion,
+          carried,
+          write.skippedVersions ?? 0,
+        );
       }
       case "append": {
         const { id, shard, epoch, stream, lines } = write;

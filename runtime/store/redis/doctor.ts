@@ -26,13 +26,16 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
   const calls = new RedisCalls(client, null);
   try {
     await connectAll([client]);
+    const servers = new Set<string>();
     for (const server of primariesOf(client)) {
-      yield* checkSettings(server, store);
+      const info = await server.info();
+      servers.add(described(info, store));
+      yield* checkSettings(server, info, store);
       yield* checkServerClock({ title: "Redis", serverMs: () => timeOf(server), wallMs });
     }
     await checkScripts(client);
     const exists = await hasStore(client, { shards, groups: store.groups });
-    yield exists ? ok("store", "Redis has a suitable replica") : NO_STORE;
+    yield* exists ? [...servers].map((text) => ok("store", text)) : [NO_STORE];
   } catch (thrown) {
     throw faultOf("store.open", calls.refusal ?? thrown, { writes: false });
   } finally {
@@ -40,8 +43,27 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
   }
 }
 
-async function* checkSettings(server: Redis, { durability }: StoreSettings): Findings {
-  const info = await server.info();
+/** The replicas that have got the primary's data; undefined: the server doesn't tell. */
+function replicasIn(info: string): number | undefined {
+  const connected = /^connected_slaves:(\d+)/m.exec(info)?.[1];
+  const copying = info.match(/^slave\d+:.*state=(?!online)/gm)?.length ?? 0;
+  return connected === undefined ? undefined : Number(connected) - copying;
+}
+
+function described(info: string, { durability }: StoreSettings): string {
+  const server = `Redis ${/^redis_version:(\S+)/m.exec(info)?.[1] ?? ""}`.trim();
+  const replicas = replicasIn(info);
+  if (replicas === undefined) return `${server}, which doesn't tell whether it has replicas`;
+  if (replicas === 0) return `${server} with no replica`;
+  const risk = durability === "replicated" ? "" : "; a failover can lose the last writes";
+  return `${server} with ${replicas} replica${replicas === 1 ? "" : "s"}${risk}`;
+}
+
+async function* checkSettings(
+  server: Redis,
+  info: string,
+  { durability }: StoreSettings,
+): Findings {
   const number = (name: string) => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1]);
   const warnings: string[] = [];
   try {
@@ -64,8 +86,11 @@ async function* checkSettings(server: Redis, { durability }: StoreSettings): Fin
   if (/^(aof_last_write|rdb_last_bgsave)_status:err/m.test(info)) {
     yield error("store", "Redis can't write to its disk: see its log");
   }
-  if (durability === "replicated" && number("connected_slaves") === 0) {
-    yield error("store.durability", "Redis has no replica, so submissions get 504: add one");
+  if (durability === "replicated" && replicasIn(info) === 0) {
+    yield error(
+      "store.durability",
+      "Redis has no replica, so submissions get 504: add one, or let it finish copying",
+    );
   }
 }
 

@@ -13,6 +13,8 @@
  * lose the last second; `appendfsync always` loses nothing that was acknowledged.
  * @module
  */
+import type { ServerWatch } from "../server_watch.ts";
+import { Primaries } from "./link/primaries_driver.ts";
 import type { Redis } from "../../deps.ts";
 import { Fault } from "../../fault.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
@@ -101,10 +103,14 @@ export class RedisStore implements Store {
 
   /** The number of connections at the last renewal of a session. */
   #connections: number;
+  readonly #primaries: Primaries;
+  readonly server: ServerWatch;
 
-  private constructor(calls: RedisCalls, options: RedisOptions) {
+  private constructor(calls: RedisCalls, primaries: Primaries, options: RedisOptions) {
     const { shards, groups = 1 } = options;
     this.#calls = calls;
+    this.#primaries = primaries;
+    this.server = primaries.watch;
     this.#connections = calls.connections;
     this.#options = options;
     this.#groups = groupPrefixes(groups).map((prefix) => new StorageGroup(calls, prefix, shards));
@@ -137,7 +143,8 @@ export class RedisStore implements Store {
     try {
       await connectAll(clients);
       await checkStore(redis, { shards, groups, warn });
-      const store = new RedisStore(calls, options);
+      const store = new RedisStore(calls, new Primaries(redis), options);
+      await store.#primaries.identify();
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
       return store;
     } catch (error) {
@@ -292,6 +299,7 @@ export class RedisStore implements Store {
     // Sessions are also gone when a store was emptied.
     if (options.opening) await this.#checkParameters();
     const renewal = await this.#renewInAll(claimant, options);
+    void this.#primaries.identify();
     const forgetful = connections !== this.#connections;
     this.#connections = connections;
     return forgetful ? { ...renewal, forgetful } : renewal;

@@ -4,7 +4,8 @@ select json_build_object(
   'freeConnections', current_setting('max_connections')::int4
     - current_setting('superuser_reserved_connections')::int4
     - (select sum(numbackends) from pg_stat_database),
-  'standbys', (select count(*) from pg_stat_replication),
+  -- Only their names: an ordinary role doesn't see their states.
+  'standbys', array(select lower(application_name) from pg_stat_replication),
   'bytes', (
     select coalesce(sum(pg_total_relation_size(c.oid)), 0) from pg_class c join pg_namespace n on n.oid = c.relnamespace
     where n.nspname = $1 and c.relkind = 'r'

@@ -148,7 +148,7 @@ local function dropDamaged(id, expected, expire)
   if expire ~= 0 then return MISSING end
 end
 
-local function transition(id, key, record, shard, head, wake, expire, place, epoch, expected, carried)
+local function transition(id, key, record, shard, head, wake, expire, place, epoch, expected, carried, skipped)
   if epochs[shard] ~= epoch then return FENCED, epochs[shard] end
   if not record then return MISSING end
   local behind, version, after, expired, kept = valuesOf(record, 5)
@@ -177,7 +177,7 @@ local function transition(id, key, record, shard, head, wake, expire, place, epo
     setExpiry(seq, expire, 'come')
   end
   if carried then inline = carry(id, inline, unpack(carried)) end
-  local values = pack(version + 1, wake >= 0 and wake - created, expire, keep, head)
+  local values = pack(version + 1 + skipped, wake >= 0 and wake - created, expire, keep, head)
   put(key, sub(record, 1, HEADER_BYTES) .. SIX_VALUES .. values .. inline)
 end
 

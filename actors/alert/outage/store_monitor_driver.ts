@@ -1,0 +1,140 @@
+/**
+ * StoreMonitor: notices that the store fails, hangs or may have lost writes, and keeps an `OutageAlert` for each rule
+ * about that, until its incident can take over.
+ *
+ * A node that is well keeps one too, when it hears that a channel was told: the affected node may never come back.
+ * @module
+ */
+import { deadline } from "../../../runtime/async.ts";
+import type { Channel, Nodes } from "../../../runtime/cluster/nodes_driver.ts";
+import type { Fault } from "../../../runtime/fault.ts";
+import type { AlertEvent } from "../event.ts";
+import { incidentId, subjectOf } from "../ids.ts";
+import { type AlertRule, concerns } from "../rule.ts";
+import { eventsOf, isSent, type Outage, STORE_DOWN_MIN_MS, WRITES_IN_DOUBT } from "./outage.ts";
+import { OutageAlert, type OutageChannels, type OutageNote } from "./outage_alert_driver.ts";
+
+/** A store hangs when it has neither renewed the session nor failed to for this long, ms. SQLite has no time-outs. */
+const HANGS_AFTER_MS = 10_000;
+/** How long another node's note is waited for, ms. */
+const ANSWER_MS = 2_000;
+
+/** What the monitor needs of its node. */
+export interface StoreMonitorOptions extends OutageChannels {
+  readonly node: string;
+  readonly nodes: Nodes;
+  /** The time since a renewal of the session last succeeded or failed, ms. */
+  readonly silentMs: () => number;
+  /** Called once for each outage, whatever the rules. */
+  readonly count: () => void;
+  /** Brings an event to the incident of that rule. */
+  readonly tell: (event: AlertEvent, rule: AlertRule) => void;
+}
+
+export class StoreMonitor {
+  /** By incident. */
+  readonly #alerts = new Map<string, OutageAlert>();
+  readonly #calls: Channel<OutageNote, OutageNote | null>;
+  #fault: Fault | null = null;
+  #downSinceMs: number | null = null;
+  #isCounted = false;
+
+  constructor(private readonly options: StoreMonitorOptions) {
+    this.#calls = options.nodes.channel("alerts/outage", (note, from) => this.#heard(from, note));
+  }
+
+  /** The store's present fault; null: none any more. */
+  health(fault: Fault | null): void {
+    this.#fault = fault;
+    this.#look(null);
+  }
+
+  /** The store's server was restarted, or another has taken over. */
+  replaced(server: string): void {
+    this.options.log("warn", WRITES_IN_DOUBT, { event: "store.replaced" });
+    this.#look(server);
+  }
+
+  /** Call it every second. */
+  check(): void {
+    this.#look(null);
+    if (this.#downSinceMs === null && this.#alerts.size === 0) this.#isCounted = false;
+    for (const [id, alert] of this.#alerts) {
+      void alert.check().then((isOver) => {
+        if (isOver && !alert.note.isDown && this.#alerts.get(id) === alert) this.#handOver(id);
+      });
+    }
+  }
+
+  /** The node stops: gives the incidents what is over. */
+  close(): void {
+    for (const [id, alert] of this.#alerts) if (alert.isOver) this.#handOver(id);
+  }
+
+  #look(replaced: string | null): void {
+    const { clock, node, nodes, rules, silentMs, count } = this.options;
+    const cause = this.#fault?.message ??
+      (silentMs() > HANGS_AFTER_MS ? "it doesn't answer" : null);
+    if (cause === null && replaced === null && this.#downSinceMs === null) return;
+    if (cause !== null && this.#downSinceMs === null) {
+      // Another outage begins, and must be told anew.
+      this.close();
+      this.#isCounted = false;
+    }
+    const untilMs = clock.wallMs();
+    const sinceMs = this.#downSinceMs ?? untilMs;
+    this.#downSinceMs = cause === null ? null : sinceMs;
+    if (!this.#isCounted && (replaced !== null || untilMs - sinceMs >= STORE_DOWN_MIN_MS)) {
+      this.#isCounted = true;
+      count();
+    }
+    const event = { kind: "store.down", labels: { node } } as const;
+    const seen = { id: `${sinceMs}/${nodes.self}`, nodes: [node], sinceMs, untilMs, replaced };
+    // An alert outlasts a change of its rule.
+    const earlier = [...this.#alerts.values()].filter(({ note }) => note.isDown);
+    const present = rules().filter((rule) => concerns(rule, event))
+      .map((rule) => this.#alertOf({ ...seen, about: subjectOf(rule, event), sent: {} }, rule));
+    for (const alert of new Set([...earlier, ...present])) {
+      alert.saw({ ...alert.note.outage, ...seen }, cause);
+    }
+  }
+
+  #alertOf(outage: Outage, rule: AlertRule): OutageAlert {
+    const id = incidentId(outage.about);
+    const alert = this.#alerts.get(id) ?? new OutageAlert(outage, {
+      ...this.options,
+      rule,
+      boot: this.options.nodes.self,
+      compare: (note) => this.#compare(note),
+    });
+    this.#alerts.set(id, alert);
+    return alert;
+  }
+
+  #handOver(id: string): void {
+    const alert = this.#alerts.get(id);
+    this.#alerts.delete(id);
+    if (!alert?.isWorthTelling) return;
+    for (const event of eventsOf(alert.note.outage)) this.options.tell(event, alert.options.rule);
+  }
+
+  #heard(from: string, note: OutageNote): OutageNote | null {
+    const { outage, isDown } = note;
+    const rule = this.options.rules().find(({ name }) => name === outage.about.rule);
+    const alert = rule !== undefined && isDown && isSent(outage)
+      ? this.#alertOf(outage, rule)
+      : this.#alerts.get(incidentId(outage.about));
+    alert?.heard(from, note);
+    return alert?.note ?? null;
+  }
+
+  async #compare(note: OutageNote): Promise<ReadonlyMap<string, OutageNote | null>> {
+    const notes = new Map<string, OutageNote | null>();
+    await Promise.allSettled(
+      this.options.nodes.since("0.6.0").others().map(async ({ boot }) =>
+        notes.set(boot, await deadline(this.#calls.ask(boot, note), ANSWER_MS, this.options))
+      ),
+    );
+    return notes;
+  }
+}
