@@ -9,17 +9,17 @@
 
 /** One per store. */
 export class ServerWatch {
-  #connectedAtMs: number;
+  #intactSinceMs: number;
   #servers: readonly string[] = [];
   #listener: (server: string) => void = () => {};
 
   constructor(private readonly wallMs: () => number) {
-    this.#connectedAtMs = wallMs();
+    this.#intactSinceMs = wallMs();
   }
 
   /** Writes from before this time may be lost (ms, wall clock). */
-  get connectedAtMs(): number {
-    return this.#connectedAtMs;
+  get intactSinceMs(): number {
+    return this.#intactSinceMs;
   }
 
   /** `listener` is called after a restart or failover, with a name for it that is the same on every node. */
@@ -27,9 +27,14 @@ export class ServerWatch {
     this.#listener = listener;
   }
 
+  /** When the store is opened: its server has been the primary for this long, so what is younger is intact. */
+  primaryFor(ms: number): void {
+    this.#intactSinceMs = this.wallMs() - ms;
+  }
+
   /** A connection was made. */
   connected(): void {
-    this.#connectedAtMs = this.wallMs();
+    this.#intactSinceMs = this.wallMs();
   }
 
   /** These servers take the writes now; each has a new name after a restart. */

@@ -261,7 +261,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const { version, createdAtMs } = this.#snapshot as Snapshot;
     const { server } = this.host;
     if (server === undefined || !this.behaviour.needsUnusedVersion?.(message)) return version + 1;
-    return Math.max(version + 1, beyondLostVersions(createdAtMs, server.connectedAtMs));
+    return Math.max(version + 1, beyondLostVersions(createdAtMs, server.intactSinceMs));
   }
 
   /** Nothing has happened to the message under way, and nothing will. */

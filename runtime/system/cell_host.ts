@@ -25,7 +25,7 @@ export interface CellHost<Effect> {
   readonly clock: Clock;
   readonly rounds: Pick<Rounds, "add" | "commit" | "applied">;
   /** As in `Store`. */
-  readonly server?: { readonly connectedAtMs: number } | undefined;
+  readonly server?: { readonly intactSinceMs: number } | undefined;
   /** The epoch under which this node owns `shard`, or undefined. */
   epochOf(shard: ShardId): number | undefined;
   /** False while other nodes may have taken this node's shards without its knowing (shards.T1). */

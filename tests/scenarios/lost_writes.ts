@@ -55,7 +55,10 @@ export async function checkLostWrites(
   await client.submitAll([job]);
   await using second = await fork();
   await using third = await fork();
+  await node.end();
+  node = await workspace.start({ store });
   const fences = [await run()];
+  assert.ok(fences[0]! < 10, "the restart of a node alone makes no fence leap");
 
   serving = second;
   await primary.kill();

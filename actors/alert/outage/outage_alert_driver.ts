@@ -11,7 +11,6 @@
  */
 import { exponentialBackoff } from "../../../runtime/backoff.ts";
 import type { Clock } from "../../../runtime/clock.ts";
-import type { Log } from "../../../runtime/telemetry/log.ts";
 import { RETRY_NO_SOONER } from "../../job/retry_after.ts";
 import type { AlertChannel } from "../channel.ts";
 import { RESEND_EVERY_MS } from "../channels/alertmanager.ts";
@@ -44,7 +43,7 @@ export interface OutageNote {
 /** What sending needs of the node. None of it may need the store. */
 export interface OutageChannels {
   readonly clock: Clock;
-  readonly log: Log;
+  readonly log: (level: "warn", message: string, fields: Readonly<Record<string, unknown>>) => void;
   readonly rules: () => readonly AlertRule[];
   readonly channels: () => Readonly<Record<string, AlertChannel>>;
   readonly installation: () => string | undefined;

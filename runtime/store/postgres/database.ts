@@ -26,6 +26,10 @@ export interface FunctionCall {
   readonly writes?: boolean;
 }
 
+/** 0 if that isn't known, as for a standby that was promoted. */
+const PRIMARY_FOR_MS = `select case when coalesce(pg_last_wal_replay_lsn(), '0/0') = '0/0'
+  then 1000 * extract(epoch from now() - pg_postmaster_start_time()) else 0 end`;
+
 export class Database {
   readonly #server: Server;
   readonly #links: Readonly<Record<Purpose, Link>>;
@@ -53,6 +57,11 @@ export class Database {
       await migrate(commits, { server, facts, shards });
       await database.call({ op: "open", on: "commits", name: "store_catch_up", writes: true });
       await Promise.all([sessions.open(), searches.open()]);
+      // Some hosted servers refuse the question.
+      const rows = await searches.run({ op: "open", text: PRIMARY_FOR_MS, writes: false }).catch(
+        () => [],
+      );
+      database.watch.primaryFor(Number(rows[0]?.[0] ?? 0));
       durabilityWarnings(facts).forEach(warn);
       return database;
     } catch (error) {

@@ -144,7 +144,7 @@ export class RedisStore implements Store {
       await connectAll(clients);
       await checkStore(redis, { shards, groups, warn });
       const store = new RedisStore(calls, new Primaries(redis), options);
-      await store.#primaries.identify();
+      await store.#primaries.begin();
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
       return store;
     } catch (error) {
