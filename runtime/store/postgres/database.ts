@@ -5,6 +5,7 @@
  * refuses writes, the others look again, too.
  * @module
  */
+import { ServerWatch } from "../server_watch.ts";
 import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row } from "./link/link.ts";
 import { type Connection, Server, type ServerFacts } from "./link/server.ts";
@@ -25,11 +26,16 @@ export interface FunctionCall {
   readonly writes?: boolean;
 }
 
+/** 0 if that isn't known, as for a standby that was promoted. */
+const PRIMARY_FOR_MS = `select case when coalesce(pg_last_wal_replay_lsn(), '0/0') = '0/0'
+  then 1000 * extract(epoch from now() - pg_postmaster_start_time()) else 0 end`;
+
 export class Database {
   readonly #server: Server;
   readonly #links: Readonly<Record<Purpose, Link>>;
   /** How often a connection was made. After each time, the server may be another one, which lacks some commits. */
   connections = 0;
+  readonly watch = new ServerWatch(Date.now);
 
   private constructor(server: Server) {
     this.#server = server;
@@ -51,6 +57,11 @@ export class Database {
       await migrate(commits, { server, facts, shards });
       await database.call({ op: "open", on: "commits", name: "store_catch_up", writes: true });
       await Promise.all([sessions.open(), searches.open()]);
+      // Some hosted servers refuse the question.
+      const rows = await searches.run({ op: "open", text: PRIMARY_FOR_MS, writes: false }).catch(
+        () => [],
+      );
+      database.watch.primaryFor(Number(rows[0]?.[0] ?? 0));
       durabilityWarnings(facts).forEach(warn);
       return database;
     } catch (error) {
@@ -85,6 +96,7 @@ export class Database {
 
   #connected({ host }: Connection): void {
     this.connections++;
+    this.watch.connected();
     for (const link of this.#all()) {
       if (link.connection?.host !== host) link.disconnect(); // (postgres.PD1)
     }
