@@ -71,6 +71,10 @@ function setup(page: ManualExamples) {
 }
 
 const DRILLS: Record<string, (node: ReturnType<typeof setup>) => Promise<void>> = {
+  // tests/cluster/excluded_test.ts has nodes that take no part.
+  async "list the nodes"({ drill }) {
+    assert.match(await drill("orrery nodes"), /^a +alive /m);
+  },
   async "pause, and find a job that waits for that"({ submit, drill }) {
     await submit(1);
     assert.match(await drill("handler pause"), /handler +send-invoice/);
