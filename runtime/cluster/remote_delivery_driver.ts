@@ -67,9 +67,9 @@ export class RemoteDelivery {
   }
 
   /** Delivers to an actor that another node owns (cluster.CO1). */
-  deliver(to: ActorLocation, message: ActorMessage, settle: OnOutcome): void {
+  deliver(to: ActorLocation, { deadlineMs, ...message }: ActorMessage, settle: OnOutcome): void {
     const body = { ...to, ...message };
-    this.#ask<DeliveryAnswer>(ACTOR_MESSAGE, { shard: to.shard, body }).then(
+    this.#ask<DeliveryAnswer>(ACTOR_MESSAGE, { shard: to.shard, body, deadlineMs }).then(
       (answer) => settle(answer.kind === "not-mine" ? { kind: "busy" } : answer),
       (error) => settle({ kind: isUndelivered(error) ? "busy" : "unknown" }),
     );
@@ -95,7 +95,11 @@ export class RemoteDelivery {
   /** Asks the owner of `shard`, and then once the owner that the answer names (cluster.CO2). */
   async #ask<Answer extends { readonly kind: string } | object>(
     channel: string,
-    { shard, body }: { shard: ShardId; body: unknown },
+    { shard, body, deadlineMs = ASK_DEADLINE_MS }: {
+      shard: ShardId;
+      body: unknown;
+      deadlineMs?: number | undefined;
+    },
   ): Promise<Answer | { readonly kind: "not-mine"; readonly owner: Owner | null }> {
     const { owners } = this.#options;
     let owner = owners.ownerOf(shard);
@@ -106,9 +110,7 @@ export class RemoteDelivery {
     for (let tries = 0; tries < 2; tries++) {
       const address = owner === null ? undefined : this.#options.addressOf(owner.boot);
       if (address === undefined) return answer;
-      answer = await this.#options.transport.ask(address, channel, body, {
-        deadlineMs: ASK_DEADLINE_MS,
-      }) as Answer;
+      answer = await this.#options.transport.ask(address, channel, body, { deadlineMs }) as Answer;
       if (!isNotMine(answer)) return answer;
       if (answer.owner === null || answer.owner.boot === owner?.boot) return answer;
       owner = answer.owner;

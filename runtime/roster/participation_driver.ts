@@ -17,7 +17,7 @@ import type { SessionHooks, ShardOwnership } from "../shards/shard_ownership_dri
 import type { Fence, Store } from "../store/port.ts";
 import { skewText, summaryOf } from "./explanation.ts";
 import type { Exclusion } from "./roster.ts";
-import { RosterLog, type RosterLogOptions } from "./roster_log.ts";
+import { RosterLog, type RosterLogOptions } from "./roster_log_driver.ts";
 import { RosterView, type RosterViewOptions } from "./roster_view_driver.ts";
 import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
 

@@ -24,6 +24,8 @@ const SURFACE: readonly string[] = [
   "runtime/files/*.ts",
   "runtime/http/*.ts",
   "runtime/json/*.ts",
+  "runtime/roster/participation_driver.ts",
+  "runtime/roster/session_notes.ts",
   "runtime/secrets/*.ts",
   "runtime/store/port.ts",
   "runtime/store/cursor.ts",
