@@ -90,6 +90,16 @@ export const CLUSTER_PROGRAMS: readonly Program[] = [
   { name: "ip", package: "iproute2", tests: "nodes that lose sight of each other" },
 ];
 
+/** Those of `deno task test:drills`. */
+export const DRILL_PROGRAMS: readonly Program[] = [
+  { name: "redis-server", package: "redis-server", tests: "all drills" },
+  { name: "pg_ctlcluster", package: "postgresql", tests: "all drills" },
+  { name: "haproxy", package: "haproxy", tests: "all drills" },
+  { name: "ip", package: "iproute2", tests: "all drills" },
+  { name: "nft", package: "nftables", tests: "all drills" },
+  { name: "faketime", package: "faketime", tests: "all drills" },
+];
+
 /** Those of `deno task test:databases`. */
 export const DATABASE_PROGRAMS: readonly Program[] = [
   { name: "pg_ctlcluster", package: "postgresql", tests: "PostgreSQL as the store" },

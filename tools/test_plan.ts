@@ -12,6 +12,7 @@ import {
   CLUSTER_PROGRAMS,
   DATABASE_PROGRAMS,
   DEPLOY_PROGRAMS,
+  DRILL_PROGRAMS,
   FAULT_PROGRAMS,
   type Program,
   SDK_PROGRAMS,
@@ -60,6 +61,12 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
     tests: "the image, Kubernetes, proxies, systemd, Jaeger and OpenSearch",
     programs: DEPLOY_PROGRAMS,
     asRoot: "the image",
+  },
+  {
+    name: "drills",
+    tests: "broken links, stray nodes, wrong clocks and a slow store, behind a balancer",
+    programs: DRILL_PROGRAMS,
+    asRoot: "all drills",
   },
   {
     name: "faults",

@@ -23,6 +23,8 @@ export interface FailoverSize {
   readonly doomed: number;
   /** Only as many probes as it takes to check the promises, which are too few to measure. */
   readonly sparse?: boolean;
+  /** See `LaunchOptions`. */
+  readonly source?: string | undefined;
 }
 
 /** The measured times, ms. */
@@ -57,6 +59,7 @@ export async function failover(size: FailoverSize): Promise<FailoverTimes> {
   await using rig = await ClusterRig.start(NODE_NAMES, {
     handlers: ["ledger"],
     config: { node: { slots: 3 * size.doomed }, queues },
+    sourceOf: () => size.source,
   });
   await rig.untilBalanced();
   const backlog = new PersistentLoad({

@@ -3,7 +3,7 @@
  *
  * Each machine is a network namespace on one bridge of this computer. Two of them are disconnected by giving each a
  * wrong hardware address of the other: packets are lost without an error. Needs Linux, root and `ip` (iproute2); {@link
- * hasTestNetwork} tells whether they are there.
+ * hasTestNetwork} tells whether they are there. Firewall rules also need `nft` (nftables).
  * @module
  */
 import { lockNetwork } from "./network_lock.ts";
@@ -15,16 +15,25 @@ export interface TestMachine {
   readonly through: readonly string[];
 }
 
+export interface NetworkOptions {
+  /** True: it may exist beside others of its kind. Only for suites without a browser; see `lockNetwork`. */
+  readonly sideBySide?: boolean;
+}
+
 const NOBODYS_HARDWARE = "02:00:00:00:00:00";
 const SUBNETS = 250;
 
 export class TestNetwork implements AsyncDisposable {
   readonly #machines: string[] = [];
+  readonly #bridge: string;
   /** Short, because names of network interfaces have at most 15 characters. */
-  readonly #name = `or${Deno.pid}`;
-  readonly #subnet = `10.213.${1 + Deno.pid % SUBNETS}`;
+  readonly #name = `or${crypto.randomUUID().slice(0, 8)}`;
+  readonly #subnet: string;
 
-  private constructor(private readonly lock: Deno.FsFile) {}
+  private constructor(private readonly lock: Deno.FsFile, subnet: number) {
+    this.#bridge = bridgeOf(subnet);
+    this.#subnet = `10.213.${subnet}`;
+  }
 
   /** The address of this computer for the machines. */
   get gateway(): string {
@@ -32,12 +41,12 @@ export class TestNetwork implements AsyncDisposable {
   }
 
   /** Creates one. Rejects when this computer can't. */
-  static async create(): Promise<TestNetwork> {
+  static async create({ sideBySide }: NetworkOptions = {}): Promise<TestNetwork> {
     using undo = new DisposableStack();
-    const network = new TestNetwork(undo.use(await lockNetwork("change")));
-    await ip(`link add ${network.#name} type bridge`);
-    await ip(`addr add ${network.gateway}/24 dev ${network.#name}`);
-    await ip(`link set ${network.#name} up`);
+    const lock = undo.use(await lockNetwork(sideBySide ? "use" : "change"));
+    const network = new TestNetwork(lock, await addBridge());
+    await ip(`addr add ${network.gateway}/24 dev ${network.#bridge}`);
+    await ip(`link set ${network.#bridge} up`);
     undo.move();
     return network;
   }
@@ -50,7 +59,7 @@ export class TestNetwork implements AsyncDisposable {
     await ip(`netns add ${name}`);
     this.#machines.push(name);
     await ip(`link add ${name} type veth peer name eth0 netns ${name}`);
-    await ip(`link set ${name} master ${this.#name} up`);
+    await ip(`link set ${name} master ${this.#bridge} up`);
     await ip(`-n ${name} addr add ${address}/24 dev eth0`);
     await ip(`-n ${name} link set eth0 up`);
     await ip(`-n ${name} link set lo up`);
@@ -72,10 +81,28 @@ export class TestNetwork implements AsyncDisposable {
     await this.#each(ones, others, (to) => `neigh del ${to} dev eth0`);
   }
 
+  /** Has a machine's firewall drop what arrives for a port, from one machine or all. Its own connections still work. */
+  async closePort(
+    machine: number,
+    { port, from }: { readonly port: number; readonly from?: number },
+  ): Promise<void> {
+    const source = from === undefined ? "iif eth0" : `ip saddr ${this.#addressOf(from + 1)}`;
+    await ip(
+      `netns exec ${this.#machines[machine]} nft add table ip test ; ` +
+        "add chain ip test arrivals { type filter hook input priority 0 ; } ; " +
+        `add rule ip test arrivals ${source} tcp dport ${port} drop`,
+    );
+  }
+
+  /** Opens its closed ports. */
+  async openPorts(machine: number): Promise<void> {
+    await ip(`netns exec ${this.#machines[machine]} nft delete table ip test`);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     using _ = this.lock;
     for (const name of this.#machines) await ip(`netns del ${name}`);
-    await ip(`link del ${this.#name}`);
+    await ip(`link del ${this.#bridge}`);
   }
 
   async #each(
@@ -98,15 +125,32 @@ export class TestNetwork implements AsyncDisposable {
 }
 
 /** Tells whether this computer allows a network for a test. */
-export async function hasTestNetwork(): Promise<boolean> {
+export async function hasTestNetwork(options?: NetworkOptions): Promise<boolean> {
   if (Deno.build.os !== "linux" || Deno.uid() !== 0) return false;
   try {
-    await using network = await TestNetwork.create();
+    await using network = await TestNetwork.create(options);
     await network.add();
     return true;
   } catch {
     return false;
   }
+}
+
+/** Returns the number of a free subnet, which the bridge's name reserves. */
+async function addBridge(): Promise<number> {
+  for (let tried = 0;; tried++) {
+    const subnet = 1 + (Deno.pid + tried) % SUBNETS;
+    try {
+      await ip(`link add ${bridgeOf(subnet)} type bridge`);
+      return subnet;
+    } catch (error) {
+      if (tried === SUBNETS || !String(error).includes("File exists")) throw error;
+    }
+  }
+}
+
+function bridgeOf(subnet: number): string {
+  return `orrery${subnet}`;
 }
 
 async function ip(command: string): Promise<void> {

@@ -1,0 +1,85 @@
+/**
+ * Moves: how many shards move, and how long jobs pause, in the site of the drills while it is disturbed. The versions
+ * run at the same time, so that they meet the same load.
+ * @module
+ */
+import { checkEndings, evidenceOf } from "../../tests/drills/drill.ts";
+import { longestGaps } from "../../tests/drills/judge.ts";
+import { Load, startApplication } from "../../tests/drills/load.ts";
+import { A, B, C, Site } from "../../tests/drills/site.ts";
+import { pause } from "../../tests/support/eventually.ts";
+import { short, table } from "../report.ts";
+import type { Options } from "./options.ts";
+
+/** The link is down for each of these in turn, and up for {@link UP_MS} in between. */
+const DOWN_MS = [2_000, 4_000, 7_000];
+const UP_MS = 4_000;
+/** For the last moves of a new cluster. */
+const SETTLE_MS = 10_000;
+
+/** No fault, on overloaded cores. */
+export function measureOverload(options: Options): Promise<string[]> {
+  return measure(options, async () => {
+    await using hogs = new AsyncDisposableStack();
+    const hog = new Deno.Command("sh", { args: ["-c", "while kill -0 $PPID; do :; done"] });
+    for (let count = 0; count < options.hogs; count++) hogs.use(hog.spawn());
+    await pause(options.seconds * 1_000);
+  });
+}
+
+/** The link between two of the three nodes breaks every few seconds. */
+export function measureFlapping(options: Options): Promise<string[]> {
+  return measure(options, async (sites) => {
+    const untilMs = Date.now() + options.seconds * 1_000;
+    for (let round = 0; Date.now() < untilMs; round++) {
+      await Promise.all(sites.map(({ parts }) => parts.network.cut([B], [C])));
+      await pause(DOWN_MS[round % DOWN_MS.length]!);
+      await Promise.all(sites.map(({ parts }) => parts.network.heal([B], [C])));
+      await pause(UP_MS);
+    }
+  });
+}
+
+async function measure(
+  { versions, store }: Options,
+  disturb: (sites: readonly Site[]) => Promise<void>,
+): Promise<string[]> {
+  await using cleanUp = new AsyncDisposableStack();
+  const sites: Site[] = [];
+  for (const { source } of versions) sites.push(cleanUp.use(await Site.start(store, source)));
+  for (const site of sites) cleanUp.use(await startApplication(site));
+  await pause(SETTLE_MS);
+  const disturbed = disturb(sites);
+  const rows = await Promise.all(sites.map(async (site, at) => {
+    await using load = new Load(site, "job");
+    const { moved, retaken } = await countMoves(site, disturbed);
+    const span = { fromMs: load.beganMs, toMs: Date.now() };
+    load.stop();
+    const gap = longestGaps(await evidenceOf(site, load), span)[0]!;
+    return [
+      versions[at]!.title,
+      ...[moved, retaken, load.jobs.length].map(String),
+      `${short(gap.ms / 1_000)} s (${gap.kind})`,
+      (await checkEndings(site, load)).join("; ") || "none",
+    ];
+  }));
+  const head = ["shards moved", "taken again by their owner", "jobs", "longest gap", "failures"];
+  return table(["version", ...head], rows);
+}
+
+/** Looks at the shards twice a second until `disturbed` settles. */
+async function countMoves(site: Site, disturbed: Promise<void>) {
+  const known = new Map<number, { readonly owner: string; readonly epoch: number }>();
+  const counts = { moved: 0, retaken: 0 };
+  const ended = disturbed.then(() => true);
+  do {
+    const view = await site.view(A) ?? await site.view(B) ?? await site.view(C);
+    for (const { shard, owner, epoch } of view?.shards ?? []) {
+      const last = known.get(shard);
+      if (owner === null || (last !== undefined && epoch <= last.epoch)) continue;
+      if (last !== undefined) counts[owner === last.owner ? "retaken" : "moved"]++;
+      known.set(shard, { owner, epoch });
+    }
+  } while (!await Promise.race([ended, pause(500)]));
+  return counts;
+}

@@ -1,0 +1,175 @@
+/**
+ * Drill: brings faults upon one site under load, one after another, and judges each while it lasts and afterwards.
+ *
+ * In the long form a fault lasts a minute. In the short one it lasts until all that must happen during it has happened.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { DRILL_PROGRAMS, isInstalled } from "../../tools/programs.ts";
+import { FINAL_STATES, type JobView } from "../support/client.ts";
+import { pause } from "../support/eventually.ts";
+import { folderOfRelease, type Release } from "../support/previous_release.ts";
+import { LONG } from "../support/test_length.ts";
+import { hasTestNetwork } from "../support/test_network.ts";
+import { type Fault, type FaultName, FAULTS } from "./faults.ts";
+import {
+  broken,
+  checkRates,
+  checkSafety,
+  checkStarted,
+  type Evidence,
+  longestGaps,
+  stoppedKinds,
+  unfinished,
+} from "./judge.ts";
+import { isCancelled, Load, SCHEDULES, startApplication } from "./load.ts";
+import { NEWCOMER, Site } from "./site.ts";
+import type { StoreName } from "./store.ts";
+
+const WARM_UP_MS = LONG ? 5_000 : 2_000;
+const FAULT_MS = LONG ? 60_000 : 8_000;
+const GAP_MS_MAX = 10_000;
+/** A single job may wait longer than its kind: for a lease, or behind others in a limited queue. */
+const WAIT_MS_MAX = 25_000;
+/** Ends a wait for something that won't come. */
+const PATIENCE_MS = 120_000;
+const WORKER_WARNINGS_SHOWN = 5;
+
+/** Registers the test of one store. `short`: its part of the faults in the short form. */
+export async function drillTest(store: StoreName, short: readonly FaultName[]): Promise<void> {
+  const all = Object.keys(FAULTS);
+  const names = Deno.env.get("ORRERY_TESTS_FAULTS")?.split(",") ?? (LONG ? all : short);
+  assert.ok(names.every((name) => all.includes(name)), `ORRERY_TESTS_FAULTS takes some of ${all}`);
+  const release = Deno.env.get("ORRERY_TESTS_RELEASE") as Release | undefined;
+  const ignore = !DRILL_PROGRAMS.every(({ name }) => isInstalled(name)) ||
+    !await hasTestNetwork({ sideBySide: true });
+  Deno.test(`one bad member doesn't stop a cluster on ${store}`, { ignore }, async () => {
+    await using site = await Site.start(store, release && await folderOfRelease(release));
+    const ofWorkers: string[] = [];
+    await using _ = await startApplication(site, ofWorkers);
+    const failed: string[] = [];
+    for (const name of new Set(names)) {
+      const { figures, failures } = await drill(site, name as FaultName)
+        .catch((error) => ({ figures: "not finished", failures: [String(error)] }));
+      const warnings = [
+        ...site.takeWarnings(),
+        ...ofWorkers.splice(0).slice(0, WORKER_WARNINGS_SHOWN),
+      ];
+      console.log(`${failures.length === 0 ? "ok" : "FAILED"} ${store} ${name}: ${figures}`);
+      if (failures.length === 0) continue;
+      for (const line of failures) console.log(`  - ${line}`);
+      for (const line of warnings) console.log(`      ${line.slice(0, 300)}`);
+      failed.push(name);
+    }
+    assert.ok(failed.length === 0, `failed: ${failed.join(", ")}`);
+  });
+}
+
+async function drill(site: Site, name: FaultName) {
+  const fault: Fault = FAULTS[name];
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => site.stop(NEWCOMER));
+  if (fault.fourth !== undefined) await site.launch(NEWCOMER, { name: fault.fourth });
+  const before = await untilNone(() => site.unwell());
+  const load = cleanUp.use(new Load(site, name));
+  await pause(WARM_UP_MS);
+  const during = await endure(site, { fault, load }).finally(() => fault.end?.(site));
+  load.stop();
+  const endedMs = Date.now();
+  const unwell = await untilNone(() => site.unwell());
+  const wellMs = Date.now() - endedMs;
+  const failures = [
+    ...before.map((line) => `before: ${line}`),
+    ...during.failures,
+    ...[...unwell, ...await checkEndings(site, load)].map((line) => `afterwards: ${line}`),
+  ];
+  return { failures, figures: `${during.figures}; all ready ${seconds(wellMs)} after` };
+}
+
+/** Begins the fault, and judges what happens while it lasts. */
+async function endure(site: Site, { fault, load }: { readonly fault: Fault; readonly load: Load }) {
+  const fromMs = Date.now();
+  await fault.begin?.(site);
+  await Promise.all([pause(FAULT_MS), fault.meanwhile?.(site)]);
+  const markMs = Date.now() - (LONG ? WAIT_MS_MAX : 0);
+  const alerts = () => site.parts.alerts.filter(({ atMs }) => atMs >= fromMs);
+  const alertOf = (name: string) => alerts().find(({ node }) => node === name);
+  const check = async () => {
+    const evidence = await evidenceOf(site, load);
+    const isNamed = fault.named?.some((names) => names.every(alertOf)) ?? true;
+    return [
+      ...broken("kinds stopped", stoppedKinds(evidence, markMs)),
+      ...fault.slows ? [] : checkStarted(evidence, markMs),
+      ...isNamed ? [] : [`no alert named ${fault.named?.join(" or ")}`],
+    ];
+  };
+  const failures = await (LONG ? check() : untilNone(check));
+  const toMs = Date.now();
+  const gaps = longestGaps(await evidenceOf(site, load), { fromMs, toMs });
+  const texts = (some: typeof gaps) => some.map(({ kind, ms }) => `${kind} ${seconds(ms)}`);
+  if (LONG && !fault.slows) {
+    failures.push(
+      ...broken("kinds paused too long", texts(gaps.filter(({ ms }) => ms > GAP_MS_MAX))),
+    );
+  }
+  const named = alerts().filter((alert) => alert === alertOf(alert.node))
+    .map(({ node, atMs }) => `${node} after ${seconds(atMs - fromMs)}`);
+  const figures = [
+    `${seconds(toMs - fromMs)} from ${new Date(fromMs).toISOString().slice(11, 19)}`,
+    `${load.jobs.length} jobs`,
+    `longest gaps: ${texts(gaps.slice(0, 3)).join(", ")}`,
+    `alerts: ${named.join(", ") || "none"}`,
+  ];
+  return { failures, figures: figures.join("; ") };
+}
+
+/** Waits until the jobs of a stopped load have ended and each schedule has fired, and judges all that has happened. */
+export async function checkEndings(site: Site, load: Load): Promise<string[]> {
+  const sinceMs = Date.now();
+  const open = new Set(load.jobs);
+  const wrong = new Map<string, string>();
+  const stuck = await untilNone(async () => {
+    const waiting: string[] = [];
+    for (const job of open) {
+      const { status, body } = await site.client.request<JobView>(`/job/${job.id}`);
+      if (!FINAL_STATES.has(body.state)) {
+        waiting.push(`${job.id} (${body.state ?? status}, ${body.waiting?.detail ?? body.runAt})`);
+        continue;
+      }
+      open.delete(job);
+      if (body.state === (isCancelled(job) ? "cancelled" : "completed")) continue;
+      wrong.set(job.id, `${job.id} (${body.state} at ${body.finishedAt}: ${body.error?.message})`);
+    }
+    const stopped = stoppedKinds(await evidenceOf(site, load), sinceMs);
+    return [
+      ...broken("never ended", waiting),
+      ...broken("schedules stand", stopped.filter((kind) => SCHEDULES.includes(kind))),
+    ];
+  });
+  const evidence = await evidenceOf(site, load);
+  const others = load.jobs.filter((job) => !open.has(job) && !wrong.has(job.id));
+  return [
+    ...stuck,
+    ...broken("requests were refused", load.refusals),
+    ...broken("ended wrongly", [...wrong.values()]),
+    ...broken("completed without a whole run", unfinished({ ...evidence, jobs: others })),
+    ...checkSafety(evidence),
+    ...LONG ? checkRates(evidence) : [],
+  ];
+}
+
+export async function evidenceOf(site: Site, { beganMs, jobs }: Load): Promise<Evidence> {
+  return { ledger: await site.ledger(beganMs), jobs };
+}
+
+/** Repeats a check until it finds nothing, or patience ends; returns what it found last. */
+async function untilNone(check: () => Promise<string[]>): Promise<string[]> {
+  for (const untilMs = Date.now() + PATIENCE_MS;; await pause(1_000)) {
+    const found = await check();
+    if (found.length === 0 || Date.now() > untilMs) return found;
+  }
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)} s`;
+}
