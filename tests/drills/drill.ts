@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { DRILL_PROGRAMS, isInstalled } from "../../tools/programs.ts";
-import { FINAL_STATES, type JobView } from "../support/client.ts";
+import { FINAL_STATES } from "../support/client.ts";
 import { pause } from "../support/eventually.ts";
 import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { LONG } from "../support/test_length.ts";
@@ -33,6 +33,8 @@ const GAP_MS_MAX = 10_000;
 const WAIT_MS_MAX = 25_000;
 /** Ends a wait for something that won't come. */
 const PATIENCE_MS = 120_000;
+/** With a slow store, the usual load is more than the small workers can do. */
+const SLOW_PACE = 1 / 3;
 const WORKER_WARNINGS_SHOWN = 5;
 
 /** Registers the test of one store. `short`: its part of the faults in the short form. */
@@ -58,7 +60,7 @@ export async function drillTest(store: StoreName, short: readonly FaultName[]): 
       console.log(`${failures.length === 0 ? "ok" : "FAILED"} ${store} ${name}: ${figures}`);
       if (failures.length === 0) continue;
       for (const line of failures) console.log(`  - ${line}`);
-      for (const line of warnings) console.log(`      ${line.slice(0, 300)}`);
+      for (const line of warnings) console.log(`      ${line.replaceAll("\n", " ").slice(0, 300)}`);
       failed.push(name);
     }
     assert.ok(failed.length === 0, `failed: ${failed.join(", ")}`);
@@ -71,7 +73,7 @@ async function drill(site: Site, name: FaultName) {
   cleanUp.defer(() => site.stop(NEWCOMER));
   if (fault.fourth !== undefined) await site.launch(NEWCOMER, { name: fault.fourth });
   const before = await untilNone(() => site.unwell());
-  const load = cleanUp.use(new Load(site, name));
+  const load = cleanUp.use(new Load(site, name, fault.slows ? SLOW_PACE : 1));
   await pause(WARM_UP_MS);
   const during = await endure(site, { fault, load }).finally(() => fault.end?.(site));
   load.stop();
@@ -130,10 +132,11 @@ export async function checkEndings(site: Site, load: Load): Promise<string[]> {
   const wrong = new Map<string, string>();
   const stuck = await untilNone(async () => {
     const waiting: string[] = [];
+    const listed = new Map((await site.client.list(`tag=${load.tag}`)).map((job) => [job.id, job]));
     for (const job of open) {
-      const { status, body } = await site.client.request<JobView>(`/job/${job.id}`);
-      if (!FINAL_STATES.has(body.state)) {
-        waiting.push(`${job.id} (${body.state ?? status}, ${body.waiting?.detail ?? body.runAt})`);
+      const body = listed.get(job.id);
+      if (body === undefined || !FINAL_STATES.has(body.state)) {
+        waiting.push(`${job.id} (${body ? `${body.state}: ${body.waiting?.detail}` : "missing"})`);
         continue;
       }
       open.delete(job);

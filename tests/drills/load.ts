@@ -95,12 +95,14 @@ export class Load implements AsyncDisposable {
   /** Answers that no fault explains. */
   readonly refusals: string[] = [];
   readonly #requests: Promise<void>[] = [];
-  readonly #timer = setInterval(() => this.#tick(), TICK_MS);
+  readonly #timer: ReturnType<typeof setInterval>;
   readonly #stopped = Promise.withResolvers<void>();
   #over = false;
   #ticks = 0;
 
-  constructor(private readonly site: Site, private readonly prefix: string) {
+  /** `tag`: that of all its jobs. `pace`: its part of the usual load. */
+  constructor(private readonly site: Site, readonly tag: string, pace = 1) {
+    this.#timer = setInterval(() => this.#tick(), TICK_MS / pace);
     this.#add("worker", "long", 6);
     for (const place of PLACES) this.#add(place, "far", 6);
     this.#tick();
@@ -138,10 +140,17 @@ export class Load implements AsyncDisposable {
   async #submit(place: string, sort: Sort): Promise<void> {
     const { ms, ...options }: { ms: number; delay?: number } = SORTS[sort];
     const kind = `${place}-${sort}`;
-    const id = `${this.prefix}-${kind}-${this.jobs.length}`;
+    const id = `${this.tag}-${kind}-${this.jobs.length}`;
     const job: Submitted = { id, kind, sort, dueMs: Date.now() + (options.delay ?? 0) };
     this.jobs.push(job);
-    const json = { id, name: place, queue: kind, payload: { kind, ms }, ...options };
+    const json = {
+      id,
+      name: place,
+      queue: kind,
+      tags: [this.tag],
+      payload: { kind, ms },
+      ...options,
+    };
     if (!await this.#send("/job", { json }) || !isCancelled(job)) return;
     await (sort === "far" ? this.#stopped.promise : pause(1_000));
     if (await this.#send(`/job/${id}`, { method: "DELETE" })) job.cancelledMs = Date.now();
