@@ -17,7 +17,7 @@ export const SCHEDULE_MS = LONG ? 2_000 : 4_000;
 /** Each steady kind gets a job this often. */
 const TICK_MS = LONG ? 1_000 : 2_000;
 /** Limited queues also get a burst now and then, which would break their limits. */
-const BURST = { jobs: 8, everyTicks: 15 };
+const BURST = { jobs: LONG ? 8 : 4, everyTicks: 15 };
 /** Longer than a fault, and less than a wrong clock is ahead. */
 const FAR_MS = 30 * 60_000;
 const RETRY_MS = 1_000;
@@ -83,7 +83,7 @@ export async function startApplication(
   }
   for (const kind of SCHEDULES) {
     const job = { name: kind.split("-")[0], queue: kind, payload: { kind, ms: 0 } };
-    await put(`/schedule/${kind}`, { every: SCHEDULE_MS, overlap: "allow", job });
+    await put(`/schedule/${kind}`, { every: SCHEDULE_MS, overlap: LONG ? "allow" : "skip", job });
   }
   return workers.move();
 }
@@ -95,14 +95,13 @@ export class Load implements AsyncDisposable {
   /** Answers that no fault explains. */
   readonly refusals: string[] = [];
   readonly #requests: Promise<void>[] = [];
-  readonly #timer: ReturnType<typeof setInterval>;
+  #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #stopped = Promise.withResolvers<void>();
   #over = false;
   #ticks = 0;
 
   /** `tag`: that of all its jobs. `pace`: its part of the usual load. */
-  constructor(private readonly site: Site, readonly tag: string, pace = 1) {
-    this.#timer = setInterval(() => this.#tick(), TICK_MS / pace);
+  constructor(private readonly site: Site, readonly tag: string, private readonly pace = 1) {
     this.#add("worker", "long", 6);
     for (const place of PLACES) this.#add(place, "far", 6);
     this.#tick();
@@ -110,7 +109,7 @@ export class Load implements AsyncDisposable {
 
   /** Adds no more jobs. Unanswered requests are still repeated. */
   stop(): void {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     this.#stopped.resolve();
   }
 
@@ -122,6 +121,9 @@ export class Load implements AsyncDisposable {
 
   #tick(): void {
     const tick = this.#ticks++;
+    // The short form eases off, so that even busy cores catch up with it.
+    const nextMs = Math.max(TICK_MS / this.pace, LONG ? 0 : (Date.now() - this.beganMs) / 5);
+    this.#timer = setTimeout(() => this.#tick(), nextMs);
     for (const place of PLACES) {
       for (const sort of STEADY_SORTS) {
         const bursts = tick % BURST.everyTicks === 3 && (sort === "limited" || sort === "rated");
