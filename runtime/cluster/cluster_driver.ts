@@ -91,6 +91,7 @@ export class Cluster implements RemoteNodes {
           transport.serve(GOSSIP, (message, from) => handler(message, from.address)),
       },
       changed: ({ member, from, to }) => this.#memberChanged(member, { from, to }),
+      isDistrusted: (boot) => this.#system?.participation.view.exclusionOf(boot) !== undefined,
       answered: (boot) => this.#system?.participation.answered(boot),
       superseded: (by) =>
         options.log("error", "another node was started under this node's name", {

@@ -47,6 +47,8 @@ export interface MembershipOptions {
   readonly resolve: Resolve;
   /** The set of members, or a member's metadata, changed (not its load). */
   readonly changed: (change: MemberChange) => void;
+  /** True: what that node says of third nodes is ignored, because the fault is probably its own. */
+  readonly isDistrusted?: (boot: InstanceId) => boolean;
   /** That node has answered a message of this one. */
   readonly answered?: (boot: InstanceId) => void;
   /** Another node was started under this node's name, later than this one. */
@@ -162,9 +164,13 @@ export class Membership {
 
   #received(raw: unknown, from: Address): void {
     const message = decodeMessage(raw);
-    if (message === undefined) this.#undecodable++; // (membership.MD2)
-    else this.#feed({ kind: "received", message, from });
-    if (message?.kind === "ack") this.#options.answered?.(message.from);
+    if (message === undefined) return void this.#undecodable++; // (membership.MD2)
+    const { identity, isDistrusted, answered } = this.#options;
+    const updates = isDistrusted?.(message.from)
+      ? message.updates.filter(({ boot }) => boot === message.from || boot === identity.boot)
+      : message.updates;
+    this.#feed({ kind: "received", message: { ...message, updates }, from });
+    if (message.kind === "ack") answered?.(message.from);
   }
 
   #feed(event: SwimEvent): void {
