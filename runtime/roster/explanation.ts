@@ -45,7 +45,7 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
     case "members-away":
       return "it couldn't join the store's members, which may be restarting; it takes over if " +
-        `they stay away for ${REFUSAL_KEPT_MS / 60_000} minutes`;
+        `they stay away, within ${REFUSAL_KEPT_MS / 60_000} minutes`;
     case "replaced":
       return by.some(({ node }) => node === one.node)
         ? `another process was started as node ${names}; if that is no deploy, ${OTHER_ID}`

@@ -149,7 +149,8 @@ export class Participation implements SessionHooks {
   }
 
   wantsSessions(): boolean {
-    return this.view.others.length > 0 || this.#options.clock.monotonicMs() < this.#watchUntilMs;
+    return this.view.others.length > 0 || this.view.isStandIn ||
+      this.#options.clock.monotonicMs() < this.#watchUntilMs;
   }
 
   read(reading: SessionsReading): void {

@@ -113,6 +113,7 @@ Deno.test("strangers wait out a restart, stand in after that, and give way again
   assert.deepEqual(await ownersOf(cluster), [null]);
   await cluster.clock.pass(15_000);
   assert.deepEqual(await ownersOf(cluster), ["a2", "x1", "y1"]);
+  await add(cluster, "z1", { key: "odd" });
   const second = await add(cluster, "a3", { key: "ours" });
   assert.deepEqual(await ownersOf(cluster), ["a3"]);
   await stop(cluster, second);
@@ -200,6 +201,30 @@ Deno.test("a node with a wrong clock waits out a restart of the members, and the
   assert.deepEqual(await ownersOf(cluster), [null]);
   await cluster.clock.pass(6_000);
   assert.deepEqual(await ownersOf(cluster), ["b1"]);
+  await add(cluster, "a2");
+  assert.deepEqual(await ownersOf(cluster), ["a2"]);
+});
+
+Deno.test("a successor with the key that can't reach the old node waits briefly, and is a member for good later", async () => {
+  const cluster = new TestCluster();
+  for (const address of ["a1:1", "c1:1"]) cluster.cut.add(address);
+  const blue = await add(cluster, "a1", { key: "ours" });
+  await add(cluster, "b1", { key: "ours" });
+  await stop(cluster, blue);
+  assert.deepEqual(await ownersOf(cluster), [null]);
+  await cluster.clock.pass(20_000);
+  assert.deepEqual(await ownersOf(cluster), ["b1"]);
+  await cluster.clock.pass(600_000);
+  const late = await add(cluster, "c1", { key: "ours" });
+  assert.match(why(late), /can't reach b/);
+});
+
+Deno.test("a lone node without a key gets its store back after a restart", async () => {
+  const cluster = new TestCluster();
+  cluster.cut.add("x1:1");
+  const first = await add(cluster, "a1");
+  await add(cluster, "x1");
+  await stop(cluster, first);
   await add(cluster, "a2");
   assert.deepEqual(await ownersOf(cluster), ["a2"]);
 });

@@ -14,8 +14,8 @@
  * @module
  */
 import type { InstanceId } from "../ids.ts";
-import { CLOCK_SKEW_MS_MAX, SESSION_TTL_MS } from "../limits.ts";
-import { keysFit, type ListedNode } from "./session_notes.ts";
+import { CLOCK_SKEW_MS_MAX, REFUSAL_KEPT_MS, SESSION_TTL_MS } from "../limits.ts";
+import { keysFit, type ListedNode, type Refusal } from "./session_notes.ts";
 
 /** Why a process takes no part. `joining` passes by itself: an answer is still awaited. */
 export interface Exclusion {
@@ -91,7 +91,8 @@ function replacement(one: ListedNode, listing: Listing): Exclusion | undefined {
  */
 function givesWay(member: ListedNode, other: ListedNode, living: readonly ListedNode[]): boolean {
   if (!other.notes?.unreachable.includes(member.boot) || other.notes.refusal) return false;
-  if (member.notes?.refusal?.key === other.key) return true;
+  const { key, lone = other.node } = member.notes?.refusal ?? {};
+  if (key === other.key && lone === other.node) return true;
   return member.key === "" && member.peer !== "" && other.key !== "" &&
     living.every((one) => one === member || one.isStandby || one.key !== "");
 }
@@ -114,10 +115,19 @@ function absence(
     return { reason: "clock", by: [] };
   }
   if (admittedMs !== undefined) return undefined;
-  if (refusal && listing.storeNowMs < refusal.untilMs) return { reason: "members-away", by: [] };
+  if (refusal && listing.storeNowMs < refusal.seenMs + waitAfter(refusal, one, listing)) {
+    return { reason: "members-away", by: [] };
+  }
   const recent = lapsedWithin(STILL_COUNTS_MS, listing);
   if (recent.some((other) => keysFit(one, other))) return undefined;
   return because("members-away", recent.filter(({ key }) => key !== ""));
+}
+
+/** A deploy may start the new nodes where they can't reach the old ones, and its jobs stand still for this long, ms. */
+function waitAfter({ key, lone }: Refusal, one: ListedNode, listing: Listing): number {
+  if (lone !== undefined) return 0;
+  const mayBePaused = lapsedWithin(REFUSAL_KEPT_MS, listing).length > 0;
+  return key === one.key && !mayBePaused ? STILL_COUNTS_MS : REFUSAL_KEPT_MS;
 }
 
 /** A member loses its place to a link that stays broken; a newcomer needs an answer from everybody (roster.R1). */
@@ -137,13 +147,18 @@ function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
     const line = tier.map((one) => ({
       one,
       broken: tier.filter((other) => isInDoubt(one, other)).length,
+      worth: 2 * +has(one, "worker") + +has(one, "gateway"),
       sinceMs: one.notes?.admittedMs ?? Number.MAX_SAFE_INTEGER,
     })).sort((a, b) =>
-      a.broken - b.broken || a.sinceMs - b.sinceMs || (a.one.boot < b.one.boot ? -1 : 1)
+      a.broken - b.broken || b.worth - a.worth || a.sinceMs - b.sinceMs ||
+      (a.one.boot < b.one.boot ? -1 : 1)
     ).map(({ one }) => one);
-    // A cluster needs one node of each role more than it needs many nodes.
-    const firstOf = (role: string) => line.find(({ notes }) => notes?.roles.includes(role) ?? true);
-    return [...new Set([...["gateway", "worker"].flatMap((role) => firstOf(role) ?? []), ...line])];
+    // The first one's side stays, with a node of each role if it has one.
+    const side = line.filter((one) => !isInDoubt(one, line[0]!));
+    const needed = ["worker", "gateway"].flatMap((role) =>
+      side.find((one) => has(one, role)) ?? []
+    );
+    return [...new Set([line[0]!, ...needed, ...line])];
   });
 }
 
@@ -161,6 +176,10 @@ function tierOf(one: ListedNode, nodes: readonly ListedNode[]): number {
   if (!isStandby) return notes.isDraining ? TIERS.lastResort : TIERS.member;
   if (notes.isDraining || notes.refusal) return TIERS.refused;
   return notes.admittedMs === undefined ? TIERS.newcomer : TIERS.formerMember;
+}
+
+function has({ notes }: ListedNode, role: string): boolean {
+  return notes?.roles.includes(role) ?? true;
 }
 
 function isInDoubt(one: ListedNode, other: ListedNode): boolean {

@@ -42,11 +42,16 @@ Deno.test("the smaller side steps out, even before all have noticed", () => {
   );
 });
 
-Deno.test("the only gateway stays, and so does the only worker that it reaches", () => {
+Deno.test("the only node of a role stays, unless it is the one that is cut off", () => {
   const [gateway, worker] = [{ roles: ["gateway"] }, { roles: ["worker"] }];
   const of = (most: object, last: object) =>
     membersOf(member("a", "c", most), member("b", "", most), member("c", "", last));
   assert.deepEqual([of(worker, gateway), of(gateway, worker)], ["bc", "bc"]);
+  assert.equal(
+    membersOf(member("a", "bc", gateway), member("b", "", worker), member("c", "", worker)),
+    "bc",
+  );
+  assert.equal(membersOf(member("a", "b", gateway), member("b", "", worker)), "b");
 });
 
 Deno.test("older versions outvote a member only if they have its key", () => {

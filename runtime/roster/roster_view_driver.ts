@@ -40,6 +40,8 @@ export interface RosterViewOptions {
 
 /** A difference of clocks is noted in steps of this size, so that the notes seldom change, ms. */
 const SKEW_STEP_MS = 100;
+/** Members that return within this time get the store back from nodes that they had refused, ms. */
+const STAND_IN_MS = 600_000;
 
 /** One per node. */
 export class RosterView {
@@ -76,6 +78,11 @@ export class RosterView {
     };
     const contact = peers?.contact ?? { peer: "", key: "" };
     return { ...claimant, ...contact, leaseUntilMs: Infinity, isStandby, notes };
+  }
+
+  /** True while it would give way to the members that have refused it. */
+  get isStandIn(): boolean {
+    return this.#refusal !== undefined;
   }
 
   /** The other living processes on the store. */
@@ -124,12 +131,7 @@ export class RosterView {
     checkedClock.hasWitness = members.some(hasRightClock);
     const exclusion = this.#roster.excluded.get(boot);
     if (exclusion !== undefined) this.#noteRefusal(exclusion, reading.storeNowMs);
-    else {
-      this.#admittedMs ??= reading.storeNowMs;
-      const isWelcome = (one: ListedNode) =>
-        !one.notes?.refusal && this.silenceOf(one.boot) < Infinity;
-      if (members.some(isWelcome)) this.#refusal = undefined;
-    }
+    else this.#noteAdmission(members, reading.storeNowMs);
     return exclusion;
   }
 
@@ -144,11 +146,19 @@ export class RosterView {
     if (reason === "clock") return void (this.#overruledMs = storeNowMs);
     if (reason === "key" || this.#refusal !== undefined) this.#admittedMs = undefined;
     if (this.#admittedMs !== undefined) return;
-    // The successor of a lone node without a key doesn't wait once that has ended.
-    const isLone = member.key === "" && this.#roster.members.length === 1;
-    if (isLone && this.#refusal === undefined) return;
-    const untilMs = storeNowMs + (reason === "members-away" ? 0 : REFUSAL_KEPT_MS);
-    this.#refusal = { key: member.key, untilMs };
+    const wasCluster = this.#refusal !== undefined && this.#refusal.lone === undefined;
+    const isLone = member.key === "" && this.#roster.members.length === 1 && !wasCluster;
+    // One that has never seen them alive waits no longer than their sessions count.
+    const seenMs = storeNowMs - (reason === "members-away" ? REFUSAL_KEPT_MS : 0);
+    this.#refusal = { key: member.key, seenMs, lone: isLone ? member.node : undefined };
+  }
+
+  /** Whoever joins nodes that stand in for others stands in too, and all of them only for a while. */
+  #noteAdmission(members: readonly ListedNode[], storeNowMs: number): void {
+    this.#admittedMs ??= storeNowMs;
+    const joined = members.find(({ boot }) => this.silenceOf(boot) < Infinity);
+    if (this.isStandby && joined !== undefined) this.#refusal = joined.notes?.refusal;
+    if (storeNowMs - (this.#refusal?.seenMs ?? 0) > STAND_IN_MS) this.#refusal = undefined;
   }
 
   #ping(nodes: readonly ListedNode[]): void {

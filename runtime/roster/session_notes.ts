@@ -42,10 +42,18 @@ export interface Notes extends Description {
   readonly unreachable: readonly InstanceId[];
   /** When it was first admitted; absent: never, or a cluster with another key has the store now. */
   readonly admittedMs?: number | undefined;
-  /** It couldn't join members with this key, and leaves them the store until then. */
-  readonly refusal?: { readonly key: string; readonly untilMs: number } | undefined;
+  readonly refusal?: Refusal | undefined;
   /** On standby: what the members need to know of the work that it still has. */
   readonly work?: unknown;
+}
+
+/** The members that a node couldn't join. It leaves them the store for a while after they have gone. */
+export interface Refusal {
+  readonly key: string;
+  /** When it last saw one of them. */
+  readonly seenMs: number;
+  /** Their name, if they were a lone node without a key. */
+  readonly lone?: NodeName | undefined;
 }
 
 /** A process on the store. */

@@ -22,6 +22,7 @@ import {
   read,
   shardIn,
 } from "../../runtime/store/testing/fixtures.ts";
+import { ProxiedStore } from "../drills/store.ts";
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { HAS_POSTGRES, PostgresProcess, program } from "../support/postgres_process.ts";
@@ -349,3 +350,25 @@ Deno.test("a store in a PostgreSQL with a synchronous standby", { ignore }, asyn
     await primary.kill();
   });
 });
+
+Deno.test(
+  "on a slow connection, reads keep no commit from being sent, and all stay in order (postgres.PL4)",
+  { ignore },
+  async () => {
+    await using server = await ProxiedStore.start("postgres");
+    const store = await openPostgres(server.url);
+    try {
+      server.delayMs = 300;
+      const reads = () => Promise.all(Array.from({ length: 12 }, () => store.load([actorId("a")])));
+      const [before, written, after] = await Promise.all([
+        reads(),
+        store.apply([insert("a")]),
+        reads(),
+      ]);
+      assert.deepEqual(written, [{ kind: "applied" }]);
+      assert.deepEqual([before, after].map((all) => all.filter(([one]) => one).length), [0, 12]);
+    } finally {
+      await store.close();
+    }
+  },
+);

@@ -4,20 +4,25 @@
  * Statements set nothing for the session, and behind a pooler none is prepared, so that each may run on another
  * connection to the server.
  *
- * Invariants: postgres.PL1. No call waits longer than `QUEUED_MS` to be sent, or `ANSWER_MS` for its answer.
+ * Invariants: postgres.PL1. No call waits longer than `QUEUED_MS` to be sent, or longer than that and `ANSWER_MS`
+ * for its answer.
  * postgres.PL2. A commit whose wait for the synchronous standby was cancelled is a `timeout`, although the server
  * reports success.
  * postgres.PL3. A statement that was given up is ended before the next one is sent, if the server still runs it.
+ * postgres.PL4. On a slow connection, statements don't wait for the answers to earlier ones: otherwise a few reads
+ * would keep every commit from being sent in time. Not behind a pooler, which may not keep them apart.
  * @module
  */
 import { Fault } from "../../../fault.ts";
 import {
   ANSWER_MS,
+  PIPELINED_MAX,
   PREPARED_CHARS_MAX,
   PREPARED_MAX,
   QUEUED_CALLS_MAX,
   QUEUED_MS,
   RECONNECT_MS,
+  SLOW_STATEMENTS,
 } from "../limits.ts";
 import END_ABANDONED from "../sql/end_abandoned.sql" with { type: "text" };
 import { faultOf, isRefusal, stateOf } from "./faults.ts";
@@ -63,7 +68,12 @@ export class Link {
   #connection: Connection | undefined;
   #working: Promise<void> | undefined;
   #lastFailure: { readonly error: unknown; readonly atMs: number } | undefined;
+  #underWay = 0;
+  #slowInRow = 0;
+  /** Lets the work go on, after a call has come or ended. */
+  #resume = () => {};
   #hasAbandoned = false;
+  /** The server doesn't say of which statement, so it holds for all writes under way (postgres.PL2). */
   #isUnreplicated = false;
 
   constructor(server: Server, events: LinkEvents = {}) {
@@ -93,6 +103,7 @@ export class Link {
     const call = { statement, queuedAtMs: performance.now(), ...Promise.withResolvers<Row[]>() };
     this.#queue.push(call);
     this.#working ??= this.#work();
+    if (this.#mayPipeline) this.#resume();
     if (this.#queue.length > 0) this.#watchQueue();
     return call.promise;
   }
@@ -118,11 +129,33 @@ export class Link {
 
   async #work(): Promise<void> {
     do {
+      if (this.#underWay > 0 && !(this.#mayPipeline && this.#queue.length > 0)) {
+        await new Promise<void>((resume) => this.#resume = resume);
+        continue;
+      }
       const connection = this.#connection ?? await this.#reconnect();
       const call = connection && this.#queue.shift();
-      if (call) await this.#send(connection, call.statement).then(call.resolve, call.reject);
-    } while (this.#queue.length > 0);
+      if (call) void this.#perform(connection, call);
+    } while (this.#queue.length + this.#underWay > 0);
     this.#working = undefined;
+  }
+
+  /** (postgres.PL4) */
+  get #mayPipeline(): boolean {
+    return this.#slowInRow >= SLOW_STATEMENTS.count && this.#underWay < PIPELINED_MAX &&
+      Boolean(this.#connection?.prepared) && !this.#isUnreplicated;
+  }
+
+  async #perform(connection: Connection, { statement, queuedAtMs, resolve, reject }: Call) {
+    const sentMs = performance.now();
+    // Behind others, it does the rest of its waiting in the server (postgres.PL1).
+    const answerMs = Math.round(queuedAtMs + QUEUED_MS + ANSWER_MS - sentMs);
+    const timed = this.#underWay++ === 0 ? statement : { answerMs, ...statement };
+    await this.#send(connection, timed).then(resolve, reject);
+    const isSlow = performance.now() - sentMs >= SLOW_STATEMENTS.ms;
+    this.#slowInRow = isSlow ? this.#slowInRow + 1 : 0;
+    if (--this.#underWay === 0) this.#isUnreplicated = false;
+    this.#resume();
   }
 
   /** If that fails, so do all calls that wait. */
@@ -148,6 +181,7 @@ export class Link {
     });
     this.#connection = connection;
     this.#lastFailure = undefined;
+    this.#slowInRow = 0;
     this.#events.connected?.(connection);
     if (this.#hasAbandoned) { // (postgres.PL3)
       const statement = { op: "open", text: END_ABANDONED, values: [this.#mark], writes: false };
@@ -167,7 +201,6 @@ export class Link {
       isLate = true;
       destroy(connection.client);
     }, answerMs);
-    this.#isUnreplicated = false;
     try {
       const { rows = [] } = await connection.client.query({
         name: values.length > 0 ? nameOf(text, connection) : undefined,
@@ -175,7 +208,7 @@ export class Link {
         values,
         rowMode: "array",
       });
-      if (!this.#isUnreplicated) return rows;
+      if (!this.#isUnreplicated || !writes) return rows;
     } catch (error) {
       if (!isRefusal(error)) {
         this.#hasAbandoned = true;

@@ -134,6 +134,7 @@ export class Server {
       keepAlive: this.address.keepAliveMs !== null,
       keepAliveInitialDelayMillis: this.address.keepAliveMs ?? 0,
       types: TYPES,
+      pipeline: true, // The link decides how many statements are under way (postgres.PL4).
     });
     client.connection.on("authenticationSASL", ({ mechanisms }) => {
       isBound = ssl !== false && mechanisms.includes("SCRAM-SHA-256-PLUS");
