@@ -16,7 +16,7 @@ import type { ActorHost } from "../actors/host_driver.ts";
 import { SECRET_STORE, SecretMissingError, Secrets } from "../runtime/secrets/secrets_driver.ts";
 import { type AlertEvent, isScheduleProblem, type ReportEvents } from "../actors/alert/event.ts";
 import { incidentBehaviour } from "../actors/alert/incident/behaviour.ts";
-import { INCIDENT_KIND } from "../actors/alert/incident/codec.ts";
+import { decodeIncident, INCIDENT_KIND } from "../actors/alert/incident/codec.ts";
 import { IncidentDriver } from "../actors/alert/incident/incident_driver.ts";
 import { installationOf } from "../actors/alert/installation_driver.ts";
 import { alertEventsOf } from "../actors/alert/job_alert_events.ts";
@@ -214,6 +214,7 @@ export class NodeAlerts {
       node,
       installation: () => this.#installation,
       settings: this.#settings,
+      silenced: () => this.#store.silenced(),
       raised: () => this.#driver.raised,
     });
   }
@@ -309,6 +310,10 @@ export class NodeAlerts {
       channels,
       deliver,
       installation: () => this.#installation,
+      silenceOf: async (id) => {
+        const snapshot = await system.read(id);
+        return (snapshot && decodeIncident(snapshot).silence?.untilMs) ?? 0;
+      },
       silentMs: () => system.storeSilentMs,
       count: () => this.#driver.count({ kind: "store.down", status: "firing" }),
       tell: (event, rule) => this.#driver.tell(event, rule),

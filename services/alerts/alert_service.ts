@@ -83,6 +83,8 @@ export type AlertService = Pick<Alerts, keyof Alerts>;
 export class Alerts {
   constructor(private readonly deps: AlertServiceDeps) {}
 
+  /** Called when the silence of an incident may have changed. */
+  readonly silenced?: () => void;
   /** Rules, channels and silenced failures. */
   get settings(): AlertSettingsService {
     return this.deps.settings;
@@ -114,7 +116,7 @@ export class Alerts {
 
   /** Nothing is told of it until then (ms), but that it is over; null: no longer silent. */
   silence(id: string, untilMs: number | null, note: string | null): Promise<IncidentOutcome> {
-    return this.#ask(id, { kind: "silence", untilMs, note });
+    return this.#ask(id, { kind: "silence", untilMs, note }).finally(this.deps.silenced);
   }
 
   /** Says that it is over, for whoever waits to hear that; of one that is over nothing changes. */

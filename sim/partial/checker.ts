@@ -15,6 +15,8 @@ const PATIENCE_MS = 10_000;
 /** The limits of the queues whose names begin with these words. */
 export const NARROW = { concurrency: 2, rate: null } as const;
 export const PACED = { concurrency: null, rate: { limit: 10, perMs: 5_000 } } as const;
+/** Its jobs take up to 6 s, so the wait for the next start counts from the last end. */
+export const STUBBORN_QUEUE = "narrow-stubborn";
 /** A start can be used for a second after it was granted, and then has to be stored and to reach its worker, ms. */
 const RATE_SLACK_MS = 2_000;
 
@@ -85,19 +87,16 @@ export class ProgressChecker {
 
   /** Ends the attempts whose names begin like this. */
   ended(prefix: string): void {
-    for (const attempt of this.#running.keys()) {
-      if (attempt.startsWith(prefix)) this.#running.delete(attempt);
+    for (const [attempt, queue] of this.#running) {
+      if (!attempt.startsWith(prefix)) continue;
+      this.#running.delete(attempt);
+      const what = startOf({ id: attempt, queue });
+      if (queue === STUBBORN_QUEUE && this.#awaited.has(what)) this.expect(what);
     }
   }
 
   /** (sim.PF1) */
   look(): void {
-    // A queue whose jobs take long may rightly be full.
-    for (const [queue, running] of Map.groupBy(this.#running.values(), (queue) => queue)) {
-      const what = startOf({ id: "", queue });
-      const isFull = queue.startsWith("narrow") && running.length === NARROW.concurrency;
-      if (isFull && this.#awaited.has(what)) this.expect(what);
-    }
     for (const [what, sinceMs] of this.#awaited) {
       if (this.time.nowMs - Math.max(sinceMs, this.#excusedUntilMs) <= PATIENCE_MS) continue;
       this.fail("progress", `waited for ${what} since ${sinceMs} ms`);

@@ -17,7 +17,7 @@ import { HANDLER, WorkerCluster } from "../workers/worker_cluster.ts";
 import { hashText } from "../world/random.ts";
 import { ScheduleClients } from "../world/schedule_clients.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
-import { NARROW, PACED, ProgressChecker } from "./checker.ts";
+import { NARROW, PACED, ProgressChecker, STUBBORN_QUEUE } from "./checker.ts";
 import { BEGIN, type Scene } from "./faults.ts";
 import { FAULT_MS, type PartialPlan, partialPlanOf } from "./plan.ts";
 
@@ -40,7 +40,7 @@ const STREAMS = [
   ["paced-workers", HANDLER],
   ["default", "work"],
   ["narrow-nodes", "work"],
-  ["narrow-stubborn", "stubborn"],
+  [STUBBORN_QUEUE, "stubborn"],
   ["paced-nodes", "quick"],
 ] as const;
 

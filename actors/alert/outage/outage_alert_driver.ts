@@ -53,6 +53,8 @@ export interface OutageChannels {
 interface OutageAlertOptions extends OutageChannels {
   readonly rule: AlertRule;
   readonly boot: string;
+  /** Until when somebody has silenced its incident, ms. */
+  readonly silencedUntilMs: () => number;
   /** The notes of the other nodes that answer, by their boots; null: that one has none. */
   readonly compare: (note: OutageNote) => Promise<ReadonlyMap<string, OutageNote | null>>;
 }
@@ -148,7 +150,8 @@ export class OutageAlert {
     const rule = rules.find(({ name }) => name === about.rule);
     if (rule === undefined || this.#cause === null) return [];
     if (untilMs - sinceMs < Math.max(STORE_DOWN_MIN_MS, rule.gatherMs)) return [];
-    const isSilent = silentUntil(rule.silence, clock.wallMs()) !== null;
+    const isSilent = silentUntil(rule.silence, clock.wallMs()) !== null ||
+      clock.wallMs() < this.options.silencedUntilMs();
     return channelsTold(rule, { about, rules }).filter((name) =>
       (Object.hasOwn(sent, name) ? channels()[name]?.type === "alertmanager" : !isSilent) &&
       !this.#claims.has(name) && this.#triesOf(name).nextMs <= clock.monotonicMs()

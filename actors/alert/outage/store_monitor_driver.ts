@@ -8,6 +8,7 @@
 import { deadline } from "../../../runtime/async.ts";
 import type { Channel, Nodes } from "../../../runtime/cluster/nodes_driver.ts";
 import type { Fault } from "../../../runtime/fault.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
 import type { AlertEvent } from "../event.ts";
 import { incidentId, subjectOf } from "../ids.ts";
 import { type AlertRule, concerns } from "../rule.ts";
@@ -18,6 +19,8 @@ import { OutageAlert, type OutageChannels, type OutageNote } from "./outage_aler
 const HANGS_AFTER_MS = 10_000;
 /** How long another node's note is waited for, ms. */
 const ANSWER_MS = 2_000;
+/** How often the incidents' silences are read, in case a notice of one was lost, ms. */
+const SILENCES_EVERY_MS = 300_000;
 
 /** What the monitor needs of its node. */
 export interface StoreMonitorOptions extends OutageChannels {
@@ -25,6 +28,8 @@ export interface StoreMonitorOptions extends OutageChannels {
   readonly nodes: Nodes;
   /** The time since a renewal of the session last succeeded or failed, ms. */
   readonly silentMs: () => number;
+  /** Until when somebody has silenced that incident, ms; 0: nobody has. Rejects with a `Fault`. */
+  readonly silenceOf: (incident: ActorId) => Promise<number>;
   /** Called once for each outage, whatever the rules. */
   readonly count: () => void;
   /** Brings an event to the incident of that rule. */
@@ -35,12 +40,24 @@ export class StoreMonitor {
   /** By incident. */
   readonly #alerts = new Map<string, OutageAlert>();
   readonly #calls: Channel<OutageNote, OutageNote | null>;
+  /** By incident: they must be known before the store is gone. */
+  readonly #silences = new Map<string, number>();
+  readonly #silenceNotices: Channel<null, void>;
+  #nextSilencesMs = -Infinity;
   #fault: Fault | null = null;
   #downSinceMs: number | null = null;
   #isCounted = false;
 
   constructor(private readonly options: StoreMonitorOptions) {
     this.#calls = options.nodes.channel("alerts/outage", (note, from) => this.#heard(from, note));
+    this.#silenceNotices = options.nodes.channel("alerts/silenced", () => this.#readSilences());
+  }
+
+  /** The silence of some incident has changed. */
+  silenced(): void {
+    for (const node of this.options.nodes.since("0.6.0").all()) {
+      this.#silenceNotices.tell(node, null);
+    }
   }
 
   /** The store's present fault; null: none any more. */
@@ -57,6 +74,7 @@ export class StoreMonitor {
 
   /** Call it every second. */
   check(): void {
+    if (this.options.clock.monotonicMs() >= this.#nextSilencesMs) this.#readSilences();
     this.#look(null);
     if (this.#downSinceMs === null && this.#alerts.size === 0) this.#isCounted = false;
     for (const [id, alert] of this.#alerts) {
@@ -69,6 +87,16 @@ export class StoreMonitor {
   /** The node stops: gives the incidents what is over. */
   close(): void {
     for (const [id, alert] of this.#alerts) if (alert.isOver) this.#handOver(id);
+  }
+
+  #readSilences(): void {
+    const { clock, node, rules, silenceOf } = this.options;
+    this.#nextSilencesMs = clock.monotonicMs() + SILENCES_EVERY_MS;
+    const event = { kind: "store.down", labels: { node } } as const;
+    for (const rule of rules().filter((rule) => concerns(rule, event))) {
+      const id = incidentId(subjectOf(rule, event));
+      silenceOf(id).then((untilMs) => this.#silences.set(id, untilMs), () => {});
+    }
   }
 
   #look(replaced: string | null): void {
@@ -105,6 +133,7 @@ export class StoreMonitor {
       ...this.options,
       rule,
       boot: this.options.nodes.self,
+      silencedUntilMs: () => this.#silences.get(id) ?? 0,
       compare: (note) => this.#compare(note),
     });
     this.#alerts.set(id, alert);

@@ -22,6 +22,7 @@ function setup(overrides: Parameters<typeof ruleOf>[0] = {}, type = "slack") {
     living: ["a", "b", "c"] as InstanceId[],
     isSplit: false,
     silentMs: 0,
+    silencedUntilMs: 0,
     receive: (_from: string): unknown => undefined,
   };
   const served = new Map<string, (body: unknown, from: InstanceId) => unknown>();
@@ -39,6 +40,7 @@ function setup(overrides: Parameters<typeof ruleOf>[0] = {}, type = "slack") {
       rules: () => [rule],
       channels: () => ({ ops: { type } as AlertChannel }),
       installation: () => incident.installation,
+      silenceOf: () => Promise.resolve(world.silencedUntilMs),
       silentMs: () => world.silentMs,
       tell: (event) => incident.tell({ kind: "events", events: [event] }),
       deliver: async (_, delivery) => {
@@ -180,4 +182,12 @@ Deno.test("an outage is sent as its rule's match, group, silence and threshold s
     health(null);
     assert.equal(await pass(30), after);
   }
+});
+
+Deno.test("an incident that was silenced before the outage stays silent for that long", async () => {
+  const { health, pass, world } = setup({});
+  world.silencedUntilMs = new VirtualClock().wallMs() + 20_000;
+  await pass(1);
+  health(AWAY);
+  assert.deepEqual([await pass(15), await pass(15)], ["", "firing"]);
 });
