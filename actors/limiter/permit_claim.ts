@@ -154,14 +154,18 @@ function permitsOf(
   const isShort = (other: PermitHolder) => other.held < shareOf(other.boot);
   const othersShort = others.some(isShort);
   const someoneShort = othersShort || held < share;
+  // On a slow store a holder's turn is long, so it is told that others wait, and returns sooner what it doesn't use.
+  const beginsToWait = lagMs > 0 && held === 0 && claim.want > 0 && !before?.want;
+  const othersWait = lagMs > 0 && others.some((one) => one.held === 0 && wantOf(one, scene) > 0);
   const calls = others.filter((other) =>
+    (beginsToWait && other.held > 0) ||
     (left > 0 && isShort(other)) ||
     (someoneShort && other.held > shareOf(other.boot)) ||
     (someoneShort && nowMs - other.heardMs > HOLDER_SILENT_MS)
   );
   // Permits beyond the limit are not reused, because others got them meanwhile (limiter.LG1).
   const most = taken + claim.keep > limit ? Math.max(0, limit - taken) : Infinity;
-  const bound = othersShort ? Math.min(share, most) : most;
+  const bound = othersShort || othersWait ? Math.min(share, most) : most;
   return {
     held,
     share: bound === Infinity ? null : bound,

@@ -179,7 +179,14 @@ class World {
     }
     const schedules = new ScheduleClients({ next: () => this.#members[0]!, time, observe() {} });
     for (const id of SCHEDULES) {
-      schedules.create({ ...SCHEDULE_DEFAULTS, id, atMs: 0, everyMs: 2_000, name: "quick" });
+      schedules.create({
+        ...SCHEDULE_DEFAULTS,
+        id,
+        atMs: 0,
+        everyMs: 2_000,
+        overlap: "allow",
+        name: "quick",
+      });
       checker.expect(`a run of ${id}`);
     }
     this.#submitRound(1);

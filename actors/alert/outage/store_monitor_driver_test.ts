@@ -33,7 +33,7 @@ function setup(overrides: Parameters<typeof ruleOf>[0] = {}, type = "slack") {
         world.isSplit
           ? new Promise(() => {})
           : Promise.resolve().then(() => served.get(to)!(body, node)),
-      serve: (_, answer) => served.set(node, answer),
+      serve: (name, answer) => name === "alerts/outage" && served.set(node, answer),
     });
     const monitor = new StoreMonitor({
       ...{ clock, node, nodes, log: () => {}, count: () => {} },
