@@ -74,6 +74,8 @@ export interface AlertServiceDeps {
   readonly installation: () => string | undefined;
   readonly settings: AlertSettingsService;
   readonly raised: () => ReadonlyMap<AlertKind, number>;
+  /** Called when the silence of an incident may have changed. */
+  readonly silenced?: () => void;
 }
 
 /** The public members alone, so that programs that embed a node can substitute their own. */
@@ -83,8 +85,6 @@ export type AlertService = Pick<Alerts, keyof Alerts>;
 export class Alerts {
   constructor(private readonly deps: AlertServiceDeps) {}
 
-  /** Called when the silence of an incident may have changed. */
-  readonly silenced?: () => void;
   /** Rules, channels and silenced failures. */
   get settings(): AlertSettingsService {
     return this.deps.settings;

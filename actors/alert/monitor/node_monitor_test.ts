@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { NodeMonitor, type ObservedMember } from "./node_monitor.ts";
+
+/** What is told after each state of node b. A state that begins with "b" is an exclusion with that subject. */
+function told(...states: string[]): string[] {
+  const monitor = new NodeMonitor();
+  const own = { name: "a", boot: "a1", state: "alive" } as const;
+  monitor.check([own], 0);
+  return states.map((state, at) => {
+    const seen = state.startsWith("b")
+      ? { state: "left", excluded: { subject: state } }
+      : { state };
+    const others = state === "" ? [] : [{ name: "b", boot: "b1", ...seen } as ObservedMember];
+    return monitor.check([own, ...others], at).map((one) => `${one.status} ${one.subject}`).join();
+  });
+}
+
+Deno.test("an excluded member alerts once, until it is back or has left in order", () => {
+  assert.deepEqual(told("b", "b", "suspect", "alive"), ["firing b", "", "", "resolved b"]);
+  assert.deepEqual(told("b", "dead", "dead"), ["firing b", "", ""]);
+  assert.deepEqual(told("b", "left"), ["firing b", "resolved b"]);
+});
+
+Deno.test("a stray's alert ends with it, and leaves the member of its name alone", () => {
+  for (const end of ["", "dead"]) {
+    assert.deepEqual(told("suspect", "b (x)", end, end), [
+      "",
+      "firing b (x)",
+      "resolved b (x)",
+      "",
+    ]);
+  }
+});
