@@ -67,7 +67,12 @@ export class ActorHost {
     this.nodes = options.nodes;
     this.#commits = new CommitTimer(options.store, options.clock);
     const { store } = this.#commits;
-    this.system = new NodeSystem({ ...options, store, admission: this.#admission });
+    this.system = new NodeSystem({
+      ...options,
+      store,
+      admission: this.#admission,
+      commitMs: () => this.commitMs,
+    });
   }
 
   /** How long the store takes for a commit at present, ms. */

@@ -8,6 +8,8 @@
  * Invariants: dispatch.SB1. A handler that goes on after its signal keeps its node's permits in its queue.
  * dispatch.SB2. A worker that reaches only such a node keeps its leases, and the ends of its attempts are stored, as
  * far as they fit into the session.
+ * dispatch.SB3. Attempts that were lost on their way to a poll are given back, whichever of the two nodes steps out:
+ * an idle worker sends no heartbeat that would show it.
  * @module
  */
 import { delay } from "../runtime/async.ts";
@@ -17,7 +19,7 @@ import type { Participation, Workload } from "../runtime/roster/participation_dr
 import type { ListedNode } from "../runtime/roster/session_notes.ts";
 import type { Attempts } from "./attempts_driver.ts";
 import type { Sender } from "./workers/leases_driver.ts";
-import type { Report } from "./workers/protocol.ts";
+import type { LostTake, Report } from "./workers/protocol.ts";
 
 /** How long attempts may take to finish, and then to obey their signal, ms: the node's shards wait meanwhile. */
 const FINISH_MS = 750;
@@ -25,7 +27,9 @@ const INTERRUPT_MS = 250;
 const LOOK_EVERY_MS = 25;
 /** How long a worker's request is remembered, ms: it sends the next within 2 s. */
 const REQUEST_KEPT_MS = 4_000;
-/** Characters of the workers' ids in the session, and as many of their ends: every node reads it each second. */
+/** The same for a lost take, ms: its attempts have been taken over by then. */
+const LOST_TAKE_KEPT_MS = 20_000;
+/** Characters of each list in the session: every node reads it each second. */
 const NOTED_CHARS_MAX = 64 * 1024;
 /** Members answer pings more often than this, ms. */
 const SILENCE_MS_MAX = 1_000;
@@ -38,9 +42,10 @@ interface End {
 
 interface WorkNotes {
   /** Those in which handlers still run. */
-  readonly queues: readonly string[];
-  readonly workers: readonly string[];
-  readonly ends: readonly End[];
+  readonly queues?: readonly string[];
+  readonly workers?: readonly string[];
+  readonly ends?: readonly End[];
+  readonly lostTakes: readonly LostTake[];
 }
 
 export interface StandbyOptions {
@@ -48,6 +53,7 @@ export interface StandbyOptions {
   readonly participation: Participation;
   readonly attempts: Attempts;
   readonly endPolls: () => void;
+  readonly giveBack: (take: LostTake) => void;
   /** Applies reports, if this node supervises their attempt. */
   readonly report: (sender: Sender, reports: readonly Report[]) => unknown;
 }
@@ -57,13 +63,15 @@ export class Standby implements Workload {
   readonly #options: StandbyOptions;
   readonly #workers: Recent<string>;
   readonly #ends: Recent<End>;
+  readonly #lostTakes: Recent<LostTake>;
   #ofOthers: ReadonlyMap<InstanceId, WorkNotes> = new Map();
   #heardByOthers: ReadonlySet<string> = new Set();
 
   constructor(options: StandbyOptions) {
     this.#options = options;
-    this.#workers = new Recent(options.clock);
-    this.#ends = new Recent(options.clock);
+    this.#workers = new Recent(options.clock, REQUEST_KEPT_MS);
+    this.#ends = new Recent(options.clock, REQUEST_KEPT_MS);
+    this.#lostTakes = new Recent(options.clock, LOST_TAKE_KEPT_MS);
     options.participation.join(this);
   }
 
@@ -91,9 +99,14 @@ export class Standby implements Workload {
       this.#heardByOthers.has(id) || longestSilenceMs > Math.min(SILENCE_MS_MAX, leaseMs / 2);
   }
 
+  /** (dispatch.SB3) */
+  lost(take: LostTake): void {
+    this.#lostTakes.set(take.id, take);
+  }
+
   /** (dispatch.SB1) */
   runsIn(boot: InstanceId, queue: string): boolean {
-    return this.#ofOthers.get(boot)?.queues.includes(queue) === true;
+    return this.#ofOthers.get(boot)?.queues?.includes(queue) === true;
   }
 
   async windDown(): Promise<void> {
@@ -104,9 +117,11 @@ export class Standby implements Workload {
     await this.#rest(INTERRUPT_MS);
   }
 
-  notes(): WorkNotes {
+  notes({ isStandby }: { readonly isStandby: boolean }): WorkNotes | undefined {
+    const lostTakes = this.#lostTakes.newest();
+    if (!isStandby) return lostTakes.length === 0 ? undefined : { lostTakes };
     const queues = this.#options.attempts.queuesOnThisNode();
-    return { queues, workers: this.#workers.newest(), ends: this.#ends.newest() };
+    return { queues, workers: this.#workers.newest(), ends: this.#ends.newest(), lostTakes };
   }
 
   read(nodes: readonly ListedNode[]): void {
@@ -114,10 +129,12 @@ export class Standby implements Workload {
       nodes.flatMap(({ boot, notes }) => notes?.work ? [[boot, notes.work as WorkNotes]] : []),
     );
     const all = [...this.#ofOthers.values()];
-    this.#heardByOthers = new Set(all.flatMap(({ workers }) => workers));
-    for (const { sender, reports } of all.flatMap(({ ends }) => ends)) {
+    this.#heardByOthers = new Set(all.flatMap(({ workers }) => workers ?? []));
+    for (const { sender, reports } of all.flatMap(({ ends }) => ends ?? [])) {
       this.#options.report(sender, reports);
     }
+    const lost = [...this.#lostTakes.newest(), ...all.flatMap(({ lostTakes }) => lostTakes)];
+    for (const take of lost) this.#options.giveBack(take);
   }
 
   returned(): void {
@@ -132,13 +149,13 @@ export class Standby implements Workload {
   }
 }
 
-/** What was set within `REQUEST_KEPT_MS`. */
+/** What was set within `keptMs`. */
 class Recent<Item> {
   /** The oldest first. */
   readonly #items = new Map<string, { item: Item; chars: number; atMs: number }>();
   #chars = 0;
 
-  constructor(private readonly clock: Clock) {}
+  constructor(private readonly clock: Clock, private readonly keptMs: number) {}
 
   set(key: string, item: Item): void {
     const chars = JSON.stringify(item).length;
@@ -156,7 +173,7 @@ class Recent<Item> {
   }
 
   #trim(): void {
-    const sinceMs = this.clock.monotonicMs() - REQUEST_KEPT_MS;
+    const sinceMs = this.clock.monotonicMs() - this.keptMs;
     for (const [key, { atMs }] of this.#items) {
       if (atMs >= sinceMs && this.#chars <= NOTED_CHARS_MAX) return;
       this.#delete(key);

@@ -26,6 +26,8 @@ export const BATCHES_IN_FLIGHT_MAX = 2;
  * much as ten writes, so many small ones would keep it busy with overhead.
  */
 export const BATCH_BEHIND_WRITES_MIN = 24;
+/** No write waits for the end of a commit that takes this long, ms: that is the way to the store, and not its work. */
+export const BATCH_BEHIND_WAIT_MS_MAX = 250;
 /** Ids of one call of `load`. */
 export const LOAD_IDS_MAX = 512;
 /** Snapshots of one page of a search. */

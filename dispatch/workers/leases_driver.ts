@@ -44,10 +44,12 @@ import {
   type EndAnswer,
   type HandedAttempt,
   type Heartbeat,
+  type LostTake,
   processOf,
   type Report,
   type StopOrder,
   type Verdict,
+  wasStartedOn,
   workerToken,
 } from "./protocol.ts";
 import { earliest, type Occupancy } from "./reservations_driver.ts";
@@ -191,6 +193,14 @@ export class Leases {
       : this.#ofTake(workerId, which.takeId);
     for (const lease of found) {
       if (lease?.state === "held" && !lease.isReceived) lease.end(NOT_RECEIVED);
+    }
+  }
+
+  /** The same for a take that was lost, also if its attempts have been taken over since. */
+  giveBackLost({ id, from, workerId, poll }: LostTake): void {
+    for (const { token, terms } of this.#byWorker.get(workerId)?.values() ?? []) {
+      const isIts = (terms.takeId ?? id) === id && terms.worker.poll === poll;
+      if (isIts && wasStartedOn(from, token)) this.giveBack(workerId, { token });
     }
   }
 

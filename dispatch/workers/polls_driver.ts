@@ -12,6 +12,7 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
+import { Fault } from "../../runtime/fault.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
@@ -19,6 +20,7 @@ import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
 import {
   type Announcement,
   type HandedAttempt,
+  type LostTake,
   processOf,
   takes,
   type WorkerInfo,
@@ -40,6 +42,7 @@ export interface PollsOptions {
   readonly self: InstanceId;
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
+  readonly lost: (take: LostTake) => void;
   readonly reservations: Pick<Reservations, "holderOf" | "withholds">;
   /** The polls of a paused worker wait, and follow no announcement. */
   readonly isPaused: (workerId: string) => boolean;
@@ -240,8 +243,13 @@ export class Polls {
     try {
       const attempts = await take(from, request);
       if (attempts.length > 0) return poll.answer(attempts);
-    } catch {
+    } catch (error) {
       abandon(from, request); // (worker.P2)
+      if (error instanceof Fault && error.ambiguous && poll.take !== null) {
+        // That notice may not arrive either. A later supervisor knows only the poll, so it must get nothing else.
+        poll.takesLeft = 0;
+        this.#options.lost({ id, from, workerId: worker.id, poll: number });
+      }
     }
     poll.take = null;
     this.#continue(poll);

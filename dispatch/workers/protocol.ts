@@ -165,6 +165,14 @@ export function wasStartedOn(node: InstanceId, token: string): boolean {
   return token[node.length] === "." && token.startsWith(node);
 }
 
+/** A take that the node `from` never answered. Its poll has ended without attempts. */
+export interface LostTake {
+  readonly id: string;
+  readonly from: InstanceId;
+  readonly workerId: string;
+  readonly poll: number;
+}
+
 const PROCESS_MARK = /_in_[0-9a-f]{16}$/;
 
 /**

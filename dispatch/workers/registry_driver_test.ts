@@ -123,6 +123,7 @@ Deno.test("the waiting polls of one key leave room for other keys", async () => 
     self,
     take,
     abandon: () => {},
+    lost: () => {},
     reservations: { holderOf: () => undefined, withholds: () => false },
   });
   const worker = workerOf("a", 0);

@@ -157,6 +157,7 @@ export class RemoteWorkers implements Runner {
       self: self.boot,
       take: take.ask,
       abandon: abandon.deliver,
+      lost: (take) => this.standby.lost(take),
       reservations,
       isPaused: (id) => registry.isPaused(id),
     });
@@ -239,6 +240,7 @@ export class RemoteWorkers implements Runner {
       attempts,
       participation,
       endPolls: () => this.polls.endAll(),
+      giveBack: (take) => this.leases.giveBackLost(take),
       report: (sender, reports) => this.leases.report(sender, reports),
     });
   }

@@ -36,8 +36,8 @@ export interface Workload {
   /** Ends what runs here, as far as that is possible within moments. */
   windDown(): Promise<void>;
   /** See `Notes.work`. */
-  notes(): unknown;
-  /** The former members that are on standby, after each reading. */
+  notes(session: { readonly isStandby: boolean }): unknown;
+  /** The other members, also former ones, after each reading. */
   read(nodes: readonly ListedNode[]): void;
   /** This node takes part again. */
   returned(): void;
@@ -137,9 +137,8 @@ export class Participation implements SessionHooks {
   }
 
   contact(): string {
-    const { own } = this.view;
-    this.#publishedLinks = linksOf(own);
-    return contactText(own);
+    this.#publishedLinks = linksOf(this.view.own);
+    return this.#contactOf({ isStandby: false });
   }
 
   renewed(storeNowMs: number, askedMs: number): void {
@@ -160,7 +159,7 @@ export class Participation implements SessionHooks {
     if (exclusion !== undefined) return void this.#stepOut(exclusion);
     this.#log.others(view);
     this.#workload?.read(
-      view.others.filter(({ isStandby, notes }) => isStandby && notes?.admittedMs !== undefined),
+      view.others.filter(({ notes }) => notes?.admittedMs !== undefined),
     );
     if (linksOf(view.own) !== this.#publishedLinks) this.#options.ownership().renewSoon();
   }
@@ -263,15 +262,19 @@ export class Participation implements SessionHooks {
   /** Returns the store's time. Before the sessions were read there is nothing to note, and it only asks for that. */
   async #renewStandbySession(): Promise<number> {
     const { store, claimant, clock, checkedClock } = this.#options;
-    const { own } = this.view;
-    const notes = { ...own.notes, work: this.#workload?.notes() };
-    const contact = contactText({ ...own, notes, isStandby: true });
+    const contact = this.#contactOf({ isStandby: true });
     const opening = this.#hasStandbySession = this.#hasRead;
     const askedMs = clock.monotonicMs();
     const options = { ttlMs: SESSION_TTL_MS, opening, contact };
     const { storeNowMs } = await store.renew(standbyOf(claimant), options);
     checkedClock.compare(storeNowMs, askedMs);
     return storeNowMs;
+  }
+
+  #contactOf(session: { readonly isStandby: boolean }): string {
+    const { own } = this.view;
+    const notes = { ...own.notes, work: this.#workload?.notes(session) };
+    return contactText({ ...own, ...session, notes });
   }
 
   /** After a fault it lapses by itself. */

@@ -43,7 +43,7 @@ export interface Notes extends Description {
   /** When it was first admitted; absent: never, or a cluster with another key has the store now. */
   readonly admittedMs?: number | undefined;
   readonly refusal?: Refusal | undefined;
-  /** On standby: what the members need to know of the work that it still has. */
+  /** What the members need to know of its work, and no link may be left to tell them. */
   readonly work?: unknown;
 }
 

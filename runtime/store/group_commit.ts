@@ -11,7 +11,7 @@
  *   store.G2. Every submitted write is answered exactly once, with its outcome or with the fault of its batch.
  *   store.G3. At most `BATCHES_IN_FLIGHT_MAX` batches are unanswered; a batch has at most as many writes as the
  *       store likes and, unless it is a single one, `BATCH_BYTES_MAX` bytes.
- *       While one is unanswered, the next has at least `BATCH_BEHIND_WRITES_MIN` writes.
+ *       While one is unanswered, the next has at least `BATCH_BEHIND_WRITES_MIN` writes, unless the store is slow.
  *   store.G4. At most `WRITES_PENDING_MAX` writes are unanswered; the next one gets `overloaded` at once.
  *   store.G5. `quiet` waits for what was submitted before it and for nothing else.
  * Not here: what an outcome means; that a `timeout` leaves it unknown is its receiver's business.
@@ -19,6 +19,7 @@
  */
 import { Fault, InvariantError } from "../fault.ts";
 import {
+  BATCH_BEHIND_WAIT_MS_MAX,
   BATCH_BEHIND_WRITES_MIN,
   BATCH_BYTES_MAX,
   BATCH_WRITES_MAX,
@@ -94,8 +95,12 @@ export class GroupCommit {
   #underWay: (readonly Waiting[])[] = [];
   #onQuiet: { readonly upTo: number; readonly resolve: () => void }[] = [];
 
-  /** `faulted` is called for every batch that the store refused; it must not throw. */
-  constructor(store: Committing, faulted: (fault: Fault) => void = () => {}) {
+  /** `faulted` is called for every batch that the store refused; it must not throw. `commitMs`: how long one takes. */
+  constructor(
+    store: Committing,
+    faulted: (fault: Fault) => void = () => {},
+    private readonly commitMs: () => number = () => 0,
+  ) {
     this.#store = store;
     this.#writesMax = Math.min(store.commitWritesMax ?? BATCH_WRITES_MAX, BATCH_WRITES_MAX);
     this.#faulted = faulted;
@@ -175,7 +180,8 @@ export class GroupCommit {
   /** An idle store takes whatever there is; a busy one gets what fills a commit of its own. */
   #worthSending(): boolean {
     if (this.#inFlight >= BATCHES_IN_FLIGHT_MAX) return false;
-    return this.#queue.length - this.#first >= (this.#inFlight === 0 ? 1 : BATCH_BEHIND_WRITES_MIN);
+    const takesAny = this.#inFlight === 0 || this.commitMs() >= BATCH_BEHIND_WAIT_MS_MAX;
+    return this.#queue.length - this.#first >= (takesAny ? 1 : BATCH_BEHIND_WRITES_MIN);
   }
 
   /** The next batch (store.G1, store.G3). */

@@ -55,6 +55,8 @@ export interface SystemOptions {
   /** For the node's session. */
   readonly description?: Description | undefined;
   readonly store: Store;
+  /** How long the store takes for a commit at present; absent: no time. */
+  readonly commitMs?: () => number;
   /** No other process can use the store, so there is nobody to admit this node. */
   readonly hasOwnStore?: boolean | undefined;
   readonly claimant: Claimant;
@@ -110,7 +112,11 @@ export class NodeSystem implements ActorSystem {
     this.#options = options;
     this.deadLetters = new DeadLetters((letter) => this.#logDeadLetter(letter));
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
-    this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault));
+    this.#commits = new GroupCommit(
+      store,
+      (fault) => this.#health.writeFailed(fault),
+      options.commitMs,
+    );
     this.participation = this.#makeParticipation();
     this.#ownership = this.#makeOwnership();
     this.#unreadable = new UnreadableRecords({

@@ -11,3 +11,10 @@ FAULTS.forEach((fault, first) => {
     }
   });
 });
+
+Deno.test("an idle worker's attempt that a broken link swallows is given back (dispatch.SB3)", async () => {
+  for (const seed of [82, 122]) {
+    const verdict = await runPartial(seed, 20);
+    assert.ok(verdict.failure === null, textOfFailure(verdict));
+  }
+});
