@@ -42,6 +42,7 @@ export interface PollsOptions {
   readonly self: InstanceId;
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
+  /** For when `abandon` doesn't arrive. */
   readonly lost: (take: LostTake) => void;
   readonly reservations: Pick<Reservations, "holderOf" | "withholds">;
   /** The polls of a paused worker wait, and follow no announcement. */
@@ -200,7 +201,14 @@ export class Polls {
   #abandon(poll: Poll): void {
     poll.takesLeft = 0;
     this.#idle.delete(poll);
-    if (poll.take !== null) this.#options.abandon(poll.take.from, poll.take.request);
+    if (poll.take !== null) {
+      const { self, abandon, lost } = this.#options;
+      const { from, request } = poll.take;
+      abandon(from, request);
+      if (from !== self) {
+        lost({ id: request.id, from, workerId: poll.worker.id, poll: poll.number });
+      }
+    }
     poll.take = null;
     poll.answer([]);
   }
@@ -244,12 +252,10 @@ export class Polls {
       const attempts = await take(from, request);
       if (attempts.length > 0) return poll.answer(attempts);
     } catch (error) {
+      // It may have started attempts. Their next supervisor knows only the poll, so that must get no others.
+      const isLost = error instanceof Fault && error.ambiguous;
+      if (isLost && poll.take !== null) return this.#abandon(poll);
       abandon(from, request); // (worker.P2)
-      if (error instanceof Fault && error.ambiguous && poll.take !== null) {
-        // That notice may not arrive either. A later supervisor knows only the poll, so it must get nothing else.
-        poll.takesLeft = 0;
-        this.#options.lost({ id, from, workerId: worker.id, poll: number });
-      }
     }
     poll.take = null;
     this.#continue(poll);

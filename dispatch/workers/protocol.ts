@@ -165,7 +165,7 @@ export function wasStartedOn(node: InstanceId, token: string): boolean {
   return token[node.length] === "." && token.startsWith(node);
 }
 
-/** A take that the node `from` never answered. Its poll has ended without attempts. */
+/** A take from the node `from` whose poll has ended without attempts. */
 export interface LostTake {
   readonly id: string;
   readonly from: InstanceId;

@@ -247,9 +247,14 @@ export class WorkerService {
     // Verdicts and stop orders don't wait for memory.
     const waitMs = until === undefined ? Math.min(ROOM_WAIT_MS, worker.leaseMs / 4) : 0;
     const completing = this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs });
-    const [complete] = await Promise.all([completing.catch(() => null), until]);
-    // Their leases run already, and heartbeats can't renew them before the worker has them.
-    if (complete !== null && clock.monotonicMs() - takenMs < worker.leaseMs / 2) return complete;
+    // Their leases run already, and heartbeats can't renew them before the worker has them. A verdict from a node that
+    // can't be reached may take longer than a whole lease.
+    const halfMs = worker.leaseMs / 2;
+    const both = Promise.all([completing.catch(() => null), until]);
+    const [complete] = until === undefined || workers.nodes.isOnlyNode
+      ? await both
+      : await deadline(both, halfMs, { clock }).catch(() => [null]);
+    if (complete && clock.monotonicMs() - takenMs < halfMs) return complete;
     open.abandon();
     return [];
   }

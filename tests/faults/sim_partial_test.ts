@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { FAULTS } from "../../sim/partial/plan.ts";
 import { runPartial } from "../../sim/partial/run.ts";
 import { textOfFailure } from "../../sim/verdict.ts";
+import { SimWorker } from "../../sim/workers/sim_worker.ts";
+import { WorkerCluster } from "../../sim/workers/worker_cluster.ts";
 
 FAULTS.forEach((fault, first) => {
   Deno.test(`the work goes on while a partial fault lasts: ${fault}`, async () => {
@@ -12,9 +14,34 @@ FAULTS.forEach((fault, first) => {
   });
 });
 
-Deno.test("an idle worker's attempt that a broken link swallows is given back (dispatch.SB3)", async () => {
+Deno.test("attempts don't wait out their leases for a verdict that a broken link holds up", async () => {
   for (const seed of [82, 122]) {
     const verdict = await runPartial(seed, 20);
     assert.ok(verdict.failure === null, textOfFailure(verdict));
+  }
+});
+
+Deno.test("an idle worker's attempt that a broken link swallows is given back (dispatch.SB3)", async () => {
+  for (const at of [0, 1]) {
+    const cluster = new WorkerCluster(1, { nodes: 2, loss: 0, limits: [] });
+    const { time, machines, ledger } = cluster;
+    const pass = (ms: number, endMs = time.nowMs + ms) => time.runUntil(() => time.nowMs >= endMs);
+    const began: string[] = [];
+    const handlers = { began: (id: string) => began.push(id), ended() {}, settled() {} };
+    const polled = machines[at]!;
+    const worker = { leaseMs: 15_000, concurrency: 1 };
+    await pass(5_000);
+    new SimWorker({ id: "idle", machine: polled, ...worker }, { cluster, handlers });
+    await pass(1_000);
+    const id = [..."abcdefgh"].find((one) => !polled.process!.system.ownsShardOf(one as never))!;
+    cluster.drop(() =>
+      ledger.jobs.get(id as never)?.commits.some(({ job }) => job.running) === true
+    );
+    void cluster.submit(id, { delivery: "at-most-once" });
+    await pass(2_000);
+    assert.deepEqual([began, (await cluster.stored([id]))[0]?.state], [[], "running"]);
+    new SimWorker({ id: "other", ...worker }, { cluster, handlers });
+    await pass(8_000);
+    assert.deepEqual(began, [id], `polled at ${polled.name}`);
   }
 });
