@@ -64,6 +64,7 @@ const SCRIPTS_APART: Readonly<Record<string, Write>> = {
     ),
     outcome: random.chance(0.4) ? flakyError(random) : OK,
   }),
+  lasting: () => ({ forMs: 30_000 }),
   postponing: (random, order) => ({
     forMs: random.int(0, 300),
     talks: random.chance(0.5),

@@ -45,3 +45,27 @@ Deno.test("an idle worker's attempt that a broken link swallows is given back (d
     assert.deepEqual(began, [id], `polled at ${polled.name}`);
   }
 });
+
+Deno.test("a handler that ignores its signal on an excluded node keeps its permit (dispatch.SB1)", async () => {
+  const seen: string[] = [];
+  const cluster = new WorkerCluster(1, {
+    nodes: 3,
+    loss: 0,
+    slots: 2,
+    limits: [{
+      queue: "one",
+      concurrency: 1,
+      rate: null,
+      perKey: { concurrency: null, rate: null },
+    }],
+    observe: ({ kind }) => void (["begun", "ended"].includes(kind) && seen.push(kind)),
+  });
+  const { time, machines } = cluster;
+  time.after(5_000, () => void cluster.submit("job", { name: "lasting", queue: "one" }));
+  await time.runUntil(() => seen.length > 0);
+  const { name, process } = machines.find(({ process }) => process!.slots.running > 0)!;
+  process!.executor.abort = () => {};
+  cluster.drop(({ from, to }) => from.startsWith(name) || to.startsWith(name));
+  await time.runUntil(() => time.nowMs > 45_000);
+  assert.deepEqual(seen, ["begun", "ended", "begun"]);
+});
