@@ -60,6 +60,8 @@ export interface PollRequest {
 /** A poll under way. */
 export interface OpenPoll {
   readonly attempts: Promise<readonly HandedAttempt[]>;
+  /** It came with reports, which have their verdicts now, and goes on waiting. */
+  keepWaiting(): void;
   /** Its time is up: it takes what has been announced, and waits no longer. */
   stopWaiting(): void;
   /** Its answer won't reach the worker (worker.P2). */
@@ -67,6 +69,7 @@ export interface OpenPoll {
 }
 
 interface Poll extends PollRequest {
+  waits: boolean;
   readonly answer: (attempts: readonly HandedAttempt[]) => void;
   /** Infinity while it may wait. */
   takesLeft: number;
@@ -129,6 +132,10 @@ export class Polls {
     this.#continue(poll);
     return {
       attempts,
+      keepWaiting: () => {
+        poll.waits = true;
+        if (this.#idle.delete(poll)) this.#continue(poll);
+      },
       stopWaiting: () => {
         poll.takesLeft = Math.min(poll.takesLeft, LATE_TAKES_MAX);
         if (this.#idle.delete(poll)) answer([]);

@@ -23,6 +23,7 @@ import type { LocalVerdict } from "./lease_driver.ts";
 import { type LeasedJob, Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
 import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { PEER_WAIT } from "./limits.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Polls } from "./polls_driver.ts";
 import {
@@ -192,6 +193,21 @@ export class RemoteWorkers implements Runner {
 
   match(due: Matching): void {
     this.dispatcher.match(due);
+  }
+
+  /** Passes a worker's heartbeat on, and resolves with the supervisors' answers. */
+  heartbeat(
+    sender: Sender,
+    heartbeat: Heartbeat,
+  ): Promise<{ known: string[]; stop: StopOrder[] }[]> {
+    return Promise.all(
+      this.nodes.all().map((node) =>
+        this.heartbeats.ask(node, { sender, heartbeat }, PEER_WAIT).catch(() => ({
+          known: [],
+          stop: [],
+        }))
+      ),
+    );
   }
 
   abort({ boot, key }: AbortEffect): void {

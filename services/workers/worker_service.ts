@@ -2,7 +2,7 @@
  * WorkerService: answers the requests of remote workers on any node, and lists the workers of the cluster.
  *
  * Intuition: this node only relays. A report goes to the node that its token names; if that one doesn't supervise the
- * attempt, the store says which does, or that the attempt is over. A heartbeat goes to all nodes.
+ * attempt, the store says which does, or that the attempt is over.
  *
  * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
  * @module
@@ -340,15 +340,7 @@ export class WorkerService {
   }
 
   async #heartbeat(sender: Sender, heartbeat: Heartbeat): Promise<StopOrder[]> {
-    const { nodes, heartbeats } = this.#deps.workers;
-    const answers = await Promise.all(
-      nodes.all().map((node) =>
-        heartbeats.ask(node, { sender, heartbeat }, PEER_WAIT).catch(() => ({
-          known: [],
-          stop: [],
-        }))
-      ),
-    );
+    const answers = await this.#deps.workers.heartbeat(sender, heartbeat);
     const known = new Set(answers.flatMap((answer) => answer.known));
     const unknown = heartbeat.held.filter((token) => !known.has(token));
     const stop = answers.flatMap((answer): StopOrder[] => answer.stop);
