@@ -16,10 +16,13 @@ const USUAL: KillersPlan = {
   longestMs: 6_000,
 };
 
-/** With the most deaths and time that each may take. */
+/**
+ * With the most deaths and time that each may take. A killer needs four deaths to run alone, and two alone. It needs one
+ * more if its last neighbours have passed their trials before it, which lowers its level once (worker.TR2).
+ */
 const PLANS: Record<string, [Partial<KillersPlan>, number, number]> = {
-  "one worker": [{}, 6, 90_000],
-  "one worker of a cluster": [{ nodes: 3 }, 6, 90_000],
+  "one worker": [{}, 7, 90_000],
+  "one worker of a cluster": [{ nodes: 3 }, 7, 90_000],
   "several killers and workers, and lost messages": [
     { nodes: 3, workers: 3, loss: 0.01, killers: [[0, 0], [500, 500], [0, 5_000]] },
     30,
