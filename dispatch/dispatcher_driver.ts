@@ -2,7 +2,7 @@
  * Dispatcher: gives due jobs to whoever runs them, and performs the effects of jobs.
  *
  * Intuition: it is the admission control of jobs' wake-ups. Each lane belongs to a pool of the first runner that
- * has its handler: this node, the remote workers, or the other nodes. Runners with free slots ask the matcher for the next
+ * has its handler: this node, the remote workers, or the other nodes. The matcher pairs their free slots with the next
  * jobs of their pools (runtime/wakeups/matcher.ts). The runner that has reserved room for a job gets its attempt once the
  * start is committed.
  *
@@ -14,14 +14,18 @@
 import { unreachable } from "../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
-import { baseLane, type DueEntry, type Snapshot } from "../runtime/snapshot.ts";
-import type { DueActors, WakeAdmission, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
+import { baseLane, type DueEntry, laneWithoutKey, type Snapshot } from "../runtime/snapshot.ts";
+import type {
+  DueActors,
+  LimitScope,
+  WakeAdmission,
+  WakeDecision,
+} from "../runtime/wakeups/wake_admission.ts";
 import { handlerOfLane, isAtMostOnceLane, keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { JobEvent, JobEvents } from "../actors/job/events.ts";
 import type { ExecutorPlace, JobEffect, RunEffect, StartMessage } from "../actors/job/messages.ts";
 import type { NamedPauses } from "../actors/queue/named_pauses.ts";
 import type { RemoteWorkers } from "./workers/remote_workers_driver.ts";
-import { Contests } from "./contests_driver.ts";
 import { NodeRunner, type NodeRunnerOptions } from "./node_runner_driver.ts";
 import { isPeerPool, PeerRunner, type PeerRunnerOptions } from "./peer_runner_driver.ts";
 import type { Matching, Reservation, Runner } from "./runner.ts";
@@ -51,7 +55,6 @@ export class Dispatcher implements WakeAdmission {
   readonly here: NodeRunner;
   readonly #options: DispatcherOptions;
   readonly #peers: PeerRunner | undefined;
-  readonly #contests: Contests;
   /** Of the jobs that are being woken (dispatch.D1). */
   readonly #reserved = new ChurnMap<ActorId, Reservation>();
   /** The changes of the present batch. */
@@ -61,9 +64,7 @@ export class Dispatcher implements WakeAdmission {
   constructor(options: DispatcherOptions) {
     const { nodes, system } = options;
     this.#options = options;
-    const matchAgain = () => system.capacityFreed();
-    const here = new NodeRunner({ ...options, vacancy: matchAgain });
-    this.#contests = new Contests({ ...options, matchAgain });
+    const here = new NodeRunner({ ...options, vacancy: () => system.capacityFreed() });
     this.here = here;
     this.#peers = nodes.isAlone ? undefined : new PeerRunner({ ...options, here });
   }
@@ -133,15 +134,14 @@ export class Dispatcher implements WakeAdmission {
     if (remoteWorkers?.orphans.holdsBack) return; // (worker.O2)
     const peers = this.#peers;
     const matching = this.#matching(due);
-    const changes = () => this.#reserved.size + (remoteWorkers?.dispatcher.calls ?? 0);
-    due.reconsider();
-    // A runner that has yielded to another tries again once that one has had its chance.
-    for (let before = changes();; before = changes()) {
-      this.here.match(matching, peers && ((run) => peers.reserveHere(run)));
-      remoteWorkers?.match(matching);
-      if (changes() === before || !due.reconsider()) break;
-    }
-    remoteWorkers?.dispatcher.conclude(matching);
+    const own = this.here.demand(matching, peers && ((run) => peers.reserveHere(run)));
+    const polls = remoteWorkers?.dispatcher.beginMatch(matching);
+    due.match({
+      waitingFor: (pool) => own.pools.includes(pool) ? [own] : polls?.waitingFor(pool) ?? [],
+      limitOf: this.#limitOf,
+      sharesLimits: (pool) => !isPeerPool(pool),
+    });
+    polls?.end();
     peers?.match(matching);
   }
 
@@ -206,30 +206,28 @@ export class Dispatcher implements WakeAdmission {
 
   /** Notes every reservation (dispatch.D1). */
   #matching(due: DueActors): Matching {
-    const take: Matching["take"] = ({ pools, count }, reserve) => {
-      const rivalsOf = (isLast: boolean) =>
-        [
-          ...this.here.poolsIn(due, { withSlots: true }).map(({ name }) => name),
-          ...this.#options.remoteWorkers?.dispatcher.wanting(due, { isLast }) ?? [],
-        ].filter((pool) => !pools.includes(pool));
-      const hasRivals = due.pools().some((pool) => !pools.includes(pool));
-      due.take({
-        pools,
-        count,
-        contestOf: hasRivals ? (lane) => this.#contests.of(lane, rivalsOf) : undefined,
-        sharesLimits: (pool) => !isPeerPool(pool),
-        reserve: (run, pool) => {
-          const room = reserve(run, pool);
-          if (room === "no-key" || room === "no-queue") this.#contests.refused(run[0].lane, room);
-          if (typeof room === "string") return room;
-          this.#contests.won(run[0].lane);
-          for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);
-          return room.count;
-        },
-      });
-    };
-    return { ...due, take };
+    const demand: Matching["demand"] = ({ pools, count }, reserve) => ({
+      pools,
+      count,
+      reserve: (run, pool) => {
+        const room = reserve(run, pool);
+        if (typeof room === "string") return room;
+        for (let at = 0; at < room.count; at++) this.#reserved.set(run[at]!.id, room);
+        return room.count;
+      },
+    });
+    const { pools, sizeOf, frontOf, take } = due;
+    return { pools, sizeOf, frontOf, take, demand };
   }
+
+  readonly #limitOf = (lane: string): LimitScope | undefined => {
+    const { slots } = this.#options;
+    const base = baseLane(lane);
+    const name = slots.tightestOf(base)?.name;
+    if (name === undefined || slots.refusalOf(base) !== null) return undefined;
+    if (name === laneWithoutKey(base)) return "queue";
+    return name === base ? "key" : (queue) => slots.groupsOf(queue).includes(name);
+  };
 
   #run(id: ActorId, effect: RunEffect): void {
     const room = this.#reserved.get(id);

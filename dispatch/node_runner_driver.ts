@@ -8,7 +8,12 @@
  * @module
  */
 import { baseLane, laneWithoutKey } from "../runtime/snapshot.ts";
-import { type NoRoom, type Run, WAKES_AT_ONCE_MAX } from "../runtime/wakeups/wake_admission.ts";
+import {
+  type Demand,
+  type NoRoom,
+  type Run,
+  WAKES_AT_ONCE_MAX,
+} from "../runtime/wakeups/wake_admission.ts";
 import type { AttemptKey, AttemptOrder, SandboxNeed } from "../actors/job/attempt/attempt.ts";
 import { handlerOfLane, isAtMostOnceLane } from "../actors/job/codec.ts";
 import type { Attempts, Execution } from "./attempts_driver.ts";
@@ -102,10 +107,10 @@ export class NodeRunner implements Runner {
     );
   }
 
-  /** `reserve` takes the place of this runner's own. */
-  match(due: Matching, reserve = (run: Run) => this.reserve(run)): void {
+  /** That of its free slots. `reserve` takes the place of this runner's own. */
+  demand(due: Matching, reserve = (run: Run) => this.reserve(run)): Demand {
     const pools = this.poolsIn(due, { withSlots: true }).map(({ name }) => name);
-    if (pools.length > 0) due.take({ pools, count: WAKES_AT_ONCE_MAX }, reserve);
+    return due.demand({ pools, count: WAKES_AT_ONCE_MAX }, reserve);
   }
 
   /** Jobs in their handler's lane go one by one: each may be the one that gets the last sandbox. */

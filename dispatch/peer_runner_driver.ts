@@ -149,7 +149,7 @@ export class PeerRunner implements Runner {
       if (mayMove) pools.push(name);
     }
     if (pools.length > 0) {
-      due.take({ pools, count: WAKES_AT_ONCE_MAX }, (run) => this.#reserve(run));
+      due.take(due.demand({ pools, count: WAKES_AT_ONCE_MAX }, (run) => this.#reserve(run)));
     }
   }
 

@@ -40,18 +40,17 @@ export interface Reservation {
 }
 
 /** The matcher, as runners use it. */
-export interface Matching extends Omit<DueActors, "take"> {
-  take(
-    demand: Pick<Demand, "pools" | "count">,
-    reserve: (run: Run, pool: string) => Reservation | NoRoom,
-  ): void;
+export interface Matching extends Omit<DueActors, "match"> {
+  /** Makes a demand whose reservations the dispatcher knows of. */
+  demand(
+    wanted: Pick<Demand, "pools" | "count">,
+    reserve: (run: Run, pool: string) => Reservation | NoRoom | "expected",
+  ): Demand;
 }
 
 export interface Runner {
   /** The pool of a lane; undefined: its jobs are not for this runner. `handler`: that of the lane, if it has one. */
   poolOf(lane: string, handler: string | undefined): string | undefined;
-  /** Takes the due jobs for which it has room. */
-  match(due: Matching): void;
   /** Stops an attempt. */
   abort(effect: AbortEffect): void;
   /** Ends an attempt that should be running and is not (dispatch.X4). */

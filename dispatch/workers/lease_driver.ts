@@ -73,7 +73,7 @@ export interface Handout {
   readonly workerId: string;
   /** Their poll had waited, so its worker may have gone before. */
   readonly isOld: boolean;
-  /** The nodes of the cluster at that time. */
+  /** The other nodes of the cluster at that time. */
   readonly nodes: readonly InstanceId[];
 }
 
@@ -124,6 +124,8 @@ export class Lease implements Execution {
   #isReady = false;
   /** When the lease began or was last renewed (monotonic, ms). */
   #renewedMs = 0;
+  /** When the other nodes are asked for its worker's heartbeat, unless that comes (monotonic, ms). */
+  #inquireAtMs = Infinity;
   /** Heartbeats that were missed in a row, at the last look. */
   #missed = 0;
   /** Absent: not yet, or by another node. */
@@ -215,6 +217,7 @@ export class Lease implements Execution {
     this.isHandedOut = true;
     this.#handout = handout;
     this.#renewedMs = nowMs;
+    this.#inquireAtMs = handout === undefined ? nowMs : nowMs + this.#overdueMs;
     this.#host.held();
   }
 
@@ -222,6 +225,14 @@ export class Lease implements Execution {
     this.isReceived = true;
     this.terms.trial?.heard(false);
     this.#renewedMs = nowMs;
+    this.#inquireAtMs = nowMs + this.#overdueMs;
+  }
+
+  /** True after a takeover, and then once for each heartbeat that is overdue (worker.HB2). */
+  needsInquiry(nowMs: number): boolean {
+    if (this.state !== "held" || nowMs < this.#inquireAtMs) return false;
+    this.#inquireAtMs = nowMs + heartbeatMsOf(this.terms.worker.leaseMs);
+    return true;
   }
 
   /** Applies a report of its worker while it is held. */
@@ -294,6 +305,10 @@ export class Lease implements Execution {
     if (this.#knownHandler !== undefined) return this.#knownHandler;
     const worker = this.#host.registry.get(this.terms.worker.id)?.worker;
     return this.#knownHandler = worker && handlerOf(worker, this.order.name);
+  }
+
+  get #overdueMs(): number {
+    return 1.5 * heartbeatMsOf(this.terms.worker.leaseMs);
   }
 
   get #timeoutMs(): number | undefined {

@@ -68,6 +68,15 @@ export interface Sender {
   readonly key: WorkerKey;
 }
 
+/** What a supervisor says about the tokens of a heartbeat. */
+export interface HeartbeatAnswer {
+  /** Their leases are renewed. */
+  readonly known: string[];
+  readonly stop: StopOrder[];
+  /** Their ends have been reported to it. Absent from 0.5.0. */
+  readonly ended?: string[];
+}
+
 export interface LeasesOptions
   extends
     Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onLoss"> {
@@ -79,6 +88,8 @@ export interface LeasesOptions
   readonly unheard: () => (worker: LeaseTerms["worker"]) => boolean;
   /** Ends the waiting polls of this worker, on all nodes (worker.L5). */
   readonly endPolls: (workerId: string) => void;
+  /** A heartbeat of each of these workers is overdue, or this node has not had any yet (worker.HB2). */
+  readonly inquire: (workerIds: readonly string[]) => void;
   /** Resolves when the limiters know how many attempts of this lane the node counts. */
   readonly recount: (lane: string) => Promise<void>;
 }
@@ -211,29 +222,39 @@ export class Leases {
     }
   }
 
-  /** Renews the listed leases, and ends attempts that the worker doesn't have. Returns the tokens that are known here. */
-  heartbeat(
-    sender: Sender,
-    { held, finishedPoll }: Heartbeat,
-  ): { readonly known: string[]; readonly stop: StopOrder[] } {
-    const known: string[] = [];
-    const stop: StopOrder[] = [];
-    const leases = this.#byWorker.get(sender.id)?.values() ?? [];
-    const listed = new Set(leases.length > 0 ? held : []);
+  /** Renews the listed leases, and ends attempts that the worker doesn't have. */
+  heartbeat(sender: Sender, heartbeat: Heartbeat): HeartbeatAnswer {
+    const answer: Required<HeartbeatAnswer> = { known: [], stop: [], ended: [] };
+    const leases = this.#byWorker.get(sender.id);
     const nowMs = this.#options.clock.monotonicMs();
-    for (const lease of leases) {
-      const { token, terms: { worker, queue } } = lease;
-      if (lease.state !== "held" || !covers(sender.key.namespaces, queue)) continue;
-      if (listed.has(token)) {
+    for (const token of new Set(heartbeat.held)) {
+      const lease = leases?.get(token);
+      if (lease?.state === "held" && covers(sender.key.namespaces, lease.terms.queue)) {
         lease.renew(nowMs);
-        known.push(token);
-        if (lease.stop !== undefined) stop.push({ token, reason: lease.stop.reason });
-      } else if (worker.poll <= finishedPoll) {
-        const why = "dropped it without reporting its end";
-        lease.end(lease.isReceived ? lease.lost(why) : NOT_RECEIVED);
-      }
+        answer.known.push(token);
+        if (lease.stop !== undefined) answer.stop.push({ token, reason: lease.stop.reason });
+      } else if (lease?.hasReportedEnd || this.#storedEnds.get(token)) answer.ended.push(token);
     }
-    return { known, stop };
+    this.endUnlisted(sender.id, heartbeat, sender.key);
+    return answer;
+  }
+
+  /** Ends the attempts that a heartbeat should have listed, however old it is. */
+  endUnlisted(
+    workerId: string,
+    { held, finishedPoll }: Heartbeat,
+    key = this.#options.registry.get(workerId)?.worker.key,
+  ): void {
+    const leases = this.#byWorker.get(workerId)?.values();
+    if (leases === undefined || key === undefined) return;
+    const listed = new Set(held);
+    for (const lease of leases) {
+      const { state, token, terms: { worker, queue } } = lease;
+      if (state !== "held" || listed.has(token) || worker.poll > finishedPoll) continue;
+      if (!covers(key.namespaces, queue)) continue;
+      const why = "dropped it without reporting its end";
+      lease.end(lease.isReceived ? lease.lost(why) : NOT_RECEIVED);
+    }
   }
 
   /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */
@@ -341,12 +362,13 @@ export class Leases {
   }
 
   #lookLater(): void {
-    const { clock, mayWork, unheard, endPolls } = this.#options;
+    const { clock, mayWork, unheard, endPolls, inquire } = this.#options;
     const lookedMs = clock.monotonicMs();
     this.#isLooking = true;
     clock.after(LOOK_EVERY_MS, () => {
       const nowMs = clock.monotonicMs();
       const mayBeUnheard = unheard();
+      const overdue: string[] = [];
       for (const [workerId, own] of [...this.#byWorker]) {
         const leases = own.values();
         const hears = mayWork() && leases[0] && !mayBeUnheard(leases[0].terms.worker);
@@ -356,7 +378,9 @@ export class Leases {
           lease.state === "held" && lease.isHandedOut && lease.look({ nowMs, deafMs })
         );
         if (silent.length > 0) endPolls(workerId);
+        if (leases.filter((lease) => lease.needsInquiry(nowMs)).length > 0) overdue.push(workerId);
       }
+      if (overdue.length > 0) inquire(overdue);
       if (this.#byWorker.size > 0) this.#lookLater();
       else this.#isLooking = false;
     });

@@ -20,8 +20,8 @@ export const ANSWER_CHARS_MAX = 512 * 1024;
 export const STORE_WAIT_MS = 4_000;
 /** How long a node waits for another one about a worker, ms: one that hangs must not delay the next heartbeat. */
 export const PEER_WAIT = { deadlineMs: 500 } as const;
-/** How long room under a limit waits for a poll, ms: several round trips, because a poll asks one node after another. */
-export const YIELD_MS = 50;
+/** What all nodes must hear regularly goes to one of them this often, ms: so the messages don't grow with the nodes. */
+export const REPEAT_TO_ONE_MS = 250;
 /** How long an attempt may clean up after a stop order, unless its handler says otherwise, ms. */
 export const GRACE_MS = 5_000;
 

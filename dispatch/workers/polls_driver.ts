@@ -1,9 +1,10 @@
 /**
- * Polls: the polls of remote workers that wait at this node, and the nodes that have announced jobs for them.
+ * Polls: the polls of remote workers at this node, from their arrival to their answer.
  *
- * Intuition: a waiting poll costs nothing. An announcement is passed to the polls that have waited longest, which take
- * from that node; if more jobs are due there, the node announces them again (worker_dispatcher_driver.ts). Nodes that have jobs take
- * turns.
+ * Intuition: a poll waits where this node's matcher sees it, and costs nothing. It takes from another node that has
+ * offered jobs if this one has none for it, or for the sake of a priority or a fair share (matching/poll_balancer.ts).
+ *
+ *     arrived ──match──▶ takes here, takes elsewhere, or waits ──a job, an offer──▶ takes ──no attempts──▶ arrived
  *
  * Invariants: worker.P1. A poll takes from one node at a time. worker.P2. A take whose attempts may not reach their
  * worker is abandoned, so that they are given back at once. worker.P3. A worker may go without closing its
@@ -12,41 +13,45 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
-import { Fault } from "../../runtime/fault.ts";
+import { Fault, invariant } from "../../runtime/fault.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import type { PoolFront } from "../../runtime/wakeups/wake_admission.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
 import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
+import { PollBalancer, type Source } from "./matching/poll_balancer.ts";
+import { type ReceivedOffer, ReceivedOffers } from "./matching/received_offers.ts";
+import { WaitingPolls } from "./matching/waiting_polls.ts";
 import {
-  type Announcement,
   type HandedAttempt,
   type LostTake,
+  type Offer,
   processOf,
   takes,
   type WorkerInfo,
 } from "./protocol.ts";
 import type { Reservations } from "./reservations_driver.ts";
 import type { TakeRequest } from "./take_driver.ts";
+import type { Fleet } from "./worker_pools.ts";
 
-/** An announcement that isn't repeated for this long is outdated, ms. */
-const ANNOUNCEMENT_KEPT_MS = 2_500;
-/** The same after a take has followed it: its node has no more jobs, or hangs. */
-const FOLLOWED_KEPT_MS = 100;
 /** Takes that a poll may still try after its time is up: one for each node that may have jobs. */
 const LATE_TAKES_MAX = 8;
-/** If no new poll has come after this long, twice as many are ended, ms (worker.P3). */
-const NEW_POLL_MS = 100;
 
 export interface PollsOptions {
   readonly clock: Clock;
   readonly self: InstanceId;
+  /** From another node. */
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
   /** For when `abandon` doesn't arrive. */
   readonly lost: (take: LostTake) => void;
   readonly reservations: Pick<Reservations, "holderOf" | "withholds">;
-  /** The polls of a paused worker wait, and follow no announcement. */
-  readonly isPaused: (workerId: string) => boolean;
+  /** An offer may outlive its node. */
+  readonly isPeer: (node: InstanceId) => boolean;
+  /** Undefined: the worker is paused, and its polls only wait. */
+  readonly fleetOf: (workerId: string) => Fleet | undefined;
+  /** Leads to a match, soon; false: this node starts no jobs now. */
+  readonly match: () => boolean;
 }
 
 export interface PollRequest {
@@ -62,13 +67,13 @@ export interface OpenPoll {
   readonly attempts: Promise<readonly HandedAttempt[]>;
   /** It came with reports, which have their verdicts now, and goes on waiting. */
   keepWaiting(): void;
-  /** Its time is up: it takes what has been announced, and waits no longer. */
+  /** Its time is up: it takes what is due, and waits no longer. */
   stopWaiting(): void;
   /** Its answer won't reach the worker (worker.P2). */
   abandon(): void;
 }
 
-interface Poll extends PollRequest {
+export interface Poll extends PollRequest {
   waits: boolean;
   readonly answer: (attempts: readonly HandedAttempt[]) => void;
   /** Infinity while it may wait. */
@@ -82,23 +87,19 @@ interface Poll extends PollRequest {
   take: { readonly from: InstanceId; readonly request: TakeRequest } | null;
 }
 
-/** An announcement that this node has got. */
-interface Call {
-  readonly jobs: Announcement;
-  readonly from: InstanceId;
-  /** Polls that may still follow it. */
-  polls: number;
-  /** Monotonic, ms. */
-  untilMs: number;
+/** This node's jobs for a poll. */
+export interface OwnJobs {
+  readonly front: PoolFront | undefined;
 }
 
 /** One per node. */
 export class Polls {
   readonly #options: PollsOptions;
-  /** Polls without a take under way, the longest waiting first. */
-  readonly #idle = new Set<Poll>();
-  /** Those that were followed longest ago come first. */
-  readonly #calls = new Map<string, Call>();
+  readonly #waiting = new WaitingPolls<Poll>();
+  /** Those of them that no match has seen yet. */
+  #arrived = new Set<Poll>();
+  readonly #offers = new ReceivedOffers();
+  readonly #balancers = new WeakMap<Fleet, PollBalancer>();
   readonly #open = new KeyShares(POLLS_MAX);
   #takes = 0;
 
@@ -118,7 +119,7 @@ export class Polls {
     const poll: Poll = {
       worker,
       number,
-      free,
+      free: Math.min(free, POLL_ATTEMPTS_MAX),
       waits,
       answer,
       takesLeft: Infinity,
@@ -129,85 +130,212 @@ export class Polls {
     };
     this.#open.add(worker.key.name, 1);
     void attempts.then(() => this.#open.add(worker.key.name, -1));
-    this.#continue(poll);
+    this.#arrive(poll);
     return {
       attempts,
       keepWaiting: () => {
         poll.waits = true;
-        if (this.#idle.delete(poll)) this.#continue(poll);
+        if (this.#waiting.has(poll) && !this.#arrived.has(poll)) this.#wait(poll);
       },
       stopWaiting: () => {
         poll.takesLeft = Math.min(poll.takesLeft, LATE_TAKES_MAX);
-        if (this.#idle.delete(poll)) answer([]);
+        if (!this.#arrived.has(poll)) return this.end(poll);
+        // Its match doesn't come if this node has just stopped working.
+        this.#options.clock.after(0, () => this.#arrived.delete(poll) && this.#unmatched(poll));
       },
       abandon: () => this.#abandon(poll),
     };
   }
 
-  /** The node `from` has jobs of this kind that could start. */
-  announced(jobs: Announcement, from: InstanceId): void {
-    const { queue, name, level, needsNewPoll, polls = 1, process } = jobs;
-    const nowMs = this.#options.clock.monotonicMs();
-    const key = `${from} ${name} ${queue}${needsNewPoll ? ` ${level} ${process}` : ""}`;
-    const call = { jobs, from, polls, untilMs: nowMs + ANNOUNCEMENT_KEPT_MS };
-    if (!this.#calls.has(key)) this.#dropOutdated(nowMs);
-    this.#calls.set(key, call);
-    this.#wake(key, call, polls);
+  /** The waiting polls of these fleets, the longest waiting first. */
+  waitingIn(fleets: Iterable<Fleet>): Iterable<Poll> {
+    return this.#waiting.ofFleets(fleets);
   }
 
-  /** Tells whether a node has announced jobs that must run alone, and that this worker takes. */
+  throughputOf(fleet: Fleet): number {
+    return this.#balancerOf(fleet).throughput(this.#options.clock.monotonicMs());
+  }
+
+  /** Sends those new polls to other nodes whose turn it is, and returns the rest. */
+  beforeMatch(ownJobsFor: (worker: WorkerInfo) => OwnJobs | undefined): ReadonlySet<Poll> {
+    for (const poll of this.#offers.isEmpty ? [] : this.#arrived) {
+      const own = ownJobsFor(poll.worker);
+      if (own !== undefined) this.#forward(poll, own);
+    }
+    return this.#arrived;
+  }
+
+  afterMatch(): void {
+    const arrived = this.#arrived;
+    if (arrived.size > 0) this.#arrived = new Set();
+    for (const poll of arrived) this.#unmatched(poll);
+  }
+
+  requestOf({ worker, number, free, isOld, hasWaited }: Poll): TakeRequest {
+    const id = `${this.#options.self}.${++this.#takes}`;
+    return { id, workerId: worker.id, poll: number, free, isOld, hasWaited };
+  }
+
+  /** The poll takes from that node, and these will be its attempts (worker.P1). */
+  async takes(
+    poll: Poll,
+    take: NonNullable<Poll["take"]>,
+    answer: Promise<readonly HandedAttempt[]>,
+  ): Promise<void> {
+    const { clock, abandon, fleetOf } = this.#options;
+    const wasWaiting = this.#leave(poll);
+    invariant(wasWaiting && poll.take === null, "only a waiting poll takes");
+    poll.takesLeft--;
+    poll.take = take;
+    try {
+      const attempts = await answer;
+      const fleet = fleetOf(poll.worker.id);
+      if (fleet) this.#balancerOf(fleet).count(attempts.length, clock.monotonicMs());
+      if (attempts.length > 0) return poll.answer(attempts);
+    } catch (error) {
+      this.#offers.drop(({ from }) => from === take.from);
+      // It may have started attempts. Their next supervisor knows only the poll, so that must get no others.
+      const isLost = error instanceof Fault && error.ambiguous;
+      if (isLost && poll.take !== null) return this.#abandon(poll);
+      abandon(take.from, take.request); // (worker.P2)
+    }
+    poll.take = null;
+    if (poll.takesLeft > 0) this.#arrive(poll);
+    else poll.answer([]);
+  }
+
+  /** Answers a waiting poll without attempts. */
+  end(poll: Poll): void {
+    if (this.#leave(poll)) poll.answer([]);
+  }
+
+  /** The node `from` has jobs that could start. True: a poll follows, or a new one will (worker.P3). */
+  offered(offer: Offer, from: InstanceId): boolean {
+    const { clock, self } = this.#options;
+    const received = this.#offers.add(offer, { from, nowMs: clock.monotonicMs() });
+    const fleets = this.#waiting.fleets().filter(({ worker }) => takes(worker, offer));
+    const followers = this.#waiting.ofFleets(fleets)
+      .filter((poll) => (from !== self || poll.isOld) && this.#isFor(poll, received))
+      .take(Math.min(received.polls, POLLS_MAX)).toArray();
+    for (const poll of followers) {
+      if (offer.needsNewPoll && poll.isOld) this.end(poll);
+      else this.#follow(poll, from);
+    }
+    return followers.length > 0;
+  }
+
+  /** Tells whether a node has offered jobs that must run alone, and that this worker takes. */
   hasLoneJobsFor(worker: WorkerInfo): boolean {
-    for (const { jobs } of this.#calls.values()) {
-      if ((jobs.level ?? 0) >= ALONE_LEVEL && takes(worker, jobs)) return true;
-    }
-    return false;
+    return !this.#offers.isEmpty &&
+      this.#offersWhere(({ offer }) => (offer.level ?? 0) >= ALONE_LEVEL && takes(worker, offer))
+          .length > 0;
   }
 
-  /** The process is no longer held back, so its polls follow the announcements that they have let pass. */
+  /** The worker may be in another fleet now, or in none. */
+  changed(workerId: string): void {
+    this.#restart(this.#waiting.ofWorker(workerId));
+  }
+
+  /** The process is no longer held back, so its polls can have the jobs that they have let pass. */
   released(process: string): void {
-    for (const poll of [...this.#idle]) {
-      if (processOf(poll.worker.id) !== process || !this.#idle.delete(poll)) continue;
-      poll.asked.length = 0;
-      this.#continue(poll);
-    }
+    this.#restart(this.#waiting.all().filter(({ worker }) => processOf(worker.id) === process));
+    this.#options.match();
   }
 
   /** Ends the worker's polls up to this number: it has given them up or is silent, although their connections may be open. */
   finished(workerId: string, finishedPoll: number): void {
-    for (const poll of this.#idle) {
-      if (poll.worker.id === workerId && poll.number <= finishedPoll) this.#abandon(poll);
+    for (const poll of this.#waiting.ofWorker(workerId)) {
+      if (poll.number <= finishedPoll) this.end(poll);
     }
   }
 
   /** Ends all polls that wait. */
   endAll(): void {
-    for (const poll of this.#idle) this.#abandon(poll);
+    for (const poll of this.#waiting.all()) this.end(poll);
   }
 
-  /** Lets `count` waiting polls follow the call. If it needs new ones, it ends more until one has come (worker.P3). */
-  #wake(key: string, call: Call, count: number): void {
-    const woken: Poll[] = [];
-    for (const poll of this.#idle) if (this.#isFor(poll, call) && woken.push(poll) === count) break;
-    const { polls } = call;
-    for (const poll of woken) if (this.#idle.delete(poll)) this.#follow(poll, call);
-    if (woken.length === 0 || call.polls < polls) return;
-    this.#options.clock.after(NEW_POLL_MS, () => {
-      if (this.#calls.get(key) === call && call.polls === polls) this.#wake(key, call, 2 * count);
+  #restart(polls: readonly Poll[]): void {
+    for (const poll of polls) {
+      this.#leave(poll);
+      poll.asked.length = 0;
+      this.#arrive(poll);
+    }
+  }
+
+  #arrive(poll: Poll): void {
+    const { fleetOf, match } = this.#options;
+    this.#waiting.add(poll, fleetOf(poll.worker.id));
+    if (match()) this.#arrived.add(poll);
+    else this.#unmatched(poll);
+  }
+
+  #leave(poll: Poll): boolean {
+    this.#arrived.delete(poll);
+    return this.#waiting.delete(poll);
+  }
+
+  /** This node has no job for the poll. */
+  #unmatched(poll: Poll): void {
+    invariant(this.#waiting.has(poll), "an unmatched poll waits");
+    if (this.#offers.isEmpty || !this.#forward(poll, undefined)) this.#wait(poll);
+  }
+
+  #wait(poll: Poll): void {
+    if (poll.takesLeft !== Infinity) return this.end(poll);
+    poll.isOld = poll.waits && poll.worker.sdk !== null;
+    poll.hasWaited = poll.waits;
+  }
+
+  /** Lets the poll follow another node's offer, if it should. */
+  #forward(poll: Poll, own: OwnJobs | undefined): boolean {
+    const { clock, self, fleetOf, isPeer } = this.#options;
+    const fleet = fleetOf(poll.worker.id);
+    const offers = this.#offersWhere((one) =>
+      isPeer(one.from) && this.#isFor(poll, one) &&
+      !(one.offer.level && poll.asked.includes(one.from)) // (worker.P4)
+    );
+    if (fleet === undefined || offers.length === 0) return false;
+    const open = offers.filter(({ polls }) => polls > 0);
+    const urgent = own?.front && open.find(({ offer }) => outranks(offer.front, own.front!));
+    const node = urgent?.from ?? this.#balancerOf(fleet).choose(sourcesOf(offers, fleet), {
+      hasJobs: own !== undefined,
+      nowMs: clock.monotonicMs(),
     });
+    if (node === undefined || node === self) return false;
+    const isTooOld = poll.isOld &&
+      open.some(({ from, offer }) => from === node && offer.needsNewPoll);
+    if (isTooOld) this.end(poll); // (worker.P3)
+    else this.#follow(poll, node);
+    return true;
   }
 
-  #isFor({ worker }: Poll, { jobs, from }: Call): boolean {
-    if (!takes(worker, jobs) || this.#options.isPaused(worker.id)) return false;
+  #follow(poll: Poll, from: InstanceId): void {
+    const { clock, self, take } = this.#options;
+    invariant(from !== self, "this node's own jobs come from its matcher");
+    const isUsed = (one: ReceivedOffer) =>
+      one.from === from && !(one.offer.needsNewPoll && poll.isOld) && this.#isFor(poll, one);
+    for (const one of this.#offersWhere(isUsed)) this.#offers.followed(one, clock.monotonicMs());
+    if (!poll.isOld && !poll.asked.includes(from)) poll.asked.push(from);
+    const request = this.requestOf(poll);
+    void this.takes(poll, { from, request }, take(from, request));
+  }
+
+  #offersWhere(holds: (received: ReceivedOffer) => boolean): ReceivedOffer[] {
+    return this.#offers.where(holds, this.#options.clock.monotonicMs());
+  }
+
+  #isFor({ worker }: Poll, { offer, from }: ReceivedOffer): boolean {
+    if (!takes(worker, offer)) return false;
     const { reservations } = this.#options;
-    const { level = 0, process } = jobs;
+    const { level = 0, process } = offer;
     if (process !== undefined && process !== processOf(worker.id)) return false;
-    if (level < ALONE_LEVEL) return !reservations.withholds(worker.id, jobs);
+    if (level < ALONE_LEVEL) return !reservations.withholds(worker.id, offer);
     return (reservations.holderOf(worker.id) ?? from) === from;
   }
 
   #abandon(poll: Poll): void {
     poll.takesLeft = 0;
-    this.#idle.delete(poll);
+    this.#leave(poll);
     if (poll.take !== null) {
       const { self, abandon, lost } = this.#options;
       const { from, request } = poll.take;
@@ -220,55 +348,24 @@ export class Polls {
     poll.answer([]);
   }
 
-  /** Follows the oldest announcement for the poll, or lets it wait, or ends it. */
-  #continue(poll: Poll): void {
-    this.#dropOutdated(this.#options.clock.monotonicMs());
-    for (const call of poll.takesLeft > 0 ? this.#calls.values() : []) {
-      const isOpen = call.jobs.level ? !poll.asked.includes(call.from) : true; // (worker.P4)
-      if (isOpen && this.#isFor(poll, call)) return this.#follow(poll, call);
-    }
-    if (poll.takesLeft !== Infinity) return poll.answer([]);
-    poll.isOld = poll.waits && poll.worker.sdk !== null;
-    poll.hasWaited = poll.waits;
-    this.#idle.add(poll);
+  #balancerOf(fleet: Fleet): PollBalancer {
+    let balancer = this.#balancers.get(fleet);
+    if (!balancer) this.#balancers.set(fleet, balancer = new PollBalancer(this.#options.self));
+    return balancer;
   }
+}
 
-  #follow(poll: Poll, { jobs, from }: Call): void {
-    if (jobs.needsNewPoll && poll.isOld) poll.answer([]); // (worker.P3)
-    else void this.#take(poll, from);
-  }
+/** Priorities order only the jobs of one key. */
+function outranks(one: PoolFront | undefined, other: PoolFront): boolean {
+  return one?.key === other.key && one.rank > other.rank;
+}
 
-  /** (worker.P1) */
-  async #take(poll: Poll, from: InstanceId): Promise<void> {
-    const { clock, self, take, abandon } = this.#options;
-    const { worker, number, isOld, hasWaited } = poll;
-    for (const [key, call] of [...this.#calls]) {
-      const { needsNewPoll, level } = call.jobs;
-      if (call.from !== from || needsNewPoll && isOld || !this.#isFor(poll, call)) continue;
-      this.#calls.delete(key);
-      if (--call.polls > 0 || level) this.#calls.set(key, call);
-      if (!level) call.untilMs = Math.min(call.untilMs, clock.monotonicMs() + FOLLOWED_KEPT_MS);
-    }
-    if (!isOld && !poll.asked.includes(from)) poll.asked.push(from);
-    const free = Math.min(poll.free, POLL_ATTEMPTS_MAX);
-    const id = `${self}.${++this.#takes}`;
-    const request = { id, workerId: worker.id, poll: number, free, isOld, hasWaited };
-    poll.takesLeft--;
-    poll.take = { from, request };
-    try {
-      const attempts = await take(from, request);
-      if (attempts.length > 0) return poll.answer(attempts);
-    } catch (error) {
-      // It may have started attempts. Their next supervisor knows only the poll, so that must get no others.
-      const isLost = error instanceof Fault && error.ambiguous;
-      if (isLost && poll.take !== null) return this.#abandon(poll);
-      abandon(from, request); // (worker.P2)
-    }
-    poll.take = null;
-    this.#continue(poll);
+/** One for each node. */
+function sourcesOf(offers: readonly ReceivedOffer[], fleet: Fleet): Source[] {
+  const sources = new Map<InstanceId, Source>();
+  for (const { from: node, offer, polls } of offers) {
+    if (sources.get(node)?.isOpen) continue;
+    sources.set(node, { node, throughput: offer.throughputs?.[fleet.id] ?? 0, isOpen: polls > 0 });
   }
-
-  #dropOutdated(nowMs: number): void {
-    for (const [key, { untilMs }] of this.#calls) if (untilMs < nowMs) this.#calls.delete(key);
-  }
+  return [...sources.values()];
 }

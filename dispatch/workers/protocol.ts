@@ -6,6 +6,7 @@ import type { NamedTexts } from "../../actors/job/spec.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import type { PoolFront } from "../../runtime/wakeups/wake_admission.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import type { WaitAnswer, WaitRequest, WaitSummary } from "../../actors/job/attempt/waits.ts";
 import { maxAttemptsOf } from "../../actors/job/retry_policy.ts";
@@ -210,7 +211,12 @@ export interface DueJobs extends JobKind {
 }
 
 /** Tells a node that its polls can take such jobs from the sender. Nodes up to 0.4.0 send and read only the jobs. */
-export interface Announcement extends DueJobs {
+export interface Offer extends DueJobs {
+  /** How long it stands unless a poll follows it, ms. This and the next two are absent from 0.5.0. */
+  readonly validForMs?: number;
+  /** The sender's throughput for each fleet that takes the jobs (poll_balancer.ts). */
+  readonly throughputs?: Readonly<Record<string, number>>;
+  readonly front?: PoolFront | undefined;
   /** How many of its polls should follow; absent: one. */
   readonly polls?: number;
   /** Present: only those of the workers of this process. */

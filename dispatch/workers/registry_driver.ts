@@ -4,7 +4,8 @@
  * Intuition: nothing is stored. The node that gets a worker's declaration tells the others, with how long that counts.
  * From then on, workers and nodes name it by its digest, and send it again to a node that doesn't know that. So a node
  * that starts knows all workers within a moment, and no attempt depends on the registry: leases do that
- * (leases_driver.ts).
+ * (leases_driver.ts). Changes go to all nodes soon, in batches. That workers are still there goes to one node after
+ * another, so the messages of a node grow neither with its workers nor with the cluster.
  *
  * Invariant: worker.WR1. A connected worker's `worker` is the same object for as long as its declaration is unchanged.
  * @module
@@ -13,7 +14,12 @@ import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { KeyShares } from "./key_shares.ts";
-import { DECLARATIONS_CHARS_MAX, POLL_WAIT_MS_MAX, WORKERS_MAX } from "./limits.ts";
+import {
+  DECLARATIONS_CHARS_MAX,
+  POLL_WAIT_MS_MAX,
+  REPEAT_TO_ONE_MS,
+  WORKERS_MAX,
+} from "./limits.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import {
   type Heartbeat,
@@ -23,9 +29,10 @@ import {
   type WorkerState,
 } from "./protocol.ts";
 
-const LOOK_EVERY_MS = 250;
-/** The other nodes hear of a busy worker this often, ms. */
+/** Another node hears of the workers here this often at most, ms. */
 const SHARE_EVERY_MS = 1_000;
+/** After changes were sent, further ones are gathered for this long for each other node, ms. */
+const GATHER_MS = 5;
 /** Characters of declarations after which a message to another node is full. */
 const SHARE_CHARS_MAX = 512 * 1024;
 /** So many sightings without declarations are no larger. */
@@ -61,24 +68,27 @@ interface Entry {
   state: WorkerState;
   connectedAtMs: number;
   lastSeenAtMs: number;
-  /** Its latest, which every node gets. */
+  /** The latest that this node has got. */
   heartbeat: Heartbeat;
   /** Until when it counts as connected (monotonic, ms), by the node that has seen it. */
   readonly untilMs: Map<InstanceId, number>;
   /** Its requests that are under way at this node. */
   requests: number;
-  /** The other nodes haven't heard of its last request here. */
-  hasNews: boolean;
-  sharedAtMs: number;
+  /** When a request of it last began or ended at this node (monotonic, ms). */
+  seenHereMs: number;
 }
 
 /** One per node. */
 export class WorkerRegistry {
+  /** Some worker sends its requests to several nodes, as behind a load balancer. */
+  doWorkersRoam = false;
   readonly #entries = new Map<string, Entry>();
   /** Those that take jobs, by the names of their handlers. */
   readonly #byHandler = new Map<string, Set<Entry>>();
-  /** The nodes that have been told of all workers seen here. */
-  readonly #informed = new Set<InstanceId>();
+  /** The nodes that have been told of all workers seen here, and when (monotonic, ms); the longest ago first. */
+  readonly #informed = new Map<InstanceId, number>();
+  /** The changes that are being gathered; undefined: the next is sent at once. */
+  #changes: Set<Entry> | undefined;
   readonly #listeners: ((changed: ConnectedWorker) => void)[] = [];
   readonly #sightings: Channel<readonly Sighting[], void>;
   /** Answered with the ids of the workers whose declarations that node lacks. */
@@ -196,9 +206,8 @@ export class WorkerRegistry {
     entry.requests++;
     this.#seenHere(entry);
     if (changed) {
-      this.#noteShared(entry);
-      this.#send([entry], [...this.#informed]);
-      this.#inform();
+      if (this.#changes === undefined) this.#sendChanges([entry]);
+      else this.#changes.add(entry);
       this.#changed(entry);
     }
     return "ok";
@@ -226,8 +235,10 @@ export class WorkerRegistry {
   }
 
   #seenHere(entry: Entry): void {
-    entry.untilMs.set(this.nodes.self, this.clock.monotonicMs() + entry.worker.leaseMs);
-    entry.hasNews = true;
+    entry.seenHereMs = this.clock.monotonicMs();
+    // In a large cluster, it takes longer to hear that it has gone on at another node.
+    const keptMs = entry.worker.leaseMs + this.#roundMs - SHARE_EVERY_MS;
+    entry.untilMs.set(this.nodes.self, entry.seenHereMs + keptMs);
   }
 
   #heard(sighting: Sighting, from: InstanceId): void {
@@ -266,8 +277,7 @@ export class WorkerRegistry {
       heartbeat: NO_HEARTBEAT,
       untilMs: new Map(),
       requests: 0,
-      hasNews: false,
-      sharedAtMs: -Infinity,
+      seenHereMs: -Infinity,
     };
     this.#entries.set(worker.id, entry);
     this.#count(entry, 1);
@@ -298,61 +308,75 @@ export class WorkerRegistry {
   #lookLater(): void {
     if (this.#isLooking || this.#entries.size === 0) return;
     this.#isLooking = true;
-    this.clock.after(LOOK_EVERY_MS, () => {
+    this.clock.after(REPEAT_TO_ONE_MS, () => {
       this.#isLooking = false;
       this.#look();
       this.#lookLater();
     });
   }
 
-  /** Forgets workers that are gone, and tells the other nodes the news. */
+  /** Forgets workers that are gone, and tells the next node of the others. */
   #look(): void {
     const nowMs = this.clock.monotonicMs();
-    const news: Entry[] = [];
+    this.doWorkersRoam = false;
     for (const entry of this.#entries.values()) {
       for (const [node, untilMs] of entry.untilMs) {
         const isWaiting = node === this.nodes.self && entry.requests > 0;
         if (untilMs < nowMs && !isWaiting) entry.untilMs.delete(node);
       }
       if (entry.untilMs.size === 0) this.#remove(entry);
-      else if (entry.hasNews && nowMs - entry.sharedAtMs >= SHARE_EVERY_MS) news.push(entry);
+      else this.doWorkersRoam ||= entry.untilMs.size > 1;
     }
-    for (const entry of news) this.#noteShared(entry);
-    if (this.#hasOlderNodes) this.#send(news, [...this.#informed]);
-    else this.#sendShort(news);
+    const [next] = this.#informed;
+    if (next !== undefined && nowMs - next[1] >= SHARE_EVERY_MS) this.#sendSeen(...next);
     this.#inform();
+  }
+
+  /** How long it takes until every other node has had its turn, ms. */
+  get #roundMs(): number {
+    return Math.max(SHARE_EVERY_MS, this.#informed.size * REPEAT_TO_ONE_MS);
+  }
+
+  #sendChanges(entries: readonly Entry[]): void {
+    this.#changes = undefined;
+    if (entries.length === 0) return;
+    this.#send(entries, [...this.#informed.keys()]);
+    this.#inform();
+    if (this.#informed.size === 0) return;
+    const changes = this.#changes = new Set<Entry>();
+    this.clock.after(GATHER_MS * this.#informed.size, () => this.#sendChanges([...changes]));
   }
 
   /** Tells nodes that are new, or have missed a message, of all workers seen here. */
   #inform(): void {
     const others = this.nodes.others().map(({ boot }) => boot);
     this.#hasOlderNodes = this.nodes.since(DIGESTS_SINCE).others().length < others.length;
-    for (const boot of this.#informed) if (!others.includes(boot)) this.#informed.delete(boot);
+    for (const boot of this.#informed.keys()) {
+      if (!others.includes(boot)) this.#informed.delete(boot);
+    }
     const uninformed = others.filter((boot) => !this.#informed.has(boot));
     if (uninformed.length === 0) return;
-    for (const boot of uninformed) this.#informed.add(boot);
+    for (const boot of uninformed) this.#informed.set(boot, this.clock.monotonicMs());
     const own = [...this.#entries.values()].filter(({ untilMs }) => untilMs.has(this.nodes.self));
     this.#send(own, uninformed);
   }
 
-  #noteShared(entry: Entry): void {
-    entry.hasNews = false;
-    entry.sharedAtMs = this.clock.monotonicMs();
-  }
-
-  #sendShort(entries: readonly Entry[]): void {
-    if (this.#informed.size === 0) return;
+  /** Tells a node of the workers that were seen here since `sinceMs`. */
+  #sendSeen(boot: InstanceId, sinceMs: number): void {
+    this.#informed.delete(boot);
+    this.#informed.set(boot, this.clock.monotonicMs());
+    const entries = this.#entries.values().filter(({ seenHereMs }) => seenHereMs >= sinceMs)
+      .toArray();
+    if (this.#hasOlderNodes) return this.#send(entries, [boot]);
     for (let at = 0; at < entries.length; at += SHORT_SIGHTINGS_MAX) {
       const batch = entries.slice(at, at + SHORT_SIGHTINGS_MAX).map((entry) => {
         const { worker, ...sighting } = this.#sightingOf(entry);
         return { id: worker.id, digest: summaryOf(worker).digest, ...sighting };
       });
-      for (const boot of this.#informed) {
-        this.#shortSightings.ask(boot, batch).then(
-          (unknown) => this.#send(unknown.flatMap((id) => this.#entries.get(id) ?? []), [boot]),
-          () => this.#informed.delete(boot),
-        );
-      }
+      this.#shortSightings.ask(boot, batch).then(
+        (unknown) => this.#send(unknown.flatMap((id) => this.#entries.get(id) ?? []), [boot]),
+        () => this.#informed.delete(boot),
+      );
     }
   }
 
@@ -372,11 +396,13 @@ export class WorkerRegistry {
   }
 
   /** It is valid until the next one can be expected. */
-  #sightingOf({ worker, state, connectedAtMs, lastSeenAtMs, requests, untilMs }: Entry): Sighting {
+  #sightingOf(
+    { worker, state, connectedAtMs, lastSeenAtMs, requests, seenHereMs }: Entry,
+  ): Sighting {
     const leftMs = requests > 0
       ? POLL_WAIT_MS_MAX + worker.leaseMs
-      : (untilMs.get(this.nodes.self) ?? 0) - this.clock.monotonicMs();
-    const validForMs = Math.max(0, leftMs) + SHARE_EVERY_MS + 2 * LOOK_EVERY_MS;
+      : seenHereMs + worker.leaseMs - this.clock.monotonicMs();
+    const validForMs = Math.max(0, leftMs) + 1.5 * this.#roundMs;
     return { worker, state, connectedAtMs, lastSeenAtMs, validForMs };
   }
 }

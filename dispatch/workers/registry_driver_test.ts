@@ -118,7 +118,9 @@ Deno.test("large declarations, also of known workers, leave room for other keys"
 Deno.test("the waiting polls of one key leave room for other keys", async () => {
   const take = () => Promise.resolve([]);
   const polls = new Polls({
-    isPaused: () => false,
+    isPeer: () => true,
+    fleetOf: () => undefined,
+    match: () => false,
     clock: new VirtualClock(),
     self,
     take,

@@ -12,7 +12,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
-import type { AbortEffect, ConfirmEffect, Matching, Runner } from "../runner.ts";
+import type { AbortEffect, ConfirmEffect, Runner } from "../runner.ts";
 import { Standby, type StandbyOptions } from "../standby_driver.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
 import type { JobEvents } from "../../actors/job/events.ts";
@@ -20,19 +20,25 @@ import type { JobEffect } from "../../actors/job/messages.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply } from "../../actors/limiter/messages.ts";
 import type { LimiterState } from "../../actors/limiter/state.ts";
 import type { LocalVerdict } from "./lease_driver.ts";
-import { type LeasedJob, Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
+import {
+  type HeartbeatAnswer,
+  type LeasedJob,
+  Leases,
+  type LeasesOptions,
+  type Sender,
+} from "./leases_driver.ts";
 import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
-import { PEER_WAIT } from "./limits.ts";
+import { Heartbeats } from "./heartbeats_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
+import { Peers } from "./peers_driver.ts";
 import { Polls } from "./polls_driver.ts";
 import {
-  type Announcement,
   type Heartbeat,
   isAtMostOnce,
+  type Offer,
   processOf,
   type Report,
-  type StopOrder,
   type WorkerInfo,
 } from "./protocol.ts";
 import { type AttemptCounts, RecentAttempts } from "./recent_attempts.ts";
@@ -40,6 +46,7 @@ import { WorkerRegistry } from "./registry_driver.ts";
 import { Reservations } from "./reservations_driver.ts";
 import type { TakeRequest } from "./take_driver.ts";
 import { WorkerDispatcher } from "./worker_dispatcher_driver.ts";
+import { WorkerPools } from "./worker_pools.ts";
 import { Trials } from "./trials_driver.ts";
 
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
@@ -48,7 +55,7 @@ export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 export interface RemoteWorkersOptions extends
   Omit<
     LeasesOptions,
-    "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls"
+    "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls" | "inquire"
   >,
   Pick<AttemptsOptions, "log"> {
   readonly system: Pick<ActorSystem, "labelCounts"> & {
@@ -83,16 +90,13 @@ export class RemoteWorkers implements Runner {
   readonly standby: Standby;
   /** Calls to the leases of any node. */
   readonly reports: Channel<{ sender: Sender; reports: readonly Report[] }, LocalVerdict[]>;
-  readonly heartbeats: Channel<
-    { sender: Sender; heartbeat: Heartbeat },
-    { readonly known: string[]; readonly stop: StopOrder[] }
-  >;
   /** Gives back an attempt that was handed out, but is left out of its poll's answer. */
   readonly returns: Channel<{ workerId: string; token: string }, void>;
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
   readonly #recent = new RecentAttempts();
-  readonly #announcements: Channel<Announcement, void>;
+  readonly #heartbeats: Heartbeats;
+  readonly #offers: Channel<Offer, boolean>;
   readonly #cancels: Channel<AttemptKey, void>;
   readonly #confirms: Channel<AttemptKey, void>;
 
@@ -110,7 +114,7 @@ export class RemoteWorkers implements Runner {
     );
     const endPolls = (id: string) => nodes.all().forEach((node) => silences.tell(node, id));
     const reservations = this.#reservations();
-    const vacated = (worker: WorkerInfo) => this.#announceSuspects(worker);
+    const vacated = (worker: WorkerInfo) => this.#offerSuspects(worker);
     const trials = new Trials({ clock, nodes, reservations, vacated });
     const hasNeighbour = (lost: LostAttempt): boolean => this.leases.hasNeighbour(lost);
     const leases = this.leases = new Leases({
@@ -121,47 +125,39 @@ export class RemoteWorkers implements Runner {
       mayWork: () => system.mayWork,
       unheard: () => this.standby.unheard(),
       endPolls,
+      inquire: (workerIds) => {
+        system.participation.view.checkAllLinks(); // (worker.L2)
+        this.#heartbeats.inquire(workerIds);
+      },
     });
-    this.#announcements = nodes.channel(
+    this.#offers = nodes.channel(
       "workers/due",
-      (jobs: Announcement, from): void => this.polls.announced(jobs, from),
+      (offer: Offer, from): boolean => this.polls.offered(offer, from),
     );
-    const dispatcher = this.dispatcher = new WorkerDispatcher({
+    const peers = new Peers(clock, nodes);
+    const pools = new WorkerPools();
+    const polls = this.polls = this.#polls({ reservations, pools, peers });
+    this.#heartbeats = new Heartbeats({ nodes, peers, registry, leases, polls });
+    this.dispatcher = new WorkerDispatcher({
       clock,
-      nodes,
+      self: self.boot,
+      peers,
       slots,
+      pools,
+      polls,
       registry,
       trials,
       leases,
-      system,
-      mayWork: () => system.mayWork && !this.orphans.holdsBack,
-      announce: this.#announcements.tell,
+      offers: this.#offers,
+      doWorkersRoam: () => registry.doWorkersRoam,
+      matchAgain: () => system.capacityFreed(),
+      regroup: () => system.regroup(),
+      mayWork: () => this.#mayWork,
     });
     this.returns = nodes.channel(
       "workers/return",
       ({ workerId, token }) => leases.giveBack(workerId, { token }),
     );
-    const take = nodes.channel("workers/take", async (request: TakeRequest, from) => {
-      const { workerId, isOld = false } = request;
-      return leases.handOut(await dispatcher.take(request, from), {
-        workerId,
-        isOld,
-        nodes: nodes.all(),
-      });
-    });
-    const abandon = nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
-      dispatcher.abandon(id);
-      leases.giveBack(workerId, { takeId: id });
-    });
-    this.polls = new Polls({
-      clock,
-      self: self.boot,
-      take: take.ask,
-      abandon: abandon.deliver,
-      lost: (take) => this.standby.lost(take),
-      reservations,
-      isPaused: (id) => registry.isPaused(id),
-    });
     this.reports = nodes.channel("workers/report", ({ sender, reports }) => {
       const verdicts = leases.report(sender, reports);
       const worker = registry.get(sender.id)?.worker;
@@ -169,12 +165,6 @@ export class RemoteWorkers implements Runner {
       const isWanted = worker?.sdk && this.polls.hasLoneJobsFor(worker);
       if (isWanted && reports.some(({ kind }) => kind === "end")) endPolls(sender.id);
       return verdicts;
-    });
-    this.heartbeats = nodes.channel("workers/heartbeat", ({ sender, heartbeat }) => {
-      const finishedPoll = heartbeat.state === undefined ? heartbeat.finishedPoll : Infinity;
-      registry.noteHeartbeat(sender.id, heartbeat);
-      this.polls.finished(sender.id, finishedPoll);
-      return leases.heartbeat(sender, heartbeat);
     });
     this.loads = nodes.channel("workers/load", ({ namespaces }) => this.#loads(namespaces));
     this.#cancels = nodes.channel(
@@ -191,23 +181,9 @@ export class RemoteWorkers implements Runner {
     return handler === undefined ? undefined : this.dispatcher.poolOf(lane, handler);
   }
 
-  match(due: Matching): void {
-    this.dispatcher.match(due);
-  }
-
   /** Passes a worker's heartbeat on, and resolves with the supervisors' answers. */
-  heartbeat(
-    sender: Sender,
-    heartbeat: Heartbeat,
-  ): Promise<{ known: string[]; stop: StopOrder[] }[]> {
-    return Promise.all(
-      this.nodes.all().map((node) =>
-        this.heartbeats.ask(node, { sender, heartbeat }, PEER_WAIT).catch(() => ({
-          known: [],
-          stop: [],
-        }))
-      ),
-    );
+  heartbeat(sender: Sender, heartbeat: Heartbeat): Promise<HeartbeatAnswer[]> {
+    return this.#heartbeats.relay(sender, heartbeat);
   }
 
   abort({ boot, key }: AbortEffect): void {
@@ -249,6 +225,42 @@ export class RemoteWorkers implements Runner {
     };
   }
 
+  get #mayWork(): boolean {
+    return this.#options.system.mayWork && !this.orphans.holdsBack;
+  }
+
+  #polls(
+    { reservations, pools, peers }: {
+      reservations: Reservations;
+      pools: WorkerPools;
+      peers: Peers;
+    },
+  ): Polls {
+    const { clock, system } = this.#options;
+    const take = this.nodes.channel(
+      "workers/take",
+      (request: TakeRequest, from) => this.dispatcher.take(request, from),
+    );
+    const abandon = this.nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
+      this.dispatcher.abandon(id);
+      this.leases.giveBack(workerId, { takeId: id });
+    });
+    return new Polls({
+      clock,
+      self: this.nodes.self,
+      take: take.ask,
+      abandon: abandon.deliver,
+      lost: (take) => this.standby.lost(take),
+      reservations,
+      isPeer: (node) => peers.has(node),
+      fleetOf: (id) => pools.fleetOf(id),
+      match: () => {
+        system.capacityFreed();
+        return this.#mayWork;
+      },
+    });
+  }
+
   #standby(): Standby {
     const { clock, attempts, system: { participation } } = this.#options;
     return new Standby({
@@ -279,17 +291,18 @@ export class RemoteWorkers implements Runner {
       },
       waitingFor: (worker) =>
         this.dispatcher.suspectsFor(worker).find(({ level }) => level! >= ALONE_LEVEL),
-      ready: (worker) => this.#announceSuspects(worker),
+      ready: (worker) => this.#offerSuspects(worker),
       released: (process) => this.polls.released(process),
     });
   }
 
   /** The worker's process has room for a suspect now. */
-  #announceSuspects(worker: WorkerInfo): void {
+  #offerSuspects(worker: WorkerInfo): void {
     const process = processOf(worker.id);
     for (const jobs of this.dispatcher.suspectsFor(worker)) {
-      for (const node of this.nodes.all()) this.#announcements.tell(node, { ...jobs, process });
+      for (const node of this.nodes.all()) this.#offers.tell(node, { ...jobs, process });
     }
+    this.#options.system.capacityFreed();
   }
 
   #loads(namespaces: readonly string[] | null): WorkerLoad[] {

@@ -6,7 +6,6 @@
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
-import type { InstanceId } from "../../runtime/ids.ts";
 import type { Run } from "../../runtime/wakeups/wake_admission.ts";
 import type { Leases } from "./leases_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
@@ -56,22 +55,18 @@ export interface TakeParts {
   readonly clock: Clock;
   readonly leases: Pick<Leases, "giveBack" | "giveBackUnready">;
   readonly worker: WorkerInfo;
-  /** The node at which the poll is. */
-  readonly from: InstanceId;
-  /** Called once. */
-  readonly answer: (attempts: HandedAttempt[]) => void;
 }
 
 export class Take {
   readonly worker: WorkerInfo;
-  readonly from: InstanceId;
   /** Jobs may be woken for it. */
   isOpen = true;
   /** The jobs that were woken for it: in all, and by the name of their tightest limit. */
   woken = 0;
   wokenUnder: Map<string, number> | undefined;
   readonly #parts: TakeParts;
-  readonly #timer: Timer;
+  readonly #answer = Promise.withResolvers<HandedAttempt[]>();
+  #timer: Timer | undefined;
   /** Null once it is answered. */
   #attempts: HandedAttempt[] | null = [];
   /** The expected size of the jobs that were woken for it, and the real size of its attempts. */
@@ -84,9 +79,15 @@ export class Take {
 
   constructor(readonly request: TakeRequest, parts: TakeParts) {
     this.worker = parts.worker;
-    this.from = parts.from;
     this.#parts = parts;
-    this.#timer = parts.clock.after(STORE_WAIT_MS, () => this.answer());
+  }
+
+  /** Its attempts, after `STORE_WAIT_MS` at the latest. */
+  attempts(): Promise<HandedAttempt[]> {
+    if (this.#attempts !== null) {
+      this.#timer ??= this.#parts.clock.after(STORE_WAIT_MS, () => this.answer());
+    }
+    return this.#answer.promise;
   }
 
   /** How many jobs of `run` fit into the answer, if each has `chars`. The first job of a take always does. */
@@ -127,8 +128,8 @@ export class Take {
     const attempts = this.#attempts;
     this.#attempts = null;
     this.isOpen = false;
-    this.#timer.cancel();
-    if (attempts !== null) this.#parts.answer(attempts);
+    this.#timer?.cancel();
+    if (attempts !== null) this.#answer.resolve(attempts);
   }
 
   /** (worker.T3) */

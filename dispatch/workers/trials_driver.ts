@@ -64,6 +64,11 @@ export class Trials {
     return jobs.level && lower > 0 ? { ...jobs, level: Math.max(1, jobs.level - lower) } : jobs;
   }
 
+  /** How many of these jobs one worker may run at once. */
+  groupSizeOf(stored: DueJobs): number {
+    return groupSizeOf(this.treatmentOf(stored).level ?? 0);
+  }
+
   /** A worker has died with an attempt. */
   lost(): void {
     this.#passed = 0;

@@ -7,6 +7,7 @@
  * @module
  */
 import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
+import { fnv1a } from "../../runtime/ids.ts";
 import { laneWithoutKey } from "../../runtime/snapshot.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
 import { type DueJobs, takes, type WorkerInfo } from "./protocol.ts";
@@ -15,7 +16,9 @@ import { type DueJobs, takes, type WorkerInfo } from "./protocol.ts";
 const KINDS_KEPT_MAX = 32_768;
 
 /** Workers that take the same jobs. */
-interface Fleet {
+export interface Fleet {
+  /** The same on all nodes. Two fleets that have the same by chance only share their balancing. */
+  readonly id: string;
   readonly number: number;
   readonly signature: string;
   /** Any of them. */
@@ -64,6 +67,15 @@ export class WorkerPools {
     return this.#byKind.get(kind);
   }
 
+  /** Undefined: the worker takes no jobs now. */
+  fleetOf(workerId: string): Fleet | undefined {
+    return this.#members.get(workerId)?.fleet;
+  }
+
+  named(name: string): WorkerPool | undefined {
+    return this.#pools.get(name);
+  }
+
   /** Those of these pools that are for workers. */
   among(names: readonly string[]): WorkerPool[] {
     return names.map((name) => this.#pools.get(name)).filter((pool) => pool !== undefined);
@@ -83,7 +95,8 @@ export class WorkerPools {
     const names = worker.handlers.map(({ name }) => name).sort();
     const signature = JSON.stringify([names, worker.queues?.toSorted(), worker.key.namespaces]);
     const known = this.#fleets.get(signature);
-    const fleet = known ?? { number: ++this.#made, signature, worker, slots: 0 };
+    const fleet = known ??
+      { id: `f${fnv1a(signature)}`, number: ++this.#made, signature, worker, slots: 0 };
     // A poll gets no more, whatever its worker declares.
     const slots = Math.min(worker.concurrency ?? 1, POLL_ATTEMPTS_MAX);
     fleet.slots += slots;

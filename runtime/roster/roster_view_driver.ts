@@ -1,6 +1,9 @@
 /**
  * RosterView: the roster as this node last read it, and the notes that it adds: it pings the other processes, and
  * remembers whether it was admitted or refused.
+ *
+ * Invariant: roster.V1. In a large cluster it pings a few nodes at a time, in turn, and all of them only while there is
+ * a sign of a broken link.
  * @module
  */
 import type { Clock, Timer } from "../clock.ts";
@@ -43,6 +46,11 @@ const SKEW_STEP_MS = 100;
 /** Members that return within this time get the store back from nodes that they had refused, ms. */
 const STAND_IN_MS = 600_000;
 
+/** Nodes that are pinged at a time (roster.V1). */
+const PINGS_MAX = 6;
+/** How long all are pinged after a sign of a broken link, ms. */
+const DOUBT_MS = 5_000;
+
 /** One per node. */
 export class RosterView {
   isStandby = true;
@@ -56,6 +64,8 @@ export class RosterView {
   #refusal: Notes["refusal"];
   #overruledMs: Notes["overruledMs"];
   #pings: Timer | undefined;
+  /** Monotonic, ms. */
+  #doubtUntilMs = -Infinity;
 
   constructor(options: RosterViewOptions) {
     this.#options = options;
@@ -103,10 +113,17 @@ export class RosterView {
 
   /** The same for the member that has been silent for longest. An older version never steps out, so it may not count. */
   get longestSilenceMs(): number {
+    if (!this.#pingsAll) return 0;
     const counted = this.#others.filter(({ isStandby, notes, boot }) =>
       !isStandby && (notes !== undefined || !this.#roster.excluded.has(boot))
     );
     return Math.max(0, ...counted.map(({ boot }) => this.silenceOf(boot)).filter(Number.isFinite));
+  }
+
+  /** Something is overdue that another node may have failed to pass on (roster.V1). */
+  checkAllLinks(): void {
+    if (!this.#pingsAll) this.#ping(this.#others);
+    this.#doubtUntilMs = this.#options.clock.monotonicMs() + DOUBT_MS;
   }
 
   /** Returns true for a process's first answer. */
@@ -126,7 +143,11 @@ export class RosterView {
       peers?.reconnect(one);
     }
     this.#ping(others.filter((one) => !this.#links.has(one.boot)));
-    this.#roster = rosterOf({ ...listing, living: [this.own, ...others], lapsed });
+    const living: ListedNode[] = [this.own, ...others];
+    if (living.some(({ notes }) => notes?.silent.length || notes?.unreachable.length)) {
+      this.checkAllLinks();
+    }
+    this.#roster = rosterOf({ ...listing, living, lapsed });
     const members = this.#roster.members.filter(isOther);
     checkedClock.hasWitness = members.some(hasRightClock);
     const exclusion = this.#roster.excluded.get(boot);
@@ -161,6 +182,21 @@ export class RosterView {
     if (storeNowMs - (this.#refusal?.seenMs ?? 0) > STAND_IN_MS) this.#refusal = undefined;
   }
 
+  get #pingsAll(): boolean {
+    return this.#others.length <= PINGS_MAX ||
+      this.#options.clock.monotonicMs() < this.#doubtUntilMs;
+  }
+
+  /** Those that answered longest ago, so one that doesn't answer is pinged every time. */
+  #nextToPing(): readonly ListedNode[] {
+    if (this.#pingsAll) return this.#others;
+    const answeredMs = ({ boot }: ListedNode) => Math.max(0, this.#links.answeredMs(boot));
+    return this.#others.toSorted((one, other) => answeredMs(one) - answeredMs(other)).slice(
+      0,
+      PINGS_MAX,
+    );
+  }
+
   #ping(nodes: readonly ListedNode[]): void {
     const { clock, peers } = this.#options;
     for (const one of nodes) {
@@ -171,7 +207,7 @@ export class RosterView {
     if (this.#others.length === 0) return;
     this.#pings ??= clock.after(SESSION_RENEW_MS, () => {
       this.#pings = undefined;
-      this.#ping(this.#others);
+      this.#ping(this.#nextToPing());
     });
   }
 }

@@ -14,7 +14,8 @@ function offer(gates: AdmissionByKind, run: Run) {
     pools: () => [pool],
     sizeOf: () => run.length,
     take: ({ reserve }) => answer = reserve(run, pool),
-    reconsider: () => false,
+    frontOf: () => undefined,
+    match: () => {},
   });
   return answer;
 }

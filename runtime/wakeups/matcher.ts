@@ -1,8 +1,8 @@
 /**
- * Matcher: decides which due actor goes next, for whoever has a free slot.
+ * Matcher: pairs due actors with the consumers that wait for them: free slots, and the polls of workers.
  *
- * Intuition: lanes that the same runners can take form a pool, and a runner asks with its pools, which are few. The
- * answer is found in three steps: the queue whose last turn is longest ago; in it, the key of which the same is true; and
+ * Intuition: lanes that the same consumers can take form a pool, and a consumer has few pools. Its next
+ * actor is found in three steps: the queue whose last turn is longest ago; in it, the key of which the same is true; and
  * of that key's lanes, one for each handler, the one whose first actor has the highest rank and has been due longest.
  *
  * Invariants:
@@ -18,12 +18,13 @@
  *   wakeups.L7. A turn is one actor, or as many as are wanted if no other lane waits. Where many queues take turns, and
  *     fast, a queue's turn is up to `TURN_MAX`, so that a round still takes a second at most: every queue in a commit
  *     costs the store more than a job does.
- *   wakeups.L8. Room under a contested limit goes to the actor that is next among the asker's pools and their rivals
- *     together.
- * Cost: O(the asker's pools + log of queues, keys and lanes) for each actor; O(queues) under a contested limit of several.
+ *   wakeups.L8. Room under a limit goes to the actor that is next among all pools for which a consumer waits.
+ *     Otherwise the consumer whose actor has just freed the room would keep it for ever.
+ * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
  */
+import { invariant } from "../fault.ts";
 import { baseLane, laneWithoutKey } from "../snapshot.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import {
@@ -35,12 +36,13 @@ import {
   QueueNode,
   SHORT_QUEUE_MAX,
 } from "./turn_order.ts";
-import type { Contest, Demand, NoRoom } from "./wake_admission.ts";
+import { OpenDemand, WaitingDemands } from "./waiting_demands.ts";
+import type { Consumers, Demand, LimitScope, PoolFront, Reserved } from "./wake_admission.ts";
 
 /** Actors of one turn, and the queues from which on it may be more than one (wakeups.L7). */
 const TURN_MAX = 8;
 const MANY_QUEUES_MIN = 16;
-/** Lanes that one demand may pass over. */
+/** Lanes that one demand may pass over, and limits whose room one match keeps for expected consumers. */
 const PASSES_MAX = 16;
 /** Of so many unused turns, a queue loses one: the others don't wait while it tries thousands of keys. */
 const RETURNS_MAX = 8;
@@ -54,11 +56,20 @@ export interface LaneState {
   readonly isUnread: boolean;
 }
 
-export interface MatchRequest extends Omit<Demand, "reserve"> {
-  /** Takes up to `most` actors of the lane, tells the matcher what is left, and returns how many it took. */
-  readonly take: (lane: string, turn: { most: number; pool: string }) => number | NoRoom;
+/** The actors themselves. */
+export interface Lanes {
+  /** Offers up to `most` actors of the lane to the demand, and tells the matcher what is left. */
+  readonly offer: (lane: string, turn: { demand: Demand; most: number; pool: string }) => Reserved;
   /** Actors that were lately taken in a second (wakeups.L7). */
   readonly perSecond: number;
+}
+
+/** The lane that is next for a consumer (`own`), and the one that is next under its limit among these pools. */
+interface Choice {
+  readonly own: LaneNode;
+  readonly lane: LaneNode;
+  readonly scope: LimitScope | undefined;
+  readonly pools: readonly PoolNode[];
 }
 
 /** One per node. */
@@ -70,7 +81,8 @@ export class Matcher {
   /** Those that limits have blocked, the longest blocked first. */
   readonly #blockedKeys = new Set<KeyNode>();
   readonly #blockedQueues = new Set<QueueNode>();
-  readonly #yielded: (KeyNode | QueueNode)[] = [];
+  /** Those that are set aside until the end of this match, because a consumer is expected (wakeups.L8). */
+  readonly #deferred: (KeyNode | QueueNode)[] = [];
   #turns = 0;
 
   constructor(private readonly poolOf: (lane: string) => string) {}
@@ -84,6 +96,14 @@ export class Matcher {
 
   sizeOf(pool: string): number {
     return this.#pools.get(pool)?.size ?? 0;
+  }
+
+  frontOf(name: string): PoolFront | undefined {
+    const pool = this.#pools.get(name);
+    const key = (pool?.long.first ?? pool?.short.first)?.ready.first;
+    if (key === undefined || key.size < pool!.size) return undefined;
+    const { front, isUnread } = key.lanes.first!;
+    return isUnread ? undefined : { key: key.name, rank: front.rank };
   }
 
   /** The lanes of the key that has been blocked longest; none if no key is. */
@@ -136,15 +156,6 @@ export class Matcher {
     }
   }
 
-  /** Unblocks the queues and keys that yielded in a contest; false: there are none. */
-  reconsider(): boolean {
-    if (this.#yielded.length === 0) return false;
-    for (const node of this.#yielded.splice(0)) {
-      if (node instanceof KeyNode || !this.#blockedQueues.has(node)) this.#unblock(node);
-    }
-    return true;
-  }
-
   /** An actor of this lane has come back without using its turn: its key and its queue are the next again. */
   returnTurn(lane: string): void {
     const key = this.#lanes.get(lane)?.key;
@@ -154,41 +165,84 @@ export class Matcher {
     key.settle();
   }
 
-  /** Offers the next actors to `take`, until it has `count` or there are no more. */
-  match({ pools: names, count, take, contestOf, sharesLimits, perSecond }: MatchRequest): void {
-    let pools = this.#poolsNamed(names);
+  /** Serves the consumers of each pool in their order, as long as it has actors. */
+  match(consumers: Consumers, lanes: Lanes): void {
+    invariant(this.#deferred.length === 0, "matches don't overlap");
+    const waiting = new WaitingDemands(consumers);
+    for (const pool of this.pools()) {
+      while (this.sizeOf(pool) > 0) {
+        const open = waiting.firstFor(pool);
+        if (open === undefined || this.#serve(open, lanes, waiting) === "expected") break;
+        open.left = 0;
+      }
+    }
+    for (const node of this.#deferred.splice(0)) {
+      if (node instanceof KeyNode || !this.#blockedQueues.has(node)) this.#unblock(node);
+    }
+  }
+
+  /** Serves one consumer that shares no limit with others. */
+  take(demand: Demand, lanes: Lanes): void {
+    this.#serve(new OpenDemand(demand), lanes);
+  }
+
+  /** Offers it the next actors until it wants no more. Others that are before it under a limit are served on the way. */
+  #serve(open: OpenDemand, lanes: Lanes, waiting?: WaitingDemands): "expected" | undefined {
     const passed: LaneNode[] = [];
-    for (let left = count; left > 0 && passed.length < PASSES_MAX;) {
-      const next = nextQueue(pools);
-      if (next === undefined) break;
-      const own = bestLane(pools, nextKey(pools, next));
-      const contest = contestOf?.(own.name);
-      const all = contest === undefined ? pools : [...pools, ...this.#poolsNamed(contest.rivals)];
-      const lane = contest === undefined ? own : winnerOf(all, own, contest); // (wakeups.L8)
+    let end: "expected" | undefined;
+    while (open.left > 0 && passed.length < PASSES_MAX && end === undefined) {
+      const choice = this.#choose(open, waiting);
+      if (choice === undefined) break;
+      const { lane, own, scope, pools } = choice;
       const { key, key: { queue, queue: { pool } } } = lane;
       if (lane.isUnread) {
-        for (const one of all) setAside(keyIn(one, key)); // (wakeups.L6)
+        for (const one of pools) setAside(keyIn(one, key)); // (wakeups.L6)
         continue;
       }
-      if (!pools.includes(pool)) {
-        this.#yield(own, contest!);
-        continue;
-      }
-      const turn = this.#leftInTurn(queue, perSecond);
-      const isAlone = all.reduce((sum, { size }) => sum + size, 0) === lane.size;
-      const isOnlyLaneOfQueue = all.length === 1 && queue.size === lane.size;
-      const most = isAlone ? left : isOnlyLaneOfQueue ? Math.min(left, turn) : 1; // (wakeups.L7)
-      const taken = take(lane.name, { most, pool: pool.name });
-      if (typeof taken === "number") {
-        left -= taken;
-        queue.taken += taken;
-        if (taken > 0) this.#endTurn(key, { pools: all, ofQueue: taken >= turn });
-      } else if (taken === "no-slot") pools = pools.filter((other) => other !== pool);
-      else if (taken === "pass") passed.push(this.#remove(lane));
-      else if (taken === "no-key") this.#blockedKeys.add(setAside(key));
-      else this.#blockQueue(queue, sharesLimits);
+      const taker = open.pools.includes(pool.name) ? open : waiting?.firstFor(pool.name);
+      invariant(taker !== undefined, "only pools with a consumer are chosen");
+      const answer = this.#offer(choice, taker, lanes);
+      if (typeof answer === "number") taker.took(answer);
+      else if (answer === "no-key") this.#blockedKeys.add(setAside(key));
+      else if (answer === "no-queue") this.#blockQueue(queue, waiting?.consumers);
+      else if (taker === open && answer === "pass") passed.push(this.#remove(lane));
+      else if (taker === open && answer === "expected") end = answer;
+      else if (answer === "expected" && this.#deferred.length < PASSES_MAX) {
+        this.#deferred.push(setAside(scope === "key" ? own.key : own.key.queue));
+      } else taker.drop(pool.name);
     }
     for (const lane of passed) this.#restore(lane, lane.key.queue.pool.name);
+    return end;
+  }
+
+  #choose(open: OpenDemand, waiting: WaitingDemands | undefined): Choice | undefined {
+    const pools = this.#poolsNamed(open.pools);
+    const next = nextQueue(pools);
+    if (next === undefined) return undefined;
+    const own = bestLane(pools, nextKey(pools, next));
+    const count = pools.length;
+    const scope = this.#pools.size > count ? waiting?.consumers.limitOf(own.name) : undefined;
+    if (scope === undefined) return { lane: own, own, scope, pools };
+    for (const pool of this.#pools.values()) {
+      if (pool.size > 0 && !pools.includes(pool) && waiting?.firstFor(pool.name)) pools.push(pool);
+    }
+    const lane = pools.length > count ? winnerOf(pools, own, scope) : own; // (wakeups.L8)
+    return { lane, own, scope, pools };
+  }
+
+  /** Gives the chosen lane its turn (wakeups.L7). */
+  #offer({ lane, pools }: Choice, { demand, left }: OpenDemand, lanes: Lanes): Reserved {
+    const { key, key: { queue } } = lane;
+    const turn = this.#leftInTurn(queue, lanes.perSecond);
+    const isAlone = pools.reduce((sum, { size }) => sum + size, 0) === lane.size;
+    const isOnlyLaneOfQueue = pools.length === 1 && queue.size === lane.size;
+    const most = isAlone ? left : isOnlyLaneOfQueue ? Math.min(left, turn) : 1;
+    const taken = lanes.offer(lane.name, { demand, most, pool: queue.pool.name });
+    if (typeof taken !== "number" || taken === 0) return taken;
+    invariant(taken <= most, "a consumer takes no more than it is offered");
+    queue.taken += taken;
+    this.#endTurn(key, { pools, ofQueue: taken >= turn });
+    return taken;
   }
 
   /** How many more actors the queue has in its present turn (wakeups.L7). */
@@ -218,15 +272,10 @@ export class Matcher {
     for (const pool of pools) pool.owesExtraTurn = ofQueue && size > SHORT_QUEUE_MAX;
   }
 
-  #yield({ key }: LaneNode, { scope, yielded }: Contest): void {
-    this.#yielded.push(setAside(scope === "key" ? key : key.queue));
-    yielded();
-  }
-
-  /** In other pools too: one that stayed open would get the next room without a contest. */
-  #blockQueue(refused: QueueNode, sharesLimits: Demand["sharesLimits"]): void {
+  /** In other pools too: one that stayed open would get the next room out of turn. */
+  #blockQueue(refused: QueueNode, consumers: Consumers | undefined): void {
     for (const queue of this.#queues.get(refused.name)!) {
-      if (queue === refused || sharesLimits?.(queue.pool.name)) {
+      if (queue === refused || consumers?.sharesLimits(queue.pool.name)) {
         this.#blockedQueues.add(setAside(queue));
       }
     }
@@ -334,7 +383,7 @@ function bestLane(pools: readonly PoolNode[], key: KeyNode): LaneNode {
 }
 
 /** The lane that is next within the scope of a limit, to which `own` belongs (wakeups.L8). */
-function winnerOf(pools: readonly PoolNode[], own: LaneNode, { scope }: Contest): LaneNode {
+function winnerOf(pools: readonly PoolNode[], own: LaneNode, scope: LimitScope): LaneNode {
   if (scope === "key") return bestLane(pools, own.key);
   let next = own.key.queue;
   if (scope !== "queue") {

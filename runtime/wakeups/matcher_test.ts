@@ -2,13 +2,12 @@ import assert from "node:assert/strict";
 import { baseLane, type DueEntry, laneWithoutKey, subLaneName } from "../snapshot.ts";
 import { dueEntry } from "../testing/due_model.ts";
 import { fc } from "../testing/fast_check.ts";
-import { Matcher } from "./matcher.ts";
-import type { Contest, NoRoom } from "./wake_admission.ts";
+import { type Lanes, Matcher } from "./matcher.ts";
+import type { Demand, LimitScope, Reserved } from "./wake_admission.ts";
 
 interface Asking {
   readonly count?: number;
-  readonly refuse?: (lane: string) => NoRoom | undefined;
-  readonly contest?: Omit<Contest, "yielded">;
+  readonly refuse?: (lane: string) => Exclude<Reserved, number> | undefined;
 }
 
 const inOrder = (one: DueEntry, other: DueEntry) =>
@@ -33,19 +32,25 @@ function setup() {
     tell(lane);
     return jobs;
   };
-  const take = (pools: string, { count = 1, refuse, contest }: Asking = {}) => {
+  const offer: Lanes["offer"] = (lane, { demand, pool }) =>
+    demand.reserve([lanes.get(lane)![0]!], pool);
+  /** Each consumer is named by the letters of its pools. Returns the jobs in the order in which they were taken. */
+  const match = (consumers: Record<string, Asking>, scope?: LimitScope) => {
     const taken: string[] = [];
-    matcher.match({
+    const demands = Object.entries(consumers).map(([pools, { count = 1, refuse }]): Demand => ({
       pools: [...pools],
       count,
-      perSecond: 0,
-      sharesLimits: () => true,
-      contestOf: () => contest && { ...contest, yielded: () => {} },
-      take: (lane) => refuse?.(lane) ?? (taken.push(lanes.get(lane)!.shift()!.id), tell(lane), 1),
-    });
+      reserve: ([{ lane }]) =>
+        refuse?.(lane) ?? (taken.push(lanes.get(lane)!.shift()!.id), tell(lane), 1),
+    }));
+    matcher.match(
+      { waitingFor: () => demands, limitOf: () => scope, sharesLimits: () => true },
+      { offer, perSecond: 0 },
+    );
     return taken;
   };
-  return { matcher, pools, add, take };
+  const take = (pools: string, asking: Asking = {}) => match({ [pools]: asking });
+  return { matcher, pools, add, take, match };
 }
 
 Deno.test("the matcher chooses as lists of turns would, however handlers are pooled (wakeups.L1, wakeups.L6)", () => {
@@ -102,27 +107,42 @@ Deno.test("keys keep their places when they are passed over, and in another pool
   assert.deepEqual([take("x"), take("y", { count: 3 })], [[], ["a x k", "a x m", "a x l"]]);
 });
 
-Deno.test("room under a limit is left to a rival whose job is before one's own (wakeups.L8)", () => {
+Deno.test("room under a limit goes to the next job for which a consumer waits or is expected (wakeups.L8)", () => {
   const cases = [["key", "a y k"], ["queue", "a y l"], [() => true, "b y l"]] as const;
-  for (const [scope, rival] of cases) {
-    const { matcher, add, take } = setup();
-    add(rival);
-    add("a x k");
-    const ask = (own: string, other: string) => take(own, { contest: { scope, rivals: [other] } });
-    assert.deepEqual([ask("x", "y"), ask("y", "x")], [[], [rival]]);
-    assert.ok(matcher.reconsider());
-    assert.deepEqual(ask("x", "y"), ["a x k"]);
+  for (const [scope, better] of cases) {
+    const { add, take, match } = setup();
+    add("a x first");
+    add("a x k", { count: 3 });
+    add(better, { rank: 9 });
+    assert.deepEqual(take("x"), ["a x first"]);
+    assert.deepEqual(match({ x: {} }, scope), ["a x k"]);
+    assert.deepEqual(match({ x: {}, y: { refuse: () => "expected" } }, scope), []);
+    assert.deepEqual(match({ x: {}, y: {} }, scope), [better, "a x k"]);
   }
+});
+
+Deno.test("without a limit, no job waits for the consumer of another", () => {
+  const { add, match } = setup();
+  add("a y k", { rank: 9 });
+  add("a x k");
+  assert.deepEqual(match({ x: {}, y: { refuse: () => "expected" } }), ["a x k"]);
 });
 
 Deno.test("a queue's limit blocks it in all pools, so that none passes a better job of another (wakeups.L2)", () => {
   const { matcher, add, take } = setup();
   add("a y k", { rank: 9 });
   add("a x k");
-  take("x", { contest: { scope: "queue", rivals: ["y"] } });
   take("y", { refuse: () => "no-queue" });
-  matcher.reconsider();
   assert.deepEqual(take("x"), []);
   matcher.unblock("job/a");
   assert.deepEqual(take("xy", { count: 2 }), ["a y k", "a x k"]);
+});
+
+Deno.test("a pool has a front only while it has one key", () => {
+  const { matcher, add } = setup();
+  add("a x k");
+  add("a x k", { rank: 5 });
+  assert.deepEqual(matcher.frontOf("x"), { key: "job/a/k", rank: 5 });
+  add("a x l");
+  assert.equal(matcher.frontOf("x"), undefined);
 });

@@ -17,9 +17,9 @@
  */
 import { LANE_READS_MAX, LANES_PAGE_MAX } from "../limits.ts";
 import { baseLane, type DueEntry, hasKey, laneWithoutKey } from "../snapshot.ts";
-import { Matcher } from "./matcher.ts";
+import { type Lanes, Matcher } from "./matcher.ts";
 import { ReadyLane } from "./ready_lane.ts";
-import type { DueActors, NoRoom, Run } from "./wake_admission.ts";
+import type { DueActors, Reserved, Run } from "./wake_admission.ts";
 import type { LaneRead, WindowBounds } from "./window_events.ts";
 
 export interface ReadyQueuesOptions<Entry> {
@@ -70,8 +70,8 @@ class ReadyQueue {
   get readyMax(): number {
     const { laneReadyMax, queueReadyMax } = this.bounds;
     const share = Math.max(SHARE_MIN, ALL_READY_MAX / this.queues.size);
-    const lineReadyMax = Math.min(queueReadyMax, share);
-    return Math.max(2, Math.min(laneReadyMax, Math.floor(lineReadyMax / this.lanes)));
+    const ownReadyMax = Math.min(queueReadyMax, share);
+    return Math.max(2, Math.min(laneReadyMax, Math.floor(ownReadyMax / this.lanes)));
   }
 }
 
@@ -80,15 +80,15 @@ class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
   /** The matcher doesn't know of its latest change. */
   isChanged = false;
 
-  constructor(name: string, isLive: (entry: Entry) => boolean, readonly line: ReadyQueue) {
-    super(name, isLive, line);
+  constructor(name: string, isLive: (entry: Entry) => boolean, readonly queue: ReadyQueue) {
+    super(name, isLive, queue);
   }
 }
 
 /** One per window. */
 export class ReadyQueues<Entry extends DueEntry> {
   readonly #options: ReadyQueuesOptions<Entry>;
-  readonly #lines = new Map<string, ReadyQueue>();
+  readonly #queues = new Map<string, ReadyQueue>();
   readonly #lanes = new Map<string, QueueLane<Entry>>();
   readonly #matcher: Matcher;
   /** Changed lanes, which may need a read, or be dropped. */
@@ -205,7 +205,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     let places = this.#isFull ? LANES_PAGE_MAX : 0;
     for (const lane of this.#lanes.values()) {
       if (places === 0) break;
-      if (!this.#givesWay(lane.name)) continue;
+      if (!this.#isEvictable(lane.name)) continue;
       this.#makePlace(lane); // Nobody may want it (wakeups.L3).
       places--;
     }
@@ -240,7 +240,11 @@ export class ReadyQueues<Entry extends DueEntry> {
 
   /** The entries, for those who take some now. */
   due(options: TakeOptions<Entry>): DueActors {
-    const { perSecond } = options;
+    const lanes: Lanes = {
+      perSecond: options.perSecond,
+      offer: (name, { demand, most, pool }) =>
+        this.#take(this.#lanes.get(name)!, { most, options }, (run) => demand.reserve(run, pool)),
+    };
     const matcher = this.#matcher;
     this.#lookAtChanged();
     if (this.#mustRegroup) matcher.regroup();
@@ -248,17 +252,9 @@ export class ReadyQueues<Entry extends DueEntry> {
     return {
       pools: () => matcher.pools(),
       sizeOf: (pool) => matcher.sizeOf(pool),
-      reconsider: () => matcher.reconsider(),
-      take: ({ pools, count, contestOf, sharesLimits, reserve }) =>
-        matcher.match({
-          pools,
-          count,
-          contestOf,
-          sharesLimits,
-          perSecond,
-          take: (name, { most, pool }) =>
-            this.#take(this.#lanes.get(name)!, { most, options }, (run) => reserve(run, pool)),
-        }),
+      frontOf: (pool) => matcher.frontOf(pool),
+      match: (consumers) => matcher.match(consumers, lanes),
+      take: (demand) => matcher.take(demand, lanes),
     };
   }
 
@@ -272,7 +268,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#wanting.delete(lane);
       if (!lane.wantsScan || this.#reading.has(lane.name)) continue;
       const from = lane.knownTo;
-      const most = lane.wantsGlance ? GLANCE_ENTRIES : lane.line.readyMax;
+      const most = lane.wantsGlance ? GLANCE_ENTRIES : lane.queue.readyMax;
       lane.scanSent();
       this.#reading.add(lane.name);
       begun.push({ lane: lane.name, most, ...from && { from } });
@@ -284,8 +280,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   #take(
     lane: QueueLane<Entry>,
     { most, options }: { readonly most: number; readonly options: TakeOptions<Entry> },
-    reserve: (run: Run) => number | NoRoom,
-  ): number | NoRoom {
+    reserve: (run: Run) => Reserved,
+  ): Reserved {
     const first = lane.peek();
     if (first === undefined || first.wakeAtMs > options.untilMs) {
       if (first !== undefined) {
@@ -295,7 +291,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#lookAt(lane);
       return 0;
     }
-    const mustLeave = this.#isFull && this.#givesWay(lane.name);
+    const mustLeave = this.#isFull && this.#isEvictable(lane.name);
     const run = lane.run(mustLeave ? 1 : most, options.untilMs);
     const count = reserve(run);
     if (typeof count === "string") return count;
@@ -361,28 +357,28 @@ export class ReadyQueues<Entry extends DueEntry> {
     if (known) return known;
     if (this.#staysInStore(name)) return undefined;
     if (!this.#hasPlace && hasKey(name) && !this.#evict()) {
-      if (this.#givesWay(name)) return undefined;
+      if (this.#isEvictable(name)) return undefined;
       const [oldest] = this.#largestQueue()?.keyed ?? [];
       if (oldest !== undefined) this.#makePlace(this.#lanes.get(oldest)!);
     }
     const base = baseLane(name);
-    const line = this.#line(laneWithoutKey(base));
-    const lane = new QueueLane<Entry>(name, this.#options.isLive, line);
+    const queue = this.#queue(laneWithoutKey(base));
+    const lane = new QueueLane<Entry>(name, this.#options.isLive, queue);
     // Entries that it had to drop or refuse before are in the store.
     if (this.#crowded || this.#evicted.has(base)) lane.markStale({ isExpected: false });
-    line.lanes++;
-    if (hasKey(name)) line.keyed.add(name);
+    queue.lanes++;
+    if (hasKey(name)) queue.keyed.add(name);
     this.#lanes.set(name, lane);
     return lane;
   }
 
-  #line(name: string): ReadyQueue {
-    let line = this.#lines.get(name);
-    if (line === undefined) {
-      line = new ReadyQueue(name, this.#options.bounds, this.#lines);
-      this.#lines.set(name, line);
+  #queue(name: string): ReadyQueue {
+    let queue = this.#queues.get(name);
+    if (queue === undefined) {
+      queue = new ReadyQueue(name, this.#options.bounds, this.#queues);
+      this.#queues.set(name, queue);
     }
-    return line;
+    return queue;
   }
 
   /** Drops the lanes of the key that has been blocked longest; false: there is none (wakeups.L3). */
@@ -402,17 +398,17 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   /** Tells whether the lane has a key, and its queue at least half as many as any other (wakeups.L3). */
-  #givesWay(name: string): boolean {
+  #isEvictable(name: string): boolean {
     if (!hasKey(name)) return false;
     const most = this.#largestQueue()?.keyed.size ?? 0;
-    const own = this.#lines.get(laneWithoutKey(baseLane(name)))?.keyed.size ?? 0;
+    const own = this.#queues.get(laneWithoutKey(baseLane(name)))?.keyed.size ?? 0;
     return own > 0 && 2 * own >= most;
   }
 
   #largestQueue(): ReadyQueue | undefined {
     if (this.#largest?.keyed.size) return this.#largest;
-    for (const line of this.#lines.values()) {
-      if (line.keyed.size > (this.#largest?.keyed.size ?? 0)) this.#largest = line;
+    for (const queue of this.#queues.values()) {
+      if (queue.keyed.size > (this.#largest?.keyed.size ?? 0)) this.#largest = queue;
     }
     return this.#largest;
   }
@@ -429,12 +425,12 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   #forget(lane: QueueLane<Entry>): void {
-    const { name, line } = lane;
+    const { name, queue } = lane;
     lane.isChanged = false;
     this.#wanting.delete(lane);
     this.#lanes.delete(name);
     this.#matcher.set(name, undefined);
-    line.keyed.delete(name);
-    if (--line.lanes === 0) this.#lines.delete(line.name);
+    queue.keyed.delete(name);
+    if (--queue.lanes === 0) this.#queues.delete(queue.name);
   }
 }

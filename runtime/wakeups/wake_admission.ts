@@ -23,25 +23,38 @@ export type WakeDecision = "wake" | "again" | "drop";
 /** Wake-ups that one demand should begin; the rest follow in the next turn of the event loop, so that requests don't wait. */
 export const WAKES_AT_ONCE_MAX = 128;
 
-/** A limit for whose room the actors of other pools wait, too. */
-export interface Contest {
-  /** Those pools. */
-  readonly rivals: readonly string[];
-  /** What it limits: the lane's key, its queue, or all queues for which this is true. */
-  readonly scope: "key" | "queue" | ((queue: string) => boolean);
-  /** Called if an actor of a rival goes first. */
-  readonly yielded: () => void;
-}
+/**
+ * For how many actors a consumer has reserved capacity, or why for none. `expected`: it has been sent for, and until it
+ * comes, no later actor may have this one's room under its limit.
+ */
+export type Reserved = number | NoRoom | "expected";
 
-/** A request for up to `count` due actors of these pools. */
+/** A consumer's request for up to `count` due actors of these pools. */
 export interface Demand {
   readonly pools: readonly string[];
   readonly count: number;
-  /** Reserves capacity for the first actors of `run`, and returns for how many; it is asked again about the others. */
-  readonly reserve: (run: Run, pool: string) => number | NoRoom;
-  readonly contestOf?: ((lane: string) => Contest | undefined) | undefined;
-  /** Tells whether a `no-queue` holds for that pool, too; absent: for no other. */
-  readonly sharesLimits?: ((pool: string) => boolean) | undefined;
+  /** Reserves capacity for the first actors of `run`; it is asked again about the others. */
+  readonly reserve: (run: Run, pool: string) => Reserved;
+}
+
+/** What a lane's tightest limit applies to: its key, its queue, or all queues for which this is true. */
+export type LimitScope = "key" | "queue" | ((queue: string) => boolean);
+
+/** Those who wait for due actors, and share limits: a node's free slots, and the polls of workers. */
+export interface Consumers {
+  /** In the order in which they are served. One that waits for several pools is the same object in each. */
+  waitingFor(pool: string): Iterable<Demand>;
+  /** Undefined: the lane has no limit, or no room under it. */
+  limitOf(lane: string): LimitScope | undefined;
+  /** Tells whether a `no-queue` of another pool holds for this one, too. */
+  sharesLimits(pool: string): boolean;
+}
+
+/** The actor that is next in a pool. */
+export interface PoolFront {
+  /** Its base lane. */
+  readonly key: string;
+  readonly rank: number;
 }
 
 /** The due actors of a node (matcher.ts). */
@@ -50,10 +63,12 @@ export interface DueActors {
   pools(): readonly string[];
   /** About how many of those the pool has in memory. */
   sizeOf(pool: string): number;
-  /** The actors that are reserved will be woken. */
+  /** Undefined if the pool has several keys: those take turns, whatever their ranks. */
+  frontOf(pool: string): PoolFront | undefined;
+  /** Pairs actors and consumers until no pair is left. The actors that are reserved will be woken. */
+  match(consumers: Consumers): void;
+  /** The same for one consumer that shares no limit with others. */
   take(demand: Demand): void;
-  /** Lets the queues and keys that have yielded in a contest be chosen again; false: there are none. */
-  reconsider(): boolean;
 }
 
 /** Learns how the wake-ups go for which it has reserved capacity. */
@@ -79,5 +94,5 @@ export interface WakeAdmission extends WakeObserver {
 /** The admission control of a kind whose actors all share one capacity. */
 export interface WakeLimit extends WakeObserver {
   /** As in {@link Demand}. */
-  reserve(run: Run): number | NoRoom;
+  reserve(run: Run): Reserved;
 }

@@ -25,8 +25,8 @@ export interface FleetPlan {
   /** None: the nodes run the jobs themselves, each in `slots`. */
   readonly workers: readonly FleetWorker[];
   readonly slots: number;
-  /** Each worker keeps to one node; otherwise a load balancer spreads its requests. */
-  readonly isPinned: boolean;
+  /** A load balancer spreads the requests, each worker keeps to some node, or all keep to the same. */
+  readonly routing: "spread" | "pinned" | "one node";
   readonly limits: readonly PlannedLimits[];
   readonly jobs: readonly FleetJob[];
   /** The least and the most that a worker's job takes, ms. */
@@ -142,7 +142,7 @@ export function fleetPlanOf(seed: number): FleetPlan {
     shape,
     workers: hasWorkers ? fleetOf(count, { concurrency, handlers: names }) : [],
     slots: random.int(4, 8),
-    isPinned: random.chance(0.5),
+    routing: random.pick(["spread", "pinned", "one node"] as const),
     limits: [],
     runMs: [1_000, 3_000],
     kills: 0,

@@ -121,10 +121,11 @@ class World {
 
   #start({ concurrency, handlers: names }: FleetWorker): SimWorker {
     const { cluster } = this;
-    const { runMs, isPinned } = this.#plan;
+    const { runMs, routing } = this.#plan;
     const id = `w${++this.#workers}`;
     const runner = this.#runner(id, concurrency, ({ name }) => names.includes(name));
-    const machine = isPinned ? cluster.random.pick(cluster.machines) : undefined;
+    const machines = cluster.machines.slice(0, routing === "one node" ? 1 : undefined);
+    const machine = routing === "spread" ? undefined : cluster.random.pick(machines);
     return new SimWorker({ id, leaseMs: LEASE_MS, concurrency, names, machine }, {
       cluster,
       handlers: {

@@ -42,7 +42,12 @@ import { baseLane } from "../../runtime/snapshot.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
-import type { Demand, WakeAdmission, WakeLimit } from "../../runtime/wakeups/wake_admission.ts";
+import type {
+  Consumers,
+  Demand,
+  WakeAdmission,
+  WakeLimit,
+} from "../../runtime/wakeups/wake_admission.ts";
 import type { WindowBounds } from "../../runtime/wakeups/window_events.ts";
 import type { Observe } from "../record/events.ts";
 import type { Mutation, Signal } from "../mutations/mutation.ts";
@@ -339,7 +344,11 @@ export class SimProcess {
     return {
       poolOf: (lane) => this.#dispatcher.poolOf(lane),
       match: (due) =>
-        this.#dispatcher.match({ ...due, take: (demand) => due.take(observed(demand)) }),
+        this.#dispatcher.match({
+          ...due,
+          take: (demand) => due.take(observed(demand)),
+          match: (consumers) => due.match(mapDemands(consumers, observed)),
+        }),
       beforeWake: (entry) => this.#dispatcher.beforeWake(entry),
       wakeEnded: (entry) => {
         if (this.life.dead) return;
@@ -386,4 +395,15 @@ export class SimProcess {
 /** Without the error's other fields. */
 function errorAsText(_name: string, value: unknown): unknown {
   return value instanceof Error ? String(value) : value;
+}
+
+/** Each demand is mapped once, because the matcher knows it by its identity. */
+function mapDemands(consumers: Consumers, map: (demand: Demand) => Demand): Consumers {
+  const mapped = new Map<Demand, Demand>();
+  const once = (demand: Demand) =>
+    mapped.get(demand) ?? mapped.set(demand, map(demand)).get(demand)!;
+  return {
+    ...consumers,
+    waitingFor: (pool) => Iterator.from(consumers.waitingFor(pool)).map(once),
+  };
 }

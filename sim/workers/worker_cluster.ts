@@ -38,6 +38,7 @@ export interface WorkerClusterOptions {
   /** Present: each node has so many, and holds as many due jobs in memory as a real one. */
   readonly slots?: number;
   readonly observe?: Observe;
+  readonly shards?: number;
 }
 
 /** How a node differs from the others. */
@@ -64,14 +65,17 @@ export class WorkerCluster {
   readonly #drops = new Set<(message: MessageInFlight) => boolean>();
   readonly #loss: number;
 
-  constructor(seed: number, { nodes, loss, limits, slots, observe }: WorkerClusterOptions) {
+  constructor(
+    seed: number,
+    { nodes, loss, limits, slots, observe, shards = 12 }: WorkerClusterOptions,
+  ) {
     const { time } = this;
     const random = this.random = new Random(seed).fork("workers");
-    const names = [..."abcdefg"].slice(0, nodes);
+    const names = Array.from({ length: nodes }, (_, at) => "abcdefg"[at] ?? `n${at}`);
     const plan = {
       ...planOf(seed),
       machines: nodes,
-      shards: 12,
+      shards,
       deaths: [],
       ghostShare: 0,
       limits,
