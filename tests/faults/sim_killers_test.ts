@@ -22,7 +22,7 @@ const USUAL: KillersPlan = {
  */
 const PLANS: Record<string, [Partial<KillersPlan>, number, number]> = {
   "one worker": [{}, 7, 90_000],
-  "one worker of a cluster": [{ nodes: 3 }, 7, 90_000],
+  "one worker of a cluster": [{ nodes: 3 }, 6, 90_000],
   "several killers and workers, and lost messages": [
     { nodes: 3, workers: 3, loss: 0.01, killers: [[0, 0], [500, 500], [0, 5_000]] },
     30,
