@@ -5,7 +5,7 @@
  * @module
  */
 import { invariant, InvariantError } from "../fault.ts";
-import { shardOf } from "../ids.ts";
+import { type ShardId, shardOf } from "../ids.ts";
 import { utf8Bytes } from "../json/text.ts";
 import {
   ATOMIC_INSERTS_MAX,
@@ -17,6 +17,7 @@ import {
 import type { Draft, Indexing, Snapshot } from "../snapshot.ts";
 import type {
   FindQuery,
+  Insert,
   JournalLine,
   LabelsQuery,
   ReadOptions,
@@ -41,7 +42,7 @@ export function checkBatch(batch: readonly Write[], shards: number): void {
       throw new InvariantError(`${id} does not live in shard ${shard} of ${shards}`);
     }
     if (write.kind === "append") continue;
-    const { index } = write.kind === "insert" ? write.draft : write;
+    const { index } = write.kind === "insert" ? write.transition ?? write.draft : write;
     checkTimes(index);
     if (index.labels !== checked) checkLabels(checked = index.labels);
     if (write.kind === "transition" && write.carries !== undefined) {
@@ -85,6 +86,21 @@ export function haveSameShape(one: Indexing, other: Indexing): boolean {
     one.labels.every((label, at) => label === other.labels[at]));
 }
 
+/** The shard and the epoch that `write` must own (store.S1); undefined: none. */
+export function claimOf(
+  write: Write,
+): { readonly shard: ShardId; readonly epoch: number } | undefined {
+  if (write.kind !== "insert") return write;
+  return write.transition && { shard: write.draft.shard, epoch: write.transition.epoch };
+}
+
+/** What an insert stores. */
+export function insertedBy(insert: Insert): Pick<Insert, "draft" | "version"> {
+  if (insert.transition === undefined) return insert;
+  const { head, index } = insert.transition;
+  return { draft: { ...insert.draft, head, index }, version: 2 };
+}
+
 /** Actors that `write` may insert. */
 export function insertsOf(write: Write): number {
   if (write.kind === "insert") return 1;
@@ -100,7 +116,7 @@ export function writesOf(write: Write): number {
 export function bytesOf(write: Write): number {
   switch (write.kind) {
     case "insert":
-      return bytesOfDraft(write.draft);
+      return bytesOfDraft(insertedBy(write).draft);
     case "transition":
       return Math.max(utf8Bytes(write.head), write.replacedBytes ?? 0) +
         (write.carries === undefined ? 0 : bytesOfAtomicWrites(write.carries));

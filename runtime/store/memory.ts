@@ -19,6 +19,8 @@ import {
   checkFind,
   checkLimit,
   checkLoad,
+  claimOf,
+  insertedBy,
   limitedCounts,
   linesWithin,
 } from "./batch.ts";
@@ -210,9 +212,15 @@ export class MemoryStore implements Store {
   }
 
   #write(write: Write): WriteOutcome {
-    if (write.kind === "insert") return this.#insert(write.draft, write.version);
-    const epoch = this.#ownership.epochOf(write.shard);
-    if (epoch !== write.epoch) return { kind: "fenced", epoch }; // (store.S1)
+    const claim = claimOf(write);
+    if (claim !== undefined) {
+      const epoch = this.#ownership.epochOf(claim.shard);
+      if (epoch !== claim.epoch) return { kind: "fenced", epoch }; // (store.S1)
+    }
+    if (write.kind === "insert") {
+      const { draft, version } = insertedBy(write);
+      return this.#insert(draft, version);
+    }
     const kept = this.#actors.get(write.id);
     if (kept === undefined) return MISSING;
     if (write.kind === "transition") return this.#move(kept, write);

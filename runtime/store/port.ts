@@ -28,7 +28,7 @@ import type { ActorId, InstanceId, NodeName, ShardId } from "../ids.ts";
 import type { Draft, DueEntry, Indexing, Snapshot } from "../snapshot.ts";
 import type { Inbox } from "./inbox.ts";
 
-/** Adds an actor if its id is absent (store.S3). Needs no ownership. */
+/** Adds an actor if its id is absent (store.S3). Needs no ownership, unless it has a `transition`. */
 export interface Insert {
   readonly kind: "insert";
   readonly draft: Draft;
@@ -36,6 +36,8 @@ export interface Insert {
   readonly version?: number;
   /** The number of the row of the store's inbox that it replaces (store.I1). */
   readonly receipt?: number;
+  /** Its first change: it is stored with that, as version 2, or not at all (store.S1). Not with `version`. */
+  readonly transition?: Pick<Transition, "epoch" | "head" | "index">;
 }
 
 /** What is applied together with a transition, in the same commit (store.S8). */

@@ -5,6 +5,7 @@
  * Not here: the transaction (writes.ts).
  * @module
  */
+import { claimOf, insertedBy } from "../batch.ts";
 import { Fault } from "../../fault.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
 import { utf8Bytes } from "../../json/text.ts";
@@ -72,9 +73,15 @@ export class BatchPlan {
   ) {
     this.#stored = new Map(stored.actors.map((actor) => [actor._id, actor]));
     this.outcomes = batch.map((write) => {
-      if (write.kind === "insert") return this.#insert(write.draft, write.version);
-      const epoch = stored.epochOf(write.shard);
-      if (epoch !== write.epoch) return { kind: "fenced", epoch }; // (store.S1)
+      const claim = claimOf(write);
+      if (claim !== undefined) {
+        const epoch = stored.epochOf(claim.shard);
+        if (epoch !== claim.epoch) return { kind: "fenced", epoch }; // (store.S1)
+      }
+      if (write.kind === "insert") {
+        const { draft, version } = insertedBy(write);
+        return this.#insert(draft, version);
+      }
       const known = this.#known(write.id);
       if (known === undefined) return { kind: "missing" };
       if (write.kind === "transition") return this.#move(known, write);

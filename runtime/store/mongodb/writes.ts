@@ -6,6 +6,7 @@
  * the new owner has read the shard. Nor would setting a field to the value that it has, which MongoDB skips.
  * @module
  */
+import { claimOf } from "../batch.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../limits.ts";
 import type { Write, WriteOutcome } from "../port.ts";
@@ -56,10 +57,9 @@ async function lockFences(
 ): Promise<ReadonlyMap<ShardId, number>> {
   const claimed = new Map<ShardId, number>();
   const byEpoch = new Map<number, Set<ShardId>>();
-  for (const write of batch) {
-    if (write.kind === "insert") continue;
-    claimed.set(write.shard, write.epoch);
-    byEpoch.set(write.epoch, (byEpoch.get(write.epoch) ?? new Set<ShardId>()).add(write.shard));
+  for (const { shard, epoch } of batch.flatMap((write) => claimOf(write) ?? [])) {
+    claimed.set(shard, epoch);
+    byEpoch.set(epoch, (byEpoch.get(epoch) ?? new Set<ShardId>()).add(shard));
   }
   if (claimed.size === 0) return claimed;
   const { matchedCount } = await fences.bulkWrite(

@@ -7,6 +7,7 @@
  * (store.S5); most batches are one round.
  * @module
  */
+import { claimOf, insertedBy } from "../batch.ts";
 import type { ShardId } from "../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../limits.ts";
 import { hasKey, type Indexing } from "../../snapshot.ts";
@@ -139,12 +140,14 @@ export class Commit {
           if (!listed.has(write.draft.id)) outcomes[at] = EXISTS;
           continue;
         }
-        const epoch = (stale as number[])[this.#claimOf[at]! - 1] as number;
         const version: number | null | undefined = listed.get(write.id);
-        if (epoch !== CURRENT) outcomes[at] = { kind: "fenced", epoch };
-        else if (version === null) outcomes[at] = MISSING;
+        if (version === null) outcomes[at] = MISSING;
         else if (version !== undefined) outcomes[at] = { kind: "conflict", version };
       }
+    });
+    this.#claimOf.forEach((claim, at) => {
+      const epoch = (stale as number[])[claim - 1] as number;
+      if (epoch !== CURRENT) outcomes[at] = { kind: "fenced", epoch };
     });
     return outcomes;
   }
@@ -152,7 +155,8 @@ export class Commit {
   #numberClaims(): { shard: ShardId; epoch: number }[] {
     const owned: { shard: ShardId; epoch: number; at: number }[] = [];
     this.#batch.forEach((write, at) => {
-      if (write.kind !== "insert") owned.push({ shard: write.shard, epoch: write.epoch, at });
+      const claim = claimOf(write);
+      if (claim !== undefined) owned.push({ shard: claim.shard, epoch: claim.epoch, at });
     });
     const claims: typeof owned = [];
     for (const one of owned.sort((a, b) => a.shard - b.shard || a.epoch - b.epoch)) {
@@ -165,12 +169,8 @@ export class Commit {
 
   #callOf(step: Step): string {
     switch ((this.#batch[step[0] as number] as Write).kind) {
-      case "insert": {
-        const receipts = step.map((at) => (this.#batch[at] as Insert).receipt ?? "null");
-        return receipts.every((receipt) => receipt === "null")
-          ? `store_insert(${this.#parameters(this.#inserts(step))})`
-          : `store_insert_received(${this.#parameters(this.#inserts(step), `{${receipts}}`)})`;
-      }
+      case "insert":
+        return this.#insertCall(step);
       case "transition":
         return `store_move(stale, ${this.#parameters(...this.#moves(step), JOURNAL_LINES_MAX)})`;
       case "append":
@@ -178,9 +178,27 @@ export class Commit {
     }
   }
 
+  /** The functions know no epochs, so the statement leaves out the inserts that are fenced (store.S1). */
+  #insertCall(step: Step): string {
+    const receipts = step.map((at) => (this.#batch[at] as Insert).receipt ?? "null");
+    let rows = this.#parameters(this.#inserts(step));
+    let numbers = receipts.some((one) => one !== "null") && this.#parameters(`{${receipts}}`);
+    if (step.some((at) => this.#claimOf[at] !== undefined)) {
+      const claims = this.#parameters(`{${step.map((at) => this.#claimOf[at] ?? "null")}}`);
+      const unfenced = (items: string) =>
+        `array(
+        select item from unnest(${items}, ${claims}::int4[]) with ordinality i (item, claim, place)
+        where claim is null or stale[claim] = ${CURRENT} order by place
+      )`;
+      rows = `array_to_string(${unfenced(`string_to_array(${rows}, '${ROW}')`)}, '${ROW}')`;
+      numbers &&= unfenced(`${numbers}::int8[]`);
+    }
+    return numbers ? `store_insert_received(${rows}, ${numbers})` : `store_insert(${rows})`;
+  }
+
   #inserts(step: Step): string {
     return step.map((at) => {
-      const { draft, version } = this.#batch[at] as Insert;
+      const { draft, version } = insertedBy(this.#batch[at] as Insert);
       this.#noteFronts(draft.index);
       return this.#rows.draft(draft, version);
     }).join(ROW);

@@ -7,7 +7,7 @@ import { invariant, unreachable } from "../../fault.ts";
 import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../limits.ts";
 import type { Draft, Indexing, Snapshot } from "../../snapshot.ts";
-import { haveSameShape } from "../batch.ts";
+import { claimOf, haveSameShape, insertedBy } from "../batch.ts";
 import type {
   AcquireOutcome,
   Fence,
@@ -88,10 +88,11 @@ class WriteList {
   constructor(private readonly shapes: Shapes) {}
 
   add(write: Write, serial: number): void {
-    if (write.kind !== "insert") this.fenced.add(write.shard);
+    const claim = claimOf(write);
+    if (claim !== undefined) this.fenced.add(claim.shard);
     switch (write.kind) {
       case "insert":
-        return this.#insert(write.draft, serial, write.version);
+        return this.#insert(insertedBy(write), serial, claim?.epoch);
       case "transition": {
         const carried = write.carries !== undefined && this.#carried(write.carries, serial);
         this.#begin(2, write);
@@ -123,9 +124,13 @@ class WriteList {
     }
   }
 
-  #insert(draft: Draft, serial: number, version?: number): void {
+  #insert(
+    { draft, version }: { draft: Draft; version?: number },
+    serial: number,
+    epoch?: number,
+  ): void {
     this.#begin(1, draft);
-    const numbers = version === undefined ? serial : [serial, version];
+    const numbers = version === undefined ? serial : [serial, version, epoch ?? false];
     this.fields.push(draft.kind, draft.createdAtMs, draft.body, numbers);
   }
 
@@ -139,7 +144,7 @@ class WriteList {
   #carried(carries: TransitionWrites, serial: number): unknown[] {
     const { body, inserts = [], lines, droppedJournals = [] } = carries;
     const list = new WriteList(this.shapes);
-    for (const draft of inserts) list.#insert(draft, serial);
+    for (const draft of inserts) list.#insert({ draft }, serial);
     const journal = [lines?.stream ?? false, asUtf8(lines?.texts ?? []), JOURNAL_LINES_MAX];
     return [body ?? false, list.ids, list.fields, ...journal, droppedJournals];
   }

@@ -54,7 +54,10 @@ export function packWrites(batch: readonly Write[]): Flat {
   for (const write of batch) {
     switch (write.kind) {
       case "insert":
-        if (write.version === undefined) flat.push("i");
+        if (write.transition !== undefined) {
+          flat.push("m", write.transition.epoch, write.transition.head);
+          writer.indexing(write.transition.index);
+        } else if (write.version === undefined) flat.push("i");
         else flat.push("v", write.version);
         packDraft(writer, write.draft);
         break;
@@ -86,6 +89,10 @@ export function unpackWrites(flat: Flat): Write[] {
 function unpackWrite(reader: Reader): Write {
   const kind = reader.text();
   if (kind === "i") return { kind: "insert", draft: unpackDraft(reader) };
+  if (kind === "m") {
+    const transition = { epoch: reader.number(), head: reader.text(), index: reader.indexing() };
+    return { kind: "insert", transition, draft: unpackDraft(reader) };
+  }
   if (kind === "v") return { kind: "insert", version: reader.number(), draft: unpackDraft(reader) };
   const id = reader.text() as ActorId;
   const shard = reader.number() as ShardId;

@@ -5,6 +5,7 @@
  * 3.
  * @module
  */
+import { claimOf } from "../batch.ts";
 import type { ShardId } from "../../ids.ts";
 import type { AcquireOutcome, Fence, Store, Write, WriteOutcome } from "../port.ts";
 import { wrapStore } from "../wrapped_driver.ts";
@@ -27,12 +28,16 @@ export async function countedEpochs(inner: Store): Promise<Store> {
   };
   // A number that was never given out stays an unknown epoch.
   const written = (write: Write): Write => {
-    if (write.kind === "insert") return write;
-    return { ...write, epoch: seen.get(write.shard)?.[write.epoch - 1] ?? write.epoch };
+    const claim = claimOf(write);
+    if (claim === undefined) return write;
+    const epoch = seen.get(claim.shard)?.[claim.epoch - 1] ?? claim.epoch;
+    return write.kind === "insert"
+      ? { ...write, transition: { ...write.transition!, epoch } }
+      : { ...write, epoch };
   };
   const answered = (write: Write, outcome: WriteOutcome): WriteOutcome => {
-    if (write.kind === "insert" || outcome.kind !== "fenced") return outcome;
-    return { ...outcome, epoch: numberOf(write.shard, outcome.epoch) };
+    if (outcome.kind !== "fenced") return outcome;
+    return { ...outcome, epoch: numberOf(claimOf(write)!.shard, outcome.epoch) };
   };
   for (const fence of await inner.fences()) counted(fence);
   return {

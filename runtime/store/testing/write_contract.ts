@@ -163,6 +163,36 @@ export function writeContract(check: Check): void {
     },
   );
 
+  check(
+    "an insert with a transition is stored as version 2, or not at all (store.S1, store.S3)",
+    async (store) => {
+      await own(store);
+      const index = { ...insert("a").draft.index, tally: "moved" };
+      const moved = (id: string, epoch: number) => ({
+        ...insert(id),
+        transition: { epoch, head: "moved", index },
+      });
+      assert.deepEqual(await store.apply([moved("a", 2)]), [{ kind: "fenced", epoch: 1 }]);
+      const writes = [insert("a"), moved("b", 1), moved("c", 2), moved("a", 1), moved("b", 2)];
+      assert.deepEqual(await outcomes(store, writes), [
+        "applied",
+        "applied",
+        "fenced",
+        "exists",
+        "fenced",
+      ]);
+      const [a, b, c] = writes.map(({ draft }) => draft);
+      assert.deepEqual(await store.load([a!.id, b!.id, c!.id]), [{ ...a, version: 1 }, {
+        ...b,
+        version: 2,
+        head: "moved",
+        index,
+      }, undefined]);
+      assert.equal((await store.tallies(b!.kind)).get("moved"), 1);
+      assert.deepEqual(await outcomes(store, [move("b", 2)]), ["applied"]);
+    },
+  );
+
   check("apply() answers `missing` for an actor that is not there", async (store) => {
     await own(store);
     assert.deepEqual(await outcomes(store, [move("a", 1), append("a", ["x"])]), [

@@ -1,5 +1,5 @@
 -- Apply: one batch of writes, each on its own (store.S1 to store.S6), what a transition carries with it (store.S8).
--- ARGV[1]: packed {shapes, ids, fields, whether there are inserts, the shards of the other writes as texts}. `fields` has
+-- ARGV[1]: packed {shapes, ids, fields, whether there are inserts, the shards of fenced writes as texts}. `fields` has
 -- FIELDS values for each id, in one list because every table costs; codec.ts has their order. A write names its shape
 -- by its place.
 -- Answers the highest serial, then three numbers for each write that was not applied: its place, why, and a detail.
@@ -79,11 +79,12 @@ local function keepBody(id, body)
   return string.char(0xda, (bytes - bytes % 256) / 256, bytes % 256), body
 end
 
--- `least`: the lowest serial that it may get; or a list of that and its first version.
+-- `least`: the lowest serial that it may get; or a list of that, its first version, and the epoch that it needs.
 local function insert(id, key, record, shard, head, wake, expire, place, kind, created, body, least)
+  local version, epoch = 1, false
+  if type(least) == 'table' then least, version, epoch = least[1], least[2], least[3] end
+  if epoch and epochs[shard] ~= epoch then return FENCED, epochs[shard] end
   if record then return EXISTS end
-  local version = 1
-  if type(least) == 'table' then least, version = least[1], least[2] end
   local seq = least > last and least or last + 1
   local shape, keep = shapeFor(kind, place, seq)
   last = seq

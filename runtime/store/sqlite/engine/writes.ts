@@ -9,7 +9,7 @@ import { unreachable } from "../../../fault.ts";
 import type { ShardId } from "../../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../limits.ts";
 import type { Draft, Indexing } from "../../../snapshot.ts";
-import { haveSameShape } from "../../batch.ts";
+import { claimOf, haveSameShape, insertedBy } from "../../batch.ts";
 import type { Append, Transition, Write, WriteOutcome } from "../../port.ts";
 import type { Database, Row, Statement } from "./database.ts";
 import type { TimeIndex } from "./time_index.ts";
@@ -112,9 +112,15 @@ export class Writer {
   }
 
   #write(write: Write): WriteOutcome {
-    if (write.kind === "insert") return this.#insert(write.draft, write.version);
-    const epoch = this.#context.epochOf(write.shard);
-    if (epoch !== write.epoch) return { kind: "fenced", epoch }; // (store.S1)
+    const claim = claimOf(write);
+    if (claim !== undefined) {
+      const epoch = this.#context.epochOf(claim.shard);
+      if (epoch !== claim.epoch) return { kind: "fenced", epoch }; // (store.S1)
+    }
+    if (write.kind === "insert") {
+      const { draft, version } = insertedBy(write);
+      return this.#insert(draft, version);
+    }
     const row = this.#findActor.get(write.id);
     if (row === undefined) return MISSING;
     switch (write.kind) {
