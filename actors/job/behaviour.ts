@@ -115,6 +115,7 @@ export function jobBehaviour(
         : !isSupervisor(job, message)),
     resident: (job) => job.running !== null,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
+    wakesOnInsert: true,
     wakes: {
       wake: (id, lane) => startOf?.(id) ?? { kind: "start", lane },
       overdue: () => ({ kind: "overdue" }),

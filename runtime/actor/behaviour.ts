@@ -100,6 +100,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   readonly sharesCommits?: true;
   /** True: it is due and only waits for capacity, so its snapshot is kept with those of new actors; absent: never. */
   wakesSoon?(state: State): boolean;
+  /** A new actor that is due may handle its wake-up before it is stored, so that one write does for both. */
+  readonly wakesOnInsert?: true;
   /**
    * The message that a wake-up becomes, by the lane that had room for the actor; and, if it has any, the message for an
    * actor that is due but waits for room. Absent: actors of this kind are never woken.

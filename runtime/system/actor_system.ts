@@ -18,7 +18,7 @@ export type CreateOutcome =
 /** An actor to insert; `receipt`: in place of this row of the store's inbox (store.I1). */
 export type NewActor = Omit<Draft, "shard"> & { readonly receipt?: number | undefined };
 
-/** Called once for each actor of a batch, with its place there, and before it can be woken. It must not throw. */
+/** Called once for each actor of a batch, with its place there, and before its wake-up has any effect. It must not throw. */
 export type OnCreated = (at: number, outcome: CreateOutcome | Error) => void;
 
 /** Whether this node can do its work now, and if not, why. */

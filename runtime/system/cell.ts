@@ -16,6 +16,8 @@
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
  *   system.C5. No fence protects an answer without a write, and another node may have changed the actor. So a system
  *     message that changes nothing is handled again on the stored state if the lease has run out, or it doesn't fit the state.
+ *   system.C6. A cell whose actor is not stored yet handles only its wake-up, and leaves the write to the inserter. That
+ *     wake-up is never repeated: a stored actor of the same id may be another one.
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
@@ -31,7 +33,7 @@ import type { Snapshot } from "../snapshot.ts";
 import type { Transition } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
 import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";
-import type { CellHost, HostedCell, IdleActor } from "./cell_host.ts";
+import type { CellHost, FirstWrite, HostedCell, IdleActor } from "./cell_host.ts";
 import type { Move, Refusal } from "./rounds.ts";
 import { afterDrop, transitionOf } from "../actor/steps.ts";
 
@@ -69,6 +71,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   /** The version that the message under way makes. */
   #nextVersion = 0;
   #transition: Transition | undefined;
+  /** Set while the actor is not known to be stored: takes its first write (system.C6). */
+  #unstored: ((write: FirstWrite) => void) | undefined;
 
   constructor(
     readonly id: ActorId,
@@ -100,6 +104,34 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     this.#state = state as State | undefined;
     this.#status = "ready";
     this.#list();
+  }
+
+  /** In place of `loaded`, for an actor that is about to be inserted (system.C6). */
+  unstored(snapshot: Snapshot, onWrite: (write: FirstWrite) => void): void {
+    this.#unstored = onWrite;
+    this.loaded(snapshot);
+  }
+
+  /** See {@link FirstWrite}. */
+  #notApplied(why: Parameters<FirstWrite["notApplied"]>[0]): void {
+    if (this.#status !== "committing") return this.#envelope!.settle({ kind: "unknown" });
+    if (why === "unknown") return this.#recover(this.#envelope!);
+    if (why === "refused") return this.#abandon(this.#envelope!);
+    this.#unstored = undefined;
+    this.#commitAgain(this.#transition!.epoch);
+  }
+
+  /** Ends the wake-up of an unstored actor without a change (system.C6). */
+  #abandon(wakeUp: Envelope<Message, Reply>): void {
+    this.#forgetUnstored();
+    wakeUp.settle({ kind: "missing" });
+  }
+
+  /** Further messages are for the actor that the store has, if any. */
+  #forgetUnstored(): void {
+    this.#unstored = undefined;
+    if (this.#mailbox.size > 0) this.#reload();
+    else this.#leave();
   }
 
   /** Reading it again would not help. It is not quarantined, so that a replacement is used at once. */
@@ -153,7 +185,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       this.#state = this.behaviour.decode(snapshot);
     } catch (error) {
       const isCorrupt = error instanceof Fault && error.code === "corrupt";
-      if (isCorrupt) this.#unreadable(snapshot, error);
+      if (isCorrupt && !this.#unstored) this.#unreadable(snapshot, error);
       else this.#crashed(undefined, error);
     }
   }
@@ -222,11 +254,17 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       return void this.#crashed(envelope, error);
     }
     this.#status = "committing";
-    return this.#transition = transitionOf(before, {
+    const transition = this.#transition = transitionOf(before, {
       epoch,
       nextVersion: this.#nextVersion,
       stored,
       step,
+    });
+    if (this.#unstored === undefined) return transition;
+    return void this.#unstored({
+      transition,
+      member: this,
+      notApplied: (why) => this.#notApplied(why),
     });
   }
 
@@ -238,6 +276,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const [version, body] = [this.#nextVersion, carries?.body ?? before.body];
     const after: Snapshot = { id, shard, kind, version, createdAtMs, index, head, body };
     this.#snapshot = after;
+    this.#unstored = undefined;
     this.#state = this.#step!.state;
     this.#status = "performing";
     return { before, after, inserted: carries?.inserts };
@@ -292,7 +331,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   /** True once for a message that must not be answered from a state that may be out of date (system.C5). */
   #mustReadAgain(envelope: Envelope<Message, Reply>): boolean {
-    if (envelope.lane === "user" || this.#readFor === envelope) return false;
+    if (envelope.lane === "user" || this.#readFor === envelope || this.#unstored) return false;
     const isDoubted = this.behaviour.mayBeOutdated?.(this.#state as State, envelope.message);
     if (!isDoubted && this.host.hasValidLease()) return false;
     this.#readFor = envelope;
@@ -309,6 +348,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   #goOn(): void {
     if (this.#status !== "ready") return;
     if (this.#retiring) return this.drop();
+    if (this.#unstored && !this.#isListed) return this.#forgetUnstored();
     if (this.#mailbox.size > 0) return this.#list();
     const state = this.#state as State;
     if (this.behaviour.resident?.(state)) return;
@@ -359,6 +399,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
         this.#status = "committing";
         return this.host.rounds.applied([this]);
       }
+      if (this.#unstored) return this.#abandon(envelope);
       // Another write came since, perhaps over this one: a user's request must not be carried out twice.
       const unsure = (snapshot?.version ?? 0) > expectedVersion + 1;
       if (unsure && envelope.lane === "user") envelope.settle({ kind: "unknown" });
@@ -370,6 +411,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   }
 
   #crashed(envelope: Envelope<Message, Reply> | undefined, error: unknown): void {
+    // It will crash again once it is stored, and then be supervised.
+    if (this.#unstored) return this.#abandon(envelope ?? this.#mailbox.take()!);
     if (envelope) envelope.crashes++;
     const { directive, history } = supervise(this.#restarts, {
       nowMs: this.host.clock.monotonicMs(),

@@ -6,9 +6,10 @@ import type { ReducerContext, Stored } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import type { Snapshot } from "../snapshot.ts";
+import type { Transition } from "../store/port.ts";
 import type { DeadLetter } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
-import type { Rounds } from "./rounds.ts";
+import type { RoundMember, Rounds } from "./rounds.ts";
 
 /** A cell as its host sees it. */
 export interface HostedCell {
@@ -64,4 +65,13 @@ export interface CellHost<Effect> {
 export interface IdleActor {
   readonly snapshot: Snapshot;
   readonly state: unknown;
+}
+
+/** What the wake-up of an actor that is not stored yet has changed (system.C6). */
+export interface FirstWrite {
+  readonly transition: Transition;
+  /** For `Rounds.applied`. */
+  readonly member: RoundMember;
+  /** Instead of that. `left-out`: the actor was inserted without the transition, which is to follow. */
+  readonly notApplied: (why: "left-out" | "refused" | "unknown") => void;
 }

@@ -30,7 +30,7 @@ import type { Claimant, Store } from "../store/port.ts";
 import type { DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import { Cell } from "./cell.ts";
-import type { CellHost, HostedCell } from "./cell_host.ts";
+import type { CellHost, FirstWrite, HostedCell } from "./cell_host.ts";
 import { type Move, Rounds } from "./rounds.ts";
 import type { UnreadableRecords } from "./unreadable_records.ts";
 import { SnapshotLoader } from "./activation/snapshot_loader.ts";
@@ -65,6 +65,7 @@ interface Kind {
 type AnyCell = HostedCell & {
   readonly kind: string;
   offer(envelope: Envelope<unknown, unknown>): boolean;
+  unstored(snapshot: Snapshot, onWrite: (write: FirstWrite) => void): void;
 };
 
 /** One per node. */
@@ -78,7 +79,7 @@ export class Directory {
   readonly #retiring = new Set<ShardId>();
   readonly #awaited = new Set<{ readonly cells: Set<HostedCell>; readonly resolve: () => void }>();
   readonly loader: SnapshotLoader;
-  readonly #rounds: Rounds;
+  readonly rounds: Rounds;
   /** Of the kinds that gather their effects. */
   readonly #afterEffects: (() => void)[] = [];
   #messages = 0;
@@ -88,7 +89,7 @@ export class Directory {
     this.loader = new SnapshotLoader(options.store);
     const { clock, commits, moved } = options;
     const performed = (first: ActorId) => this.#performed(first);
-    this.#rounds = new Rounds({ clock, commits, moved, performed });
+    this.rounds = new Rounds({ clock, commits, moved, performed });
   }
 
   /** Registers a kind of actor. `afterEffects` is called when those of a batch are performed. */
@@ -112,7 +113,7 @@ export class Directory {
 
   /** True while a message waits for the next round. */
   get isPending(): boolean {
-    return this.#rounds.isPending;
+    return this.rounds.isPending;
   }
 
   /** True while `id` is in memory. */
@@ -144,6 +145,16 @@ export class Directory {
     this.loader.load(cell);
   }
 
+  /** Activates an actor that is about to be inserted; false: not now. Its wake-up and a round must follow at once. */
+  activateUnstored(snapshot: Snapshot, onWrite: (write: FirstWrite) => void): boolean {
+    const { id, shard, kind } = snapshot;
+    if (this.#retiring.has(shard) || this.#cells.has(id) || this.#isQuarantined(id)) return false;
+    const cell = this.#kinds.get(kind)!.create(id, shard);
+    this.#cells.set(id, cell);
+    cell.unstored(snapshot, onWrite);
+    return true;
+  }
+
   /**
    * Lets the actors of these shards finish what they are doing, and begin nothing (system.Y5). Resolves when none is
    * left.
@@ -169,7 +180,7 @@ export class Directory {
     const { clock, ownership, unreadable } = this.#options;
     return {
       clock,
-      rounds: this.#rounds,
+      rounds: this.rounds,
       server: this.#options.store.server,
       epochOf: (shard) => ownership.epochOf(shard),
       hasValidLease: () => ownership.hasValidLease,

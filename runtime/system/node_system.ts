@@ -184,6 +184,7 @@ export class NodeSystem implements ActorSystem {
   ): void {
     this.#directory.register(behaviour, perform, afterEffects);
     this.#adopter.register(behaviour);
+    if (behaviour.wakesOnInsert) this.#inserter.wakeOnInsert(behaviour.kind);
     if (behaviour.wakes) this.#wakeMessages.register(behaviour.kind, behaviour.wakes);
   }
 
@@ -472,6 +473,7 @@ export class NodeSystem implements ActorSystem {
       remoteNodes: this.#options.remoteNodes,
       commits: this.#commits,
       loader: this.#directory.loader,
+      directory: this.#directory,
       ownership: this.#ownership,
       wakeups: this.#wakeups,
     });

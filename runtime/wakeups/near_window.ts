@@ -14,12 +14,14 @@
  *   wakeups.W4. Memory is bounded: the future (twice its bound for a moment), wakeups.R3 for each lane.
  *   wakeups.W6. An announced change of an actor wins over a read that was under way meanwhile. A lane's read never
  *     changes an entry that is held.
+ *   wakeups.W7. A provisional entry, whose insert is under way, takes its turn like any other. If it is withdrawn, it
+ *     never comes back, and what was announced or read of its id meanwhile takes its place.
  * Not here: reading the store and timers (wakeups_driver.ts), capacity (the admission control).
  * @module
  */
 import { ChurnMap } from "../memory/churn_map.ts";
 import { ARM_AHEAD_MS, OVERDUE_EVERY_MS, WINDOW_AHEAD_MS, WINDOW_RECENT_MS } from "../limits.ts";
-import { unreachable } from "../fault.ts";
+import { invariant, unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
 import { type DueEntry, kindOfLane } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
@@ -67,6 +69,10 @@ export class NearWindow {
   readonly #queues: ReadyQueues<Held>;
   /** Wake-ups under way, each with its actor's latest announced entry since it was taken (wakeups.W3). */
   readonly #waking = new ChurnMap<ActorId, DueEntry | null>();
+  /** The ids of provisional entries, each with what was last announced or read of it (wakeups.W7). */
+  readonly #provisional = new ChurnMap<ActorId, DueEntry | null>();
+  /** Those that were withdrawn during their wake-up. */
+  readonly #withdrawn = new Set<ActorId>();
   /** Announced entries from here on are left to the store (wakeups.W1). */
   #horizonMs: number;
   #readingAhead: ReadingAhead | null = null;
@@ -98,10 +104,11 @@ export class NearWindow {
   step(event: WindowEvent, nowMs: number): readonly WindowRead[] {
     switch (event.kind) {
       case "scheduled":
-        this.#schedule(event.entry, nowMs);
+        if (this.#putAside(event.entry)) this.#underWay.announce(event.entry.id);
+        else this.#schedule(event.entry, nowMs);
         return NO_READS;
       case "inserted":
-        if (this.#held.has(event.entry.id) || this.#waking.has(event.entry.id)) return NO_READS;
+        if (this.#putAside(event.entry) || this.#has(event.entry.id)) return NO_READS;
         this.#schedule(event.entry, nowMs);
         return NO_READS;
       case "unscheduled":
@@ -152,6 +159,40 @@ export class NearWindow {
     }
     this.#advance(nowMs);
     return this.#reads(nowMs);
+  }
+
+  /** Holds a due entry provisionally, until `confirm` or `withdraw` (wakeups.W7); false: its id is in use. */
+  propose(entry: DueEntry, nowMs: number): boolean {
+    if (this.#has(entry.id) || this.isProvisional(entry.id)) return false;
+    this.#provisional.set(entry.id, null);
+    this.#hold(entry, nowMs);
+    return true;
+  }
+
+  /** The actor of a provisional entry is stored. False: that changes nothing. */
+  confirm(entry: DueEntry, nowMs: number): boolean {
+    const latest = this.#endProvisional(entry.id) ?? entry;
+    if (this.#has(entry.id) && sameEntry(latest, entry)) return false;
+    // If it was left to the store, a read may have come too early for it.
+    this.#schedule(latest, nowMs);
+    return true;
+  }
+
+  /** The actor of a provisional entry is not known to be stored (wakeups.W7). */
+  withdraw(id: ActorId, nowMs: number): void {
+    const stored = this.#endProvisional(id);
+    if (this.#waking.has(id)) this.#withdrawn.add(id);
+    else this.#drop(id);
+    if (stored !== null) this.#schedule(stored, nowMs);
+  }
+
+  isProvisional(id: ActorId): boolean {
+    return this.#provisional.has(id);
+  }
+
+  /** True if the entry that was taken for `id` must wake nobody: an actor of that id is another one. */
+  isWithdrawn(id: ActorId): boolean {
+    return this.#withdrawn.has(id);
   }
 
   /** Makes the window read the index again, for entries that were not announced. */
@@ -213,6 +254,25 @@ export class NearWindow {
     return found;
   }
 
+  #has(id: ActorId): boolean {
+    return this.#held.has(id) || this.#waking.has(id);
+  }
+
+  /** Keeps a stored entry for later if a provisional one has its id (wakeups.W7). */
+  #putAside(entry: DueEntry): boolean {
+    if (!this.isProvisional(entry.id)) return false;
+    this.#provisional.set(entry.id, entry);
+    return true;
+  }
+
+  /** Returns what was put aside. */
+  #endProvisional(id: ActorId): DueEntry | null {
+    const stored = this.#provisional.get(id);
+    invariant(stored !== undefined, "only a provisional entry is confirmed or withdrawn");
+    this.#provisional.delete(id);
+    return stored;
+  }
+
   #schedule(entry: DueEntry, nowMs: number, before?: OrderedEntry): void {
     this.#underWay.announce(entry.id);
     if (this.#waking.has(entry.id)) return void this.#waking.set(entry.id, entry);
@@ -224,13 +284,15 @@ export class NearWindow {
 
   #unschedule(id: ActorId): void {
     this.#underWay.announce(id);
+    if (this.isProvisional(id)) this.#provisional.set(id, null);
     const announced = this.#waking.get(id);
     if (announced === undefined) this.#drop(id);
     else if (announced !== null) this.#waking.set(id, null);
   }
 
   #woken({ id, taken, again }: AnswerTo<"woken">, nowMs: number): void {
-    const announced = this.#waking.get(id) ?? (again ? taken : null);
+    const isWithdrawn = this.#withdrawn.delete(id);
+    const announced = this.#waking.get(id) ?? (again && !isWithdrawn ? taken : null);
     this.#waking.delete(id);
     if (announced) this.#schedule(announced, nowMs, taken);
     if (announced && again) this.#queues.returnTurn(announced.lane);
@@ -306,9 +368,10 @@ export class NearWindow {
    * Ends a read; its entries without those that are being woken or that were announced since it was sent (wakeups.W6).
    */
   #news(read: string, entries: readonly DueEntry[]): DueEntry[] {
-    const news = entries.filter(({ id }) => {
-      return !this.#waking.has(id) && !this.#underWay.hasAnnounced(read, id);
-    });
+    const news = entries.filter((entry) =>
+      !this.#underWay.hasAnnounced(read, entry.id) && !this.#putAside(entry) &&
+      !this.#waking.has(entry.id)
+    );
     this.#underWay.end(read);
     return news;
   }

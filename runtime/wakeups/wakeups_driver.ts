@@ -12,8 +12,11 @@
  *   `IDLE_RESCANS_PER_READ`th rescan reads the store.
  * wakeups.K4. The same holds on any node for the lanes with keys, while many of their actors are due and none is woken,
  *   as when they are throttled. Those that have just become due are still found by their time.
+ * wakeups.K5. A provisional entry that gets capacity is woken by `wakeUnstored`, or keeps it until its insert is answered.
  * @module
  */
+import { invariant } from "../fault.ts";
+import { ChurnMap } from "../memory/churn_map.ts";
 import type { Clock, Timer } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import {
@@ -75,6 +78,8 @@ export class WakeupsDriver {
   readonly #timers = new Map<"next" | "rescan" | "overdue", Timer>();
   /** Actors that could not be woken: left alone until the next rescan, which finds them again (wakeups.K2). */
   readonly #unreached = new Set<ActorId>();
+  /** Provisional entries that have capacity (wakeups.K5). */
+  readonly #admitted = new ChurnMap<ActorId, DueEntry>();
   /** Rescans since the last sign of work, and the writes at the latest of them. */
   #quietRescans = 0;
   #writes = 0;
@@ -123,6 +128,36 @@ export class WakeupsDriver {
   /** These entries came with a commit that inserts them unless their actors exist. */
   inserted(entries: readonly DueEntry[]): void {
     this.#announce(entries.map((entry) => ({ kind: "inserted", entry })));
+  }
+
+  /** Lets a due actor take its turn while it is being inserted. Unless this is false, {@link settle} must follow. */
+  propose(entry: DueEntry): boolean {
+    const { clock, isActive } = this.#options;
+    return !this.#closed && !isActive(entry.id) && this.#window.propose(entry, clock.wallMs());
+  }
+
+  /** Matches now, which must not be during a match or a round. Returns the proposed actors that get capacity, in turn. */
+  admit(): ActorId[] {
+    return this.#pumpNow().map(({ id }) => id).filter((id) => this.#admitted.has(id));
+  }
+
+  /** Wakes such an actor now. It must be in memory. */
+  wakeUnstored(id: ActorId): void {
+    const entry = this.#admitted.get(id);
+    invariant(entry !== undefined, "an actor is woken only with capacity");
+    this.#admitted.delete(id);
+    this.#options.wake([entry], this.#ended);
+  }
+
+  /** The insert of a proposed actor was answered. `isStored`: it was applied, and the actor is this node's. */
+  settle(entry: DueEntry, isStored: boolean): void {
+    const nowMs = this.#options.clock.wallMs();
+    if (!isStored) this.#window.withdraw(entry.id, nowMs);
+    if (!isStored || this.#window.confirm(entry, nowMs)) this.pump();
+    const admitted = this.#admitted.get(entry.id);
+    if (admitted === undefined) return;
+    this.#admitted.delete(entry.id);
+    this.#follow(admitted, "wake");
   }
 
   /** These actors no longer wait to be woken. */
@@ -192,16 +227,18 @@ export class WakeupsDriver {
     this.#feed({ kind: "tick" });
   }
 
-  #pumpNow(): void {
+  /** Returns the entries that need not wait for a decision. */
+  #pumpNow(): readonly DueEntry[] {
     const { clock, admission: gate, mayWake } = this.#options;
-    if (this.#closed || !mayWake()) return;
+    if (this.#closed || !mayWake()) return [];
     const nowMs = clock.wallMs();
     const taken = this.#window.take(nowMs, (due) => gate.match(due));
     if (taken.length >= WAKES_AT_ONCE_MAX) this.#pumpInNextTurn();
     const now = taken.filter((entry) => !this.#isPutOff(entry, gate.beforeWake?.(entry)));
-    this.#options.wake(now, this.#ended);
+    this.#wake(now);
     this.#feed({ kind: "tick" }, { pump: false });
     this.#setNextTimer();
+    return now;
   }
 
   #pumpInNextTurn(): void {
@@ -220,14 +257,28 @@ export class WakeupsDriver {
   /** If the admission control has yet to decide about a held entry, follows that decision when it comes. */
   #isPutOff(entry: DueEntry, decided: Promise<WakeDecision> | undefined): boolean {
     if (decided === undefined) return false;
-    const { admission, mayWake, wake } = this.#options;
-    void decided.then((decision) => {
-      if (decision === "drop") return this.#woken(entry, "handled");
-      if (decision === "wake" && !this.#closed && mayWake()) return wake([entry], this.#ended);
-      admission.wakeEnded(entry);
-      this.#feed({ kind: "woken", id: entry.id, taken: entry, again: true });
-    });
+    void decided.then((decision) => this.#follow(entry, decision));
     return true;
+  }
+
+  #follow(entry: DueEntry, decision: WakeDecision): void {
+    const { admission, mayWake } = this.#options;
+    if (decision === "drop" || this.#window.isWithdrawn(entry.id)) {
+      return this.#woken(entry, "handled");
+    }
+    if (decision === "wake" && !this.#closed && mayWake()) return this.#wake([entry]);
+    admission.wakeEnded(entry);
+    this.#feed({ kind: "woken", id: entry.id, taken: entry, again: true });
+  }
+
+  /** (wakeups.K5) */
+  #wake(entries: readonly DueEntry[]): void {
+    const stored: DueEntry[] = [];
+    for (const entry of entries) {
+      if (this.#window.isProvisional(entry.id)) this.#admitted.set(entry.id, entry);
+      else stored.push(entry);
+    }
+    this.#options.wake(stored, this.#ended);
   }
 
   #woken(entry: DueEntry, end: WakeEnd): void {

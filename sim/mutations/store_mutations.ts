@@ -39,6 +39,21 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     },
   },
   {
+    name: "first-start-unfenced",
+    breaks: "the store inserts a started job whatever epoch it carries",
+    store: (inner) =>
+      replaced(inner, {
+        apply: async (batch) => {
+          const epochs = new Map((await inner.fences()).map(({ shard, epoch }) => [shard, epoch]));
+          return inner.apply(batch.map((write) => {
+            if (write.kind !== "insert" || write.transition === undefined) return write;
+            const epoch = epochs.get(write.draft.shard) ?? 0;
+            return { ...write, transition: { ...write.transition, epoch } };
+          }));
+        },
+      }),
+  },
+  {
     name: "version-check-off",
     breaks: "the store applies a transition whatever version it was made from",
     store: (inner) =>

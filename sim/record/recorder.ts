@@ -70,7 +70,18 @@ export class Recorder {
 
   #applied(boot: string, write: Write): void {
     const { observe, ledger } = this.options;
-    if (write.kind === "insert") return this.#inserted(boot, write.draft);
+    if (write.kind === "insert") {
+      const { draft, draft: { id, shard }, transition } = write;
+      this.#inserted(boot, draft);
+      if (transition === undefined) return;
+      return this.#applied(boot, {
+        ...transition,
+        kind: "transition",
+        id,
+        shard,
+        expectedVersion: 1,
+      });
+    }
     const { id } = write;
     const epoch = this.#epochs.get(write.shard) ?? 0;
     if (write.kind === "append") {

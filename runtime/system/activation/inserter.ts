@@ -1,18 +1,28 @@
 /**
  * Inserter: creates actors, and tells the nodes that must wake them.
+ *
+ * Intuition: a due actor of this node joins the wake-ups before its insert is sent, behind all that came earlier. If it
+ * gets capacity at once, it handles its wake-up, and one write stores it with that change.
+ *
+ * Invariants: system.I1. Inserts are sent in the order of the calls; only one that was fenced is sent again, without its
+ * transition. system.I2. A creation is answered with version 1, before the effects of the wake-up are performed.
  * @module
  */
 import type { Clock } from "../../clock.ts";
 import { Fault } from "../../fault.ts";
 import { shardOf } from "../../ids.ts";
 import { WINDOW_RESCAN_MS } from "../../limits.ts";
+import type { Mutable } from "../../mutable.ts";
 import type { ShardOwnership } from "../../shards/shard_ownership_driver.ts";
 import { type DueEntry, insertedEntry, type Snapshot } from "../../snapshot.ts";
 import { type GroupCommit, isApplied } from "../../store/group_commit.ts";
-import type { Insert } from "../../store/port.ts";
+import type { Insert, Transition, WriteOutcome } from "../../store/port.ts";
 import type { WakeupsDriver } from "../../wakeups/wakeups_driver.ts";
 import type { NewActor, OnCreated } from "../actor_system.ts";
+import type { FirstWrite } from "../cell_host.ts";
+import type { Directory } from "../directory.ts";
 import type { RemoteNodes } from "../remote_nodes.ts";
+import type { RoundMember, Rounds } from "../rounds.ts";
 import type { UnreadableRecords } from "../unreadable_records.ts";
 import type { SnapshotLoader } from "./snapshot_loader.ts";
 
@@ -22,29 +32,50 @@ export interface InserterOptions {
   /** Number of shards of the cluster. */
   readonly shards: number;
   readonly commits: Pick<GroupCommit, "submitAll">;
-  readonly loader: Pick<SnapshotLoader, "expect" | "unexpect" | "remember">;
+  readonly loader: Pick<SnapshotLoader, "expect" | "unexpect" | "remember" | "forget">;
+  readonly directory: Pick<Directory, "activateUnstored"> & {
+    readonly rounds: Pick<Rounds, "run" | "applied">;
+  };
   readonly unreadable: Pick<UnreadableRecords, "assertInsertable">;
-  readonly ownership: Pick<ShardOwnership, "epochOf">;
-  readonly wakeups: Pick<WakeupsDriver, "scheduled">;
+  readonly ownership: Pick<ShardOwnership, "epochOf" | "fenced">;
+  readonly wakeups: Pick<
+    WakeupsDriver,
+    "scheduled" | "propose" | "admit" | "wakeUnstored" | "settle"
+  >;
   readonly remoteNodes: Pick<RemoteNodes, "scheduled"> | undefined;
   readonly onInserted?: (snapshots: readonly Snapshot[]) => void;
 }
 
-/** An actor on its way to the store, and its place in its batch. */
+/** An actor on its way to the store. */
 interface Pending {
-  readonly at: number;
   readonly snapshot: Snapshot;
+  readonly receipt: number | undefined;
+  /** Its place in its batch. */
+  readonly at: number;
+  readonly done: OnCreated;
+  /** Its provisional entry among the wake-ups. */
+  proposed: DueEntry | undefined;
+  /** `turn`: its place in the order of the wake-ups. */
+  firstWrite: FirstWrite & { readonly turn: number } | undefined;
 }
 
 /** One per node. */
 export class Inserter {
+  readonly #kindsToWake = new Set<string>();
+  /** Waits until the running code has ended, because that may be a match or a round. */
+  #unsent: Pending[] = [];
+  #turns = 0;
+
   constructor(private readonly options: InserterOptions) {}
+
+  /** See `Behaviour.wakesOnInsert`. */
+  wakeOnInsert(kind: string): void {
+    this.#kindsToWake.add(kind);
+  }
 
   /** See `ActorSystem.createAll`. */
   insert(drafts: readonly NewActor[], done: OnCreated): void {
-    const { commits, loader, shards, unreadable } = this.options;
-    const pending: Pending[] = [];
-    const writes: Insert[] = [];
+    const { shards, unreadable } = this.options;
     drafts.forEach((actor, at) => {
       const { id, kind, createdAtMs, head, body, index, receipt } = actor;
       const shard = shardOf(id, shards);
@@ -53,42 +84,126 @@ export class Inserter {
       } catch (error) {
         return done(at, error as Error);
       }
-      const draft: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
-      loader.expect(id);
-      pending.push({ at, snapshot: draft });
-      writes.push(
-        receipt === undefined ? { kind: "insert", draft } : { kind: "insert", draft, receipt },
-      );
-    });
-    commits.submitAll(pending, writes, (answered, outcomes) => {
-      const created: Snapshot[] = [];
-      answered.forEach(({ snapshot }, place) => {
-        if (isApplied(outcomes[place]!)) created.push(snapshot);
-        else loader.unexpect(snapshot.id);
-      });
-      this.#inserted(created);
-      answered.forEach(({ at, snapshot }, place) => {
-        const outcome = outcomes[place]!;
-        if (outcome instanceof Fault) done(at, outcome);
-        else done(at, isApplied(outcome) ? { kind: "created", snapshot } : { kind: "exists" });
-      });
+      const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
+      const pending = { snapshot, receipt, at, done, proposed: undefined, firstWrite: undefined };
+      if (this.#unsent.push(pending) === 1) queueMicrotask(() => this.#flush());
     });
   }
 
-  #inserted(snapshots: readonly Snapshot[]): void {
+  #flush(): void {
+    const batch = this.#unsent;
+    this.#unsent = [];
+    const nowMs = this.options.clock.wallMs();
+    const proposed = batch.filter((pending) => this.#propose(pending, nowMs));
+    if (proposed.length > 0) this.#wake(proposed);
+    this.#send(batch);
+  }
+
+  #propose(pending: Pending, nowMs: number): boolean {
+    const { ownership, wakeups } = this.options;
+    const { kind, shard, index: { wakeAtMs } } = pending.snapshot;
+    if (wakeAtMs === null || wakeAtMs > nowMs || !this.#kindsToWake.has(kind)) return false;
+    if (ownership.epochOf(shard) === undefined) return false;
+    const entry = insertedEntry(pending.snapshot, wakeAtMs);
+    if (wakeups.propose(entry)) pending.proposed = entry;
+    return pending.proposed !== undefined;
+  }
+
+  /** Lets those that get capacity now handle their wake-up. */
+  #wake(proposed: readonly Pending[]): void {
+    const { directory, wakeups } = this.options;
+    const admitted = wakeups.admit();
+    if (admitted.length === 0) return;
+    const byId = new Map(proposed.map((pending) => [pending.snapshot.id, pending]));
+    for (const id of admitted) {
+      const pending = byId.get(id);
+      if (pending === undefined) continue; // Its insert is under way.
+      const onWrite = (write: FirstWrite) => pending.firstWrite = { ...write, turn: ++this.#turns };
+      if (directory.activateUnstored(pending.snapshot, onWrite)) wakeups.wakeUnstored(id);
+    }
+    directory.rounds.run();
+  }
+
+  #send(batch: readonly Pending[]): void {
+    const { commits, loader } = this.options;
+    for (const { snapshot: { id }, firstWrite } of batch) {
+      if (firstWrite === undefined) loader.expect(id);
+      else loader.forget(id);
+    }
+    commits.submitAll(batch, batch.map(writeOf), this.#answered);
+  }
+
+  /** (system.I2) */
+  readonly #answered = (
+    batch: readonly Pending[],
+    outcomes: readonly (WriteOutcome | Fault)[],
+  ): void => {
+    const { loader, wakeups } = this.options;
+    const created = batch.filter((_, place) => isApplied(outcomes[place]!));
+    this.#inserted(created);
+    for (const { at, done, snapshot } of created) done(at, { kind: "created", snapshot });
+    this.#concludeWakeUps(created);
+    batch.forEach((pending, place) => {
+      const outcome = outcomes[place]!;
+      if (isApplied(outcome)) return;
+      loader.unexpect(pending.snapshot.id);
+      if (pending.proposed) wakeups.settle(pending.proposed, false);
+      this.#refused(pending, outcome);
+    });
+  };
+
+  #concludeWakeUps(created: readonly Pending[]): void {
+    const woken = created.filter(({ firstWrite }) => firstWrite !== undefined)
+      .sort((one, other) => one.firstWrite!.turn - other.firstWrite!.turn);
+    const moved: RoundMember[] = [];
+    for (const pending of woken) {
+      if (transitionIn(pending)) moved.push(pending.firstWrite!.member);
+      else pending.firstWrite!.notApplied("left-out");
+    }
+    if (moved.length > 0) this.options.directory.rounds.applied(moved);
+  }
+
+  #refused(pending: Pending, outcome: WriteOutcome | Fault): void {
+    const { at, done, firstWrite } = pending;
+    const transition = transitionIn(pending);
+    firstWrite?.notApplied(
+      transition && outcome instanceof Fault && outcome.ambiguous ? "unknown" : "refused",
+    );
+    if (outcome instanceof Fault) return done(at, outcome);
+    if (outcome.kind !== "fenced" || !transition) return done(at, { kind: "exists" });
+    this.options.ownership.fenced(transition.shard, transition.epoch);
+    this.#send([{ ...pending, proposed: undefined, firstWrite: undefined }]); // (system.I1)
+  }
+
+  #inserted(created: readonly Pending[]): void {
     const { clock, loader, ownership, wakeups, remoteNodes } = this.options;
     const soonMs = clock.wallMs() + WINDOW_RESCAN_MS;
     const own: DueEntry[] = [];
-    for (const snapshot of snapshots) {
+    for (const { snapshot, proposed, firstWrite } of created) {
       const { id, shard, index: { wakeAtMs } } = snapshot;
       const isOwn = remoteNodes === undefined || ownership.epochOf(shard) !== undefined;
-      if (isOwn && (wakeAtMs ?? Infinity) < soonMs) loader.remember(snapshot);
+      if (isOwn && !firstWrite && (wakeAtMs ?? Infinity) < soonMs) loader.remember(snapshot);
       else loader.unexpect(id);
       if (wakeAtMs === null) continue;
-      if (isOwn) own.push(insertedEntry(snapshot, wakeAtMs));
-      else remoteNodes.scheduled(insertedEntry(snapshot, wakeAtMs), shard);
+      if (proposed) wakeups.settle(proposed, isOwn);
+      if (!isOwn) remoteNodes.scheduled(insertedEntry(snapshot, wakeAtMs), shard);
+      else if (!proposed) own.push(insertedEntry(snapshot, wakeAtMs));
     }
     wakeups.scheduled(own);
-    this.options.onInserted?.(snapshots);
+    this.options.onInserted?.(created.map(({ snapshot }) => snapshot));
   }
+}
+
+/** The transition that goes with the insert. One that changes more than head and index follows it. */
+function transitionIn({ firstWrite }: Pending): Transition | undefined {
+  const transition = firstWrite?.transition;
+  return transition?.carries || transition?.skippedVersions ? undefined : transition;
+}
+
+function writeOf(pending: Pending): Insert {
+  const write: Mutable<Insert> = { kind: "insert", draft: pending.snapshot };
+  const transition = transitionIn(pending);
+  if (pending.receipt !== undefined) write.receipt = pending.receipt;
+  if (transition !== undefined) write.transition = transition;
+  return write;
 }

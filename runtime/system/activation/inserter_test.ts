@@ -13,6 +13,7 @@ Deno.test("each actor of a batch has its own outcome, and its owner is told to w
   const drafts = ["own", "bad", "old", "full", "theirs", "later"]
     .map((id) => counterDraft(id, { wakeAtMs: id === "later" ? 60_000 : 0 }));
   const theirs = shardOf(drafts[4]!.id, 1_024);
+  const unused = () => assert.fail("counters are not woken on insert");
   const inserter = new Inserter({
     clock: { wallMs: () => 0 },
     shards: 1_024,
@@ -26,15 +27,27 @@ Deno.test("each actor of a batch has its own outcome, and its owner is told to w
         queueMicrotask(() => done(items.slice(2), outcomes.slice(2)));
       },
     },
-    loader: { expect: () => {}, unexpect: () => {}, remember: ({ id }) => void cached.push(id) },
+    loader: {
+      expect: () => {},
+      unexpect: () => {},
+      forget: unused,
+      remember: ({ id }) => void cached.push(id),
+    },
     unreadable: { assertInsertable: ({ id }) => assert.notEqual(id, "bad") },
-    ownership: { epochOf: (shard) => shard === theirs ? undefined : 1 },
-    wakeups: { scheduled: (entries) => void woken.push(...entries.map(({ id }) => id)) },
+    ownership: { epochOf: (shard) => shard === theirs ? undefined : 1, fenced: unused },
+    directory: { activateUnstored: unused, rounds: { run: unused, applied: unused } },
+    wakeups: {
+      propose: unused,
+      admit: unused,
+      wakeUnstored: unused,
+      settle: unused,
+      scheduled: (entries) => void woken.push(...entries.map(({ id }) => id)),
+    },
     remoteNodes: { scheduled: ({ id }) => void told.push(id) },
   });
   const outcomes: (CreateOutcome | Error)[] = [];
   inserter.insert(drafts, (at, outcome) => outcomes[at] = outcome);
-  await Promise.resolve();
+  await new Promise((resolve) => setTimeout(resolve));
   assert.deepEqual(
     outcomes.map((one) => one instanceof Error ? one === full ? "full" : "error" : one.kind),
     ["created", "error", "exists", "full", "created", "created"],

@@ -67,7 +67,8 @@ export class SnapshotLoader {
     this.#fresh.clear();
   }
 
-  #forget(id: ActorId): void {
+  /** The actor has changed, or may have. */
+  forget(id: ActorId): void {
     this.#expected.delete(id);
     this.#fresh.take(id);
   }
@@ -91,7 +92,7 @@ export class SnapshotLoader {
     for (const [at, cell] of cells.entries()) {
       const snapshot = snapshots[at];
       // Its insert may have been sent after this read, and be answered before or after it (system.L2).
-      if (snapshot !== undefined) this.#forget(cell.id);
+      if (snapshot !== undefined) this.forget(cell.id);
       cell.loaded(snapshot);
     }
   }
