@@ -16,7 +16,7 @@ import type { Slots } from "../dispatch/slots.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { Nodes } from "../runtime/cluster/nodes_driver.ts";
-import type { InstanceId, NodeName } from "../runtime/ids.ts";
+import type { ActorId, InstanceId, NodeName } from "../runtime/ids.ts";
 import type { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { Store } from "../runtime/store/port.ts";
 import type { NodeSystem, SystemOptions } from "../runtime/system/node_system.ts";
@@ -100,9 +100,10 @@ export function assemble(options: AssemblyOptions): Assembly {
   host.keep(queues.stored);
   host.keep(keys.stored);
 
+  const ownerOf = (id: string) => cluster?.cluster.ownerOf(system.shardOf(id as ActorId));
   const feed = nodes.isAlone
     ? new BufferedFeed({ boot })
-    : new ClusterFeed({ clock, instance: boot, nodes });
+    : new ClusterFeed({ clock, instance: boot, nodes, ownerOf });
   if (metrics) events.subscribe(metrics.jobs);
   events.subscribe(feeding(feed));
   const beginTrace = traces?.beginTrace;

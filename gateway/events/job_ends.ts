@@ -64,7 +64,7 @@ export class JobEnds {
     const unfinished = recentlyUnfinished(feed, ids.length * WAIT_EVENTS_PER_ID);
     const missed = () => this.#readAllSoon();
     for (const jobId of new Set(ids)) {
-      const remote = feed.attend(jobId);
+      const remote = feed.attend(jobId, () => this.#readNext(jobId));
       const local = feed.subscribe(
         { jobId, missed },
         ({ state }) => isFinal(state) && this.#ended(jobId),

@@ -34,10 +34,13 @@ export interface JobStreamOptions {
  */
 export async function streamJob(options: JobStreamOptions): Promise<boolean> {
   const { jobs, stream, id } = options;
-  const remoteSubscription = jobs.feed.attend(id);
+  const writer = new JobEventWriter(options);
+  // A reader that comes back needs past events, which any node may hold.
+  const remoteSubscription = options.seen === undefined
+    ? jobs.feed.attend(id, (past) => past.forEach((event) => writer.write(event)))
+    : jobs.feed.attend(id);
   stream.onEnd(() => remoteSubscription.stop());
   const elsewhere = await remoteSubscription.heard;
-  const writer = new JobEventWriter(options);
   const subscription = jobs.feed.subscribe(
     { after: 0, jobId: id, missed: () => writer.markGap() },
     (event) => writer.write(event),

@@ -174,6 +174,11 @@ export class Cluster implements RemoteNodes {
     return this.#owners.fences();
   }
 
+  /** The owner of `shard`, as last seen. */
+  ownerOf(shard: ShardId): InstanceId | undefined {
+    return this.#owners.ownerOf(shard)?.boot;
+  }
+
   /** True once this node has been given its share of the shards. */
   get joined(): boolean {
     return this.#allocator.settled;

@@ -9,6 +9,7 @@
  * events.JF2. While nobody attends, nothing is sent, asked or remembered for others, and among others no timer is set.
  * events.JF3.
  * Attention is heard within `REMOTE_SUBSCRIBE_MS_MAX`, whatever the others do.
+ * events.JF4. Only the owner is asked for the events that a job will have. If it is unknown, or changes, all nodes are.
  * @module
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
@@ -25,29 +26,41 @@ import { BufferedFeed, type JobChange, type WritableJobFeed } from "./buffered_f
 import type {
   EventSubscription,
   EventSubscriptionOptions,
+  OnJobMoved,
   RemoteSubscription,
   StreamedEvent,
 } from "../jobs/service.ts";
 import type { FeedCalls } from "./messages.ts";
 import { SubscribersDriver } from "./subscribers_driver.ts";
 import { EventReorderBuffer } from "./event_reorder_buffer.ts";
-import { Subscriptions } from "./subscriptions.ts";
-import { PeerSubscription } from "./peer_subscription_driver.ts";
+import { PeerInterests } from "./peer_interests_driver.ts";
 
 /** What a joint feed is made of. */
 export interface ClusterFeedOptions {
   readonly clock: Clock;
   readonly instance: InstanceId;
   readonly nodes: Nodes;
+  /** The node that owns a job, as last seen; undefined: it is not known. */
+  readonly ownerOf: (jobId: string) => InstanceId | undefined;
   /** For tests. */
   readonly heldMax?: number;
 }
 
+/** A wish for the events of one job, or of all. */
+interface Interest {
+  readonly jobId: string | undefined;
+  /** The only node that is asked, which may be this one; undefined: all are (events.JF4). */
+  owner?: InstanceId | undefined;
+  readonly onMoved?: OnJobMoved | undefined;
+}
+
+const ALL_JOBS: Interest = { jobId: undefined };
+
 /** Somebody who waits until the others know what it wants. */
 interface PendingSubscription {
-  readonly revision: number;
   readonly jobId: string | undefined;
-  readonly missing: Set<InstanceId>;
+  /** The revision that each node has yet to acknowledge. */
+  readonly missing: Map<InstanceId, number>;
   readonly past: StreamedEvent[];
   readonly done: () => void;
 }
@@ -60,7 +73,7 @@ export class ClusterFeed implements WritableJobFeed {
   readonly #options: ClusterFeedOptions;
   readonly #own: BufferedFeed;
   readonly #all: BufferedFeed;
-  readonly #subscriptions = new Subscriptions();
+  readonly #interests = new Set<Interest>();
   /** Clients that listen to all events. */
   #allSubscribers = 0;
   /** Set while nobody does, and all are wanted still. */
@@ -68,16 +81,14 @@ export class ClusterFeed implements WritableJobFeed {
   #reorderBuffer = new EventReorderBuffer();
   #reorderTimer: Timer | undefined;
   readonly #calls: FeedCalls;
-  readonly #peerSubscriptions = new Map<InstanceId, PeerSubscription>();
+  readonly #peers = new Map<InstanceId, PeerInterests>();
   readonly #waiters = new Set<PendingSubscription>();
   /** Nodes for which somebody waited in vain: what they told meanwhile is missing (events.JF1). */
   readonly #late = new Set<InstanceId>();
   #refreshTimer: Timer | undefined;
-  /** True once the first look of this span of attention is over. */
-  #hasLooked = false;
 
   constructor(options: ClusterFeedOptions) {
-    const { clock, instance: boot, nodes, ...held } = options;
+    const { clock, instance: boot, nodes, ownerOf: _, ...held } = options;
     this.#options = options;
     this.boot = boot;
     this.#own = new BufferedFeed({ boot, ...held });
@@ -102,26 +113,28 @@ export class ClusterFeed implements WritableJobFeed {
     return this.#all.subscribe(wish, push);
   }
 
-  attend(jobId?: string): RemoteSubscription {
-    const revision = jobId === undefined ? this.#subscribeToAll() : this.#subscriptions.add(jobId);
+  attend(jobId?: string, onMoved?: OnJobMoved): RemoteSubscription {
     this.#refreshPeers();
+    const interest = jobId === undefined
+      ? ALL_JOBS
+      : { jobId, onMoved, owner: onMoved && this.#ownerOf(jobId) };
+    if (interest === ALL_JOBS) this.#subscribeToAll();
+    else this.#add(interest);
     let attends = true;
     const stop = () => {
       if (!attends) return;
       attends = false;
-      if (jobId === undefined) return this.#unsubscribeFromAll();
-      this.#subscriptions.remove(jobId);
-      this.#syncOrClose();
+      if (interest === ALL_JOBS) this.#unsubscribeFromAll();
+      else this.#remove(interest);
     };
-    return { heard: this.#whenAcknowledged(revision, jobId), stop };
+    return { heard: this.#whenAcknowledged(interest), stop };
   }
 
-  #subscribeToAll(): number {
-    const lingered = this.#lingering !== undefined;
+  #subscribeToAll(): void {
     this.#lingering?.cancel();
     this.#lingering = undefined;
-    const first = this.#allSubscribers++ === 0;
-    return first && !lingered ? this.#subscriptions.add(undefined) : this.#subscriptions.revision;
+    this.#allSubscribers++;
+    if (!this.#interests.has(ALL_JOBS)) this.#add(ALL_JOBS);
   }
 
   #unsubscribeFromAll(): void {
@@ -133,46 +146,73 @@ export class ClusterFeed implements WritableJobFeed {
     this.#lingering = this.#options.clock.after(REMOTE_UNSUBSCRIBE_DELAY_MS, () => {
       if (this.#options.nodes.isOnlyNode) return this.#linger();
       this.#lingering = undefined;
-      this.#subscriptions.remove(undefined);
+      this.#remove(ALL_JOBS);
       this.#releaseOverdue(Infinity);
       this.#reorderBuffer = new EventReorderBuffer();
       this.#all.markGap(UNSUBSCRIBED); // (events.JF1)
-      this.#syncOrClose();
     });
   }
 
-  /** Tells the others, or leaves them alone when nobody attends any more (events.JF2). */
-  #syncOrClose(): void {
-    if (!this.#subscriptions.isEmpty) {
-      return this.#peerSubscriptions.forEach((source) => source.sync());
-    }
-    for (const source of this.#peerSubscriptions.values()) source.close();
-    this.#peerSubscriptions.clear();
-    this.#late.clear();
-    this.#refreshTimer?.cancel();
-    this.#refreshTimer = undefined;
-    this.#hasLooked = false;
+  #ownerOf(jobId: string): InstanceId | undefined {
+    const owner = this.#options.ownerOf(jobId);
+    return owner !== undefined && (owner === this.boot || this.#peers.has(owner))
+      ? owner
+      : undefined;
   }
 
-  /** Resolves when every source knows `revision`, with what they hold of the job (events.JF3). */
-  #whenAcknowledged(
-    revision: number,
-    jobId: string | undefined,
-  ): Promise<readonly StreamedEvent[]> {
-    const missing = new Set(
-      [...this.#peerSubscriptions].filter(([, { acknowledgedRevision }]) =>
-        acknowledgedRevision < revision
-      )
-        .map(([boot]) => boot),
-    );
+  #peersOf({ owner }: Interest): [InstanceId, PeerInterests][] {
+    if (owner === undefined) return [...this.#peers];
+    const peer = this.#peers.get(owner);
+    return peer === undefined ? [] : [[owner, peer]];
+  }
+
+  #add(interest: Interest): void {
+    this.#interests.add(interest);
+    for (const [, peer] of this.#peersOf(interest)) peer.add([interest.jobId]);
+  }
+
+  /** (events.JF2) */
+  #remove(interest: Interest): void {
+    this.#interests.delete(interest);
+    for (const [boot, peer] of this.#peersOf(interest)) {
+      peer.remove(interest.jobId);
+      if (!peer.isEmpty) continue;
+      this.#acknowledge(boot);
+      this.#late.delete(boot);
+    }
+    if (this.#interests.size > 0) return;
+    this.#peers.clear();
+    this.#refreshTimer?.cancel();
+    this.#refreshTimer = undefined;
+  }
+
+  /** Asks all nodes about the jobs that have left their owners (events.JF4). */
+  #followMoves(): void {
+    for (const interest of this.#interests) {
+      const { jobId, owner, onMoved } = interest;
+      if (owner === undefined || owner === this.#ownerOf(jobId!)) continue;
+      interest.owner = undefined;
+      for (const [boot, peer] of this.#peers) if (boot !== owner) peer.add([jobId]);
+      void this.#whenAcknowledged(interest).then((past) =>
+        this.#interests.has(interest) && onMoved?.(past)
+      );
+    }
+  }
+
+  /** Resolves when the nodes that were asked know of it, with what they hold of the job (events.JF3). */
+  #whenAcknowledged(interest: Interest): Promise<readonly StreamedEvent[]> {
+    const { jobId } = interest;
+    const missing = new Map<InstanceId, number>();
+    for (const [boot, { unacknowledged }] of this.#peersOf(interest)) {
+      if (unacknowledged !== undefined) missing.set(boot, unacknowledged);
+    }
     if (missing.size === 0) return Promise.resolve([]);
     return new Promise((resolve) => {
       const timer = this.#options.clock.after(REMOTE_SUBSCRIBE_MS_MAX, () => {
-        for (const boot of waiter.missing) this.#late.add(boot);
+        for (const boot of waiter.missing.keys()) this.#late.add(boot);
         waiter.done();
       });
       const waiter: PendingSubscription = {
-        revision,
         jobId,
         missing,
         past: [],
@@ -189,37 +229,37 @@ export class ClusterFeed implements WritableJobFeed {
   /** Looks who is there, and tells them what is wanted. */
   #refreshPeers(): void {
     const others = new Map(this.#options.nodes.others().map((peer) => [peer.boot, peer]));
-    for (const [boot, source] of this.#peerSubscriptions) {
+    for (const [boot, source] of this.#peers) {
       if (others.has(boot)) continue;
+      const { hasStarted } = source;
       source.close();
-      this.#peerSubscriptions.delete(boot);
+      this.#peers.delete(boot);
       this.#acknowledge(boot);
       const late = this.#late.delete(boot);
-      if (source.hasStarted || late) {
+      if (hasStarted || late) {
         this.#all.markGap("a node left the cluster before sending all its events");
       }
     }
     for (const peer of others.values()) {
-      if (!this.#peerSubscriptions.has(peer.boot)) {
-        this.#peerSubscriptions.set(peer.boot, this.#subscribeTo(peer));
-      }
+      if (this.#peers.has(peer.boot)) continue;
+      const source = this.#interestsIn(peer);
+      this.#peers.set(peer.boot, source);
+      const wanted = [...this.#interests].filter(({ owner = peer.boot }) => owner === peer.boot);
+      source.add(wanted.map(({ jobId }) => jobId), { newcomer: true });
     }
-    this.#hasLooked = true;
-    for (const source of this.#peerSubscriptions.values()) source.sync();
     this.#refreshTimer ??= this.#options.clock.after(PEERS_REFRESH_MS, () => {
       this.#refreshTimer = undefined;
       this.#refreshPeers();
+      this.#followMoves();
     });
   }
 
-  #subscribeTo(peer: Peer): PeerSubscription {
+  #interestsIn(peer: Peer): PeerInterests {
     const { clock } = this.#options;
-    return new PeerSubscription({
+    return new PeerInterests({
       clock,
       peer,
       calls: this.#calls,
-      subscriptions: this.#subscriptions,
-      newcomer: this.#hasLooked,
       onEvents: (events) => this.#receive(events),
       missed: (why) => this.#all.markGap(why),
       onAcknowledged: (revision, past) => {
@@ -240,7 +280,7 @@ export class ClusterFeed implements WritableJobFeed {
     },
   ): void {
     for (const waiter of [...this.#waiters]) {
-      if (revision < waiter.revision || !waiter.missing.delete(boot)) continue;
+      if (revision < (waiter.missing.get(boot) ?? 0) || !waiter.missing.delete(boot)) continue;
       waiter.past.push(...past.filter(({ jobId }) => jobId === waiter.jobId));
       if (waiter.missing.size === 0) waiter.done();
     }
@@ -248,7 +288,9 @@ export class ClusterFeed implements WritableJobFeed {
 
   /** Events came, from here or elsewhere. Who listens to single jobs puts them in order by itself. */
   #receive(changes: readonly JobChange[]): void {
-    if (!this.#subscriptions.hasAll) return changes.forEach((change) => this.#all.publish(change));
+    if (!this.#interests.has(ALL_JOBS)) {
+      return changes.forEach((change) => this.#all.publish(change));
+    }
     const nowMs = this.#options.clock.monotonicMs();
     for (const change of changes) {
       // It may be held back, and the job may have changed again by then.

@@ -30,6 +30,9 @@ class Company {
   readonly cut = new Set<string>();
   /** Asks made so far. */
   asks = 0;
+  readonly asked = new Set<string>();
+  /** Of all jobs. */
+  owner: string | undefined;
   readonly #channels = new Map<string, Answer>();
 
   open(boot: string, { heldMax = 1_000, isOnlyNode = false } = {}): ClusterFeed {
@@ -39,6 +42,7 @@ class Company {
       clock,
       instance: boot as InstanceId,
       heldMax,
+      ownerOf: () => this.owner as InstanceId,
       nodes: fakeNodes(boot, {
         isOnlyNode,
         others: () =>
@@ -59,6 +63,7 @@ class Company {
     { from, to, channel, body }: { from: string; to: string; channel: string; body: unknown },
   ): Promise<unknown> {
     this.asks++;
+    this.asked.add(to);
     const reached = () => !this.cut.has(from) && !this.cut.has(to);
     return new Promise((resolve, reject) => {
       const late = this.clock.after(ASK_MS, () => reject(new Error("no answer in time")));
@@ -271,4 +276,34 @@ Deno.test("a thousand streams that open at once are told in few asks", async () 
   publish(a, "job-999");
   await company.pass();
   assert.deepEqual(all.at(-1)?.heard, ["job-999:1"]);
+});
+
+Deno.test("only a job's owner is asked for its events, or all if that is unknown (events.JF4)", async () => {
+  for (const [owner, asked] of [["a1", ["a1"]], ["c1", []], ["gone", ["a1", "b1"]]] as const) {
+    const company = new Company();
+    const [, , c] = [company.open("a1"), company.open("b1"), company.open("c1")];
+    company.owner = owner;
+    const { stop } = c.attend("job-1", () => assert.fail("it has not moved"));
+    await company.pass(3 * PEERS_REFRESH_MS);
+    stop();
+    await company.pass(3 * SUBSCRIBER_LEASE_MS);
+    assert.deepEqual([[...company.asked], company.clock.timers], [asked, 0]);
+  }
+});
+
+Deno.test("no event is lost when a job gets another owner (events.JF4)", async () => {
+  const company = new Company();
+  const [a, b, c] = [company.open("a1"), company.open("b1"), company.open("c1")];
+  const versions: number[] = [];
+  company.owner = "a1";
+  c.attend("job-1", (past) => versions.push(...past.map(({ version }) => version)));
+  c.subscribe({ jobId: "job-1" }, ({ version }) => versions.push(version));
+  await company.pass();
+  publish(a, "job-1", 2);
+  company.owner = "b1";
+  publish(b, "job-1", 3);
+  await company.pass(PEERS_REFRESH_MS);
+  publish(b, "job-1", 4);
+  await company.pass();
+  assert.deepEqual(versions, [2, 3, 4]);
 });

@@ -184,12 +184,18 @@ export interface StepRange {
   readonly bytesMax?: number;
 }
 
+/** A job has got another owner. `past`: events of it, in any order, that may not have been heard. */
+export type OnJobMoved = (past: readonly StreamedEvent[]) => void;
+
 /** The event feed: the latest `EVENTS_BUFFERED_MAX` changes of which this node heard, and the ones to come. */
 export interface JobFeed {
   /** Names this process start: part of global event ids. */
   readonly boot: string;
-  /** Other nodes' events come while somebody attends to them; a job's id: those of that job alone. */
-  attend(jobId?: string): RemoteSubscription;
+  /**
+   * Other nodes' events come while somebody attends to them; a job's id: those of that job alone. With `onMoved`, only
+   * its owner is asked, so its past events may be incomplete.
+   */
+  attend(jobId?: string, onMoved?: OnJobMoved): RemoteSubscription;
   /** `push` and `missed` must not throw. */
   subscribe(
     wish: EventSubscriptionOptions,

@@ -32,6 +32,7 @@ import type {
   JobNaming,
   JobPage,
   JobService,
+  OnJobMoved,
   QueueSettings,
   StreamedEvent,
   Submission,
@@ -230,11 +231,11 @@ class NamespacedFeed implements JobFeed {
     return this.feed.boot;
   }
 
-  attend(jobId?: string): ReturnType<JobFeed["attend"]> {
-    const attention = this.feed.attend(jobId);
-    const heard = attention.heard.then((events) =>
-      events.filter((event) => this.#isVisible(event))
-    );
+  attend(jobId?: string, onMoved?: OnJobMoved): ReturnType<JobFeed["attend"]> {
+    const visible = (events: readonly StreamedEvent[]) =>
+      events.filter((event) => this.#isVisible(event));
+    const attention = this.feed.attend(jobId, onMoved && ((past) => onMoved(visible(past))));
+    const heard = attention.heard.then(visible);
     return { heard, stop: () => attention.stop() };
   }
 
