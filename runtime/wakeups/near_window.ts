@@ -169,13 +169,12 @@ export class NearWindow {
     return true;
   }
 
-  /** The actor of a provisional entry is stored. False: that changes nothing. */
-  confirm(entry: DueEntry, nowMs: number): boolean {
+  /** The actor of a provisional entry is stored. */
+  confirm(entry: DueEntry, nowMs: number): void {
     const latest = this.#endProvisional(entry.id) ?? entry;
-    if (this.#has(entry.id) && sameEntry(latest, entry)) return false;
+    if (this.#has(entry.id) && sameEntry(latest, entry)) return;
     // If it was left to the store, a read may have come too early for it.
     this.#schedule(latest, nowMs);
-    return true;
   }
 
   /** The actor of a provisional entry is not known to be stored (wakeups.W7). */

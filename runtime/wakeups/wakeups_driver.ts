@@ -152,8 +152,9 @@ export class WakeupsDriver {
   /** The insert of a proposed actor was answered. `isStored`: it was applied, and the actor is this node's. */
   settle(entry: DueEntry, isStored: boolean): void {
     const nowMs = this.#options.clock.wallMs();
-    if (!isStored) this.#window.withdraw(entry.id, nowMs);
-    if (!isStored || this.#window.confirm(entry, nowMs)) this.pump();
+    if (isStored) this.#window.confirm(entry, nowMs);
+    else this.#window.withdraw(entry.id, nowMs);
+    this.pump();
     const admitted = this.#admitted.get(entry.id);
     if (admitted === undefined) return;
     this.#admitted.delete(entry.id);

@@ -136,3 +136,9 @@ Deno.test("a job whose start is fenced is accepted all the same (system.I1)", as
   only([...await attempts(), ...await worker.poll(1, 1_000)]);
   assert.equal(commits(), 3);
 });
+
+Deno.test("a job doesn't overtake the bulk that was sent before it", async () => {
+  const { ask, attempts } = await idleNode();
+  await ask("POST /jobs", Array.from({ length: 130 }, (_, at) => ({ ...JOB, id: `job-${at}` })));
+  assert.equal(only(await attempts()).jobId, "job-0");
+});

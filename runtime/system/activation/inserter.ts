@@ -46,6 +46,9 @@ export interface InserterOptions {
   readonly onInserted?: (snapshots: readonly Snapshot[]) => void;
 }
 
+/** So many inserts are sent at once, without wake-ups, so that the store works while the rest of a bulk is made. */
+const BULK_INSERTS_MIN = 128;
+
 /** An actor on its way to the store. */
 interface Pending {
   readonly snapshot: Snapshot;
@@ -86,16 +89,17 @@ export class Inserter {
       }
       const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
       const pending = { snapshot, receipt, at, done, proposed: undefined, firstWrite: undefined };
-      if (this.#unsent.push(pending) === 1) queueMicrotask(() => this.#flush());
+      if (this.#unsent.push(pending) === 1) queueMicrotask(() => this.#flush({ mayWake: true }));
     });
+    if (this.#unsent.length >= BULK_INSERTS_MIN) this.#flush({ mayWake: false });
   }
 
-  #flush(): void {
+  #flush({ mayWake }: { readonly mayWake: boolean }): void {
     const batch = this.#unsent;
     this.#unsent = [];
     const nowMs = this.options.clock.wallMs();
     const proposed = batch.filter((pending) => this.#propose(pending, nowMs));
-    if (proposed.length > 0) this.#wake(proposed);
+    if (mayWake && proposed.length > 0) this.#wake(proposed);
     this.#send(batch);
   }
 
