@@ -9,19 +9,49 @@ import { jsonHeaders } from "./reply.ts";
 
 const ENCODER = new TextEncoder();
 
+/** They ask proxies, and the platform's compression, to pass each piece on at once. */
+const UNBUFFERED = {
+  ...jsonHeaders(200),
+  "cache-control": "no-store, no-transform",
+  "x-accel-buffering": "no",
+};
+
 export class LateAnswer<Value> {
-  /** `gone` is called if the client leaves while it can have nothing of the value. */
-  constructor(readonly value: Promise<Value>, readonly gone: () => void) {}
+  /**
+   * `gone` is called if the client leaves while it can have nothing of the value. `ahead` has some fields of the value,
+   * which are sent with the headers, as the first line of its JSON.
+   */
+  constructor(
+    readonly value: Promise<Value>,
+    readonly gone: () => void,
+    private readonly ahead?: Partial<Value>,
+  ) {}
+
+  get firstLine(): string | undefined {
+    return this.ahead && `${JSON.stringify(this.ahead).slice(0, -1)},\n`;
+  }
+
+  /** The JSON of the value, without the first line. */
+  rest(value: Value): string {
+    if (this.ahead === undefined) return JSON.stringify(value);
+    const rest: { [Name in keyof Value]?: unknown } = { ...value };
+    for (const name in this.ahead) rest[name] = undefined;
+    return JSON.stringify(rest).slice(1);
+  }
 }
 
-/** A response with `whole`, which is a small text, or a large one in pieces. If that rejects, the response breaks off. */
+/** A response with `rest`, which is a small text, or a large one in pieces. If that rejects, the response breaks off. */
 export function lateResponse(
-  whole: Promise<string | ReadableStream<Uint8Array>>,
+  rest: Promise<string | ReadableStream<Uint8Array>>,
   gone: () => void,
+  firstLine?: string,
 ): Response {
-  const reading = whole.then((body) => typeof body === "string" ? body : body.getReader());
+  const reading = rest.then((body) => typeof body === "string" ? body : body.getReader());
   let hasBegun = false;
   const body = new ReadableStream<Uint8Array>({
+    start(controller) {
+      if (firstLine !== undefined) controller.enqueue(ENCODER.encode(firstLine));
+    },
     async pull(controller) {
       const source = await reading;
       const { done, value } = typeof source === "string"
@@ -38,5 +68,5 @@ export function lateResponse(
       );
     },
   });
-  return new Response(body, { headers: jsonHeaders(200) });
+  return new Response(body, { headers: firstLine === undefined ? jsonHeaders(200) : UNBUFFERED });
 }

@@ -108,12 +108,12 @@ function handler(route: Route, options: MountOptions) {
       if (result instanceof Problem) return refuse(context, result);
       if (!(result instanceof LateAnswer)) return send(result);
       isLate = true;
-      const whole = result.value.then((value) => {
-        const text = JSON.stringify(value);
+      const rest = result.value.then((value) => {
+        const text = result.rest(value);
         return text.length <= SMALL_BYTES ? text : send(new JsonText(text)).body!;
       }).finally(() => memory.release());
-      whole.catch((error) => unexpected(error, context.req.path));
-      return lateResponse(whole, result.gone);
+      rest.catch((error) => unexpected(error, context.req.path));
+      return lateResponse(rest, result.gone, result.firstLine);
     } catch (error) {
       // Hono's onError only gets instances of Error.
       return refuse(context, failureProblem(error, { where: context.req.path, unexpected }));

@@ -5,10 +5,11 @@
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
 import type { Report, Verdict } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { OpenPoll, WorkerService } from "../../services/workers/worker_service.ts";
+import type { OpenPoll, WorkAnswer, WorkerService } from "../../services/workers/worker_service.ts";
 import { LateAnswer } from "../http/late_answer.ts";
 import { type Lifecycle, STOPPING, WORK_PATH } from "../http/lifecycle.ts";
 import { Problem } from "../http/problem.ts";
+import type { RequestHeader } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
 import {
   DeclarationReader,
@@ -19,6 +20,7 @@ import {
   workSchema,
 } from "./work_request.ts";
 import { parseWork } from "./declared_payloads.ts";
+import { WaitingPolls } from "./waiting_polls.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
 
 export interface WorkerRouteParts {
@@ -28,8 +30,20 @@ export interface WorkerRouteParts {
   readonly lifecycle: Lifecycle;
 }
 
-/** A poll that has waited this long begins its response, so that it is noticed when its worker goes, ms. */
-const HEADERS_AFTER_MS = 25;
+interface AnswerView extends Omit<WorkAnswer, "attempts"> {
+  readonly attempts: readonly ReturnType<typeof attemptView>[];
+  readonly heartbeatMs: number;
+  readonly waitedMs: number;
+  readonly declaration: string | undefined;
+}
+
+/** Longer verdicts aren't sent ahead: they would stay in memory while the poll waits, outside the budget. */
+const FIRST_LINE_CHARS_MAX = 4_096;
+const EARLY_VERDICTS: RequestHeader<boolean> = {
+  description: "early-verdicts: a poll may wait in a request with reports; " +
+    "the verdicts are then sent ahead, as the first line of the answer",
+  read: (headers) => headers.get("prefer")?.includes("early-verdicts") ?? false,
+};
 const NO_WORKERS = { workers: [], unserved: [], unreachable: [] };
 
 export function workerRoutes(parts: WorkerRouteParts): Route[] {
@@ -60,6 +74,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
     description: "The page docs/reference/worker-protocol.md describes the protocol.",
+    headers: { Prefer: EARLY_VERDICTS },
     memoryKinds: { body: "reports", answer: "attempts" },
     body: {
       schema: workSchema,
@@ -75,7 +90,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       },
     },
     // Not async, and no closure has the body: a poll that waits must not keep it in memory.
-    handle: ({ body, raw, memory }, { principal }) => {
+    handle: ({ body, headers: { Prefer: readsEarly }, raw, memory }, { principal }) => {
       const beganMs = clock.monotonicMs();
       const worker = declarations.read(body.worker, principal);
       if (worker instanceof Problem) return worker;
@@ -87,78 +102,60 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       const nowMs = clock.wallMs();
       const read = sent.map((report) => readReport(report, nowMs));
       const reports = read.filter((report): report is Report => typeof report !== "string");
-      const waitMs = isPollOnly ? body.poll?.waitMs ?? 0 : 0;
-      const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
-      let watched: WatchedPoll | undefined;
       const refusals = read.map((report) => typeof report === "string" ? report : null);
-      const answering = workers.exchange({ worker, poll, reports, heartbeat }, {
-        opened: (open) => {
-          if (isPollOnly) memory.release();
-          if (waitMs > 0) watched = waiting.watch(open, [raw.signal, principal.revoked]);
+      const mayWait = isPollOnly || readsEarly && reports.length === sent.length;
+      const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
+      const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
+      const response = Promise.withResolvers<AnswerView | LateAnswer<AnswerView>>();
+      const beginResponse = ({ abandon }: OpenPoll, verdicts: readonly Verdict[]) =>
+        response.resolve(new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined));
+      let unwatch: (() => void) | undefined;
+      const answering: Promise<AnswerView> = workers.exchange(
+        { worker, poll, reports, heartbeat },
+        {
+          opened: !isPollOnly ? undefined : (open) => {
+            memory.release();
+            if (waitMs === 0) return;
+            unwatch = waiting.hold(
+              open,
+              [raw.signal, principal.revoked],
+              () => beginResponse(open, []),
+            );
+          },
+          sendAhead: waitMs === 0 ? undefined : (verdicts, open) => {
+            if (
+              lifecycle.stopping.aborted || JSON.stringify(verdicts).length > FIRST_LINE_CHARS_MAX
+            ) {
+              return false;
+            }
+            memory.release();
+            unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
+            beginResponse(open, verdicts);
+            return true;
+          },
+          roomFor: (chars, forMs) => memory.roomForAnswer(chars, forMs),
         },
-        roomFor: (chars, forMs) => memory.roomForAnswer(chars, forMs),
-      }).finally(() => watched?.end()).then((answer) => {
-        const verdicts = answer.verdicts.values();
-        return {
-          attempts: answer.attempts.map(attemptView),
-          verdicts: refusals.map((message): Verdict =>
-            message === null ? verdicts.next().value! : { verdict: "refused", message }
-          ),
-          stop: answer.stop,
-          heartbeatMs: heartbeatMsOf(worker.leaseMs),
-          waitedMs: Math.round(clock.monotonicMs() - beganMs),
-          declaration: workers.digests.digestOf(worker),
-        };
-      });
-      return watched === undefined ? answering : Promise.race([
-        answering,
-        watched.isLate.then((abandon) => new LateAnswer(answering, abandon)),
-      ]);
+      ).finally(() => unwatch?.()).then((answer) => ({
+        attempts: answer.attempts.map(attemptView),
+        verdicts: withRefusals(answer.verdicts, refusals),
+        stop: answer.stop,
+        heartbeatMs: heartbeatMsOf(worker.leaseMs),
+        waitedMs: Math.round(clock.monotonicMs() - beganMs),
+        declaration: workers.digests.digestOf(worker),
+      }));
+      answering.then(response.resolve, response.reject);
+      return response.promise;
     },
   });
 }
 
-interface WatchedPoll {
-  /** Resolves when its response must begin, with the function that abandons it. */
-  readonly isLate: Promise<() => void>;
-  /** To be called when it is answered. */
-  end(): void;
-}
-
-/** The polls that wait at this gateway. They end when it stops, and don't count as requests under way. */
-class WaitingPolls {
-  readonly #polls = new Set<OpenPoll>();
-
-  constructor(private readonly lifecycle: Lifecycle, private readonly clock: Clock) {
-    lifecycle.stopping.addEventListener("abort", () => {
-      for (const poll of this.#polls) poll.stopWaiting();
-    });
-  }
-
-  /** Abandons the poll when one of the signals aborts. */
-  watch(poll: OpenPoll, signals: readonly (AbortSignal | undefined)[]): WatchedPoll {
-    this.#polls.add(poll);
-    this.lifecycle.end();
-    for (const signal of signals) signal?.addEventListener("abort", poll.abandon);
-    if (signals.some((signal) => signal?.aborted)) poll.abandon();
-    if (this.lifecycle.stopping.aborted) poll.stopWaiting();
-    const { promise: isLate, resolve } = Promise.withResolvers<() => void>();
-    let hasResponse = false;
-    // Its request counts again for the moment in which its response is made.
-    const respond = () => {
-      if (!hasResponse) this.lifecycle.begin();
-      hasResponse = true;
-    };
-    const timer = this.clock.after(HEADERS_AFTER_MS, () => {
-      respond();
-      resolve(poll.abandon);
-    });
-    const end = () => {
-      timer.cancel();
-      respond();
-      this.#polls.delete(poll);
-      for (const signal of signals) signal?.removeEventListener("abort", poll.abandon);
-    };
-    return { isLate, end };
-  }
+/** `refusals` has, for each report, why it couldn't be read; `verdicts` are those of the others. */
+function withRefusals(
+  verdicts: readonly Verdict[],
+  refusals: readonly (string | null)[],
+): Verdict[] {
+  let next = 0;
+  return refusals.map((message) =>
+    message === null ? verdicts[next++]! : { verdict: "refused", message }
+  );
 }

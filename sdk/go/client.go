@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -128,6 +129,9 @@ type request struct {
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
 	retryAges      []*retryAge // one for each job or flow that it submits
+
+	// onFirstLine asks for early verdicts, and gets the first line of a 200 as soon as it arrives.
+	onFirstLine func([]byte)
 }
 
 type response struct {
@@ -212,7 +216,7 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(res.Body)
+	body, err := readBody(res, req.onFirstLine)
 	if err != nil {
 		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
 	}
@@ -220,6 +224,22 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 		return response{header: res.Header}, refusalOf(res.StatusCode, body)
 	}
 	return response{header: res.Header, body: body}, nil
+}
+
+func readBody(res *http.Response, onFirstLine func([]byte)) ([]byte, error) {
+	if onFirstLine == nil || res.StatusCode != http.StatusOK {
+		return io.ReadAll(res.Body)
+	}
+	reader := bufio.NewReader(res.Body)
+	line, err := reader.ReadBytes('\n')
+	if err == io.EOF {
+		return line, nil
+	} else if err != nil {
+		return nil, err
+	}
+	onFirstLine(line)
+	rest, err := io.ReadAll(reader)
+	return append(line, rest...), err
 }
 
 func (c *Client) open(ctx context.Context, req request) (*http.Response, error) {
@@ -241,6 +261,9 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	}
 	if req.minimal {
 		out.Header.Set("Prefer", "return=minimal")
+	}
+	if req.onFirstLine != nil {
+		out.Header.Set("Prefer", "early-verdicts")
 	}
 	return c.http.Do(out)
 }

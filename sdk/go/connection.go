@@ -16,7 +16,8 @@ var errAddressLeft = errors.New("it didn't answer another request, so this one w
 // connection sends a worker's requests: all to one of its addresses, and to the next after a failure. It
 // sends the worker's declaration only until it has a digest for it.
 type connection struct {
-	clients     []*Client // one for each address
+	clients     []*Client   // one for each address
+	streaming   []streaming // likewise
 	id          string
 	declaration []byte
 	digest      atomic.Value // that of the latest answer, or ""
@@ -48,17 +49,25 @@ func newConnection(client *Client, urls []string, declaration object) (c *connec
 	if len(urls) == 0 {
 		c.clients = []*Client{client}
 	}
+	c.streaming = make([]streaming, len(c.clients))
 	c.current = rand.N(len(c.clients))
 	return c, nil
 }
 
 func (c *connection) hasSeveral() bool { return len(c.clients) > 1 }
 
+// streams tells whether the address in use is known to pass verdicts on while a poll waits.
+func (c *connection) streams() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.streaming[c.current].works()
+}
+
 // send also gives up the other requests at an address that doesn't answer.
 func (c *connection) send(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
 	// A single address may be a load balancer's, with the other requests at other nodes.
 	if !c.hasSeveral() {
-		return c.sendTo(ctx, c.clients[0], work, timeout)
+		return c.sendTo(ctx, 0, work, timeout)
 	}
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
@@ -67,7 +76,7 @@ func (c *connection) send(ctx context.Context, work workRequest, timeout time.Du
 	c.open[own] = struct{}{}
 	c.mu.Unlock()
 
-	answer, err := c.sendTo(ctx, c.clients[own.at], work, timeout)
+	answer, err := c.sendTo(ctx, own.at, work, timeout)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,13 +95,26 @@ func (c *connection) send(ctx context.Context, work workRequest, timeout time.Du
 	return nil, err
 }
 
-func (c *connection) sendTo(ctx context.Context, client *Client, work workRequest, timeout time.Duration) (*workAnswer, error) {
+func (c *connection) sendTo(ctx context.Context, at int, work workRequest, timeout time.Duration) (*workAnswer, error) {
+	client, sentAt := c.clients[at], time.Now()
+	var firstLine time.Duration
+	var onFirstLine func([]byte)
+	if work.Poll.mayWait() {
+		onFirstLine = func(line []byte) {
+			if verdicts, ok := earlyVerdicts(line); ok && len(verdicts) == len(work.Reports) {
+				firstLine = time.Since(sentAt)
+				if work.onVerdicts != nil {
+					work.onVerdicts(verdicts)
+				}
+			}
+		}
+	}
 	digest, _ := c.digest.Load().(string)
-	res, err := postWork(ctx, client, c.withWorker(work, digest), timeout)
+	res, err := postWork(ctx, client, c.withWorker(work, digest), timeout, onFirstLine)
 	// The node doesn't know the digest, or is too old to read one. It has applied nothing.
 	if digest != "" && statusOf(err) == http.StatusBadRequest {
 		c.digest.Store("")
-		res, err = postWork(ctx, client, c.withWorker(work, ""), timeout)
+		res, err = postWork(ctx, client, c.withWorker(work, ""), timeout, onFirstLine)
 	}
 	if err != nil {
 		return nil, err
@@ -103,6 +125,9 @@ func (c *connection) sendTo(ctx context.Context, client *Client, work workReques
 	}
 	if answer.HeartbeatMs <= 0 || len(answer.Verdicts) != len(work.Reports) {
 		return nil, fmt.Errorf("orrery: the response from %s is not that of an Orrery node", client.url.Redacted())
+	}
+	if work.Poll.mayWait() {
+		c.streaming[at].note(firstLine, time.Duration(answer.WaitedMs)*time.Millisecond)
 	}
 	c.digest.Store(answer.Declaration)
 	return &answer, nil
@@ -116,10 +141,10 @@ func (c *connection) withWorker(work workRequest, digest string) workRequest {
 	return work
 }
 
-func postWork(ctx context.Context, client *Client, work workRequest, timeout time.Duration) (response, error) {
+func postWork(ctx context.Context, client *Client, work workRequest, timeout time.Duration, onFirstLine func([]byte)) (response, error) {
 	body, err := encode(work)
 	if err != nil {
 		return response{}, err
 	}
-	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body}, timeout)
+	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, onFirstLine: onFirstLine}, timeout)
 }

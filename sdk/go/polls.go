@@ -8,8 +8,11 @@ import (
 
 const (
 	pollWait    = 10 * time.Second // less than the 15 s after which some proxies give up
+	sharedWait  = 5 * time.Second  // of a poll that goes with reports; it fits into their time limit
 	pollSizeMax = 256              // a node hands out no more at once
 )
+
+func (p *poll) mayWait() bool { return p != nil && p.WaitMs > 0 }
 
 // pollLedger knows which polls are under way, so that a heartbeat can say up to which one the worker
 // holds everything that it will ever get. The worker's mutex guards it.
@@ -17,7 +20,8 @@ type pollLedger struct {
 	last     int64
 	open     []int64            // ascending
 	lost     int64              // the latest poll whose answer was lost, until a node knows; or 0
-	stopWait context.CancelFunc // gives up the poll that waits for jobs
+	waiting  bool               // one of them may wait for jobs
+	stopWait context.CancelFunc // gives that one up; nil while its request awaits verdicts
 }
 
 func (l *pollLedger) finished() int64 {
@@ -33,15 +37,16 @@ func (l *pollLedger) giveUpWaiting() {
 	}
 }
 
-// openPoll reserves the free slots for a poll. It returns nil if there is nothing to ask for. The
-// caller holds w.mu.
-func (w *Worker) openPoll() *poll {
-	if w.free <= 0 || w.state != workerRunning {
+// openPoll reserves the free slots for a poll. It returns nil if there is nothing to ask for, or if
+// it would be the second that waits. The caller holds w.mu.
+func (w *Worker) openPoll(wait time.Duration) *poll {
+	if w.free <= 0 || w.state != workerRunning || wait > 0 && w.polls.waiting {
 		return nil
 	}
 	w.polls.last++
 	w.polls.open = append(w.polls.open, w.polls.last)
-	p := &poll{Number: w.polls.last, Free: min(w.free, pollSizeMax)}
+	p := &poll{Number: w.polls.last, Free: min(w.free, pollSizeMax), WaitMs: wait.Milliseconds()}
+	w.polls.waiting = w.polls.waiting || p.mayWait()
 	w.free -= p.Free
 	return p
 }
@@ -50,6 +55,9 @@ func (w *Worker) openPoll() *poll {
 func (w *Worker) closePoll(p *poll, answer *workAnswer, sentAt time.Time) {
 	w.polls.open = slices.DeleteFunc(w.polls.open, func(number int64) bool { return number == p.Number })
 	w.free += p.Free
+	if p.mayWait() {
+		w.polls.waiting, w.polls.stopWait = false, nil
+	}
 	if answer == nil || len(answer.Attempts) > 0 && w.isTooLate(answer, sentAt) {
 		w.polls.lost = max(w.polls.lost, p.Number)
 		if w.polls.finished() < p.Number {
@@ -98,13 +106,14 @@ func (w *Worker) pollOnce(ctx context.Context) (polled bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w.mu.Lock()
-	p := w.openPoll()
-	w.polls.stopWait = cancel
+	p := w.openPoll(pollWait)
+	if p != nil {
+		w.polls.stopWait = cancel
+	}
 	w.mu.Unlock()
 	if p == nil {
 		return false, nil
 	}
-	p.WaitMs = pollWait.Milliseconds()
 	sentAt := time.Now()
 	answer, err := w.exchange(ctx, workRequest{Poll: p}, pollWait+requestTimeout)
 	if err != nil {

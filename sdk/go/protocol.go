@@ -16,6 +16,8 @@ type workRequest struct {
 	Heartbeat *heartbeat        `json:"heartbeat,omitempty"`
 	Reports   []json.RawMessage `json:"reports,omitempty"`
 	Worker    json.RawMessage   `json:"worker"`
+
+	onVerdicts func([]verdict) // gets those that the node sends ahead of the attempts; may be nil
 }
 
 type poll struct {

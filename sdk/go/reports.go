@@ -223,7 +223,11 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 		w.reportsQueued.notify() // for the other loop
 	}
 	if ends > 0 {
-		p = w.openPoll()
+		var wait time.Duration
+		if !w.polls.waiting && w.connection.streams() {
+			wait = sharedWait
+		}
+		p = w.openPoll(wait)
 		if w.free > 0 {
 			w.slotsFreed.notify()
 		}
@@ -249,16 +253,57 @@ func tooLarge(r *report) string {
 	return fmt.Sprintf("the %q report is too large to send (%d bytes)", r.body.Kind, len(r.text))
 }
 
+// sendBatch returns when the reports have their verdicts. Their poll may go on waiting.
 func (w *Worker) sendBatch(ctx context.Context, batch []*report, p *poll) error {
-	work := workRequest{Poll: p}
+	settled := make(chan error, 1)
+	if p.mayWait() {
+		w.loops.Add(1)
+		go func() {
+			defer w.loops.Done()
+			w.exchangeBatch(ctx, batch, p, settled)
+		}()
+	} else {
+		w.exchangeBatch(ctx, batch, p, settled)
+	}
+	return <-settled
+}
+
+func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, settled chan<- error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	isSettled := false
+	work := workRequest{Poll: p, onVerdicts: func(verdicts []verdict) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.settle(batch, &workAnswer{Verdicts: verdicts}, nil)
+		isSettled, w.polls.stopWait = true, cancel
+		if w.state != workerRunning || w.polls.lost > p.Number { // It couldn't be given up until now.
+			cancel()
+		}
+		settled <- nil
+	}}
 	for _, r := range batch {
 		work.Reports = append(work.Reports, r.text)
 	}
 	sentAt := time.Now()
 	answer, err := w.exchange(ctx, work, requestTimeout)
+	if isSettled && err != nil {
+		w.noteFailure(ctx, err)
+	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if !isSettled {
+		w.settle(batch, answer, err)
+		settled <- err
+	}
+	if p != nil {
+		w.closePoll(p, answer, sentAt)
+	}
+}
+
+// settle ends a batch with its answer or its error. The caller holds w.mu.
+func (w *Worker) settle(batch []*report, answer *workAnswer, err error) {
 	for _, r := range batch {
 		r.attempt.sending = false
 	}
@@ -270,10 +315,6 @@ func (w *Worker) sendBatch(ctx context.Context, batch []*report, p *poll) error 
 	default:
 		w.reports = append(batch, w.reports...)
 	}
-	if p != nil {
-		w.closePoll(p, answer, sentAt)
-	}
-	return err
 }
 
 func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {

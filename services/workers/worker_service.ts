@@ -71,6 +71,11 @@ export interface WorkRequest {
 export interface ExchangeHooks {
   /** Gets the request's poll, so that the caller can end or abandon it. */
   readonly opened?: ((poll: OpenPoll) => void) | undefined;
+  /**
+   * Gets the verdicts if they are known before the poll is answered. True: they were sent ahead, so the poll goes on
+   * waiting for the rest of its `waitMs`. Absent: a poll ends with the verdicts.
+   */
+  readonly sendAhead?: ((verdicts: readonly Verdict[], poll: OpenPoll) => boolean) | undefined;
   /** Waits up to `waitMs` for memory for histories of this size; false: there is none. Absent: there always is. */
   readonly roomFor?: ((chars: number, waitMs: number) => boolean | Promise<boolean>) | undefined;
 }
@@ -79,6 +84,15 @@ export interface WorkAnswer {
   readonly attempts: readonly (HandedAttempt & Partial<History>)[];
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
+}
+
+/** What has come of a request's reports and heartbeat. */
+type Applied = readonly [verdicts: readonly Verdict[], stop: readonly StopOrder[] | undefined];
+
+/** A request that was admitted. */
+interface Admitted extends Pick<WorkRequest, "worker" | "poll"> {
+  /** Undefined: it has neither reports nor a heartbeat. */
+  readonly applied: Promise<Applied> | undefined;
 }
 
 /** A worker, and what it runs. */
@@ -121,7 +135,7 @@ export class WorkerService {
 
   /** Answers one request. Rejects with `Refused`; then it is to be sent again. */
   async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
-    const { versions, workers: { registry, standby } } = this.#deps;
+    const { versions, workers: { standby } } = this.#deps;
     const { worker, reports, heartbeat } = request;
     const sender = { id: worker.id, key: worker.key };
     const { whyNoWorkers } = standby;
@@ -135,18 +149,15 @@ export class WorkerService {
     const mayPoll = versions.allows("workers");
     if (!mayPoll && !isRunning) await requireFeature(this.#deps, "workers");
     this.#admit(request, { isRunning });
-    try {
-      const verdicts = this.#report(sender, reports);
-      const stop = heartbeat && this.#heartbeat(sender, heartbeat);
-      const applied = Promise.all([verdicts, stop]);
-      const attempts = mayPoll || !isRunning
-        ? await this.#poll(request, { until: isRunning ? applied : undefined, ...hooks })
-        : [];
-      await applied;
-      return { attempts, verdicts: await verdicts, stop: await stop ?? [] };
-    } finally {
-      registry.requestEnded(worker.id);
-    }
+    const applied = isRunning
+      ? Promise.all([
+        this.#report(sender, reports),
+        heartbeat && this.#heartbeat(sender, heartbeat),
+      ])
+      : undefined;
+    const poll = mayPoll || !isRunning ? request.poll : undefined;
+    // Not awaited: a poll that waits must not keep the reports in memory.
+    return this.#answer({ worker, poll, applied }, hooks);
   }
 
   /** The workers of the cluster, as a caller with these namespaces may see them. */
@@ -228,30 +239,60 @@ export class WorkerService {
     return `worker ${id} has already reported poll ${number} as finished; each poll needs a higher number`;
   }
 
-  /** `until`: the poll waits as long as this instead of its `waitMs`, for jobs that the reported ends make room for. */
+  #mayWait(worker: WorkerInfo, number: number): boolean {
+    const { polls, standby } = this.#deps.workers;
+    return standby.whyNoWorkers === undefined && polls.hasRoom(worker) &&
+      this.#whyNoPoll(worker.id, number) === null;
+  }
+
+  async #answer(request: Admitted, hooks: ExchangeHooks): Promise<WorkAnswer> {
+    try {
+      const attempts = await this.#poll(request, hooks);
+      const [verdicts = [], stop = []] = await request.applied ?? [];
+      return { attempts, verdicts, stop };
+    } finally {
+      this.#deps.workers.registry.requestEnded(request.worker.id);
+    }
+  }
+
+  /** A poll waits at least for the verdicts of its request: the reported ends may make room for jobs. */
   async #poll(
-    { worker, poll }: WorkRequest,
-    { until, opened, roomFor }: ExchangeHooks & { readonly until: Promise<unknown> | undefined },
+    { worker, poll, applied }: Admitted,
+    { opened, sendAhead, roomFor }: ExchangeHooks,
   ): Promise<WorkAnswer["attempts"]> {
     const { clock, workers } = this.#deps;
     if (poll === undefined || this.#whyNoPoll(worker.id, poll.number) !== null) return [];
     const { number, free } = poll;
-    const open = workers.polls.open({ worker, number, free, waits: until === undefined });
-    const timer = until === undefined ? clock.after(poll.waitMs, open.stopWaiting) : undefined;
-    until?.then(open.stopWaiting, open.abandon);
+    const untilMs = clock.monotonicMs() + poll.waitMs;
+    let waits = applied === undefined;
+    let isAnswered = false;
+    const open = workers.polls.open({ worker, number, free, waits });
+    let timer = waits ? clock.after(poll.waitMs, open.stopWaiting) : undefined;
+    applied?.then(([verdicts, stop]) => {
+      if (isAnswered || sendAhead === undefined || stop !== undefined) return open.stopWaiting();
+      // Attempts that were started in the commit of the ends still make it into a plain answer, which is cheaper.
+      timer = clock.after(0, () => {
+        const leftMs = untilMs - clock.monotonicMs();
+        waits = leftMs > 0 && this.#mayWait(worker, number) && sendAhead(verdicts, open);
+        if (!waits) return open.stopWaiting();
+        timer = clock.after(leftMs, open.stopWaiting);
+        open.keepWaiting();
+      });
+    }, open.abandon);
     opened?.(open);
     const attempts = await open.attempts;
+    isAnswered = true;
     timer?.cancel();
     if (attempts.length === 0) return [];
     const takenMs = clock.monotonicMs();
     // Verdicts and stop orders don't wait for memory.
-    const waitMs = until === undefined ? Math.min(ROOM_WAIT_MS, worker.leaseMs / 4) : 0;
+    const waitMs = waits ? Math.min(ROOM_WAIT_MS, worker.leaseMs / 4) : 0;
     const completing = this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs });
     // Their leases run already, and heartbeats can't renew them before the worker has them. A verdict from a node that
     // can't be reached may take longer than a whole lease.
     const halfMs = worker.leaseMs / 2;
-    const both = Promise.all([completing.catch(() => null), until]);
-    const [complete] = until === undefined || workers.nodes.isOnlyNode
+    const both = Promise.all([completing.catch(() => null), applied]);
+    const [complete] = waits || workers.nodes.isOnlyNode
       ? await both
       : await deadline(both, halfMs, { clock }).catch(() => [null]);
     if (complete && clock.monotonicMs() - takenMs < halfMs) return complete;

@@ -1,6 +1,6 @@
 /**
  * SimWorker: a remote worker that follows docs/reference/worker-protocol.md. Like the libraries, it sends the end of a job
- * together with its next poll.
+ * together with its next poll, which goes on waiting after the verdict.
  * @module
  */
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
@@ -10,6 +10,10 @@ import type { Machine } from "../node/machine.ts";
 import { HANDLER, type WorkerCluster } from "./worker_cluster.ts";
 
 const POLL_WAIT_MS = 5_000;
+/** The share of workers that don't ask for early verdicts. */
+const OLD_SHARE = 0.2;
+
+type OnVerdicts = (verdicts: WorkAnswer["verdicts"]) => void;
 
 /** What the handlers of a run do. */
 export interface SimHandlers {
@@ -27,6 +31,8 @@ export interface SimWorkerOptions extends Pick<WorkerInfo, "id" | "leaseMs"> {
   readonly names?: readonly string[];
   /** The node that gets all of its requests; absent: each goes to a random one. */
   readonly machine?: Machine | undefined;
+  /** Its polls end with the verdicts of their requests, as up to 0.5.0. Absent: by chance. */
+  readonly isOld?: boolean;
 }
 
 export class SimWorker {
@@ -36,6 +42,7 @@ export class SimWorker {
   /** By token. */
   readonly #held = new Map<string, { readonly jobId: string; isRunning: boolean }>();
   readonly #machine: Machine | undefined;
+  readonly #isOld: boolean;
   #running = 0;
   #isPolling = false;
   #finishedPoll = 0;
@@ -43,12 +50,13 @@ export class SimWorker {
   #isDead = false;
 
   constructor(
-    { names = [HANDLER], machine, ...declared }: SimWorkerOptions,
+    { names = [HANDLER], machine, isOld, ...declared }: SimWorkerOptions,
     { cluster, handlers }: { readonly cluster: WorkerCluster; readonly handlers: SimHandlers },
   ) {
     this.#cluster = cluster;
     this.#handlers = handlers;
     this.#machine = machine;
+    this.#isOld = isOld ?? cluster.random.chance(OLD_SHARE);
     this.#worker = {
       ...declared,
       handlers: names.map((name) => ({ name })),
@@ -79,22 +87,29 @@ export class SimWorker {
     return new Promise((resolve) => this.#cluster.time.after(ms, () => this.#isDead || resolve()));
   }
 
-  async #send(request: Partial<WorkRequest>, patienceMs: number): Promise<WorkAnswer | undefined> {
+  async #send(
+    request: Partial<WorkRequest>,
+    patienceMs: number,
+    onVerdicts?: OnVerdicts,
+  ): Promise<WorkAnswer | undefined> {
     const answer = await this.#cluster.request(
       { worker: this.#worker, reports: [], ...request },
-      { patienceMs, machine: this.#machine },
+      { patienceMs, machine: this.#machine, onVerdicts },
     );
     await this.#sleep(0);
     return answer;
   }
 
   /** Sends the reports, and polls for the free slots unless a poll is under way. */
-  async #exchange(reports: readonly Report[]): Promise<WorkAnswer | undefined> {
+  async #exchange(
+    reports: readonly Report[],
+    onVerdicts?: OnVerdicts,
+  ): Promise<WorkAnswer | undefined> {
     const free = this.#isPolling ? 0 : this.#worker.concurrency - this.#running;
     if (free === 0) return reports.length === 0 ? undefined : await this.#send({ reports }, 6_000);
     const poll = { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
     this.#isPolling = true;
-    const answer = await this.#send({ poll, reports }, POLL_WAIT_MS + 2_000);
+    const answer = await this.#send({ poll, reports }, POLL_WAIT_MS + 2_000, onVerdicts);
     for (const attempt of answer?.attempts ?? []) void this.#run(attempt);
     this.#finishedPoll++;
     this.#mustBeat ||= answer === undefined;
@@ -102,6 +117,15 @@ export class SimWorker {
     this.#isPolling = false;
     void this.#exchange([]);
     return answer;
+  }
+
+  /** Resolves with its verdict, or with none. */
+  #report(report: Report): Promise<WorkAnswer["verdicts"]> {
+    return new Promise((resolve) => {
+      const early: OnVerdicts = (verdicts) => this.#isDead || resolve(verdicts);
+      void this.#exchange([report], this.#isOld ? undefined : early)
+        .then((answer) => resolve(answer?.verdicts ?? []));
+    });
   }
 
   async #run({ token, jobId }: HandedAttempt): Promise<void> {
@@ -113,11 +137,7 @@ export class SimWorker {
     attempt.isRunning = false;
     this.#handlers.ended(jobId);
     const end: Report = { kind: "end", token, outcome: { kind: "ok", result: "null" } };
-    while (
-      ((await this.#exchange([end]))?.verdicts[0]?.verdict ?? "retry") === "retry"
-    ) {
-      await this.#sleep(250);
-    }
+    while (((await this.#report(end))[0]?.verdict ?? "retry") === "retry") await this.#sleep(250);
     this.#held.delete(token);
     this.#handlers.settled(jobId);
   }

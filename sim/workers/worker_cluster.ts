@@ -133,10 +133,17 @@ export class WorkerCluster {
     this.failures.push(`at ${this.time.nowMs} ms: ${message}`);
   }
 
-  /** The answer of `machine`, by default a random one; undefined if none comes within `patienceMs`. */
+  /**
+   * The answer of `machine`, by default a random one; undefined if none comes within `patienceMs`.
+   * `onVerdicts` asks for early verdicts, and gets them.
+   */
   request(
     request: WorkRequest,
-    { patienceMs, machine }: { readonly patienceMs: number; readonly machine: Machine | undefined },
+    { patienceMs, machine, onVerdicts }: {
+      readonly patienceMs: number;
+      readonly machine: Machine | undefined;
+      readonly onVerdicts?: ((verdicts: WorkAnswer["verdicts"]) => void) | undefined;
+    },
   ): Promise<WorkAnswer | undefined> {
     const { time, random } = this;
     return new Promise((resolve) => {
@@ -153,11 +160,19 @@ export class WorkerCluster {
           const isLost = random.chance(this.#loss);
           time.after(random.int(1, 3), () => resolve(isLost ? undefined : value));
         });
+      const sendAhead = onVerdicts && ((verdicts: WorkAnswer["verdicts"]) => {
+        const isLost = random.chance(this.#loss);
+        time.after(random.int(1, 3), () => isLost ? resolve(undefined) : onVerdicts(verdicts));
+        return true;
+      });
       time.after(
         random.int(1, 3),
         () =>
           life.enter(() =>
-            void new WorkerService(deps).exchange(request).then(answer, () => answer(undefined))
+            void new WorkerService(deps).exchange(request, { sendAhead }).then(
+              answer,
+              () => answer(undefined),
+            )
           ),
       );
     });

@@ -14,8 +14,12 @@ import { behavesAs } from "../../../runtime/compat_driver.ts";
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
-import type { Answer } from "./protocol.ts";
+import { CLOCK } from "./clock.ts";
+import type { Answer, Verdict } from "./protocol.ts";
 import { untraced } from "./spans.ts";
+import { Streaming } from "./streaming.ts";
+
+const LINE_BREAK = 10;
 
 /** Where requests go and who sends them; plain data, because the heartbeat thread gets a copy. */
 export interface Endpoint {
@@ -46,7 +50,11 @@ export interface Exchange {
   abort(): void;
 }
 
+/** Gets the verdicts that a node sends ahead. Only for requests whose poll may wait. */
+type OnVerdicts = (verdicts: readonly Verdict[]) => void;
+
 interface Target {
+  readonly streaming: Streaming;
   readonly url: string;
   readonly request: typeof http.request;
   readonly options: http.RequestOptions & { readonly agent: http.Agent };
@@ -56,6 +64,7 @@ interface OpenRequest {
   /** The index of its address. */
   readonly at: number;
   readonly fields: string;
+  readonly onVerdicts: OnVerdicts | undefined;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: Error) => void;
   readonly timer: ReturnType<typeof setTimeout>;
@@ -75,6 +84,7 @@ export class Connection {
     const { urls, key } = endpoint;
     const headers = {
       "content-type": "application/json",
+      prefer: "early-verdicts",
       ...(key !== undefined && { authorization: `Bearer ${key}` }),
     };
     this.#targets = urls.map((url) => {
@@ -89,20 +99,26 @@ export class Connection {
       // Node copies the options several times for each request, so they have only what it needs.
       const { hostname, port, path, auth } = urlToHttpOptions(address);
       const options = { method: "POST", host: hostname, port, path, auth, agent, headers };
-      return { url, request: isSecure ? https.request : http.request, options };
+      const request = isSecure ? https.request : http.request;
+      return { url, request, options, streaming: new Streaming() };
     });
     this.#endpoint = endpoint;
     this.#onSilent = onSilent;
   }
 
+  /** Tells whether the address in use is known to pass verdicts on while a poll waits. */
+  get streams(): boolean {
+    return this.#targets[Atomics.load(this.#endpoint.current, 0)]!.streaming.works;
+  }
+
   /** `fields`: the request's other fields as JSON text, each after a comma. */
-  send(fields: string, timeoutMs: number): Exchange {
+  send(fields: string, timeoutMs: number, onVerdicts?: OnVerdicts): Exchange {
     const at = Atomics.load(this.#endpoint.current, 0);
     let open: OpenRequest;
     const answer = new Promise<Answer>((resolve, reject) => {
       const timeOut = () => this.#fail(open, new Error(`timed out after ${timeoutMs} ms`));
       const timer = setTimeout(timeOut, timeoutMs);
-      open = { at, fields, resolve, reject, timer, outgoing: undefined };
+      open = { at, fields, onVerdicts, resolve, reject, timer, outgoing: undefined };
       this.#open.push(open);
       this.#post(open);
     });
@@ -122,14 +138,25 @@ export class Connection {
   }
 
   #post(open: OpenRequest): void {
-    const { request, options } = this.#targets[open.at]!;
+    const { request, options, streaming } = this.#targets[open.at]!;
     const { id, declaration } = this.#endpoint;
     const { digest } = this;
     const fail = (error: unknown) => this.#fail(open, error);
+    const sentAtMs = CLOCK.monotonicMs();
     const outgoing = open.outgoing = untraced(() => request(options));
     outgoing.on("error", fail).on("response", (response) => {
       const parts: Buffer[] = [];
-      response.on("data", (part) => parts.push(part)).on("error", fail).on("end", () => {
+      let seeksLine = open.onVerdicts !== undefined && response.statusCode === 200;
+      let firstLineMs = Infinity;
+      response.on("data", (part: Buffer) => {
+        parts.push(part);
+        if (!seeksLine || !part.includes(LINE_BREAK)) return;
+        seeksLine = false;
+        const verdicts = earlyVerdicts(joined(parts));
+        if (verdicts === undefined || !this.#open.includes(open)) return;
+        firstLineMs = CLOCK.monotonicMs() - sentAtMs;
+        open.onVerdicts?.(verdicts);
+      }).on("error", fail).on("end", () => {
         if (!this.#open.includes(open)) return;
         try {
           // The node doesn't know the digest, or is too old to read one. It has applied nothing.
@@ -137,8 +164,9 @@ export class Connection {
             this.digest = undefined;
             return this.#post(open);
           }
-          const whole = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
-          const answer = answerOf(response, whole.toString());
+          const answer = answerOf(response, joined(parts).toString());
+          const nowMs = CLOCK.monotonicMs();
+          if (open.onVerdicts !== undefined) streaming.note(firstLineMs, answer.waitedMs, nowMs);
           this.digest = answer.declaration;
           this.#end(open);
           open.resolve(answer);
@@ -186,6 +214,16 @@ function causeOf(error: unknown): unknown {
   const advice = certificateAdvice(error, "NODE_EXTRA_CA_CERTS");
   if (advice) return new Error(`${(error as Error).message}; ${advice}`, { cause: error });
   return error instanceof AggregateError && error.message === "" ? error.errors[0] : error;
+}
+
+function joined(parts: readonly Buffer[]): Buffer {
+  return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
+}
+
+/** Reads a first line of the form `{"verdicts":[…],`. */
+function earlyVerdicts(body: Buffer): readonly Verdict[] | undefined {
+  const line = body.toString("utf8", 0, body.indexOf(LINE_BREAK));
+  return line.endsWith("],") ? parsed(`${line.slice(0, -1)}}`)?.verdicts : undefined;
 }
 
 function answerOf({ statusCode = 0, statusMessage }: http.IncomingMessage, text: string): Answer {

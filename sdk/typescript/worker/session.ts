@@ -3,7 +3,8 @@
  *
  * One poll and one batch of reports are under way at most. When both are due they share a request, so a busy worker
  * needs one request for a whole batch of jobs. Smaller batches that overlap cost more than they gain, because each
- * request and each commit has a fixed cost.
+ * request and each commit has a fixed cost. If no job is due, the node sends the verdicts ahead, and the request goes
+ * on as a poll that waits.
  *
  * Invariant: worker.S1. A poll asks only for slots that are free.
  * @module
@@ -25,14 +26,16 @@ import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { Holdings } from "./holdings.ts";
 import { Outbox } from "./outbox.ts";
-import { type Answer, POLL_ATTEMPTS_MAX } from "./protocol.ts";
+import { type Answer, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { findSentryTracer } from "./spans.ts";
 import { watchRejections } from "./stray_rejections.ts";
 
 /** Less than the 15 s after which some proxies give up. */
 const POLL_WAIT_MS = 10_000;
-/** How long an answer may take, beyond a poll's wait. */
+/** The wait of a poll that goes with reports. It fits into their time limit. */
+const SHARED_WAIT_MS = 5_000;
+/** How long an answer may take, beyond the wait of a poll that goes alone. */
 const ANSWER_MS = 10_000;
 /** How long `start()` waits for the answer from an address. */
 const START_MS = 5_000;
@@ -183,32 +186,52 @@ export class Session {
 
   /** Never rejects. */
   async #exchange(reports: string | undefined, free: number): Promise<void> {
-    const waitMs = reports === undefined ? POLL_WAIT_MS : 0;
+    const waitMs = reports === undefined
+      ? POLL_WAIT_MS
+      : free > 0 && this.#connection.streams
+      ? SHARED_WAIT_MS
+      : 0;
     let fields = reports === undefined ? "" : `,"reports":${reports}`;
     if (free > 0) {
       this.#isPolling = true;
       fields += `,"poll":${JSON.stringify({ number: this.#holdings.openPoll(), free, waitMs })}`;
     }
     const sentAtMs = CLOCK.monotonicMs();
-    const exchange = this.#connection.send(fields, waitMs + ANSWER_MS);
+    const exchange: Exchange = this.#connection.send(
+      fields,
+      reports === undefined ? waitMs + ANSWER_MS : ANSWER_MS,
+      waitMs > 0 ? (verdicts) => this.#settleEarly(exchange, verdicts) : undefined,
+    );
     if (reports === undefined) this.#waitingPoll = exchange;
     else this.#reporting = exchange;
     let answer: Answer | undefined;
     try {
       answer = await exchange.answer;
       this.#succeeded();
-      if (reports !== undefined && this.#outbox.settle(answer.verdicts)) {
-        this.#pause("reports", RETRY_MS);
-      }
+      if (this.#reporting === exchange) this.#settle(answer.verdicts);
     } catch (error) {
       if (this.#state === "stopped") return;
-      if (reports !== undefined) this.#reportsFailed(error as Error, { withPoll: free > 0 });
+      if (this.#reporting === exchange) this.#reportsFailed(error as Error, { withPoll: free > 0 });
       else if (this.#waitingPoll === exchange) this.#pause("polls", this.#backOff(error as Error));
     }
-    if (reports === undefined) this.#waitingPoll = undefined;
-    else this.#reporting = undefined;
+    if (this.#reporting === exchange) this.#reporting = undefined;
+    else this.#waitingPoll = undefined;
     this.#schedule();
     if (free > 0) this.#finishPoll(answer, CLOCK.monotonicMs() - sentAtMs);
+  }
+
+  #settle(verdicts: readonly Verdict[]): void {
+    if (this.#outbox.settle(verdicts)) this.#pause("reports", RETRY_MS);
+  }
+
+  /** From now on, the request is only a poll that waits. */
+  #settleEarly(exchange: Exchange, verdicts: readonly Verdict[]): void {
+    if (this.#reporting !== exchange) return;
+    this.#reporting = undefined;
+    this.#waitingPoll = exchange;
+    this.#settle(verdicts);
+    if (this.#state !== "working" || !this.#holdings.hasOpenPoll) this.#giveUpPoll();
+    this.#schedule();
   }
 
   #reportsFailed(error: Error, { withPoll }: { readonly withPoll: boolean }): void {

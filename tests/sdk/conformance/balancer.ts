@@ -24,6 +24,8 @@ export class Balancer implements AsyncDisposable {
   drops: (request: Seen, answer: string) => boolean = () => false;
   /** Returns another body for the node, and the function that changes its answer. */
   edits: ((body: string) => { body: string; answer: (text: string) => string }) | undefined;
+  /** True: it passes each piece of an answer on at once, and neither drops nor edits it. */
+  streams = false;
   readonly #server = createServer((incoming, outgoing) => {
     this.#serve(incoming, outgoing).catch(() => outgoing.destroy());
   });
@@ -66,7 +68,7 @@ export class Balancer implements AsyncDisposable {
     outgoing.on("close", () => forwarded.destroy());
     const [answer] = await once(forwarded.end(edit?.body ?? body), "response") as [IncomingMessage];
     const { connection: _connection, ...answerHeaders } = answer.headers;
-    if (answerHeaders["content-type"]?.includes("event-stream")) {
+    if (this.streams || answerHeaders["content-type"]?.includes("event-stream")) {
       answer.on("error", () => outgoing.destroy());
       return void answer.pipe(outgoing.writeHead(answer.statusCode!, answerHeaders));
     }

@@ -3,13 +3,14 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { Seen } from "./balancer.ts";
+import { pause } from "../../support/eventually.ts";
+import type { Balancer, Seen } from "./balancer.ts";
 import { until } from "./program.ts";
 import { CHECKPOINT, outcomes, say, type Scene, UNTIL_STOPPED } from "./scene.ts";
 
 interface Work {
   readonly worker: { readonly declaration?: string };
-  readonly poll?: object;
+  readonly poll?: { readonly waitMs?: number };
   readonly reports?: readonly { readonly kind: string }[];
   readonly heartbeat?: object;
 }
@@ -17,7 +18,70 @@ interface Work {
 const workOf = ({ body }: Seen): Work => JSON.parse(body);
 const isWork = (seen: Seen) => "poll" in workOf(seen) || "reports" in workOf(seen);
 
+const waits = ({ poll }: Work) => (poll?.waitMs ?? 0) > 0;
+
+/** Runs a job after the worker has been idle. Returns its polls and reports, up to the poll that waits for the next. */
+async function loneJob(scene: Scene, { seen }: Balancer): Promise<Work[]> {
+  const from = seen.length;
+  const sent = () => seen.slice(from).filter(isWork).map(workOf);
+  await scene.ends(await scene.script([]));
+  await until(() => waits(sent().at(-1)!), () => "a poll that waits");
+  await pause(200);
+  return sent();
+}
+
+/** Runs lone jobs until three in a row have cost so many requests each. The worker learns from those before them. */
+async function untilJobsCost(requests: number, scene: Scene, balancer: Balancer): Promise<void> {
+  const costs: number[] = [];
+  await until(
+    async () =>
+      costs.push((await loneJob(scene, balancer)).length) >= 3 &&
+      costs.slice(-3).every((cost) => cost === requests),
+    () => `${requests} for each job, but its requests were ${costs}`,
+  );
+}
+
 export const EXCHANGE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "a job that comes alone costs its worker one request"(scene) {
+    const balancer = await scene.balancer();
+    balancer.streams = true;
+    const worker = await scene.worker({ url: balancer.url, concurrency: 1 });
+    await untilJobsCost(1, scene, balancer);
+    const from = balancer.seen.length;
+    worker.signal("SIGTERM");
+    assert.equal(await worker.exit(), 0);
+    assert.deepEqual(balancer.seen.slice(from).flatMap((seen) => workOf(seen).reports ?? []), []);
+  },
+
+  async "behind a proxy that buffers, no poll waits in a request with reports"(scene) {
+    const balancer = await scene.balancer();
+    await scene.worker({ url: balancer.url, concurrency: 1 });
+    await untilJobsCost(2, scene, balancer);
+    assert.deepEqual(balancer.seen.map(workOf).filter((work) => work.reports && waits(work)), []);
+  },
+
+  async "a worker notices a proxy that begins to buffer"(scene) {
+    const balancer = await scene.balancer();
+    balancer.streams = true;
+    await scene.worker({ url: balancer.url, concurrency: 1 });
+    await untilJobsCost(1, scene, balancer);
+    balancer.streams = false;
+    await untilJobsCost(2, scene, balancer);
+  },
+
+  async "a job's reports go on while the request with its neighbour's end waits"(scene) {
+    const balancer = await scene.balancer();
+    balancer.streams = true;
+    const worker = await scene.worker({ url: balancer.url, concurrency: 2 });
+    const id = await scene.script([say("start"), UNTIL_STOPPED]);
+    await worker.says(id, "start");
+    await untilJobsCost(1, scene, balancer);
+    await scene.api("DELETE", `/job/${id}`);
+    await scene.ends(id, "cancelled");
+    const both = await Promise.all([1, 2].map(() => scene.script([say("start"), UNTIL_STOPPED])));
+    for (const id of both) await worker.says(id, "start");
+  },
+
   async "a worker declares its handlers once, and again to a node that asks"(scene) {
     const balancer = await scene.balancer(scene.nodes.slice(0, 1));
     const worker = await scene.worker({ url: balancer.url, concurrency: 1, leaseMs: 3_600_000 });

@@ -22,6 +22,9 @@ from .per_process import PerProcess
 from .pool import Pool
 from .tls import TlsSettings, context_of
 
+OnLine = Callable[[bytes, Callable[[], None]], None]
+"""Gets the first line of a 200 as soon as it arrives, and a function that gives the request up."""
+
 
 @dataclass(frozen=True)
 class Response:
@@ -83,11 +86,17 @@ class Transport:
         body: bytes | None,
         timeout: float,
         headers: Mapping[str, str] | None = None,
+        on_line: OnLine | None = None,
     ) -> Response:
         """Sends one request, once. Raises an `UnreachableError` if there is no response."""
         with self._sending(method, path, body, timeout, headers) as connection:
+            sock = connection.sock
             response = connection.getresponse()
-            data = response.read()
+            data = b""
+            if on_line is not None and response.status == 200:
+                data = response.readline()
+                on_line(data, functools.partial(self._pool().give_up, connection, sock))
+            data += response.read()
         return Response(response.status, response.headers, self._parse(response, data))
 
     def stream(

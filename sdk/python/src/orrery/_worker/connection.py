@@ -3,22 +3,30 @@
 It sends the worker's declaration only until it has a digest for it.
 """
 
+import math
 import secrets
 import threading
+import time
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, NamedTuple, get_args
 
 from .._errors import RefusedError, UnreachableError
-from .._protocol.http import Response, Transport
+from .._protocol.http import OnLine, Response, Transport
+from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
+from .._values.parsing import parse
+from .streaming import Streaming
 
+_EARLY_VERDICTS = {"prefer": "early-verdicts"}
 _REQUEST_BYTES_MAX = 3 << 20
 _CONNECT_SECONDS_OF_SEVERAL = 4
 """A request can't be given up while it connects, so that must not take longer than a heartbeat."""
 
 Kind = Literal["poll", "report"]
 """A worker that stops ends its polls before its reports. A heartbeat counts as a report."""
+OnVerdicts = Callable[[list[Verdict], Callable[[], None]], None]
+"""Gets the verdicts that a node sends ahead, and a function that gives the request up."""
 
 
 class Endpoint(NamedTuple):
@@ -47,6 +55,7 @@ class Connection:
         self._id: str = worker["id"]
         self._declaration = to_bytes(worker, "a handler's declaration")
         self._on_failure = on_failure
+        self._streaming = [Streaming() for _ in urls]
         self._lock = threading.Lock()
         options = {"connect_seconds": _CONNECT_SECONDS_OF_SEVERAL} if self.has_several else {}
         self._transports = [
@@ -57,12 +66,28 @@ class Connection:
     def url(self) -> str:
         return self._urls[self.turn % len(self._urls)]
 
-    def send(self, kind: Kind, fields: bytes, timeout: float) -> dict[str, Any]:
-        """`fields` has the request's other fields as JSON, each after a comma."""
+    @property
+    def streams(self) -> bool:
+        """Whether the address in use is known to pass verdicts on while a poll waits."""
+        return self._streaming[self.turn % len(self._urls)].works
+
+    def send(
+        self, kind: Kind, fields: bytes, timeout: float, on_verdicts: OnVerdicts | None = None
+    ) -> dict[str, Any]:
+        """`fields` has the request's other fields as JSON, each after a comma.
+
+        `on_verdicts` is for requests whose poll may wait.
+        """
         turn = self.turn
-        transport = self._transports[turn % len(self._urls)][kind]
+        at = turn % len(self._urls)
+        transport = self._transports[at][kind]
         try:
-            return self._exchange(transport, fields, timeout)
+            if on_verdicts is None:
+                return self._exchange(transport, fields, timeout, None)
+            first_line = _FirstLine(on_verdicts)
+            answer = self._exchange(transport, fields, timeout, first_line.read)
+            self._streaming[at].note(first_line.after_ms, answer["waitedMs"])
+            return answer
         except (RefusedError, UnreachableError) as error:
             # A single address may be a load balancer's, with the other requests at other nodes.
             if self.has_several and not transport.is_aborted:
@@ -93,15 +118,17 @@ class Connection:
             for transport in transports.values():
                 transport.close()
 
-    def _exchange(self, transport: Transport, fields: bytes, timeout: float) -> dict[str, Any]:
+    def _exchange(
+        self, transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None
+    ) -> dict[str, Any]:
         response = None
         if (digest := self.digest) is not None:
             worker = f'{{"id":"{self._id}","declaration":"{digest}"}}'.encode()
-            response = _post(transport, worker + fields, timeout)
+            response = _post(transport, worker + fields, timeout, on_line)
         # With 400, the node doesn't know the digest, or is too old to read one. It applied nothing.
         if response is None or response.status == 400:
             self.digest = None
-            response = _post(transport, self._declaration + fields, timeout)
+            response = _post(transport, self._declaration + fields, timeout, on_line)
         if not response.ok:
             raise response.refusal()
         answer = response.body
@@ -111,10 +138,29 @@ class Connection:
         return answer
 
 
-def _post(transport: Transport, fields: bytes, timeout: float) -> Response:
+class _FirstLine:
+    """Reads and times a first line of the form `{"verdicts":[…],`."""
+
+    def __init__(self, on_verdicts: OnVerdicts) -> None:
+        self.after_ms = math.inf
+        self._sent_at = time.monotonic()
+        self._on_verdicts = on_verdicts
+
+    def read(self, line: bytes, give_up: Callable[[], None]) -> None:
+        if not line.endswith(b"],\n"):
+            return
+        try:
+            verdicts = parse(line[:-2] + b"}")["verdicts"]
+        except (ValueError, KeyError):
+            return
+        self.after_ms = (time.monotonic() - self._sent_at) * 1000
+        self._on_verdicts(verdicts, give_up)
+
+
+def _post(transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None) -> Response:
     body = b'{"worker":%b}' % fields
     if len(body) > _REQUEST_BYTES_MAX:
         # A node may close the connection before its 413 is read, and that would be repeated.
         detail = f"the request has {len(body)} bytes, but a node takes {_REQUEST_BYTES_MAX}"
         raise RefusedError(413, {"status": 413, "detail": detail})
-    return transport.send("POST", "/work", body, timeout)
+    return transport.send("POST", "/work", body, timeout, _EARLY_VERDICTS, on_line)

@@ -1,6 +1,9 @@
 """A worker from its start to its stop: polls, reports and timers, each in a thread.
 
 One lock guards all state. It is never held during a request.
+
+Two threads take turns with the reports. When the verdicts of a request come ahead of its attempts,
+its thread stays with the poll that waits, and the other one sends the next reports.
 """
 
 import logging
@@ -19,7 +22,7 @@ from .._handler.hooks import Hooks
 from .._handler.runners import Runners
 from .._protocol.failure import failure_report
 from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
-from .connection import Connection, Endpoint
+from .connection import Connection, Endpoint, OnVerdicts
 from .heartbeat import Heartbeat
 
 logger = logging.getLogger("orrery")
@@ -28,6 +31,8 @@ HELD_MAX = 10_000
 _POLL_SIZE_MAX = 256
 _POLL_WAIT_MS = 10_000
 """Less than the 15 s after which some proxies give up."""
+_SHARED_WAIT_MS = 5_000
+"""The wait of a poll that goes with reports. It fits into their time limit."""
 _RESPONSE_SECONDS = 10
 _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
@@ -71,6 +76,13 @@ class Session:
         self._closed_slots = 0
         self._dropped: list[str] = []
         self._open_polls: dict[int, int] = {}
+        self._waiting_poll: _Poll | None = None
+        """Only one poll may wait, so that a thread is left for the reports."""
+        self._give_up_poll: Callable[[], None] | None = None
+        """Ends that poll, if it went with reports and these have their verdicts."""
+        self._report_turn = threading.Lock()
+        self._report_failures = 0
+        self._reports_max = REPORTS_MAX
         self._last_poll = 0
         self._lost_poll = 0
         self._next_timer = math.inf
@@ -101,6 +113,7 @@ class Session:
             for name, loop in [
                 ("polls", self._poll_forever),
                 ("reports", self._report_forever),
+                ("reports", self._report_forever),
                 ("timers", self._time_forever),
             ]
         ]
@@ -111,6 +124,8 @@ class Session:
         with self.lock:
             self._state = "stopping"
             self._connection.abort("poll")
+            if self._give_up_poll is not None:
+                self._give_up_poll()
             self._can_poll.notify()
             self._tell(now=True)
             if not self._wait_until_idle(timeout):
@@ -196,14 +211,21 @@ class Session:
                 if not left:
                     self._warn(error)
 
-    def _request(self, poll: _Poll | None, reports: list[Report]) -> Any:
+    def _request(
+        self, poll: _Poll | None, reports: list[Report], on_verdicts: OnVerdicts = lambda *_: None
+    ) -> Any:
         parts = []
         if poll is not None:
             parts.append(b',"poll":{"number":%d,"free":%d,"waitMs":%d}' % poll)
         if reports:
             parts += [b',"reports":[', b",".join([report.encoded for report in reports]), b"]"]
-        timeout = _RESPONSE_SECONDS + (poll.wait_ms / 1000 if poll else 0)
-        answer = self._connection.send("report" if reports else "poll", b"".join(parts), timeout)
+        timeout = _RESPONSE_SECONDS + (poll.wait_ms / 1000 if poll and not reports else 0)
+        answer = self._connection.send(
+            "report" if reports else "poll",
+            b"".join(parts),
+            timeout,
+            on_verdicts if poll and poll.wait_ms else None,
+        )
         if len(answer["verdicts"]) != len(reports):
             raise UnreachableError(f"the response from {self._connection.url} isn't one of Orrery")
         if self._warned_at is not None:
@@ -221,7 +243,7 @@ class Session:
         failures = 0
         while True:
             with self.lock:
-                while (poll := self._open_poll(_POLL_WAIT_MS)) is None:
+                while self._waiting_poll or (poll := self._open_poll(_POLL_WAIT_MS)) is None:
                     if self._state is not None:
                         return
                     self._can_poll.wait()
@@ -239,17 +261,23 @@ class Session:
                 failures = 0
                 self._close_poll(poll, answer, sent_at)
 
+    def _free_slots(self) -> int:
+        """Those that neither an attempt nor a poll has."""
+        slots = self._concurrency - self._closed_slots - len(self._running)
+        return min(slots, HELD_MAX - len(self._held)) - sum(self._open_polls.values())
+
     def _open_poll(self, wait_ms: int) -> _Poll | None:
         """Reserves the free slots, if there are any."""
-        slots = self._concurrency - self._closed_slots - len(self._running)
-        room = min(slots, HELD_MAX - len(self._held))
-        free = min(_POLL_SIZE_MAX, room - sum(self._open_polls.values()))
+        free = min(_POLL_SIZE_MAX, self._free_slots())
         if free <= 0 or self._state is not None:
             return None
         self._last_poll += 1
         self._open_polls[self._last_poll] = free
         self._tell()
-        return _Poll(self._last_poll, free, wait_ms)
+        poll = _Poll(self._last_poll, free, wait_ms)
+        if wait_ms:
+            self._waiting_poll = poll
+        return poll
 
     def _close_poll(self, poll: _Poll, answer: Any, sent_at: float) -> None:
         """Starts the answer's attempts, unless they may have gone to another worker."""
@@ -258,6 +286,8 @@ class Session:
         attempts = []
         with self.lock:
             del self._open_polls[poll.number]
+            if poll is self._waiting_poll:
+                self._waiting_poll = self._give_up_poll = None
             self._tell(add=tokens)
             now = time.monotonic()
             if (
@@ -279,7 +309,7 @@ class Session:
                     if "timeoutMs" in data:
                         self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
                     attempts.append(attempt)
-            if len(attempts) < poll.free or poll.free == _POLL_SIZE_MAX:
+            if self._free_slots() > 0:
                 self._can_poll.notify()
         if attempts:
             try:
@@ -290,40 +320,74 @@ class Session:
                     attempt.stop({"kind": "interrupted"})
 
     def _report_forever(self) -> None:
-        failures = 0
-        count_max = REPORTS_MAX
-        while True:
+        self._report_turn.acquire()
+        while batch := self._next_batch():
+            self._send_batch(*batch)
+        self._report_turn.release()
+
+    def _next_batch(self) -> tuple[list[Report], _Poll | None] | None:
+        """Waits for reports, and polls for the slots that their ends free. None: it has stopped."""
+        with self.lock:
+            if failures := self._report_failures:
+                self._can_report.wait_for(lambda: self._state == "stopped", _backoff(failures))
+            while not (reports := self._outbox.take(now := time.monotonic(), self._reports_max)):
+                if self._state == "stopped":
+                    return None
+                self._can_report.wait(self._outbox.seconds_until_retry(now))
+            for report in reports:
+                if report.is_end:
+                    self._running.pop(report.token, None)
+            may_wait = self._waiting_poll is None and self._connection.streams
+            return reports, self._open_poll(_SHARED_WAIT_MS if may_wait else 0)
+
+    def _send_batch(self, reports: list[Report], poll: _Poll | None) -> None:
+        """The thread has the turn before and after, but not while the poll waits."""
+        has_turn = True
+
+        def settle_early(verdicts: list[Verdict], give_up: Callable[[], None]) -> None:
+            nonlocal has_turn
+            if len(verdicts) != len(reports):
+                return
             with self.lock:
-                while not (reports := self._outbox.take(now := time.monotonic(), count_max)):
-                    if self._state == "stopped":
-                        return
-                    self._can_report.wait(self._outbox.seconds_until_retry(now))
-                for report in reports:
-                    if report.is_end:
-                        self._running.pop(report.token, None)
-                poll = self._open_poll(0)
-            sent_at = time.monotonic()
-            answer = None
-            try:
-                answer = self._request(poll, reports)
-                verdicts = answer["verdicts"]
-                failures = 0
-                count_max = min(REPORTS_MAX, count_max + 1)
-            except (RefusedError, UnreachableError) as error:
-                verdicts = [{"verdict": "retry"}] * len(reports)
-                if isinstance(error, RefusedError) and error.status == 413:
-                    count_max = max(1, len(reports) // 2)
-                    if len(reports) == 1:
-                        verdicts = [{"verdict": "refused", "message": f"too large: {error}"}]
-                elif self._state != "stopped":
-                    self._warn(error)
-                    failures += 1
-            self._apply(reports, verdicts, RETRY_SECONDS if answer else 0)
-            if poll is not None:
-                self._close_poll(poll, answer, sent_at)
-            if failures:
-                with self.lock:
-                    self._can_report.wait_for(lambda: self._state == "stopped", _backoff(failures))
+                self._batch_answered(reports, verdicts)
+                self._tell()
+                self._give_up_poll = give_up
+                if self._state is not None:
+                    give_up()
+            has_turn = False
+            self._report_turn.release()
+
+        sent_at = time.monotonic()
+        answer = None
+        try:
+            answer = self._request(poll, reports, settle_early)
+        except (RefusedError, UnreachableError) as error:
+            if has_turn:
+                self._batch_failed(reports, error)
+            elif self._state is None:
+                self._warn(error)
+        if answer and has_turn:
+            self._batch_answered(reports, answer["verdicts"])
+        if poll is not None:
+            self._close_poll(poll, answer, sent_at)
+        if not has_turn:
+            self._report_turn.acquire()
+
+    def _batch_answered(self, reports: list[Report], verdicts: list[Verdict]) -> None:
+        self._report_failures = 0
+        self._reports_max = min(REPORTS_MAX, self._reports_max + 1)
+        self._apply(reports, verdicts, RETRY_SECONDS)
+
+    def _batch_failed(self, reports: list[Report], error: Exception) -> None:
+        verdicts = [{"verdict": "retry"}] * len(reports)
+        if isinstance(error, RefusedError) and error.status == 413:
+            self._reports_max = max(1, len(reports) // 2)
+            if len(reports) == 1:
+                verdicts = [{"verdict": "refused", "message": f"too large: {error}"}]
+        elif self._state != "stopped":
+            self._warn(error)
+            self._report_failures += 1
+        self._apply(reports, verdicts, 0)
 
     def _apply(self, reports: list[Report], verdicts: list[Verdict], retry_seconds: float) -> None:
         again = []

@@ -1,0 +1,55 @@
+/**
+ * WaitingPolls: the polls that wait at this gateway. They end when it stops, and don't count as requests under way.
+ * @module
+ */
+import type { Clock } from "../../runtime/clock.ts";
+import type { OpenPoll } from "../../services/workers/worker_service.ts";
+import type { Lifecycle } from "../http/lifecycle.ts";
+
+/** A poll that has waited this long begins its response, so that it is noticed when its worker goes, ms. */
+const HEADERS_AFTER_MS = 25;
+
+type Signals = readonly (AbortSignal | undefined)[];
+
+export class WaitingPolls {
+  readonly #polls = new Set<OpenPoll>();
+
+  constructor(private readonly lifecycle: Lifecycle, private readonly clock: Clock) {
+    lifecycle.stopping.addEventListener("abort", () => {
+      for (const poll of this.#polls) poll.stopWaiting();
+    });
+  }
+
+  /** Abandons the poll when one of the signals aborts. Returns the function to call when it is answered. */
+  watch(poll: OpenPoll, signals: Signals): () => void {
+    this.#polls.add(poll);
+    for (const signal of signals) signal?.addEventListener("abort", poll.abandon);
+    if (signals.some((signal) => signal?.aborted)) poll.abandon();
+    if (this.lifecycle.stopping.aborted) poll.stopWaiting();
+    return () => {
+      this.#polls.delete(poll);
+      for (const signal of signals) signal?.removeEventListener("abort", poll.abandon);
+    };
+  }
+
+  /** The same for a poll whose response hasn't begun. Calls `respond` when it must. */
+  hold(poll: OpenPoll, signals: Signals, respond: () => void): () => void {
+    this.lifecycle.end();
+    const unwatch = this.watch(poll, signals);
+    let isCounted = false;
+    // Its request counts again for the moment in which its response is made.
+    const count = () => {
+      if (!isCounted) this.lifecycle.begin();
+      isCounted = true;
+    };
+    const timer = this.clock.after(HEADERS_AFTER_MS, () => {
+      count();
+      respond();
+    });
+    return () => {
+      timer.cancel();
+      count();
+      unwatch();
+    };
+  }
+}
