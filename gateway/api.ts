@@ -48,6 +48,7 @@ import { SubmissionParser } from "./jobs/submit/submission_parser.ts";
 import { webhookRoutes } from "./webhooks/webhook_routes.ts";
 import { replayRoutes } from "./workers/replay_routes.ts";
 import { workerRoutes } from "./workers/worker_routes.ts";
+import { BatchOrder } from "./jobs/submit/batch_order.ts";
 import { batchRoute } from "./jobs/submit/submit_batch.ts";
 import { bulkRoute } from "./jobs/submit/submit_many.ts";
 import { submitRoute } from "./jobs/submit/submit_one.ts";
@@ -112,11 +113,12 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
   const { bodyBytesMax, bulkBytesMax } = limits;
   const submissions = new SubmissionParser(clock, defaultsOf(parts));
   const reader = scheduleReader(schedules, parts);
+  const order = new BatchOrder(clock);
   const bulk = { bulkBytesMax, lineBytesMax: bodyBytesMax, idle, lifecycle, unexpected, audit };
   return [
-    submitRoute({ clock, bodies, submissions, bodyBytesMax, schedules: reader }),
+    submitRoute({ clock, order, bodies, submissions, bodyBytesMax, schedules: reader }),
     bulkRoute({ clock, bodies, submissions, ...bulk, traceOf }),
-    batchRoute({ clock, bodies, submissions, bodyBytesMax, unexpected, audit }),
+    batchRoute({ order, bodies, submissions, bodyBytesMax, unexpected, audit }),
     waitRoute({ clock, streams, audit, unexpected }),
     ...jobListRoutes(clock),
     ...jobActionRoutes(clock),

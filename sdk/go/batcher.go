@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -18,15 +19,19 @@ const (
 	callBytesMax  = 256 << 10 // a larger job may be too large for POST /job, which alone can tell
 	// Calls wait no longer for an earlier request: its node may be dead while others work.
 	stallTimeout = 2 * time.Second
+	// While fewer calls are under way, the next request follows sooner, and doesn't wait for a distant node.
+	fewCalls    = 16
+	followAfter = 10 * time.Millisecond
 	// How long a route that the node doesn't have is left alone: the node may be upgraded.
 	unsupportedFor = time.Minute
 )
 
-// batcher sends concurrent submissions together. One request is under way at a time, and calls that
-// are made meanwhile go in the next one. So a call on its own waits for nothing. This is below the
+// batcher sends concurrent submissions together. Calls that are made while a request is under way
+// go in the next one. So a call on its own waits for nothing. This is below the
 // retries: to each call it looks like one attempt of its own POST /job.
 type batcher struct {
-	client *Client
+	client   *Client
+	underWay atomic.Int64 // calls
 
 	mu         sync.Mutex
 	busy       bool
@@ -57,7 +62,7 @@ func (b *batcher) sendOnce(ctx context.Context, req request) (response, error) {
 	if !b.busy {
 		b.busy = true
 		b.mu.Unlock()
-		defer b.takeTurn()()
+		defer b.takeTurn(1)()
 		return b.client.sendOnce(ctx, req, responseTimeout)
 	}
 	call := &batchCall{ctx: ctx, item: batchItem(req), retryAge: *req.retryAges[0], answer: make(chan batchAnswer, 1)}
@@ -74,10 +79,15 @@ func (b *batcher) sendOnce(ctx context.Context, req request) (response, error) {
 	}
 }
 
-// takeTurn returns the function that lets the next request go. After stallTimeout it goes anyway.
-func (b *batcher) takeTurn() (done func()) {
-	stall := time.AfterFunc(stallTimeout, b.sendNext)
+// takeTurn returns the function that lets the next request go. After a while it goes anyway.
+func (b *batcher) takeTurn(calls int) (done func()) {
+	patience := stallTimeout
+	if b.underWay.Add(int64(calls)) < fewCalls {
+		patience = followAfter
+	}
+	stall := time.AfterFunc(patience, b.sendNext)
 	return func() {
+		b.underWay.Add(-int64(calls))
 		if stall.Stop() {
 			b.sendNext()
 		}
@@ -100,7 +110,7 @@ func (b *batcher) sendNext() {
 	calls := slices.Clone(b.waiting[:count])
 	b.waiting = slices.Delete(b.waiting, 0, count)
 	go func() {
-		defer b.takeTurn()()
+		defer b.takeTurn(count)()
 		for i, answer := range b.send(calls) {
 			calls[i].answer <- answer
 		}

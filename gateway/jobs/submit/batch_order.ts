@@ -7,7 +7,22 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
+import { invalid } from "../../http/problem.ts";
+import type { RequestHeader } from "../../http/request_headers.ts";
 import { BATCH_NAMES_MAX, BATCH_WAIT_MS } from "../../limits.ts";
+
+export const BATCH_NAME_CHARS_MAX = 100;
+
+/** Lets a batch follow a single submission. */
+export const BATCH_NAME: RequestHeader<string | null> = {
+  description: "a unique name for this request, for `after` of a following POST /jobs/batch",
+  read(headers) {
+    const name = headers.get("batch-name");
+    if (name === null || name.length <= BATCH_NAME_CHARS_MAX) return name;
+    const message = `must be at most ${BATCH_NAME_CHARS_MAX} characters`;
+    return invalid([{ path: "Batch-Name", message }]);
+  },
+};
 
 /** One for each gateway. */
 export class BatchOrder {
@@ -18,7 +33,7 @@ export class BatchOrder {
 
   constructor(private readonly clock: Pick<Clock, "after">) {}
 
-  /** All submissions of the batch `name` are under way. */
+  /** All submissions of the batch `name` are under way, or will be before the caller next awaits. */
   begun(name: string): void {
     if (this.#begun.size >= BATCH_NAMES_MAX) {
       [this.#begunEarlier, this.#begun] = [this.#begun, new Set()];

@@ -8,7 +8,6 @@
  * @module
  */
 import { z } from "../../../deps.ts";
-import type { Clock } from "../../../runtime/clock.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
@@ -24,12 +23,12 @@ import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
 import { batchResponseSchema } from "../job_responses.ts";
-import { BatchOrder } from "./batch_order.ts";
+import { BATCH_NAME_CHARS_MAX, type BatchOrder } from "./batch_order.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 
 /** What the route needs. */
 export interface BatchDeps {
-  readonly clock: Clock;
+  readonly order: BatchOrder;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
   readonly submissions: SubmissionParser;
@@ -37,7 +36,7 @@ export interface BatchDeps {
   readonly unexpected: Unexpected;
 }
 
-const batchName = z.string().max(100).optional();
+const batchName = z.string().max(BATCH_NAME_CHARS_MAX).optional();
 
 const batchOf = <Job extends z.ZodType>(job: Job) =>
   z.strictObject({
@@ -67,7 +66,7 @@ const ALONE = { path: "/job", action: "submitJob" };
 
 /** `POST /jobs/batch`. */
 export function batchRoute(deps: BatchDeps): Route {
-  const order = new BatchOrder(deps.clock);
+  const { order } = deps;
   return route({
     method: "POST",
     path: "/jobs/batch",

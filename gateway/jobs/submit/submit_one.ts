@@ -22,12 +22,14 @@ import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { submitOne } from "../../../services/jobs/submit/lists.ts";
+import { BATCH_NAME, type BatchOrder } from "./batch_order.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";
 
 /** What the route needs. */
 export interface SubmitDeps {
   readonly clock: Clock;
+  readonly order: BatchOrder;
   readonly bodies: BodyReader;
   readonly submissions: SubmissionParser;
   readonly bodyBytesMax: number;
@@ -47,6 +49,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       "A 202 means that the job is durable. A 504 means that the outcome is unknown: retry " +
       "with the same Idempotency-Key, which returns 200 and the job if it was accepted.",
     headers: {
+      "Batch-Name": BATCH_NAME,
       "Idempotency-Key": IDEMPOTENCY_KEY,
       "Prefer": PREFER,
       "Retry-Age": RETRY_AGE,
@@ -79,6 +82,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (type instanceof Problem) return type;
       const body = await bodies.json({ raw, memory }, { bytesMax: deps.bodyBytesMax });
       if (body instanceof Problem) return body;
+      if (headers["Batch-Name"] !== null) deps.order.begun(headers["Batch-Name"]);
       const sent = body.value;
       const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);

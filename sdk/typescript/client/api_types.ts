@@ -5238,6 +5238,8 @@ export interface operations {
         readonly parameters: {
             readonly query?: never;
             readonly header?: {
+                /** @description a unique name for this request, for `after` of a following POST /jobs/batch */
+                readonly "Batch-Name"?: string;
                 /** @description 1 to 255 visible characters; can't be combined with a custom id */
                 readonly "Idempotency-Key"?: string;
                 /** @description return=minimal: respond with only the job's id, which is faster for high volumes */
@@ -8414,7 +8416,10 @@ export interface operations {
     readonly work: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description early-verdicts: a poll may wait in a request with reports; the verdicts are then sent ahead, as the first line of the answer */
+                readonly Prefer?: string;
+            };
             readonly path?: never;
             readonly cookie?: never;
         };

@@ -3,7 +3,8 @@
  *
  * Intuition: calls that are made in the same turn, or while a request is under way, go together in the next request. So
  * a call on its own waits for nothing, and batches grow with the load. Under much load a second batch follows before the
- * first is answered, so that client, node and store work at the same time; the node keeps the two in order. All this is
+ * first is answered, so that client, node and store work at the same time; under little load, calls follow a request that
+ * takes longer than {@link FOLLOW_MS}, so that they don't wait for a distant node. The node keeps them in order. All this is
  * below the retries: to each call it looks like one attempt of its own `POST /job`.
  *
  * Invariants: client.G1. Each call gets the outcome that it would get alone; if the node or a proxy refuses a batch
@@ -23,6 +24,8 @@ import { outsideTraces, type TraceContext } from "./trace_context.ts";
 
 /** Fewer calls are not worth a second request. */
 const FOLLOWING_CALLS_MIN = 16;
+/** While fewer calls than that are under way, any number may follow the latest request after this long, ms. */
+const FOLLOW_MS = 10;
 /** How long no batch follows another after one went to another node than the one before it, ms. */
 const NO_FOLLOWING_MS = 10_000;
 /** Characters of one request: below the API's 2 MiB, even if each takes three bytes. */
@@ -76,6 +79,9 @@ interface Call extends QueuedCall {
 interface Sent {
   /** What the next batch calls it; undefined: none may follow before it is answered. */
   readonly name: string | undefined;
+  readonly calls: number;
+  /** It was sent {@link FOLLOW_MS} ago or more. */
+  isSlow: boolean;
 }
 
 const NOTHING = () => {};
@@ -161,14 +167,21 @@ export class Batcher {
       const half = mayFollow && size >= 2 * FOLLOWING_CALLS_MIN ? Math.ceil(size / 2) : size;
       this.#send(this.#queue.take(Math.min(half, BATCH_CALLS_MAX), this.#charsMax));
     }
-    const after = mayFollow && this.#sent.length === 1 ? this.#sent[0]!.name : undefined;
-    if (after !== undefined && this.#queue.size >= FOLLOWING_CALLS_MIN) {
-      const calls = this.#queue.take(BATCH_CALLS_MAX, this.#charsMax);
-      if (calls.length > 1) this.#send(calls, after);
-      else calls.forEach((call) => this.#queue.add(call));
-    }
+    if (mayFollow) this.#follow();
     if (this.#queue.size === 0 || this.#sent.length === 0) return;
     this.#stallTimer ??= setTimeout(() => this.#sendAll(), STALL_MS); // (client.G2)
+  }
+
+  /** Sends a batch behind the requests that are under way, if it is worth it. */
+  #follow(): void {
+    const latest = this.#sent.at(-1);
+    if (latest?.name === undefined || this.#queue.size === 0) return;
+    const isLarge = this.#sent.length === 1 && this.#queue.size >= FOLLOWING_CALLS_MIN;
+    const underWay = this.#sent.reduce((sum, { calls }) => sum + calls, 0);
+    if (!isLarge && !(latest.isSlow && underWay < FOLLOWING_CALLS_MIN)) return;
+    const calls = this.#queue.take(BATCH_CALLS_MAX, this.#charsMax);
+    if (calls.length === 1 && calls[0]!.chars > this.#charsMax) this.#queue.add(calls[0]!);
+    else this.#send(calls, latest.name);
   }
 
   /** Sends all calls without waiting for any request. */
@@ -188,29 +201,35 @@ export class Batcher {
     this.#stallTimer = undefined;
   }
 
-  /** `after`: the name of the batch that is under way. */
+  /** `after`: the name of the latest request under way. */
   #send(calls: readonly Call[], after?: string): void {
     const [first] = calls;
     if (first === undefined) return;
-    const isFollowable = calls.length > 1 && !calls.some(({ request }) => request.sharesKey);
-    const sent = {
+    const isFollowable = this.#requester.batches &&
+      !calls.some(({ request, chars }) => request.sharesKey || chars === Infinity);
+    const sent: Sent = {
       name: isFollowable ? `${this.#name ??= newKey()}-${this.#batches++}` : undefined,
+      calls: calls.length,
+      isSlow: false,
     };
     this.#sent.push(sent);
+    const slowTimer = setTimeout(() => {
+      sent.isSlow = true;
+      this.#schedule();
+    }, FOLLOW_MS);
     const done = () => {
+      clearTimeout(slowTimer);
       const at = this.#sent.indexOf(sent);
-      if (at !== -1) {
-        this.#sent.splice(at, 1);
-        this.#stopStallTimer();
-      }
+      if (at !== -1) this.#sent.splice(at, 1);
+      if (at === 0) this.#stopStallTimer();
       this.#schedule();
     };
     const fail = (error: unknown) => {
       for (const { reject } of calls) reject(error);
       done();
     };
-    if (calls.length === 1) {
-      const { request } = first;
+    if (calls.length === 1 && after === undefined) {
+      const request = named(first.request, sent.name);
       request.trace.within(() => this.#requester.attempt<Accepted>(request)).then((attempt) => {
         first.resolve(attempt);
         done();
@@ -253,6 +272,11 @@ export class Batcher {
       this.#queue.add(call);
     }
   }
+}
+
+function named(request: SubmitRequest, name: string | undefined): SubmitRequest {
+  if (name === undefined) return request;
+  return { ...request, headers: { ...request.headers, "batch-name": name } };
 }
 
 function itemOf({ text, headers, trace }: SubmitRequest): string {

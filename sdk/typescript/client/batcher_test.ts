@@ -53,18 +53,19 @@ function connected(
   return {
     client: createClient({ url: "http://127.0.0.1", key: "secret", fetch, wait, ...client }),
     jobs: under.jobs,
+    nodeClock: under.clock,
     stored: () => [...under.jobs.records.values()].map(({ job }) => JSON.parse(job.spec.payload)),
     ...{ sent, waits, audited },
   };
 }
 
-/** Puts timers of a second or more on a virtual clock: the client's patience doesn't end because the machine is slow. */
+/** Puts timers of 10 ms or more on a virtual clock: the client's patience doesn't end because the machine is slow. */
 function longTimers(): Disposable & { readonly clock: VirtualClock } {
   const clock = new VirtualClock();
   const real = { setTimeout, clearTimeout };
   Object.assign(globalThis, {
     setTimeout: (fire: () => void, ms = 0) =>
-      ms < 1_000 ? real.setTimeout.call(globalThis, fire, ms) : clock.after(ms, fire),
+      ms < 10 ? real.setTimeout.call(globalThis, fire, ms) : clock.after(ms, fire),
     clearTimeout: (timer?: number | Timer) =>
       typeof timer === "object" && "cancel" in timer
         ? timer.cancel()
@@ -93,6 +94,55 @@ Deno.test("concurrent submissions share requests and keep their order; one alone
   assert.deepEqual(handles.map(({ id }) => id), [...jobs.records.keys()].slice(1));
   await Promise.all(upTo(2 * BATCH_CALLS_MAX + 1).map((n) => client.submit("mail", n)));
   assert.deepEqual(sent.slice(-3), [...Array(2).fill(`batch of ${BATCH_CALLS_MAX}`), "/job"]);
+});
+
+Deno.test("calls follow a slow request without its answer, until many are under way", async () => {
+  using timers = longTimers();
+  const [arrived, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { client, sent, stored } = connected({
+    async proxy({ url }, ask) {
+      if (url.endsWith("/job")) await arrived.promise;
+      return (await Promise.all([ask(), answered.promise]))[0];
+    },
+  });
+  const calls: Promise<unknown>[] = [];
+  for (const count of [1, 1, 2, 12, 3, 4]) {
+    for (const _ of upTo(count)) {
+      calls.push(client.submit("mail", calls.length));
+      await flushPromises();
+    }
+    if (calls.length > 1) await timers.clock.pass(10);
+    await flushPromises();
+  }
+  assert.deepEqual([sent, stored()], [["/job", "batch of 1", "batch of 2", "batch of 12"], []]);
+  arrived.resolve();
+  await flushPromises();
+  assert.deepEqual(stored(), upTo(16));
+  answered.resolve();
+  await Promise.all(calls);
+  assert.deepEqual([sent.slice(4), stored()], [["batch of 7"], upTo(23)]);
+});
+
+Deno.test("calls keep their order at a node that ignores the name of a single submission", async () => {
+  using timers = longTimers();
+  const arrived = Promise.withResolvers<void>();
+  const { client, stored, nodeClock } = connected({
+    proxy(request, ask) {
+      request.headers.delete("batch-name");
+      return request.url.endsWith("/job") ? arrived.promise.then(ask) : ask();
+    },
+  });
+  const calls: Promise<unknown>[] = [];
+  for (const n of upTo(4)) {
+    calls.push(client.submit("mail", n));
+    await flushPromises();
+    await timers.clock.pass(10);
+  }
+  arrived.resolve();
+  await flushPromises();
+  await nodeClock.pass(BATCH_WAIT_MS);
+  await Promise.all(calls);
+  assert.deepEqual(stored(), upTo(4));
 });
 
 Deno.test("a batch that overtakes the one before it waits for it at the node", async () => {
@@ -320,13 +370,17 @@ Deno.test("a request that hangs doesn't hold up later calls for long", async () 
   using timers = longTimers();
   const hanging = Promise.withResolvers<void>();
   let requests = 0;
-  const { client, stored } = connected({
+  const { client, stored, nodeClock } = connected({
     proxy: (_, ask) => requests++ === 0 ? hanging.promise.then(ask) : ask(),
   });
   const first = client.submit("mail", 0);
   await flushPromises();
   const later = client.submit("mail", 1);
-  await timers.clock.pass(2_000);
+  await timers.clock.pass(10);
+  await flushPromises();
+  await nodeClock.pass(BATCH_WAIT_MS);
+  await flushPromises();
+  await timers.clock.pass(1_990);
   await later;
   hanging.resolve();
   await first;
@@ -360,6 +414,7 @@ Deno.test("a call with a concurrency key never overtakes one with that key that 
 });
 
 Deno.test("each job is in the trace that was active at its call", async () => {
+  using _ = longTimers();
   const registry = Symbol.for("opentelemetry.js.api.1");
   const storage = new AsyncLocalStorage<Context>();
   type Context = { readonly traceparent?: string; deleteValue(): Context };

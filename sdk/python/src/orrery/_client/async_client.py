@@ -18,7 +18,7 @@ from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, 
 from .._protocol.per_process import PerProcess
 from .._protocol.task_results import read_any_result
 from .._protocol.tls import client_tls
-from .batcher import STALL_SECONDS, Batcher
+from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
 
@@ -158,8 +158,7 @@ class AsyncClient:
             awaited = asyncio.wrap_future(answer)
             try:
                 while not awaited.done():
-                    batcher.overtake_stalled()
-                    await asyncio.wait([awaited], timeout=STALL_SECONDS)
+                    await asyncio.wait([awaited], timeout=batcher.overtake(answer))
                 if response := awaited.result():
                     return response
             finally:

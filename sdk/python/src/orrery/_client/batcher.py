@@ -1,11 +1,12 @@
 """Sends concurrent submissions together, in one `POST /jobs/batch`.
 
-One request is under way at a time, and calls that are made meanwhile go in the next one. So a call
-on its own waits for nothing. This is below the retries: to each call it looks like one attempt of
-its own `POST /job`.
+Calls that are made while a request is under way go in the next one. So a call on its own waits for
+nothing. Under little load, the next request doesn't wait for the answer of a distant node. This is
+below the retries: to each call it looks like one attempt of its own `POST /job`.
 """
 
 import json
+import re
 import threading
 import time
 from collections import deque
@@ -23,6 +24,11 @@ STALL_SECONDS = 2
 UNSUPPORTED_SECONDS = 60
 """How long a route that the node doesn't have is left alone: the node may be upgraded."""
 
+_FEW_CALLS = 16
+_FOLLOW_SECONDS = 0.01
+"""While only few calls are under way, the next request follows after this long."""
+_KEYED = re.compile(rb'"(?:concurrencyKey|unique|debounce|throttle)"')
+"""The order of such jobs matters, so no request follows theirs early."""
 _CALLS_MAX = 500
 _BYTES_MAX = 900_000
 _CALL_BYTES_MAX = 256_000
@@ -37,6 +43,15 @@ def is_about_every_call(status: int) -> bool:
     return status in (401, 429) or (status >= 500 and status != 501)
 
 
+class _Turn:
+    """The right to send requests, one after another."""
+
+    def __init__(self) -> None:
+        self.requests: list[Request] = []
+        """The calls of its request under way."""
+        self.sent_at = time.monotonic()
+
+
 class Batcher:
     """Safe to share between threads."""
 
@@ -45,8 +60,9 @@ class Batcher:
         self._alone_until = 0.0
         self._lock = threading.Lock()
         self._waiting: deque[tuple[Request, Answer]] = deque()
-        self._sent_at: float | None = None
-        """When the request under way began; None: there is none."""
+        self._turn: _Turn | None = None
+        """That of the latest request, while it is under way."""
+        self._calls_under_way = 0
 
     def takes(self, request: Request) -> bool:
         return (
@@ -58,15 +74,20 @@ class Batcher:
 
     def send(self, request: Request) -> Response:
         """Sends a submission from this thread if none is under way, and otherwise with the next."""
-        answer = self._join(request, only_if_busy=True)
-        if answer is None:
+        with self._lock:
+            turn = None
+            if self._turn is None:
+                turn = self._turn = _Turn()
+                self._note_sent(turn, [request])
+        if turn is not None:
             try:
                 return self._transport.send(*request)
             finally:
-                self._go_on()
+                self._go_on(turn)
+        answer = self.add(request)
         try:
-            while not wait([answer], STALL_SECONDS).done:
-                self.overtake_stalled()
+            while not answer.done():
+                wait([answer], self.overtake(answer))
         except BaseException:
             answer.cancel()
             raise
@@ -74,41 +95,54 @@ class Batcher:
 
     def add(self, request: Request) -> Answer:
         """Has a submission sent by another thread. If the answer is cancelled in time, it isn't."""
-        answer = self._join(request, only_if_busy=False)
-        assert answer is not None
-        return answer
-
-    def overtake_stalled(self) -> None:
-        """Sends the waiting submissions, together, if the request under way takes too long."""
+        answer: Answer = Future()
         with self._lock:
-            now = time.monotonic()
-            if not self._waiting or self._sent_at is None or now - self._sent_at < STALL_SECONDS:
-                return
-            self._sent_at = now
-        self._go_on()
-
-    def _join(self, request: Request, only_if_busy: bool) -> Answer | None:
-        with self._lock:
-            was_idle = self._sent_at is None
-            if was_idle:
-                self._sent_at = time.monotonic()
-                if only_if_busy:
-                    return None
-            answer: Answer = Future()
             self._waiting.append((request, answer))
-        if was_idle:
-            self._go_on()
+            if self._turn is not None:
+                return answer
+            turn = self._turn = _Turn()
+        self._go_on(turn)
         return answer
 
-    def _go_on(self) -> None:
-        with self._lock:
-            if not self._waiting:
-                self._sent_at = None
-                return
-        threading.Thread(target=self._drain, name="orrery-batches", daemon=True).start()
+    def overtake(self, answer: Answer) -> float:
+        """Sends the waiting submissions, together, if the latest request takes too long.
 
-    def _drain(self) -> None:
-        while calls := self._take():
+        Returns the seconds after which whoever waits for `answer` should call it again.
+        """
+        with self._lock:
+            if not self._waiting or self._turn is None:
+                return STALL_SECONDS
+            requests = self._turn.requests
+            may_follow = (
+                self._waiting[0][1] is answer  # One caller is enough to watch the time.
+                and 0 < len(requests) <= self._calls_under_way < _FEW_CALLS
+                and not any(_KEYED.search(request.body or b"") for request in requests)
+            )
+            patience = _FOLLOW_SECONDS if may_follow else STALL_SECONDS
+            if (left := self._turn.sent_at + patience - time.monotonic()) > 0:
+                return left
+            turn = self._turn = _Turn()
+        self._go_on(turn)
+        return STALL_SECONDS
+
+    def _note_sent(self, turn: _Turn, requests: list[Request]) -> None:
+        """These calls take the place of the turn's earlier ones. The lock is held."""
+        self._calls_under_way += len(requests) - len(turn.requests)
+        turn.requests, turn.sent_at = requests, time.monotonic()
+        if turn is self._turn and not (requests or self._waiting):
+            self._turn = None
+
+    def _go_on(self, turn: _Turn) -> None:
+        with self._lock:
+            self._note_sent(turn, [])
+            if turn is not self._turn:
+                return
+        threading.Thread(
+            target=self._drain, args=[turn], name="orrery-batches", daemon=True
+        ).start()
+
+    def _drain(self, turn: _Turn) -> None:
+        while calls := self._take(turn):
             try:
                 responses = self._send([request for request, _ in calls])
             except Exception as error:
@@ -122,11 +156,11 @@ class Batcher:
                 for (_, answer), response in zip(calls, responses, strict=True):
                     answer.set_result(response)
 
-    def _take(self) -> list[tuple[Request, Answer]]:
+    def _take(self, turn: _Turn) -> list[tuple[Request, Answer]]:
         calls: list[tuple[Request, Answer]] = []
         size = 0
         with self._lock:
-            while self._waiting and len(calls) < _CALLS_MAX:
+            while turn is self._turn and self._waiting and len(calls) < _CALLS_MAX:
                 request, answer = self._waiting[0]
                 size += len(request.body or b"") + 300
                 if calls and size > _BYTES_MAX:
@@ -134,7 +168,7 @@ class Batcher:
                 self._waiting.popleft()
                 if answer.set_running_or_notify_cancel():
                     calls.append((request, answer))
-            self._sent_at = time.monotonic() if calls else None
+            self._note_sent(turn, [request for request, _ in calls])
         return calls
 
     def _send(self, requests: list[Request]) -> list[Response | None]:
