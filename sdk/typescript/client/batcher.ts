@@ -213,7 +213,8 @@ export class Batcher {
       isSlow: false,
     };
     this.#sent.push(sent);
-    const slowTimer = setTimeout(() => {
+    const mayBeFollowedEarly = isFollowable && calls.length < FOLLOWING_CALLS_MIN;
+    const slowTimer = !mayBeFollowedEarly ? undefined : setTimeout(() => {
       sent.isSlow = true;
       this.#schedule();
     }, FOLLOW_MS);
