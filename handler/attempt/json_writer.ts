@@ -21,7 +21,7 @@ import {
   Unfit,
   withoutRequest,
 } from "./plain_value.ts";
-import { JSON, Object } from "./primordials.ts";
+import { JSON, Object } from "./json_primordials.ts";
 
 export const CIRCULAR = new Unfit("a circular reference");
 /** A function under a key of a plain object. */

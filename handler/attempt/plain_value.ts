@@ -5,7 +5,7 @@
  * Kinds are told by their tags, because `instanceof` fails between realms, such as Jest's and Node's.
  * @module
  */
-import { Object } from "./primordials.ts";
+import { Object } from "./json_primordials.ts";
 
 /** A value that JSON does not keep: "`thing`, which JSON cannot represent: `advice`". */
 export class Unfit {

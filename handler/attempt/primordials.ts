@@ -8,12 +8,11 @@
  * Limits: strings, and arrays written as `[]`, have the global methods; code that must not fail uses {@link List}.
  * @module
  */
-const { create, defineProperties, getOwnPropertyDescriptors } = globalThis.Object;
+import { copied } from "./json_primordials.ts";
 
-/** The present members of `namespace`; later changes of it have no effect. */
-function copied<Namespace extends object>(namespace: Namespace): Namespace {
-  return defineProperties(create(null), getOwnPropertyDescriptors(namespace));
-}
+export { JSON, Object } from "./json_primordials.ts";
+
+const { defineProperties, getOwnPropertyDescriptors } = globalThis.Object;
 
 /** `Copy`, an empty subclass of `Base`, with the present methods of `Base` as its own. */
 export function own<Base extends { readonly prototype: object }>(Base: Base, Copy: Base): Base {
@@ -24,10 +23,7 @@ export function own<Base extends { readonly prototype: object }>(Base: Base, Cop
   return Copy;
 }
 
-export const JSON = copied(globalThis.JSON);
 export const Atomics = copied(globalThis.Atomics);
-/** Only its functions. */
-export const Object = copied(globalThis.Object);
 
 /** Gives `object` an enumerable getter, in half the time of `Object.defineProperty`. */
 export const defineGetter: (object: object, key: string, get: () => unknown) => void = Function

@@ -197,7 +197,7 @@ export class Batcher {
   }
 
   #stopStallTimer(): void {
-    if (this.#stallTimer !== undefined) clearTimeout(this.#stallTimer);
+    clearTimeout(this.#stallTimer);
     this.#stallTimer = undefined;
   }
 
@@ -213,11 +213,12 @@ export class Batcher {
       isSlow: false,
     };
     this.#sent.push(sent);
-    const mayBeFollowedEarly = isFollowable && calls.length < FOLLOWING_CALLS_MIN;
-    const slowTimer = !mayBeFollowedEarly ? undefined : setTimeout(() => {
-      sent.isSlow = true;
-      this.#schedule();
-    }, FOLLOW_MS);
+    const slowTimer = !isFollowable || calls.length >= FOLLOWING_CALLS_MIN
+      ? undefined
+      : setTimeout(() => {
+        sent.isSlow = true;
+        this.#schedule();
+      }, FOLLOW_MS);
     const done = () => {
       clearTimeout(slowTimer);
       const at = this.#sent.indexOf(sent);
