@@ -13,7 +13,7 @@
  * @module
  */
 import { CASE_JOBS, compare } from "./application/comparison.ts";
-import { measureFleet, measureGrowth, STEADY } from "./application/fleet.ts";
+import { measureFleet, measureGrowth, measureScaling, STEADY } from "./application/fleet.ts";
 import { measureLag } from "./application/lag.ts";
 import type { CaseName } from "./application/program/cases.ts";
 import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./application/project.ts";
@@ -41,7 +41,7 @@ import { measureIdleWorkers } from "./workers/idle.ts";
 
 /** Each returns the lines to print. */
 const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<string[]>>> = {
-  /** A fleet of small workers beside BullMQ: with all jobs submitted at once, and with jobs that arrive one by one. */
+  /** A fleet of small workers beside a peer: with all jobs submitted at once, and with jobs that arrive one by one. */
   "backlog": measureFleet,
   "steady": (options) => measureFleet(options, STEADY),
   /** What a fleet's job costs with many handlers, queues, tenants, nodes or processes of workers, and with one. */
@@ -60,6 +60,12 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
     measureGrowth(options, { what: "nodes", fleets: [{ nodes: 3 }, { ...STEADY, nodes: 3 }] }),
   "fleet-processes": (options) =>
     measureGrowth(options, { what: "processes", fleets: [{ processes: 50 }] }),
+  /** Three primaries of a Redis Cluster, beside one Redis. */
+  "fleet-primaries": (options) =>
+    measureGrowth(options, { what: "primaries", fleets: [{ nodes: 3, primaries: 3 }] }),
+  /** Six nodes beside one, and behind HAProxy beside three. Here `workers`, `jobs` and `rate` are for each node. */
+  "fleet-scaling": (options) => measureScaling(options, { from: 1 }),
+  "fleet-balancer": (options) => measureScaling(options, { from: 3, balancer: 1 }),
   /** 12,000 tenants that have reached their rate limit, on three nodes. */
   "throttled": measureThrottled,
   /** How late the first jobs of a new node start. */

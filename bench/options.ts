@@ -121,7 +121,7 @@ function parseShape(text: string | undefined): Partial<Shape> | string {
       return `--shape is NAME=NUMBER,… with some of ${Object.keys(FLEET).join(", ")}`;
     }
     shape[name] = Number(value);
-    if (shape[name] === 0 && !["tenants", "ms", "rate"].includes(name)) {
+    if (shape[name] === 0 && name !== "ms" && FLEET[name as keyof Shape] !== 0) {
       return `${name} in --shape is a number from 1`;
     }
   }

@@ -1,38 +1,22 @@
 /**
- * Fleet: how fast many small workers get their jobs, and what a job costs, beside BullMQ.
- *
- * Each run has new processes and an empty store. A first round of the same size warms them up.
+ * Fleet: how fast many small workers get their jobs, and what a job costs, beside a peer.
  * @module
  */
-import { setTimeout as sleep } from "node:timers/promises";
-import { PROFILED_ENV, recordProfile } from "../harness/profile.ts";
 import type { BenchOptions } from "../options.ts";
 import { type Figures, figureTable, type Series } from "../report.ts";
 import { quantile } from "../stats.ts";
-import { Installation, type Run, totalUs } from "./installation.ts";
+import { type Fleet, type FleetRun, runFleet, UnfinishedError } from "./fleet_run.ts";
+import { totalUs } from "./installation.ts";
 import { FLEET, type Shape } from "./program/fleet.ts";
-import { type Build, buildsOf, CHECKOUT } from "./project.ts";
-import { STORES } from "./stores.ts";
+import { buildsOf, CHECKOUT } from "./project.ts";
 
 /** The shape of the case `steady`. */
 export const STEADY = { jobs: 1_500, rate: 200 } as const;
 
-const COUNT_EVERY_MS = 20;
-/** From the last submission of a round. */
-const ROUND_MS_MAX = 180_000;
+/** A cluster whose work grows with it: workers and jobs are for each node. */
+const SCALED = { nodes: 6, workers: 30, jobs: 3_000, ingress: 1 } as const;
 
-interface FleetRun extends Run {
-  /** From the submission of each job to its start. */
-  readonly waitsMs: readonly number[];
-}
-
-interface Contestant extends Series<FleetRun> {
-  readonly program: "worker" | "bullmq";
-  readonly build: Build;
-  readonly shape: Shape;
-}
-
-class UnfinishedError extends Error {}
+type Contestant = Fleet & Series<FleetRun>;
 
 /** Measures the usual fleet with these changes. Returns a Markdown table. */
 export async function measureFleet(
@@ -41,15 +25,15 @@ export async function measureFleet(
 ): Promise<string[]> {
   const shape = shapeOf(options, changes);
   const ours = options.runs("worker") ? orreries("Orrery", { shape, options }) : [];
-  // A worker of BullMQ serves one queue, and its jobs have no tenants.
-  const peers: Contestant[] = options.runs("bullmq") && shape.queues === 1 && shape.tenants === 0
-    ? [{ title: "BullMQ", program: "bullmq", build: CHECKOUT, shape, runs: [] }]
-    : [];
+  const peers = peersOf(shape, options);
   const all = [...ours, ...peers];
   const unfinished = await takeTurns(all, options);
   return [
     heading(shape, options),
-    ...figureTable(figuresOf(shape), all, [[ours[0], peers[0]], [ours[0], ours[1]]]),
+    ...figureTable(figuresOf(shape, options), all, [[ours[0], peers[0]], [ours[1], peers[0]], [
+      ours[0],
+      ours[1],
+    ]]),
     ...unfinished,
   ];
 }
@@ -63,22 +47,53 @@ export async function measureGrowth(
   const lines: string[] = [];
   // `--shape` may have made some of them equal.
   for (const [title, shape] of new Map(shapes.map((one) => [heading(one, options), one]))) {
-    const one = orreries(`${what}=1`, { shape: { ...shape, [what]: 1 }, options });
-    const many = orreries(`${what}=${shape[what]}`, { shape, options });
-    const all = [...one, ...many];
-    const unfinished = await takeTurns(all, options);
-    lines.push(
-      title,
-      ...figureTable(figuresOf(shape), all, [
-        [many[0], one[0]],
-        [many[1], one[1]],
-        [one[0], one[1]],
-        [many[0], many[1]],
-      ]),
-      ...unfinished,
-    );
+    lines.push(title, ...await compareShapes(what, [{ ...shape, [what]: 1 }, shape], options));
   }
   return lines;
+}
+
+/** Compares a cluster with one of `from` nodes, each of which has as many workers and jobs. Returns a Markdown table. */
+export async function measureScaling(
+  options: BenchOptions,
+  { from, ...changes }: Partial<Shape> & { readonly from: number },
+): Promise<string[]> {
+  const each = shapeOf(options, { ...SCALED, ...changes });
+  const scaled = (nodes: number): Shape => {
+    const { workers, jobs, rate } = each;
+    return { ...each, nodes, workers: workers * nodes, jobs: jobs * nodes, rate: rate * nodes };
+  };
+  const large = scaled(each.nodes);
+  return [heading(large, options), ...await compareShapes("nodes", [scaled(from), large], options)];
+}
+
+async function compareShapes(
+  what: keyof Shape,
+  [small, large]: readonly [Shape, Shape],
+  options: BenchOptions,
+): Promise<string[]> {
+  const few = orreries(`${what}=${small[what]}`, { shape: small, options });
+  const many = orreries(`${what}=${large[what]}`, { shape: large, options });
+  const all = [...few, ...many];
+  const unfinished = await takeTurns(all, options);
+  return [
+    ...figureTable(figuresOf(large, options), all, [
+      [many[0], few[0]],
+      [many[1], few[1]],
+      [few[0], few[1]],
+      [many[0], many[1]],
+    ]),
+    ...unfinished,
+  ];
+}
+
+/** The store's peer, if it can do this work: its workers serve one queue, and its jobs have no tenants. */
+function peersOf(shape: Shape, { stores, runs }: BenchOptions): Contestant[] {
+  const peer = stores[0] === "postgres"
+    ? { title: "graphile-worker", program: "graphile-worker" } as const
+    : { title: "BullMQ", program: "bullmq" } as const;
+  const isAble = shape.queues === 1 && shape.tenants === 0 &&
+    (shape.limit === 0 || peer.program === "bullmq");
+  return isAble && runs(peer.program) ? [{ ...peer, build: CHECKOUT, shape, runs: [] }] : [];
 }
 
 function shapeOf(options: BenchOptions, changes: Partial<Shape>): Shape {
@@ -86,6 +101,11 @@ function shapeOf(options: BenchOptions, changes: Partial<Shape>): Shape {
   const jobs = Math.min(shape.jobs, options.jobs);
   if (jobs < Math.max(shape.handlers, shape.queues, shape.tenants)) {
     throw new Error(`${jobs} jobs are too few to give each handler, queue and tenant one`);
+  }
+  if (shape.limit > 0 && shape.queues > 1) throw new Error("a limit needs queues=1");
+  // The servers of a Redis Cluster tell their own ports, which would bypass the distance.
+  if (shape.primaries > 1 && (options.stores[0] !== "redis" || shape.far > 0)) {
+    throw new Error("several primaries need --store redis and far=0");
   }
   return { ...shape, jobs };
 }
@@ -105,11 +125,11 @@ function orreries(
   ));
 }
 
-function figuresOf({ rate, ms, workers, slots }: Shape): Figures<FleetRun> {
+function figuresOf({ rate, primaries }: Shape, { stores }: BenchOptions): Figures<FleetRun> {
   const speed: Figures<FleetRun> = rate === 0
     ? {
       "jobs a second": (run) => run.rate,
-      "slots busy, %": (run) => 100 * run.rate * ms / 1_000 / (workers * slots),
+      "slots busy, %": (run) => 100 * run.busy,
     }
     : {
       "ms to the start: median": ({ waitsMs }) => quantile(waitsMs, 0.5),
@@ -118,10 +138,16 @@ function figuresOf({ rate, ms, workers, slots }: Shape): Figures<FleetRun> {
   return {
     ...speed,
     "µs a job: nodes": ({ us }) => us.nodes,
+    "their main threads": ({ mainUs }) => mainUs.nodes.reduce((sum, us) => sum + us, 0),
     "store": ({ us }) => us.store,
     "workers": ({ us }) => us.workers,
     "producer": ({ us }) => us.producer,
     "all": totalUs,
+    ...primaries > 1 && { "busiest primary": ({ mainUs }) => Math.max(...mainUs.store) },
+    ...stores[0] === "redis" && {
+      "scripts a job": (run) => run.scripts,
+      "commands": (run) => run.commands,
+    },
   };
 }
 
@@ -134,7 +160,9 @@ async function takeTurns(all: readonly Contestant[], options: BenchOptions): Pro
       try {
         const run = await runFleet(contestant, options);
         contestant.runs.push(run);
-        console.error(`${which}: ${JSON.stringify({ rate: run.rate, us: run.us })}`);
+        console.error(
+          `${which}: ${JSON.stringify({ ...run, waitsMs: quantile(run.waitsMs, 0.5) })}`,
+        );
       } catch (error) {
         if (!(error instanceof UnfinishedError)) throw error;
         contestant.runs.length = 0;
@@ -143,39 +171,4 @@ async function takeTurns(all: readonly Contestant[], options: BenchOptions): Pro
     }
   }
   return [...unfinished.values()];
-}
-
-async function runFleet(
-  { program, build, shape }: Contestant,
-  { stores, profile }: BenchOptions,
-): Promise<FleetRun> {
-  const isProfiled = profile !== undefined && program === "worker" && build === CHECKOUT;
-  const env = isProfiled ? PROFILED_ENV : {};
-  await using store = await STORES[program === "bullmq" ? "redis" : stores[0]!]();
-  await using site = await Installation.start(program, store, { build, fleet: shape, env });
-  await site.untilBalanced();
-  await site.producer.ask("prepareRound", shape);
-  await round(site, shape);
-  await using _recording = isProfiled ? recordProfile(site.nodes[0]!.pid, profile) : undefined;
-  return await round(site, shape);
-}
-
-/** Times the jobs from the first submission until the last handler has returned. */
-async function round(site: Installation, { jobs, ms, workers, slots }: Shape): Promise<FleetRun> {
-  let waitsMs: number[] = [];
-  const run = await site.measure(async () => {
-    await site.producer.ask("run");
-    const endMs = performance.now() + ROUND_MS_MAX;
-    while (performance.now() < endMs) {
-      waitsMs = waitsMs.concat(...await Promise.all(site.workers.map((one) => one.ask("waits"))));
-      if (waitsMs.length >= jobs) return jobs;
-      // Answering costs the workers time, so they aren't asked again before they can be done.
-      const leftMsMin = ((jobs - waitsMs.length) / (workers * slots) - 1) * ms;
-      await sleep(Math.max(COUNT_EVERY_MS, leftMsMin));
-    }
-    throw new UnfinishedError(
-      `only ${waitsMs.length} of ${jobs} jobs had ended after ${ROUND_MS_MAX / 1_000} s`,
-    );
-  });
-  return { ...run, waitsMs };
 }

@@ -11,6 +11,7 @@ import { ChildProcess } from "../harness/process.ts";
 import { processorMs } from "../harness/processor_time.ts";
 import { freePort } from "../harness/redis.ts";
 import { type NodeProcess, send, startNodeProcess } from "../orrery/node_process.ts";
+import { Network } from "./network.ts";
 import type { Shape } from "./program/fleet.ts";
 import type { Requests, SideName } from "./program/main.ts";
 import { type Build, CHECKOUT } from "./project.ts";
@@ -49,6 +50,7 @@ export class Installation implements AsyncDisposable {
   readonly producer: Application;
   /** The processes of the workers; none if the nodes run the jobs. */
   readonly workers: readonly Application[];
+  readonly #network: Network;
 
   /** Starts all parts. */
   static async start(
@@ -56,22 +58,23 @@ export class Installation implements AsyncDisposable {
     store: Store,
     { build = CHECKOUT, fleet, nodes: count = fleet?.nodes ?? 1, env = {} }: StartOptions = {},
   ): Promise<Installation> {
-    const nodes: NodeProcess[] = [];
+    const network = new Network(fleet?.far ?? 0);
+    const storeUrl = await network.distant(store.url);
     const isOrrery = program === "folder" || program === "worker";
-    const seed = `127.0.0.1:${freePort()}`;
-    while (isOrrery && nodes.length < count) {
-      const peer = nodes.length === 0 ? [seed] : [`127.0.0.1:${freePort()}`, "--seeds", seed];
-      const cluster = count > 1 ? ["--id", `node-${nodes.length}`, "--peer", ...peer] : [];
-      const handlers = program === "worker" ? ["--handlers", await emptyFolder(build)] : [];
-      nodes.push(
-        await startNodeProcess(store.url, { more: [...cluster, ...handlers], build, env }),
-      );
-    }
-    const address = isOrrery ? nodes.map(({ url }) => url.origin).join() : store.url;
-    const application = () => new Application(isOrrery ? "orrery" : program, address, build);
+    const handlers = program === "worker" ? ["--handlers", await emptyFolder(build)] : [];
+    const nodes = isOrrery
+      ? await startNodes(storeUrl, { count, more: [...handlers, ...store.flags ?? []], build, env })
+      : [];
+    const near = isOrrery && fleet?.balancer
+      ? [await network.balance(nodes.map(({ url }) => url))]
+      : nodes.map(({ url }) => url.origin);
+    const urls = isOrrery ? await Array.fromAsync(near, (url) => network.distant(url)) : [storeUrl];
+    const application = (some: readonly string[]) =>
+      new Application(isOrrery ? "orrery" : program, some.join(), build);
     const processes = program === "folder" ? 0 : fleet?.processes ?? 1;
-    const workers = Array.from({ length: processes }, application);
-    const installation = new Installation(store, nodes, application(), workers);
+    const workers = Array.from({ length: processes }, () => application(urls));
+    const producer = application(urls.slice(0, fleet?.ingress || urls.length));
+    const installation = new Installation(store, nodes, { producer, workers, network });
     await Promise.all(
       workers.map((one, at) => fleet ? one.ask("join", fleet, at) : one.ask("work")),
     );
@@ -81,9 +84,11 @@ export class Installation implements AsyncDisposable {
   private constructor(
     readonly store: Store,
     readonly nodes: readonly NodeProcess[],
-    producer: Application,
-    workers: readonly Application[],
+    { producer, workers, network }: Pick<Installation, "producer" | "workers"> & {
+      readonly network: Network;
+    },
   ) {
+    this.#network = network;
     this.producer = producer;
     this.workers = workers;
   }
@@ -140,6 +145,7 @@ export class Installation implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([this.producer, ...this.workers].map(({ process }) => process.stop()));
     await Promise.all(this.nodes.map((node) => node.stop("SIGTERM")));
+    await this.#network[Symbol.asyncDispose]();
   }
 }
 
@@ -154,6 +160,24 @@ export interface Run {
 /** The processor time of a job in all parts. */
 export function totalUs({ us }: Run): number {
   return us.producer + us.workers + us.nodes + us.store;
+}
+
+/** Starts the first node, and then the others together. */
+async function startNodes(
+  storeUrl: string,
+  { count, more, ...options }: Required<Pick<StartOptions, "build" | "env">> & {
+    readonly count: number;
+    readonly more: readonly string[];
+  },
+): Promise<NodeProcess[]> {
+  const seed = `127.0.0.1:${freePort()}`;
+  const start = (at: number) => {
+    const peer = at === 0 ? [seed] : [`127.0.0.1:${freePort()}`, "--seeds", seed];
+    const cluster = count > 1 ? ["--id", `node-${at}`, "--peer", ...peer] : [];
+    return startNodeProcess(storeUrl, { ...options, more: [...cluster, ...more] });
+  };
+  const first = await start(0);
+  return [first, ...await Promise.all(Array.from({ length: count - 1 }, (_, at) => start(at + 1)))];
 }
 
 async function emptyFolder({ project }: Build): Promise<string> {

@@ -51,6 +51,7 @@ export const PEERS = {
 /** Programs of the project, and their sources below `bench/`. Files in `handlers/` are the nodes' handlers. */
 const PROGRAMS = {
   "main": "application/program/main.ts",
+  "delay_proxy": "application/program/delay_proxy.ts",
   "handlers/work": "application/program/handler.ts",
   "handlers/empty": "orrery/handlers/bench_worker.ts",
   "handlers/lag": "orrery/handlers/bench_lag.ts",

@@ -19,6 +19,11 @@ export function processorMs(pid: number): number {
     .reduce((sum, ms) => sum + ms, 0);
 }
 
+/** The time of its main thread alone, ms; NaN on other systems. */
+export function mainThreadMs(pid: number): number {
+  return parseInt(textOf(`/proc/${pid}/task/${pid}/schedstat`)) / 1e6;
+}
+
 /** Empty for a process that has just ended. */
 function textOf(path: string): string {
   try {

@@ -7,6 +7,11 @@
  * @module
  */
 
+export const DURABILITY = [
+  ...["--appendonly", "yes", "--appendfsync", "everysec"],
+  ...["--auto-aof-rewrite-percentage", "0"],
+];
+
 /** A running server. */
 export interface RedisServer {
   readonly port: number;
@@ -26,9 +31,8 @@ export async function startRedis(): Promise<RedisServer | undefined> {
   const dir = await Deno.makeTempDir({ prefix: "orrery-bench-redis-" });
   const port = freePort();
   const settings = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", dir, "--save", ""];
-  const durability = ["--appendonly", "yes", "--appendfsync", "everysec"];
   const child = new Deno.Command("redis-server", {
-    args: [...settings, ...durability, "--auto-aof-rewrite-percentage", "0"],
+    args: [...settings, ...DURABILITY],
     stdin: "null",
     stdout: "null",
     stderr: "inherit",

@@ -55,6 +55,10 @@ sentinel failover-timeout jobs 3000
     return `redis://127.0.0.1:${this.port}`;
   }
 
+  get pid(): number {
+    return this.#child.pid;
+  }
+
   /** Sends a signal. */
   signal(name: Deno.Signal): void {
     this.#child.kill(name);

@@ -18,11 +18,21 @@ export const FLEET = {
   /** The workers are divided among these. */
   processes: 1,
   nodes: 1,
+  /** How many of the nodes the producer calls, in turn; 0: all. */
+  ingress: 0,
+  /** 1: a load balancer gives each request to the next node; 0: each worker stays at one. */
+  balancer: 0,
+  /** More than one: Orrery's Redis is a cluster. */
+  primaries: 1,
+  /** Added to each round trip to the store, and from the application to a node, in ms. */
+  far: 0,
   /** Each worker has all of them. */
   handlers: 100,
   queues: 1,
   /** Values of `concurrencyKey`; 0: jobs have none. */
   tenants: 0,
+  /** The concurrency of the queue; 0: it has no limit. */
+  limit: 0,
   /** How long a job takes. */
   ms: 20,
   /** In a round. */
@@ -63,8 +73,9 @@ export function takeWaits(): number[] {
 }
 
 /** Returns the function that submits the jobs of a round. */
-export function prepareRound(queue: Producer, shape: Shape): Timed {
-  const { jobs, rate } = shape;
+export async function prepareRound(queue: Producer, shape: Shape): Promise<Timed> {
+  const { jobs, rate, limit } = shape;
+  if (limit > 0) await queue.limit!(limit);
   const routes = routesOf(shape);
   const jobAt = (at: number) => ({ ...routes[at]!, payload: { ...PAYLOAD, sentMs: nowMs() } });
   return async () => {

@@ -35,12 +35,13 @@ export const graphileWorker: Side = {
       },
       addMany(jobs) {
         counter.submitted(jobs.length);
-        return utils.addJobs(jobs.map(({ payload, atMs }) => ({
-          identifier: "work",
+        return utils.addJobs(jobs.map(({ name = "work", payload, atMs }) => ({
+          identifier: name,
           payload,
           ...atMs !== undefined && { runAt: new Date(atMs) },
         })));
       },
+      addRouted: ({ name, payload }) => utils.addJob(name, payload, {}),
       completed: counter.completed,
     };
   },
@@ -59,5 +60,18 @@ export const graphileWorker: Side = {
       },
     });
     return () => runner.stop();
+  },
+
+  /** Without batching, with which one small worker would hold the jobs of the others. */
+  async join(connectionString, { names, slots, run: task }) {
+    const { Logger, run } = await installed<GraphileWorker>("graphile-worker");
+    await run({
+      connectionString,
+      concurrency: slots,
+      maxPoolSize: slots + 2,
+      logger: new Logger(() => () => {}),
+      noHandleSignals: true,
+      taskList: Object.fromEntries(names.map((name) => [name, task])),
+    });
   },
 };

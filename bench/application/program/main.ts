@@ -55,7 +55,7 @@ const REQUESTS = {
   startLags: async (jobs: number, inMs: number, overMs: number) =>
     startLags(await queue(), jobs, inMs, overMs),
   join: (shape: Shape, part: number) => startWorkers(SIDES[side], { address, shape, part }),
-  prepareRound: async (shape: Shape) => void (timed = prepareRound(await queue(), shape)),
+  prepareRound: async (shape: Shape) => void (timed = await prepareRound(await queue(), shape)),
   waits: () => Promise.resolve(takeWaits()),
   submit: async (routes: readonly Route[]) =>
     addAll(await queue(), routes.length, (at) => ({ ...routes[at], payload: PAYLOAD })),
