@@ -19,15 +19,17 @@ export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 export const PAGE_BYTES_MAX = 4 * 1024 * 1024;
 /** Writes waiting for a commit. Beyond it: `overloaded`, a 503 for the client. ~1 s of full load. */
 export const WRITES_PENDING_MAX = 20_000;
-/** Commits handed to the store and unanswered: one being written, one ready behind it. */
+/** Commits handed to a near store and unanswered: one being written, one ready behind it. */
 export const BATCHES_IN_FLIGHT_MAX = 2;
 /**
  * Writes that justify a second commit behind one under way; fewer wait for its end. A commit costs the store about as
  * much as ten writes, so many small ones would keep it busy with overhead.
  */
 export const BATCH_BEHIND_WRITES_MIN = 24;
-/** No write waits for the end of a commit that takes this long, ms: that is the way to the store, and not its work. */
-export const BATCH_BEHIND_WAIT_MS_MAX = 250;
+/** A distant store gets a commit of any size for each such part of a round trip, ms: fewer than a near one can take. */
+export const PIPELINE_STEP_MS = 2;
+/** Commits of any size that are on their way at once. */
+export const PIPELINE_DEPTH_MAX = 8;
 /** Ids of one call of `load`. */
 export const LOAD_IDS_MAX = 512;
 /** Snapshots of one page of a search. */

@@ -4,14 +4,15 @@
  * Intuition: a commit costs a disk's sync whether it carries one write or five hundred. While the
  * store is busy, writes gather; when it has room, all that gathered goes at once. An idle store is
  * given a write without delay, so batching costs no latency when there is nothing to gain; a busy one
- * gets the next batch ahead only if it is worth a commit of its own.
+ * gets the next batch ahead only if it is worth a commit of its own. A commit that is on its way doesn't
+ * keep the store busy, so commits are pipelined: the longer the round trip, the more of them.
  *
  * Invariants:
  *   store.G1. Writes reach the store in the order of their submission.
  *   store.G2. Every submitted write is answered exactly once, with its outcome or with the fault of its batch.
- *   store.G3. At most `BATCHES_IN_FLIGHT_MAX` batches are unanswered; a batch has at most as many writes as the
- *       store likes and, unless it is a single one, `BATCH_BYTES_MAX` bytes.
- *       While one is unanswered, the next has at least `BATCH_BEHIND_WRITES_MIN` writes, unless the store is slow.
+ *   store.G3. A batch has at most as many writes as the store likes and, unless it is a single one, `BATCH_BYTES_MAX`
+ *       bytes. As many batches as the pipeline is deep may be unanswered, and one more if it has at least
+ *       `BATCH_BEHIND_WRITES_MIN` writes. None follows `BATCHES_IN_FLIGHT_MAX` or more that have `BATCH_BYTES_MAX` together.
  *   store.G4. At most `WRITES_PENDING_MAX` writes are unanswered; the next one gets `overloaded` at once.
  *   store.G5. `quiet` waits for what was submitted before it and for nothing else.
  * Not here: what an outcome means; that a `timeout` leaves it unknown is its receiver's business.
@@ -19,11 +20,12 @@
  */
 import { Fault, InvariantError } from "../fault.ts";
 import {
-  BATCH_BEHIND_WAIT_MS_MAX,
   BATCH_BEHIND_WRITES_MIN,
   BATCH_BYTES_MAX,
   BATCH_WRITES_MAX,
   BATCHES_IN_FLIGHT_MAX,
+  PIPELINE_DEPTH_MAX,
+  PIPELINE_STEP_MS,
   WRITES_PENDING_MAX,
 } from "../limits.ts";
 import { bytesOf, writesOf } from "./batch.ts";
@@ -74,7 +76,7 @@ class Waiting {
 const QUEUE_CUT_AT = 1_024;
 
 /** The part of a store that is used. */
-type Committing = Pick<Store, "apply" | "commitWritesMax">;
+type Committing = Pick<Store, "apply" | "commitWritesMax" | "pipelineDepth">;
 
 /** The one way in which a node's writes reach its store. */
 export class GroupCommit {
@@ -84,6 +86,7 @@ export class GroupCommit {
   #queue: Waiting[] = [];
   #first = 0;
   #inFlight = 0;
+  #bytesInFlight = 0;
   #pending = 0;
   #scheduled = false;
   #batches = 0;
@@ -95,11 +98,11 @@ export class GroupCommit {
   #underWay: (readonly Waiting[])[] = [];
   #onQuiet: { readonly upTo: number; readonly resolve: () => void }[] = [];
 
-  /** `faulted` is called for every batch that the store refused; it must not throw. `commitMs`: how long one takes. */
+  /** `faulted` is called for every batch that the store refused; it must not throw. */
   constructor(
     store: Committing,
     faulted: (fault: Fault) => void = () => {},
-    private readonly commitMs: () => number = () => 0,
+    private readonly roundTripMs: () => number = () => 0,
   ) {
     this.#store = store;
     this.#writesMax = Math.min(store.commitWritesMax ?? BATCH_WRITES_MAX, BATCH_WRITES_MAX);
@@ -151,7 +154,7 @@ export class GroupCommit {
 
   /** Writes of one turn go together: sending waits for the end of the turn. */
   #schedule(): void {
-    if (this.#scheduled || this.#inFlight >= BATCHES_IN_FLIGHT_MAX) return;
+    if (this.#scheduled || !this.#worthSending()) return;
     this.#scheduled = true;
     Promise.resolve().then(() => {
       this.#scheduled = false;
@@ -177,11 +180,19 @@ export class GroupCommit {
     );
   }
 
-  /** An idle store takes whatever there is; a busy one gets what fills a commit of its own. */
+  /** The pipeline takes whatever there is; behind a full one goes only what fills a commit of its own (store.G3). */
   #worthSending(): boolean {
-    if (this.#inFlight >= BATCHES_IN_FLIGHT_MAX) return false;
-    const takesAny = this.#inFlight === 0 || this.commitMs() >= BATCH_BEHIND_WAIT_MS_MAX;
-    return this.#queue.length - this.#first >= (takesAny ? 1 : BATCH_BEHIND_WRITES_MIN);
+    const waiting = this.#queue.length - this.#first;
+    if (waiting === 0 || this.#inFlight === 0) return waiting > 0;
+    if (this.#inFlight >= BATCHES_IN_FLIGHT_MAX && this.#bytesInFlight >= BATCH_BYTES_MAX) {
+      return false;
+    }
+    return this.#inFlight < this.#pipelineDepth() + (waiting >= BATCH_BEHIND_WRITES_MIN ? 1 : 0);
+  }
+
+  #pipelineDepth(): number {
+    const steps = Math.max(1, Math.floor(this.roundTripMs() / PIPELINE_STEP_MS));
+    return Math.min(steps, this.#store.pipelineDepth?.() ?? 1, PIPELINE_DEPTH_MAX);
   }
 
   /** The next batch (store.G1, store.G3). */
@@ -194,6 +205,7 @@ export class GroupCommit {
       writes += next.weight;
       const full = writes > this.#writesMax || bytes > BATCH_BYTES_MAX;
       if (full && end > this.#first) break;
+      this.#bytesInFlight += next.bytes;
     }
     const batch = this.#queue.slice(this.#first, end);
     this.#first = end;
@@ -245,6 +257,7 @@ export class GroupCommit {
     this.#inFlight--;
     this.#underWay = this.#underWay.filter((other) => other !== batch);
     this.#pending -= batch.length;
+    for (const { bytes } of batch) this.#bytesInFlight -= bytes;
     this.#send();
     answer(batch, outcomeAt);
     batch.length = 0; // The store's client may hold on to its call, and so to every actor in it.

@@ -39,9 +39,9 @@ async function settled(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await Promise.resolve();
 }
 
-function setup() {
-  const store = new HeldStore();
-  const commit = new GroupCommit(store);
+function setup({ roundTripMs = 0, depth = Infinity } = {}) {
+  const store = Object.assign(new HeldStore(), { pipelineDepth: () => depth });
+  const commit = new GroupCommit(store, undefined, () => roundTripMs);
   const seen: string[] = [];
   const submit = (name: string, write: Write = insert(name)) => {
     commit.submit(write, (outcome) => {
@@ -115,6 +115,42 @@ Deno.test("submit() sends no small batch behind one under way, and everything af
   assert.deepEqual(store.sizes(), [1]);
   await store.calls[0]?.answer();
   assert.deepEqual(store.sizes(), [1, BATCH_BEHIND_WRITES_MIN - 1]);
+});
+
+for (
+  const [what, link, atOnce] of [
+    ["a near store", { roundTripMs: 1 }, 1],
+    ["a store 6 ms away", { roundTripMs: 6 }, 3],
+    ["a store 600 ms away", { roundTripMs: 600 }, 8],
+    ["a distant store without a pipeline", { roundTripMs: 600, depth: 1 }, 1],
+  ] as const
+) {
+  Deno.test(`submit() sends small batches to ${what} ${atOnce} at a time, and gathers the rest (store.G3)`, async () => {
+    const { store, submit } = setup(link);
+    for (let at = 0; at < atOnce + BATCH_BEHIND_WRITES_MIN + 100; at++) {
+      submit(`job-${at}`);
+      await settled();
+    }
+    const sizes = [...Array(atOnce).fill(1), BATCH_BEHIND_WRITES_MIN];
+    assert.deepEqual(store.sizes(), sizes);
+    await store.calls[0]?.answer();
+    assert.deepEqual(store.sizes(), [...sizes, 100]);
+  });
+}
+
+Deno.test("submit() sends a distant store no more bytes at once than a near one (store.G3)", async () => {
+  const { store, submit } = setup({ roundTripMs: 600 });
+  const body = "x".repeat(BATCH_BYTES_MAX / 2);
+  for (const id of ["a", "b", "c"]) submit(id, insert(id, { body }));
+  await settled();
+  assert.deepEqual(store.sizes(), [1, 1]);
+  await store.calls[0]?.answer();
+  await store.calls[1]?.answer();
+  for (const id of ["d", "e"]) {
+    submit(id);
+    await settled();
+  }
+  assert.deepEqual(store.sizes(), [1, 1, 1, 1, 1]);
 });
 
 Deno.test("submit() keeps batches within the store's preferred size (store.G3)", async () => {

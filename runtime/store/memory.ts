@@ -64,6 +64,7 @@ const MISSING: WriteOutcome = { kind: "missing" };
 
 /** Uses only the wall clock of `clock`, for sessions. */
 export class MemoryStore implements Store {
+  readonly pipelineDepth = () => Infinity;
   readonly #actors = new Map<ActorId, Kept>();
   /** By serial; deleted actors leave holes. */
   readonly #bySerial: (Kept | undefined)[] = [];

@@ -272,6 +272,8 @@ export interface StoreBackup {
 export interface Store {
   /** The preferred number of writes in a commit; absent: `BATCH_WRITES_MAX`. More are still one commit. */
   readonly commitWritesMax?: number;
+  /** How many commits it can send at present without waiting for an answer; absent: one. */
+  readonly pipelineDepth?: (() => number) | undefined;
   /** Absent unless a restart or failover of its server can lose acknowledged writes. */
   readonly server?: ServerWatch | undefined;
   /** Submissions from SQL. Absent unless applications can write to the store's database. */

@@ -7,7 +7,7 @@ import type { Store } from "./port.ts";
 /** A method of the store that can fail. */
 export type StoreOp = Exclude<
   keyof Store,
-  "close" | "commitWritesMax" | "backup" | "inbox" | "server"
+  "close" | "commitWritesMax" | "pipelineDepth" | "backup" | "inbox" | "server"
 >;
 
 /** Runs in place of a call: it may call `work` once, later or never, and may change the answer. */
@@ -38,6 +38,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     release: (claimant, shards, reservation) =>
       around("release", () => inner.release(claimant, shards, reservation)),
     fences: () => around("fences", () => inner.fences()),
+    pipelineDepth: inner.pipelineDepth,
     backup: inner.backup,
     inbox: inner.inbox,
     server: inner.server,

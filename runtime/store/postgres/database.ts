@@ -75,6 +75,10 @@ export class Database {
     return this.#server.schema;
   }
 
+  get pipelineDepth(): number {
+    return this.#links.commits.pipelineDepth;
+  }
+
   /** The function's result: parsed if it is JSON, otherwise as text. Rejects with a `Fault`. */
   async call<Result>(
     { op, on, name, writes = false }: FunctionCall,

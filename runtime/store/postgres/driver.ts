@@ -113,6 +113,8 @@ export class PostgresStore implements Store {
     return store;
   }
 
+  readonly pipelineDepth = () => this.#database.pipelineDepth;
+
   async apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     const { shards, durability } = this.#request;
     checkBatch(batch, shards);

@@ -15,8 +15,8 @@ export const ANSWER_MS = 2_500;
 export const MIGRATION_MS = 60_000;
 /** Calls that wait for one connection; more are `overloaded`. */
 export const QUEUED_CALLS_MAX = 2_000;
-/** A connection is slow while its last statements, so many, have each taken so long, ms. */
-export const SLOW_STATEMENTS = { count: 2, ms: 100 } as const;
+/** A connection is slow while its last statements, so many, have each taken so long, ms: either of these. */
+export const SLOW_STATEMENTS = [{ count: 2, ms: 100 }, { count: 16, ms: 4 }] as const;
 /** Statements under way on a slow connection: the reads of all lanes of a rescan, and the commits beside them. */
 export const PIPELINED_MAX = 32;
 /** Prepared statements of one connection, and the length of each: enough for all reads and the usual commits. */

@@ -155,6 +155,9 @@ export class RedisStore implements Store {
     }
   }
 
+  /** A wait for the replica holds up the commits behind it. */
+  readonly pipelineDepth = () => this.#options.durability === "replicated" ? 2 : Infinity;
+
   async apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     checkBatch(batch, this.#spread.shards);
     if (this.#groups.length === 1 && batch.length > 0) {

@@ -69,7 +69,7 @@ export class Link {
   #working: Promise<void> | undefined;
   #lastFailure: { readonly error: unknown; readonly atMs: number } | undefined;
   #underWay = 0;
-  #slowInRow = 0;
+  #slowInRow = SLOW_STATEMENTS.map(() => 0);
   /** Lets the work go on, after a call has come or ended. */
   #resume = () => {};
   #hasAbandoned = false;
@@ -140,10 +140,14 @@ export class Link {
     this.#working = undefined;
   }
 
-  /** (postgres.PL4) */
+  /** How many statements may be under way at present (postgres.PL4). */
+  get pipelineDepth(): number {
+    const isSlow = SLOW_STATEMENTS.some(({ count }, at) => this.#slowInRow[at]! >= count);
+    return isSlow && this.#connection?.prepared && !this.#isUnreplicated ? PIPELINED_MAX : 1;
+  }
+
   get #mayPipeline(): boolean {
-    return this.#slowInRow >= SLOW_STATEMENTS.count && this.#underWay < PIPELINED_MAX &&
-      Boolean(this.#connection?.prepared) && !this.#isUnreplicated;
+    return this.#underWay < this.pipelineDepth;
   }
 
   async #perform(connection: Connection, { statement, queuedAtMs, resolve, reject }: Call) {
@@ -152,8 +156,10 @@ export class Link {
     const answerMs = Math.round(queuedAtMs + QUEUED_MS + ANSWER_MS - sentMs);
     const timed = this.#underWay++ === 0 ? statement : { answerMs, ...statement };
     await this.#send(connection, timed).then(resolve, reject);
-    const isSlow = performance.now() - sentMs >= SLOW_STATEMENTS.ms;
-    this.#slowInRow = isSlow ? this.#slowInRow + 1 : 0;
+    const tookMs = performance.now() - sentMs;
+    this.#slowInRow = SLOW_STATEMENTS.map(({ ms }, at) =>
+      tookMs >= ms ? this.#slowInRow[at]! + 1 : 0
+    );
     if (--this.#underWay === 0) this.#isUnreplicated = false;
     this.#resume();
   }
@@ -181,7 +187,7 @@ export class Link {
     });
     this.#connection = connection;
     this.#lastFailure = undefined;
-    this.#slowInRow = 0;
+    this.#slowInRow.fill(0);
     this.#events.connected?.(connection);
     if (this.#hasAbandoned) { // (postgres.PL3)
       const statement = { op: "open", text: END_ABANDONED, values: [this.#mark], writes: false };
