@@ -71,7 +71,7 @@ export class ActorHost {
       ...options,
       store,
       admission: this.#admission,
-      commitMs: () => this.commitMs,
+      roundTripMs: () => this.#commits.roundTripMs,
     });
   }
 

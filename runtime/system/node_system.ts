@@ -55,8 +55,8 @@ export interface SystemOptions {
   /** For the node's session. */
   readonly description?: Description | undefined;
   readonly store: Store;
-  /** How long the store takes for a commit at present; absent: no time. */
-  readonly commitMs?: () => number;
+  /** How long the way to the store and back takes; absent: no time. */
+  readonly roundTripMs?: () => number;
   /** No other process can use the store, so there is nobody to admit this node. */
   readonly hasOwnStore?: boolean | undefined;
   readonly claimant: Claimant;
@@ -115,7 +115,7 @@ export class NodeSystem implements ActorSystem {
     this.#commits = new GroupCommit(
       store,
       (fault) => this.#health.writeFailed(fault),
-      options.commitMs,
+      options.roundTripMs,
     );
     this.participation = this.#makeParticipation();
     this.#ownership = this.#makeOwnership();
