@@ -15,6 +15,7 @@ import INDEX from "./lua/index.lua" with { type: "text" };
 import INDEX_WRITE from "./lua/index_write.lua" with { type: "text" };
 import JOURNAL from "./lua/journal.lua" with { type: "text" };
 import LABELS from "./lua/labels.lua" with { type: "text" };
+import LABELS_WRITE from "./lua/labels_write.lua" with { type: "text" };
 import LANE from "./lua/lane.lua" with { type: "text" };
 import LIBRARIES from "./lua/libraries.lua" with { type: "text" };
 import LOAD from "./lua/load.lua" with { type: "text" };
@@ -29,7 +30,7 @@ import TIMES_WRITE from "./lua/times_write.lua" with { type: "text" };
 
 const PRELUDE = LIBRARIES + LAYOUT;
 /** Functions that keep the index, for scripts that change actors. */
-const INDEXING = TIMES + INDEX + TIMES_WRITE + INDEX_WRITE + CREATED;
+const INDEXING = TIMES + INDEX + TIMES_WRITE + LABELS_WRITE + INDEX_WRITE + CREATED;
 
 /** The scripts by name; each takes one key, the group's prefix. */
 export const SCRIPTS = {

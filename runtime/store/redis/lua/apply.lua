@@ -7,8 +7,6 @@
 local EXISTS, FENCED, CONFLICT, MISSING = 2, 3, 4, 5
 local FIELDS = 10
 local BODY_INLINE_MAX = 1024
--- Well below the number of values that Lua passes to a function.
-local ARGUMENTS_MAX = 4000
 -- A shape gets a number when a batch brings it so often; of rarer ones one in SHAPE_CHANCE does.
 local SHAPE_USES_MIN, SHAPE_CHANCE = 8, 16
 local pack, packHeader, unpackHeader, sub = cmsgpack.pack, struct.pack, struct.unpack, string.sub
@@ -48,24 +46,41 @@ if #fenced > 0 then
   end
 end
 
--- A shape of the batch for actors of one kind; and what their records keep of it: its number, or the shape itself when
--- it is too rare to have one.
+-- The shapes of the batch for actors of one kind, by place: their packed `texts`, the `numbers` of those that have one,
+-- and those that were `used`.
+local function lookUpShapes(kind)
+  local texts, numbers = {}, {}
+  for at = 1, #shapes do
+    local given = shapes[at]
+    texts[at] = pack({ given[1], given[2], given[3], given[4], kind })
+  end
+  for from = 1, #texts, ARGUMENTS_MAX do
+    local part = call('HMGET', G .. 'ki', unpack(texts, from, math.min(#texts, from + ARGUMENTS_MAX - 1)))
+    for at = 1, #part do numbers[from + at - 1] = part[at] end
+  end
+  return { texts = texts, numbers = numbers, used = {} }
+end
+
+local shapesByKind = {}
+
+-- A shape of the batch for actors of one kind; its number, or false when it is too rare to have one; and what their
+-- records keep of it, packed: that number, or the shape itself.
 local function shapeFor(kind, place, seq)
-  local given = shapes[place]
-  local shape = given[kind]
+  local known = shapesByKind[kind] or lookUpShapes(kind)
+  local shape = known.used[place]
   if not shape then
-    local own = { given[1], given[2], given[3], given[4], kind }
-    local text = pack(own)
-    local number = call('HGET', G .. 'ki', text)
+    local given, text, number = shapes[place], known.texts[place], known.numbers[place]
     if not number and (given[5] >= SHAPE_USES_MIN or seq % SHAPE_CHANCE == 0) then
       number = call('INCR', G .. 'kseq')
       call('HSET', G .. 'ki', text, number)
       call('HSET', G .. 'k', number, text)
     end
-    shape = { keep = tonumber(number) or own, unpack(own) }
-    given[kind] = shape
+    number = number and tonumber(number)
+    -- With room for PLACE and HAS_KEY.
+    shape = { given[1], given[2], given[3], given[4], kind, false, false, number, number and pack(number) or text }
+    shapesByKind[kind], known.used[place] = known, shape
   end
-  return shape, shape.keep
+  return shape, shape[8], shape[9]
 end
 
 -- What a record keeps of a body, packed, in two parts. A long one is stored apart.
@@ -85,12 +100,12 @@ local function insert(id, key, record, shard, head, wake, expire, place, kind, c
   local version = 1
   if type(least) == 'table' then least, version = least[1], least[2] end
   local seq = least > last and least or last + 1
-  local shape, keep = shapeFor(kind, place, seq)
+  local shape, keep, packed = shapeFor(kind, place, seq)
   last = seq
   noteCreation(seq, created)
   local opening, text = keepBody(id, body)
-  local values = pack(version, wake >= 0 and wake - created, expire, keep, head)
-  put(key, packHeader(HEADER, seq, created, shard) .. SIX_VALUES .. values .. opening .. text)
+  local values = pack(version, wake >= 0 and wake - created, expire)
+  put(key, packHeader(HEADER, seq, created, shard) .. SIX_VALUES .. values .. packed .. pack(head) .. opening .. text)
   useShape(keep, 1)
   local bucket = of(names, seq - seq % BUCKET)
   local named = #bucket
@@ -162,7 +177,7 @@ local function transition(id, key, record, shard, head, wake, expire, place, epo
     writeEntries()
   end
   local before, woke = shapeOf(kept), after and created + after or -1
-  local shape, keep = shapeFor(before[5], place, seq)
+  local shape, keep, packed = shapeFor(before[5], place, seq)
   if keep ~= kept then
     setShape(seq, before, shape)
     useShape(kept, -1)
@@ -177,8 +192,8 @@ local function transition(id, key, record, shard, head, wake, expire, place, epo
     setExpiry(seq, expire, 'come')
   end
   if carried then inline = carry(id, inline, unpack(carried)) end
-  local values = pack(version + 1 + skipped, wake >= 0 and wake - created, expire, keep, head)
-  put(key, sub(record, 1, HEADER_BYTES) .. SIX_VALUES .. values .. inline)
+  local values = pack(version + 1 + skipped, wake >= 0 and wake - created, expire)
+  put(key, sub(record, 1, HEADER_BYTES) .. SIX_VALUES .. values .. packed .. pack(head) .. inline)
 end
 
 local function append(id, _, record, shard, epoch, stream, lines, linesMax)

@@ -3,12 +3,16 @@
 -- `most` places; the caller asks again for the rest.
 -- Cost: one call a shard, however many lanes have nothing due.
 local till, shards, most = unpack(cmsgpack.unpack(ARGV[1]))
-local answer, seen, looked = { 0 }, {}, 0
+local answer, seen, seenPlaces, looked, bound = { 0 }, {}, {}, 0, format('%.17g', till)
 for at, shard in ipairs(shards) do
-  local places = call('ZRANGEBYSCORE', G .. 'v:' .. shard, '-inf', till)
-  for _, place in ipairs(places) do
-    local lane = string.sub(place, string.find(place, ':', 1, true) + 1)
-    if not seen[lane] then answer[#answer + 1], seen[lane] = lane, true end
+  local places = call('ZRANGEBYSCORE', G .. 'v:' .. digits(shard), '-inf', bound)
+  for n = 1, #places do
+    local place = places[n]
+    if not seenPlaces[place] then
+      seenPlaces[place] = true
+      local lane = string.sub(place, find(place, ':', 1, true) + 1)
+      if not seen[lane] then answer[#answer + 1], seen[lane] = lane, true end
+    end
   end
   answer[1], looked = at, looked + #places
   if looked >= most then

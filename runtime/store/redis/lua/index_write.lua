@@ -1,149 +1,120 @@
 -- Index, second part: writes what was gathered. Cost: a few calls for each key that changes.
 
 local function count(key, field, by)
-  local fields = of(counts, key)
-  fields[field] = (fields[field] or 0) + by
-end
-
--- The labels of a shape as a set, with the empty one that every actor carries.
-local function labelsOf(shape)
-  if shape == ABSENT then return ABSENT end
-  local labels = { [''] = true }
-  for _, label in ipairs(shape[4]) do labels[label] = true end
-  return labels
-end
-
--- The remainders of serials, by the number of their set.
-local function inSets(seqs)
-  local sets = {}
-  for at = 1, #seqs do
-    local rest = seqs[at] % CHUNK
-    local rests = of(sets, (seqs[at] - rest) / CHUNK)
-    rests[#rests + 1] = digits(rest)
-  end
-  return sets
-end
-
--- Notes `sets` under each of `labels` that is none of `others`: by label and set, lists of remainders.
-local function noteLabels(notes, kind, labels, others, sets)
-  for label in pairs(labels) do
-    if not others[label] then
-      local noted = of(notes, kind .. '\n' .. label)
-      for set, rests in pairs(sets) do table.insert(of(noted, set), rests) end
-    end
-  end
-end
-
-local function joined(lists)
-  if #lists == 1 then return lists[1] end
-  local all = {}
-  for _, list in ipairs(lists) do
-    for at = 1, #list do all[#all + 1] = list[at] end
-  end
-  return all
-end
-
--- Gives `command` the remainders of each of a label's sets. Answers the numbers of these sets, and their keys.
-local function changeSets(command, name, sets)
-  local prefix, numbers, keys = G .. 'p:' .. name .. ':', {}, {}
-  for number, lists in pairs(sets) do
-    local at = #numbers + 1
-    numbers[at] = digits(number)
-    keys[at] = prefix .. numbers[at]
-    call(command, keys[at], unpack(joined(lists)))
-  end
-  return numbers, keys
-end
-
-local function isCounted(name) return string.find(name, '\n#', 1, true) end
-
-local function addLabel(name, sets)
-  local scored = {}
-  for at, number in ipairs((changeSets('SADD', name, sets))) do scored[2 * at - 1], scored[2 * at] = number, number end
-  call('ZADD', G .. 'd:' .. name, unpack(scored))
-  if isCounted(name) then call('ZADD', G .. 'l', '0', name) end
-end
-
-local function removeLabel(name, sets)
-  local numbers, keys = changeSets('SREM', name, sets)
-  -- Most often all of the sets are left, or none.
-  local left, emptied = call('EXISTS', unpack(keys)), {}
-  if left < #keys then
-    for at, key in ipairs(keys) do
-      if left == 0 or call('EXISTS', key) == 0 then emptied[#emptied + 1] = numbers[at] end
-    end
-    call('ZREM', G .. 'd:' .. name, unpack(emptied))
-  end
-  if not isCounted(name) then return end
-  if left > 0 or call('EXISTS', G .. 'd:' .. name) == 1 then
-    call('ZADD', G .. 'l', '0', name)
-  else
-    call('ZREM', G .. 'l', name)
-  end
+  local fields = counts[key]
+  if fields then fields[field] = (fields[field] or 0) + by else counts[key] = { [field] = by } end
 end
 
 local function writeMoves()
   local come, gone = {}, {}
-  for before, afters in pairs(moves) do
-    for after, seqs in pairs(afters) do
-      local kind, had, has, sets = before[5] or after[5], labelsOf(before), labelsOf(after), inSets(seqs)
-      noteLabels(come, kind, has, had, sets)
-      noteLabels(gone, kind, had, has, sets)
-      if before ~= ABSENT then count('t:' .. kind, before[3], -#seqs) end
-      if after ~= ABSENT then count('t:' .. kind, after[3], #seqs) end
+  for before, afters in next, moves do
+    for after, seqs in next, afters do
+      local sets, tallies = inSets(seqs), 't:' .. (before[5] or after[5])
+      noteLabels(come, after, before, sets)
+      noteLabels(gone, before, after, sets)
+      if before ~= ABSENT then count(tallies, before[3], -#seqs) end
+      if after ~= ABSENT then count(tallies, after[3], #seqs) end
     end
   end
-  for name, sets in pairs(come) do addLabel(name, sets) end
-  for name, sets in pairs(gone) do removeLabel(name, sets) end
+  writeLabels(come, gone)
 end
 
--- `change`: the serials that have come and are gone, by shard.
-local function writeDues(place, change)
-  local listed, numbers, shards, directories = not hasKey(place), {}, {}, {}
-  for number in pairs(change.come) do numbers[#numbers + 1] = number end
-  for number in pairs(change.gone) do
-    if not change.come[number] then numbers[#numbers + 1] = number end
+-- Whether these changes of the due index meet only first chunks, as they do without a long backlog.
+local function areShort(changes)
+  local size = 0
+  for place, change in next, changes do
+    for _, shards in next, change do
+      for shard in next, shards or NONE do
+        if size == ARGUMENTS_MAX then return false end
+        size = size + 1
+        arguments[size] = G .. 'u:' .. digits(shard) .. ':' .. place
+      end
+    end
   end
-  for at = 1, #numbers do
-    shards[at] = digits(numbers[at])
-    directories[at] = G .. 'u:' .. shards[at] .. ':' .. place
+  return size == 0 or call('EXISTS', unpack(arguments, 1, size)) == 0
+end
+
+-- `come` and `gone`: serials, or nil.
+local function writeDue(shard, place, come, gone, isShort, isListed)
+  local name, list = 'u:' .. shard .. ':' .. place, isListed and G .. 'v:' .. shard
+  if list and isShort and not gone and #come <= CHUNK_TIMES then
+    sortEntries(come, wakes.come)
+    -- A place that was not listed is empty, so these fit.
+    if call('ZADD', list, 'LT', digits(wakes.come[come[1]]), place) == 1 then
+      return addTo(chunkKey(name, FIRST), come, wakes.come, 1, #come)
+    end
+    return add(name, FIRST, come, wakes.come, 1, #come)
   end
-  -- Without a long backlog, every shard has only its first chunk.
-  local isShort = call('EXISTS', unpack(directories)) == 0
-  for at, shard in ipairs(shards) do
-    local come, gone = change.come[numbers[at]], change.gone[numbers[at]]
-    local least, empty = writeTimes('u:' .. shard .. ':' .. place, come, gone, wakes, isShort)
-    if listed and empty then call('ZREM', G .. 'v:' .. shard, place) end
-    if listed and least then call('ZADD', G .. 'v:' .. shard, 'LT', digits(least), place) end
+  local least, empty = writeTimes(name, come, gone, wakes, isShort)
+  if list and empty then call('ZREM', list, place) end
+  if list and least then call('ZADD', list, 'LT', digits(least), place) end
+end
+
+local function writeDues()
+  local areAllShort, areSeveral = areShort(dues), next(dues, (next(dues))) ~= nil
+  for place, change in next, dues do
+    local isShort = areAllShort or areSeveral and areShort({ [place] = change })
+    local come, gone, isListed = change.come or NONE, change.gone or NONE, not hasKey(place)
+    for shard, seqs in next, come do writeDue(digits(shard), place, seqs, gone[shard], isShort, isListed) end
+    for shard, seqs in next, gone do
+      if not come[shard] then writeDue(digits(shard), place, nil, seqs, isShort, isListed) end
+    end
   end
 end
 
 -- Writes all but the counts.
 local function writeEntries()
   writeMoves()
-  for place, change in pairs(dues) do writeDues(place, change) end
+  writeDues()
   writeTimes('x', expiries.come, expiries.gone, ends)
-  moves, dues, expiries = {}, {}, { come = {}, gone = {} }
+  moves, dues, expiries = {}, {}, {}
+end
+
+local function dropCount(key, field) call('HDEL', key, field) end
+
+local function dropShape(key, number)
+  local text = call('HGET', G .. 'k', number)
+  if text then call('HDEL', G .. 'ki', text) end
+  call('HDEL', G .. 'k', number)
+  call('HDEL', key, number)
+end
+
+-- Adds `changes` to the fields of a hash, and calls `drop` for those that reach 0. Several are read and written at once.
+local function writeCounts(key, changes, drop)
+  local size = 0
+  for field in next, changes do arguments[size + 1], size = field, size + 1 end
+  if size <= 2 or 2 * size > ARGUMENTS_MAX then
+    for field, by in next, changes do
+      if call('HINCRBY', key, field, digits(by)) <= 0 then drop(key, field) end
+    end
+    return
+  end
+  local before, at = call('HMGET', key, unpack(arguments, 1, size)), 0
+  size = 0
+  for field, by in next, changes do
+    at = at + 1
+    local sum = (before[at] or 0) + by
+    if sum > 0 then
+      arguments[size + 1], arguments[size + 2], size = field, digits(sum), size + 2
+    else
+      drop(key, field)
+    end
+  end
+  if size > 0 then call('HSET', key, unpack(arguments, 1, size)) end
 end
 
 local function writeIndex()
   writeEntries()
-  for shape, by in pairs(waiting) do
-    count(shape.hasKey and 'keyed' or 'lanes', shape[1], by)
-    count('r:' .. shape[1], shape[2], by)
+  for shape, by in next, waiting do
+    count(shape[HAS_KEY] and 'keyed' or 'lanes', shape[1], by)
+    count('r:' .. shape[1], digits(shape[2]), by)
   end
-  for key, fields in pairs(counts) do
-    for field, by in pairs(fields) do
-      if by ~= 0 and call('HINCRBY', G .. key, field, digits(by)) <= 0 then call('HDEL', G .. key, field) end
+  for key, fields in next, counts do
+    for field, by in next, fields do
+      if by == 0 then fields[field] = nil end
     end
+    writeCounts(G .. key, fields, dropCount)
   end
-  for shape, by in pairs(shapeUses) do
-    -- One that came and went within this batch counts 0 too.
-    if call('HINCRBY', G .. 'kn', digits(shape), digits(by)) <= 0 then
-      local text = call('HGET', G .. 'k', shape)
-      if text then call('HDEL', G .. 'ki', text) end
-      call('HDEL', G .. 'k', shape)
-      call('HDEL', G .. 'kn', shape)
-    end
-  end
+  -- With those that came and went within this batch.
+  writeCounts(G .. 'kn', shapeUses, dropShape)
 end

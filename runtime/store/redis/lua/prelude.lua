@@ -22,7 +22,9 @@
 --   j:ID:STREAM  the lines of a journal; n:ID  by stream, how many there ever were
 --   f         fences by shard, e  sessions by node, birth  what the store was born with
 local G = KEYS[1]
-local call, type, pcall, unpack = redis.call, type, pcall, unpack
+local call, type, pcall, unpack, next, find = redis.call, type, pcall, unpack, next, string.find
+-- Well below the number of values that Lua passes to a function.
+local ARGUMENTS_MAX = 4000
 local CHUNK, BUCKET = 512, 128
 local HEADER, HEADER_BYTES = '>I5I6I2', 13
 
@@ -36,13 +38,20 @@ end
 local function letIn() call('DEL', KEYS[2]) end
 
 -- A whole number as text. Lua and Redis would format it as a float, which takes several times as long.
-local format = string.format
-local function digits(number) return format('%d', number) end
+local format, formatted = string.format, { [0] = '0', [1] = '1', [-1] = '-1' }
+local function digits(number)
+  local text = formatted[number]
+  if not text then
+    text = format('%d', number)
+    formatted[number] = text
+  end
+  return text
+end
 
 -- Whether a lane is one of many that its line has, each for a key.
 local function hasKey(lane)
-  local slash = string.find(lane, '/', 1, true)
-  return slash ~= nil and string.find(lane, '/', slash + 1, true) ~= nil
+  local slash = find(lane, '/', 1, true)
+  return slash ~= nil and find(lane, '/', slash + 1, true) ~= nil
 end
 
 local function idOf(seq)
