@@ -3,18 +3,23 @@ import { PIPELINE_STEP_MS } from "../limits.ts";
 import { VirtualClock } from "../testing/virtual_clock.ts";
 import { CommitTimer } from "./commit_timer_driver.ts";
 import { faultyStore } from "./faulty_store.ts";
+import { GroupCommit } from "./group_commit.ts";
 import { MemoryStore } from "./memory.ts";
+import { insert, SHARDS } from "./testing/fixtures.ts";
 
 function setup() {
   const clock = new VirtualClock();
   const plan = { delayMs: 0 };
-  const store = faultyStore(new MemoryStore(clock, { shards: 1 }), { clock, decide: () => plan });
+  const store = faultyStore(new MemoryStore(clock, { shards: SHARDS }), {
+    clock,
+    decide: () => plan,
+  });
   const timer = new CommitTimer(store, clock);
   const call = async (op: "apply" | "sessions", delayMs: number, times = 1) => {
     plan.delayMs = delayMs;
     while (times-- > 0) await Promise.all([timer.store[op]([]), clock.pass(delayMs)]);
   };
-  return { timer, call };
+  return { clock, timer, call };
 }
 
 Deno.test("the round trip is known from the first call, and leaves out a commit's wait for the disk", async () => {
@@ -33,4 +38,18 @@ Deno.test("a store that is busy for a while stays near, and one that is very slo
   await call("apply", 1);
   await call("apply", 600, 3);
   assert.ok(timer.roundTripMs > 2 * PIPELINE_STEP_MS);
+});
+
+Deno.test("each of 200 writes a second takes one round trip to a store 20 ms away (store.G3)", async () => {
+  const { clock, timer, call } = setup();
+  await call("sessions", 20);
+  const commit = new GroupCommit(timer.store, undefined, () => timer.roundTripMs);
+  const tookMs: number[] = [];
+  for (let at = 0; at < 50; at++) {
+    const beganMs = clock.monotonicMs();
+    commit.submit(insert(`job-${at}`), () => tookMs.push(clock.monotonicMs() - beganMs));
+    await clock.pass(5);
+  }
+  await clock.pass(20);
+  assert.deepEqual(tookMs, Array(50).fill(20));
 });
