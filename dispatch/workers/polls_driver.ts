@@ -15,6 +15,7 @@
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, invariant } from "../../runtime/fault.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import type { PoolFront } from "../../runtime/wakeups/wake_admission.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
@@ -98,6 +99,8 @@ export class Polls {
   readonly #waiting = new WaitingPolls<Poll>();
   /** Those of them that no match has seen yet. */
   #arrived = new Set<Poll>();
+  /** Those with a take under way. */
+  readonly #taking = new ChurnMap<Poll, true>();
   readonly #offers = new ReceivedOffers();
   readonly #balancers = new WeakMap<Fleet, PollBalancer>();
   readonly #open = new KeyShares(POLLS_MAX);
@@ -187,6 +190,7 @@ export class Polls {
     invariant(wasWaiting && poll.take === null, "only a waiting poll takes");
     poll.takesLeft--;
     poll.take = take;
+    this.#taking.set(poll, true);
     try {
       const attempts = await answer;
       const fleet = fleetOf(poll.worker.id);
@@ -198,6 +202,8 @@ export class Polls {
       const isLost = error instanceof Fault && error.ambiguous;
       if (isLost && poll.take !== null) return this.#abandon(poll);
       abandon(take.from, take.request); // (worker.P2)
+    } finally {
+      this.#taking.delete(poll);
     }
     poll.take = null;
     if (poll.takesLeft > 0) this.#arrive(poll);
@@ -238,7 +244,9 @@ export class Polls {
 
   /** The process is no longer held back, so its polls can have the jobs that they have let pass. */
   released(process: string): void {
-    this.#restart(this.#waiting.all().filter(({ worker }) => processOf(worker.id) === process));
+    const isOfIt = ({ worker }: Poll) => processOf(worker.id) === process;
+    for (const poll of this.#taking.keys().filter(isOfIt)) poll.asked.length = 0;
+    this.#restart(this.#waiting.all().filter(isOfIt));
     this.#options.match();
   }
 
@@ -247,10 +255,14 @@ export class Polls {
     for (const poll of this.#waiting.ofWorker(workerId)) {
       if (poll.number <= finishedPoll) this.end(poll);
     }
+    for (const poll of this.#taking.keys()) {
+      if (poll.worker.id === workerId && poll.number <= finishedPoll) poll.takesLeft = 0;
+    }
   }
 
-  /** Ends all polls that wait. */
+  /** Ends all polls that wait, and the others after their takes. */
   endAll(): void {
+    for (const poll of this.#taking.keys()) poll.takesLeft = 0;
     for (const poll of this.#waiting.all()) this.end(poll);
   }
 
