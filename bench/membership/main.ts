@@ -1,6 +1,6 @@
 /**
  * `deno task bench:membership NAME [--versions tree,RELEASE] [--store redis|postgres] [--seconds N] [--kills N]`
- * `[--hogs N]`
+ * `[--hogs N] [--down SECONDS]`
  *
  * What it costs to keep a cluster together, in this source and in the last release. Prints a Markdown table.
  * @module
@@ -27,6 +27,7 @@ const { values, positionals: [name = ""] } = parseArgs({
     store: { type: "string", default: "redis" },
     seconds: { type: "string", default: "60" },
     kills: { type: "string", default: "10" },
+    down: { type: "string", default: "7" },
     hogs: { type: "string", default: `${4 * navigator.hardwareConcurrency}` },
   },
 });
@@ -36,7 +37,7 @@ function refuse(text: string): never {
   Deno.exit(2);
 }
 
-function count(flag: "seconds" | "kills" | "hogs"): number {
+function count(flag: "seconds" | "kills" | "hogs" | "down"): number {
   return /^[1-9]\d*$/.test(values[flag])
     ? Number(values[flag])
     : refuse(`--${flag} is a number from 1`);
@@ -45,7 +46,12 @@ function count(flag: "seconds" | "kills" | "hogs"): number {
 const measure = BENCHMARKS.get(name) ?? refuse(`name one of ${[...BENCHMARKS.keys()].join(", ")}`);
 const store = STORES.find((one) => one === values.store) ?? refuse("--store is redis or postgres");
 if (name === "failover" && store !== "redis") refuse("failover runs only on Redis");
-const counts = { seconds: count("seconds"), kills: count("kills"), hogs: count("hogs") };
+const counts = {
+  seconds: count("seconds"),
+  kills: count("kills"),
+  hogs: count("hogs"),
+  down: count("down"),
+};
 const versions = await Array.fromAsync(values.versions.split(","), async (title) => {
   if (title === "tree") return { title, source: undefined };
   if (!RELEASES.includes(title as Release)) refuse(`--versions is some of tree,${RELEASES}`);

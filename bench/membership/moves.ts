@@ -11,8 +11,7 @@ import { pause } from "../../tests/support/eventually.ts";
 import { short, table } from "../report.ts";
 import type { Options } from "./options.ts";
 
-/** The link is down for each of these in turn, and up for {@link UP_MS} in between. */
-const DOWN_MS = [2_000, 4_000, 7_000];
+/** Between two breaks of a link. */
 const UP_MS = 4_000;
 /** For the last moves of a new cluster. */
 const SETTLE_MS = 10_000;
@@ -33,7 +32,7 @@ export function measureFlapping(options: Options): Promise<string[]> {
     const untilMs = Date.now() + options.seconds * 1_000;
     for (let round = 0; Date.now() < untilMs; round++) {
       await Promise.all(sites.map(({ parts }) => parts.network.cut([B], [C])));
-      await pause(DOWN_MS[round % DOWN_MS.length]!);
+      await pause(1_000 * (1 + round % options.down));
       await Promise.all(sites.map(({ parts }) => parts.network.heal([B], [C])));
       await pause(UP_MS);
     }

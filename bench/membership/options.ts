@@ -11,6 +11,8 @@ export interface Options {
   readonly seconds: number;
   /** For each version. */
   readonly kills: number;
+  /** A link that flaps is down for 1 s, 2 s and so on up to this, in turn. */
+  readonly down: number;
   /** Processes that only keep a core busy. */
   readonly hogs: number;
 }

@@ -11,9 +11,13 @@
 import type { InstanceId } from "../ids.ts";
 import type { ListedNode } from "./session_notes.ts";
 
-/** Renewals without an answer after which a node is silent, and unreachable: about 1.5 and 3 s. */
+/**
+ * Renewals without an answer after which a node is silent, gets a new connection, and is unreachable: about 1.5, 3 and
+ * 4.5 s. TCP backs off, so a connection stays silent for up to twice as long as its link was down.
+ */
 const SILENT_MISSES = 2;
-const UNREACHABLE_MISSES = 4;
+const RECONNECT_MISSES = 4;
+const UNREACHABLE_MISSES = 6;
 /** Renewals follow each other at once while shards move; those within this time count as one, ms. */
 const MISS_MS = 500;
 /** How long a link must work after its first break, and at most, ms. */
@@ -85,7 +89,7 @@ export class Links {
           isAgain ? 2 * link.probationMs : PROBATION_MS,
         );
       }
-      return link.misses % UNREACHABLE_MISSES === 0;
+      return link.misses % RECONNECT_MISSES === 0;
     });
   }
 
