@@ -87,6 +87,8 @@ export class GroupCommit {
   #first = 0;
   #inFlight = 0;
   #bytesInFlight = 0;
+  /** Batches that are being sent again in halves. */
+  #searches = 0;
   #pending = 0;
   #scheduled = false;
   #batches = 0;
@@ -182,6 +184,7 @@ export class GroupCommit {
 
   /** The pipeline takes whatever there is; behind a full one goes only what fills a commit of its own (store.G3). */
   #worthSending(): boolean {
+    if (this.#searches > 0) return false; // (store.G1)
     const waiting = this.#queue.length - this.#first;
     if (waiting === 0 || this.#inFlight === 0) return waiting > 0;
     if (this.#inFlight >= BATCHES_IN_FLIGHT_MAX && this.#bytesInFlight >= BATCH_BYTES_MAX) {
@@ -249,7 +252,11 @@ export class GroupCommit {
     this.#inFlight++;
     this.#underWay = this.#underWay.filter((other) => other !== batch);
     this.#underWay.push(rest);
-    return this.#apply(batch.slice(0, middle)).then(() => this.#apply(rest));
+    this.#searches++;
+    return this.#apply(batch.slice(0, middle)).then(() => this.#apply(rest)).finally(() => {
+      this.#searches--;
+      this.#send();
+    });
   }
 
   /** Answers a batch (store.G2). The next one is sent first, so that the store works meanwhile. */

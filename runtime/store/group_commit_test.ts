@@ -261,6 +261,21 @@ for (
   });
 }
 
+Deno.test("submit() lets no write overtake a batch that is sent again in halves (store.G1)", async () => {
+  const { store, submit, seen } = setup({ roundTripMs: 20 });
+  for (const name of ["a", "b"]) submit(name);
+  await settled();
+  await store.calls[0]?.answer(new Error("a bug"));
+  submit("c");
+  await settled();
+  await store.calls[1]?.answer(new Error("a bug"));
+  for (const at of [2, 3]) {
+    await settled();
+    await store.calls[at]?.answer();
+  }
+  assert.deepEqual(seen, ["a corrupt", "b applied", "c applied"]);
+});
+
 Deno.test("submit() works from within an answer", async () => {
   const { store, commit, seen } = setup();
   commit.submit(insert("a"), () => {
