@@ -186,13 +186,14 @@ Deno.test("a receiver that fails for too long is paused and alerted; resumed, it
 
 async function replays({ client, receiver }: Scene): Promise<void> {
   await subscribe(client, receiver, { states: ["completed"] });
-  for (const id of ["one", "two", "three"]) {
+  for (const [at, id] of ["one", "two", "three"].entries()) {
     await client.submit({ id, name: "noop" });
-    await client.reach(id, "completed");
+    // A replay goes by when an event reached the webhook, which must be before the next job ends.
+    await receiver.took(at + 1);
+    await settled(client);
   }
   const first = eventsOf(await receiver.took(3));
   assert.deepEqual(first.map(({ subject }) => subject), ["one", "two", "three"]);
-  await settled(client);
   await post(client, "/webhook/in/replay", { from: first[1]?.time });
   await receiver.took(5);
   await settled(client);
