@@ -142,3 +142,20 @@ Deno.test("a job doesn't overtake the bulk that was sent before it", async () =>
   await ask("POST /jobs", Array.from({ length: 130 }, (_, at) => ({ ...JOB, id: `job-${at}` })));
   assert.equal(only(await attempts()).jobId, "job-0");
 });
+
+Deno.test("the first job with an id in a batch gets it, also if a start would be fenced (system.I1)", async () => {
+  const { replaceNextCommit, apply, ask, job, attempts } = await idleNode();
+  replaceNextCommit((writes) =>
+    apply(
+      writes.map((write) =>
+        write.kind === "insert" && write.transition
+          ? { ...write, transition: { ...write.transition, epoch: 0 } }
+          : write
+      ),
+    )
+  );
+  const submissions = ["first", "second"].map((payload) => ({ job: { ...JOB, payload } }));
+  await ask("POST /jobs/batch", { submissions });
+  assert.equal((await job("job")).payload, "first");
+  only(await attempts());
+});

@@ -99,7 +99,7 @@ export class Inserter {
     this.#unsent = [];
     const nowMs = this.options.clock.wallMs();
     const proposed = batch.filter((pending) => this.#propose(pending, nowMs));
-    if (mayWake && proposed.length > 0) this.#wake(proposed);
+    if (mayWake && proposed.length > 0 && !repeatsId(batch)) this.#wake(proposed);
     this.#send(batch);
   }
 
@@ -196,6 +196,11 @@ export class Inserter {
     wakeups.scheduled(own);
     this.options.onInserted?.(created.map(({ snapshot }) => snapshot));
   }
+}
+
+/** If the first of two such inserts were fenced, the second would get the id (system.I1). */
+function repeatsId(batch: readonly Pending[]): boolean {
+  return batch.length > 1 && new Set(batch.map(({ snapshot }) => snapshot.id)).size < batch.length;
 }
 
 /** The transition that goes with the insert. One that changes more than head and index follows it. */
