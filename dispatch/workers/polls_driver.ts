@@ -20,7 +20,7 @@ import type { PoolFront } from "../../runtime/wakeups/wake_admission.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import { KeyShares } from "./key_shares.ts";
 import { POLL_ATTEMPTS_MAX, POLLS_MAX } from "./limits.ts";
-import { PollBalancer, type Source } from "./matching/poll_balancer.ts";
+import { mostUrgent, PollBalancer, type Source } from "./matching/poll_balancer.ts";
 import { type ReceivedOffer, ReceivedOffers } from "./matching/received_offers.ts";
 import { WaitingPolls } from "./matching/waiting_polls.ts";
 import {
@@ -308,12 +308,14 @@ export class Polls {
     );
     if (fleet === undefined || offers.length === 0) return false;
     const open = offers.filter(({ polls }) => polls > 0);
-    const urgent = own?.front && open.find(({ offer }) => outranks(offer.front, own.front!));
-    const node = urgent?.from ?? this.#balancerOf(fleet).choose(sourcesOf(offers, fleet), {
+    const next = this.#balancerOf(fleet).choose(sourcesOf(offers, fleet), {
       hasJobs: own !== undefined,
       nowMs: clock.monotonicMs(),
     });
-    if (node === undefined || node === self) return false;
+    if (next === undefined) return false;
+    const fronts = open.map(({ from, offer }) => ({ node: from, front: offer.front }));
+    const node = mostUrgent(next, [{ node: self, front: own?.front }, ...fronts]);
+    if (node === self) return false;
     const isTooOld = poll.isOld &&
       open.some(({ from, offer }) => from === node && offer.needsNewPoll);
     if (isTooOld) this.end(poll); // (worker.P3)
@@ -365,11 +367,6 @@ export class Polls {
     if (!balancer) this.#balancers.set(fleet, balancer = new PollBalancer(this.#options.self));
     return balancer;
   }
-}
-
-/** Priorities order only the jobs of one key. */
-function outranks(one: PoolFront | undefined, other: PoolFront): boolean {
-  return one?.key === other.key && one.rank > other.rank;
 }
 
 /** One for each node. */

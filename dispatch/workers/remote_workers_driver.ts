@@ -241,8 +241,8 @@ export class RemoteWorkers implements Runner {
       "workers/take",
       (request: TakeRequest, from) => this.dispatcher.take(request, from),
     );
-    const abandon = this.nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest) => {
-      this.dispatcher.abandon(id);
+    const abandon = this.nodes.channel("workers/abandon", ({ id, workerId }: TakeRequest, from) => {
+      this.dispatcher.abandon(id, from);
       this.leases.giveBack(workerId, { takeId: id });
     });
     return new Polls({

@@ -118,8 +118,7 @@ export class WorkerDispatcher {
     const worker = registry.get(request.workerId)?.worker;
     if (worker === undefined || !this.#pools.fleetOf(worker.id) || !mayWork()) {
       this.#early.add(from);
-      for (const remote of this.#remote.values()) remote.polled(from, { isRefused: true });
-      matchAgain();
+      this.#offerAgain(from, { isRefused: worker === undefined || !mayWork() });
       return Promise.resolve([]);
     }
     const take = new Take(request, { clock, leases, worker });
@@ -129,17 +128,20 @@ export class WorkerDispatcher {
   }
 
   /** Nobody waits for the answer to this take any more. Attempts that it has already are given back by their leases. */
-  abandon(takeId: string): void {
+  abandon(takeId: string, from: InstanceId): void {
     this.#takes.get(takeId)?.answer();
+    this.#offerAgain(from, { isRefused: false });
   }
 
   beginMatch(due: Matching): MatchedPolls {
     const { self, polls } = this.#options;
     const arrived = this.#arrived.splice(0);
-    for (const { take, from } of arrived) this.#polled(take, { from, isOld: take.request.isOld });
+    for (const { take, from } of arrived) {
+      this.#polled(take, due, { from, isOld: take.request.isOld });
+    }
     for (const poll of polls.beforeMatch((worker) => this.#ownJobsFor(worker, due))) {
       const { worker, isOld } = poll;
-      this.#polled({ worker, request: poll, woken: 0 }, { from: self, isOld });
+      this.#polled({ worker, request: poll, woken: 0 }, due, { from: self, isOld });
     }
     const takes = arrived.map(({ take }) => take);
     const match = new PollMatch(due, takes, this.#host);
@@ -181,12 +183,16 @@ export class WorkerDispatcher {
       this.#remote.clear();
       regroup();
     }
-    for (const node of this.#early) {
-      for (const remote of this.#remote.values()) remote.polled(node, { isRefused: false });
-    }
+    for (const node of this.#early) this.#offerAgain(node, { isRefused: false });
     this.#early.clear();
     polls.changed(worker.id);
     matchAgain();
+  }
+
+  /** The offers to that node may no longer stand (worker.OF2). */
+  #offerAgain(node: InstanceId, how: { readonly isRefused: boolean }): void {
+    for (const remote of this.#remote.values()) remote.polled(node, how);
+    this.#options.matchAgain();
   }
 
   #remoteOf(pool: WorkerPool): RemotePolls {
@@ -196,13 +202,17 @@ export class WorkerDispatcher {
   }
 
   /** A poll has used up the offers that it could follow (worker.OF2). */
-  #polled(asker: Asker, { from, isOld }: { from: InstanceId; isOld: boolean | undefined }): void {
+  #polled(
+    asker: Asker,
+    due: Matching,
+    { from, isOld }: { from: InstanceId; isOld: boolean | undefined },
+  ): void {
     const { self, trials } = this.#options;
     for (const [pool, remote] of this.#remote) {
       const { jobs } = pool;
       if (from === self && !jobs.needsNewPoll) continue;
       if (this.#pools.partOf(asker.worker.id, pool) === 0) continue;
-      const isRefused = !trials.allows(asker, jobs);
+      const isRefused = due.sizeOf(pool.name) > 0 && !trials.allows(asker, jobs);
       if (!isRefused || !isOld || !jobs.needsNewPoll) remote.polled(from, { isRefused });
     }
   }

@@ -152,7 +152,8 @@ export class Cluster implements RemoteNodes {
     if (isOut) return [];
     return this.members().slice(1).filter(({ boot, state }) => {
       if (state === "left" || view?.exclusionOf(boot) && this.#isOnStandby(boot)) return false;
-      return state !== "dead" || this.isAlive(boot) && view!.silenceOf(boot) < SESSION_TTL_MS;
+      return state !== "dead" ||
+        this.isAlive(boot) && view!.silenceOf(boot) < SESSION_TTL_MS + view!.turnMs;
     });
   }
 

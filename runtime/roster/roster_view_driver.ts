@@ -120,6 +120,11 @@ export class RosterView {
     return Math.max(0, ...counted.map(({ boot }) => this.silenceOf(boot)).filter(Number.isFinite));
   }
 
+  /** How long a node may have to wait for its turn to be pinged, ms (roster.V1). */
+  get turnMs(): number {
+    return Math.max(0, Math.ceil(this.#others.length / PINGS_MAX) - 1) * SESSION_RENEW_MS;
+  }
+
   /** Something is overdue that another node may have failed to pass on (roster.V1). */
   checkAllLinks(): void {
     if (!this.#pingsAll) this.#ping(this.#others);

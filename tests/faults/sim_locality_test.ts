@@ -38,7 +38,7 @@ async function setup(nodes: number) {
   };
   const cut = (...ends: [number, number]) => {
     const addresses = ends.map((node) => addressOf(machines[node]!.name));
-    cluster.drop(({ from, to }) => addresses.includes(from) && addresses.includes(to));
+    return cluster.drop(({ from, to }) => addresses.includes(from) && addresses.includes(to));
   };
   const excluded = () => [...machines.keys()].filter((node) => systemOf(node).participation.isOut);
   await pass(8_000);
@@ -71,6 +71,41 @@ Deno.test("a higher priority on another node goes before a node's own jobs", asy
   // Priorities are strict only within a node. If each worker kept to its own, there would be 60.
   assert.ok(span.length <= 35, began.join(""));
   assert.deepEqual(cluster.failures, []);
+});
+
+Deno.test("a poll stays for a higher priority on its own node", async () => {
+  const { pass, began, addWorker, addJobs } = await setup(3);
+  addWorker(0);
+  for (const node of [1, 2]) addJobs(node, 40);
+  await pass(2_000);
+  addJobs(0, 10, { priority: 9 });
+  await pass(4_000);
+  assert.match(began.join(""), /0{10}/);
+});
+
+Deno.test("one node's priorities hold up neither another queue nor a higher priority", async () => {
+  for (const spec of [{ queue: "other" }, { priority: 9 }]) {
+    const { pass, began, addWorker, addJobs } = await setup(3);
+    addWorker(0);
+    addJobs(0, 60);
+    addJobs(1, 60, { priority: 5 });
+    await pass(2_000);
+    addJobs(2, 1, spec);
+    await pass(600);
+    assert.ok(began.includes(2), began.join(""));
+  }
+});
+
+Deno.test("a lost offer is made again soon, also in a large cluster (worker.OF2)", async () => {
+  const { cluster, pass, began, addWorker, addJobs, cut } = await setup(16);
+  addWorker(0);
+  await pass(5_000);
+  for (const node of [1, 2, 3]) {
+    cluster.time.after(150, cut(0, node));
+    addJobs(node, 1);
+    await pass(2_500);
+    assert.equal(began.at(-1), node);
+  }
 });
 
 Deno.test("a broken link is noticed in a cluster whose nodes are pinged in turn (roster.V1)", async () => {

@@ -10,6 +10,7 @@
  */
 import { invariant } from "../../../runtime/fault.ts";
 import type { InstanceId } from "../../../runtime/ids.ts";
+import type { PoolFront } from "../../../runtime/wakeups/wake_admission.ts";
 
 /** A job counts half as much after this long, ms. */
 const HALF_LIFE_MS = 1_500;
@@ -72,4 +73,21 @@ export class PollBalancer {
     this.#credits.set(node, credit);
     return credit;
   }
+}
+
+/**
+ * The node that gets the turn of `next`: that with the highest priority in the key that `next` would serve. Priorities
+ * order only the jobs of one key, so no other key loses a turn. `fronts` has the next job of each pool.
+ */
+export function mostUrgent(
+  next: InstanceId,
+  fronts: readonly { readonly node: InstanceId; readonly front: PoolFront | undefined }[],
+): InstanceId {
+  const [its, another] = fronts.filter(({ node }) => node === next);
+  if (its?.front === undefined || another !== undefined) return next;
+  let [best, rank] = [next, its.front.rank];
+  for (const { node, front } of fronts) {
+    if (front?.key === its.front.key && front.rank > rank) [best, rank] = [node, front.rank];
+  }
+  return best;
 }

@@ -84,7 +84,7 @@ export class RemotePolls {
   /** Makes the offer to as many more nodes as these jobs need. */
   offer(describe: () => Offer, { count, isScarce }: Surplus): void {
     invariant(count > 0, "only jobs are offered");
-    const { clock, self, offers, doWorkersRoam } = this.options;
+    const { clock, self, peers, offers, doWorkersRoam } = this.options;
     const { needsNewPoll } = this.jobs;
     const unasked = this.#unasked();
     const width = needsNewPoll && doWorkersRoam()
@@ -94,7 +94,9 @@ export class RemotePolls {
     if (more <= 0 || unasked.length === 0) return;
     const turnOf = (node: InstanceId) => node === self ? -1 : this.#peer(node).turnMs;
     unasked.sort((one, other) => turnOf(one) - turnOf(other));
-    const needsAnswers = isScarce || needsNewPoll || unasked.length > more;
+    // Without an answer, a lost offer is made good only by its repetition.
+    const isNews = this.#searched < peers.all().length;
+    const needsAnswers = isScarce || needsNewPoll || isNews || unasked.length > more;
     const [described, nowMs] = [describe(), clock.monotonicMs()];
     for (const node of unasked.slice(0, more)) {
       const peer = this.#peer(node);
@@ -166,7 +168,10 @@ export class RemotePolls {
     };
     const timer = peer.expected = clock.after(ANSWER_MS, giveUp);
     this.#expected++;
-    answer.then((follows) => follows ? isComing = true : giveUp(), giveUp);
+    answer.then((follows) => follows ? isComing = true : giveUp(), () => {
+      peer.busyUntilMs = Math.min(peer.busyUntilMs, clock.monotonicMs() + REPEAT_MS_MIN); // (worker.OF2)
+      giveUp();
+    });
   }
 
   #settle(peer: Peer): void {

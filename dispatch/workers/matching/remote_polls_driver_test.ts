@@ -62,11 +62,14 @@ Deno.test("the next job goes first to the node that had a poll", async () => {
   assert.equal(await offer(), "d");
 });
 
-Deno.test("an offer to all nodes needs answers only if other jobs may wait for them", async () => {
+Deno.test("a repeated offer to all nodes needs answers only if other jobs may wait for them", async () => {
   for (const isScarce of [false, true]) {
     const { remote, sent, offer } = setup({ others: "b", waiting: "b" });
     await offer(1, { isScarce });
-    assert.deepEqual([sent[0]?.isAsked, remote.mayExist], [isScarce, isScarce]);
+    remote.polled(sent[0]!.to, { isRefused: false });
+    await offer(1, { isScarce });
+    assert.deepEqual(sent.map(({ isAsked }) => isAsked), [true, isScarce]);
+    assert.equal(remote.mayExist, isScarce);
   }
 });
 
