@@ -16,6 +16,7 @@ import type { Timer } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import { TimeoutQueue } from "../../runtime/timeout_queue.ts";
 import type { SignalJob } from "../attempt_writer_driver.ts";
 import type { Attempts } from "../attempts_driver.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
@@ -105,6 +106,8 @@ export interface LeasedJob {
 
 /** One per node. */
 export class Leases {
+  /** For answers to workers that wait for the store. */
+  readonly storeTimeouts: TimeoutQueue;
   readonly #options: LeasesOptions;
   readonly #host: LeaseHost;
   /** By the worker's id, and the token that it has. */
@@ -115,6 +118,7 @@ export class Leases {
   constructor(options: LeasesOptions) {
     const { clock, slots, registry, neighbours, hasRevision, onLoss } = options;
     this.#options = options;
+    this.storeTimeouts = new TimeoutQueue(clock, STORE_WAIT_MS);
     this.#host = {
       clock,
       slots,
@@ -275,7 +279,7 @@ export class Leases {
         });
       });
       if (left === 0) answer();
-      else timer = clock.after(STORE_WAIT_MS, answer);
+      else timer = this.storeTimeouts.set(answer);
     });
   }
 

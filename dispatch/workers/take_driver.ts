@@ -8,7 +8,7 @@
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { Run } from "../../runtime/wakeups/wake_admission.ts";
 import type { Leases } from "./leases_driver.ts";
-import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
+import { ANSWER_CHARS_MAX } from "./limits.ts";
 import type { HandedAttempt, WorkerInfo } from "./protocol.ts";
 
 /**
@@ -53,7 +53,7 @@ export interface TakeRequest {
 
 export interface TakeParts {
   readonly clock: Clock;
-  readonly leases: Pick<Leases, "giveBack" | "giveBackUnready">;
+  readonly leases: Pick<Leases, "giveBack" | "giveBackUnready" | "storeTimeouts">;
   readonly worker: WorkerInfo;
 }
 
@@ -85,7 +85,7 @@ export class Take {
   /** Its attempts, after `STORE_WAIT_MS` at the latest. */
   attempts(): Promise<HandedAttempt[]> {
     if (this.#attempts !== null) {
-      this.#timer ??= this.#parts.clock.after(STORE_WAIT_MS, () => this.answer());
+      this.#timer ??= this.#parts.leases.storeTimeouts.set(() => this.answer());
     }
     return this.#answer.promise;
   }

@@ -343,7 +343,7 @@ export class WorkerService {
   async #report(sender: Sender, reports: readonly Report[]): Promise<Verdict[]> {
     if (reports.length === 0) return [];
     const { nodes } = this.#deps.workers;
-    const known = nodes.all();
+    const known = reports.every(({ token }) => wasStartedOn(nodes.self, token)) ? [] : nodes.all();
     const verdicts = await this.#relay(
       sender,
       reports,
