@@ -33,7 +33,7 @@ import { Cell } from "./cell.ts";
 import type { CellHost, FirstWrite, HostedCell } from "./cell_host.ts";
 import { type Move, Rounds } from "./rounds.ts";
 import type { UnreadableRecords } from "./unreadable_records.ts";
-import { SnapshotLoader } from "./activation/snapshot_loader.ts";
+import { type NextInLane, SnapshotLoader } from "./activation/snapshot_loader.ts";
 
 /** What the directory needs of its node. */
 export interface DirectoryOptions {
@@ -44,6 +44,8 @@ export interface DirectoryOptions {
   readonly ownership: ShardOwnership;
   readonly deadLetters: DeadLetters;
   readonly unreadable: Pick<UnreadableRecords, "setAside" | "assertReadable">;
+  /** Absent: nothing is read ahead. */
+  readonly nextInLane?: NextInLane;
   /** Uniform in [0, 1). */
   readonly chance: () => number;
   /** See `ReducerContext.isAlive`. */
@@ -86,7 +88,7 @@ export class Directory {
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
-    this.loader = new SnapshotLoader(options.store);
+    this.loader = new SnapshotLoader(options.store, options.nextInLane);
     const { clock, commits, moved } = options;
     const performed = (first: ActorId) => this.#performed(first);
     this.rounds = new Rounds({ clock, commits, moved, performed });

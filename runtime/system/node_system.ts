@@ -133,6 +133,7 @@ export class NodeSystem implements ActorSystem {
       ownership: this.#ownership,
       deadLetters: this.deadLetters,
       unreadable: this.#unreadable,
+      nextInLane: (lane, most) => this.#wakeups.nextInLane(lane, most),
       chance: options.chance,
       // A node that is alone is the only one that can have run anything since its session began.
       isAlive: (boot) => boot === claimant.boot || elsewhere?.isAlive(boot) === true,

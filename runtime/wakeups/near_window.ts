@@ -415,6 +415,11 @@ export class NearWindow {
     return this.#future.least(limit).filter(({ live, wakeAtMs }) => live && wakeAtMs <= untilMs);
   }
 
+  /** The first due entries of a lane. */
+  nextInLane(lane: string, most: number): readonly DueEntry[] {
+    return this.#queues.nextIn(lane, most);
+  }
+
   /** Moves entries that have become due to their lanes. */
   #advance(nowMs: number): void {
     const untilMs = nowMs + ARM_AHEAD_MS;

@@ -129,6 +129,12 @@ export class ReadyQueues<Entry extends DueEntry> {
     return this.#lanes.get(name)?.peek() !== undefined;
   }
 
+  /** The first entries of a lane, which stay in place. */
+  nextIn(name: string, most: number): readonly Entry[] {
+    const lane = this.#lanes.get(name);
+    return most > 0 && lane?.peek() !== undefined ? lane.run(most, Infinity) : [];
+  }
+
   /**
    * The store has these lanes: each may have entries that were not announced. `first`: the first page of all.
    * `isRoutine`: there is no special reason to think so.

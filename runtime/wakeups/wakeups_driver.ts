@@ -113,6 +113,12 @@ export class WakeupsDriver {
     return this.#window.dueSoon(untilMs, DUE_SOON_MAX);
   }
 
+  /** Those of the first `most` due actors of a lane that are stored, and not in memory. */
+  nextInLane(lane: string, most: number): ActorId[] {
+    return this.#window.nextInLane(lane, most).map(({ id }) => id)
+      .filter((id) => !this.#options.isActive(id) && !this.#window.isProvisional(id));
+  }
+
   /** Starts reading the index and waking actors. */
   start(): void {
     this.#every("rescan", WINDOW_RESCAN_MS, () => this.#rescanInTurn());

@@ -9,34 +9,52 @@ import type { Snapshot } from "../../snapshot.ts";
 export class SnapshotCache {
   #young = new Map<ActorId, Snapshot>();
   #old = new Map<ActorId, Snapshot>();
+  /** Of all that were put into the young generation. */
   #youngChars = 0;
+  /** Of those that each generation still has. */
+  #held = { young: 0, old: 0 };
 
   /** `charsMax`: of all heads and bodies. */
   constructor(private readonly charsMax: number) {}
+
+  /** True while so little is held that more would be taken before it is dropped. */
+  get hasRoom(): boolean {
+    return this.#held.young + this.#held.old < this.charsMax / 4;
+  }
 
   has(id: ActorId): boolean {
     return this.#young.has(id) || this.#old.has(id);
   }
 
   put(snapshot: Snapshot): void {
-    this.#old.delete(snapshot.id); // At most one per id, whatever was deleted and inserted again.
+    this.take(snapshot.id); // At most one per id, whatever was deleted and inserted again.
     this.#young.set(snapshot.id, snapshot);
-    this.#youngChars += snapshot.head.length + snapshot.body.length;
+    this.#youngChars += charsOf(snapshot);
+    this.#held.young += charsOf(snapshot);
     if (this.#youngChars < this.charsMax / 2) return;
     this.#old = this.#young;
     this.#young = new Map();
     this.#youngChars = 0;
+    this.#held = { young: 0, old: this.#held.young };
   }
 
   take(id: ActorId): Snapshot | undefined {
-    return takeFrom(this.#young, id) ?? takeFrom(this.#old, id);
+    const young = takeFrom(this.#young, id);
+    const snapshot = young ?? takeFrom(this.#old, id);
+    if (snapshot !== undefined) this.#held[young ? "young" : "old"] -= charsOf(snapshot);
+    return snapshot;
   }
 
   clear(): void {
     this.#young.clear();
     this.#old.clear();
     this.#youngChars = 0;
+    this.#held = { young: 0, old: 0 };
   }
+}
+
+export function charsOf({ head, body }: Snapshot): number {
+  return head.length + body.length;
 }
 
 function takeFrom(generation: Map<ActorId, Snapshot>, id: ActorId): Snapshot | undefined {

@@ -1,9 +1,11 @@
 /**
  * SnapshotLoader: reads the snapshots of actors that are being activated, many per call.
  *
+ * Intuition: a worker with one slot wakes one actor at a time. So a small load reads ahead in its actors' lanes.
+ *
  * Invariants: system.L1. Each cell is answered once, with `loaded` or `loadFailed`; loads asked for in one turn of the
  * event loop go out together, `LOAD_IDS_MAX` per call.
- * system.L2. A snapshot is only cached if no actor of this node was given it since its insert was sent, or
+ * system.L2. A snapshot is only cached if no actor of this node was given it since its insert or read was sent, or
  *   by the actor itself when it leaves.
  * @module
  */
@@ -14,31 +16,42 @@ import type { Snapshot } from "../../snapshot.ts";
 import type { Store } from "../../store/port.ts";
 import type { HostedCell } from "../cell_host.ts";
 import { IdleActors } from "./idle_actors.ts";
-import { SnapshotCache } from "./snapshot_cache.ts";
+import { charsOf, SnapshotCache } from "./snapshot_cache.ts";
+
+/** A load of more actors is cheap enough as it is. */
+const SMALL_LOAD_MAX = 8;
+/** What is read ahead in one lane at most, if its snapshots are as large as the last one. */
+const READ_AHEAD = { actors: 32, chars: 64 * 1024 } as const;
+
+/** The actors of a lane that are woken next, without those in memory. */
+export type NextInLane = (lane: string, most: number) => readonly ActorId[];
 
 /** Batches loads, and caches the snapshots of recent inserts and of actors that will be woken soon. */
 export class SnapshotLoader {
   readonly idle = new IdleActors();
   #asked: HostedCell[] = [];
   readonly #fresh = new SnapshotCache(FRESH_CHARS_MAX);
-  /** Inserts under way whose actors were not read yet. */
-  readonly #expected = new ChurnMap<ActorId, true>();
+  /** Actors that were not loaded since their insert was sent, or since this read ahead was. */
+  readonly #expected = new ChurnMap<ActorId, "insert" | readonly ActorId[]>();
 
-  constructor(private readonly store: Pick<Store, "load">) {}
+  constructor(
+    private readonly store: Pick<Store, "load">,
+    private readonly nextInLane: NextInLane = () => [],
+  ) {}
 
   /** Answers `cell` soon (system.L1). A cached snapshot answers at once, and is then dropped. */
   load(cell: HostedCell): void {
     this.#expected.delete(cell.id);
     const idle = this.idle.take(cell.id);
-    if (idle) return cell.loaded(idle.snapshot, idle.state);
     const cached = this.#fresh.take(cell.id);
+    if (idle) return cell.loaded(idle.snapshot, idle.state);
     if (cached) return cell.loaded(cached);
     if (this.#asked.push(cell) === 1) queueMicrotask(() => this.#flush());
   }
 
   /** An insert of `id` is under way: its snapshot may be cached soon. */
   expect(id: ActorId): void {
-    this.#expected.set(id, true);
+    this.#expected.set(id, "insert");
   }
 
   /** The insert failed. */
@@ -52,7 +65,9 @@ export class SnapshotLoader {
    * `FRESH_CHARS_MAX` is kept; the rest is dropped, since those actors wait in a queue that is paused or long.
    */
   remember(snapshot: Snapshot): void {
-    if (this.#expected.delete(snapshot.id)) this.#fresh.put(snapshot);
+    if (this.#expected.get(snapshot.id) !== "insert") return;
+    this.#expected.delete(snapshot.id);
+    this.#fresh.put(snapshot);
   }
 
   /** Caches the snapshot of an actor that leaves memory, and will be woken soon. */
@@ -94,6 +109,29 @@ export class SnapshotLoader {
       // Its insert may have been sent after this read, and be answered before or after it (system.L2).
       if (snapshot !== undefined) this.forget(cell.id);
       cell.loaded(snapshot);
+    }
+    if (cells.length <= SMALL_LOAD_MAX && this.#fresh.hasRoom) await this.#readAhead(snapshots);
+  }
+
+  async #readAhead(loaded: readonly (Snapshot | undefined)[]): Promise<void> {
+    const ids: ActorId[] = [];
+    for (const snapshot of loaded) {
+      if (snapshot === undefined || snapshot.index.wakeAtMs === null) continue;
+      const most = Math.min(READ_AHEAD.actors, Math.floor(READ_AHEAD.chars / charsOf(snapshot)));
+      for (const id of this.nextInLane(snapshot.index.lane, most)) {
+        if (this.#expected.has(id) || this.#fresh.has(id)) continue;
+        this.#expected.set(id, ids);
+        ids.push(id);
+      }
+    }
+    if (ids.length === 0) return;
+    // After a failure each is loaded when it is woken.
+    const snapshots = await this.store.load(ids).catch(() => []);
+    for (const [at, id] of ids.entries()) {
+      if (this.#expected.get(id) !== ids) continue; // (system.L2)
+      this.#expected.delete(id);
+      const snapshot = snapshots[at];
+      if (snapshot !== undefined) this.#fresh.put(snapshot);
     }
   }
 }

@@ -5,16 +5,19 @@ import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../../limits.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import { counterSnapshot } from "../../testing/counter.ts";
 import { settle } from "../../testing/virtual_clock.ts";
-import { SnapshotLoader } from "./snapshot_loader.ts";
+import { type NextInLane, SnapshotLoader } from "./snapshot_loader.ts";
 
-function setup(answer = (ids: readonly ActorId[]) => Promise.resolve(ids.map(snapshotOf))) {
+function setup(
+  answer = (ids: readonly ActorId[]) => Promise.resolve(ids.map(snapshotOf)),
+  next?: NextInLane,
+) {
   const calls: number[] = [];
   const loader = new SnapshotLoader({
     load: (ids) => {
       calls.push(ids.length);
       return answer(ids);
     },
-  });
+  }, next);
   const answers: string[] = [];
   const load = (id: string) =>
     loader.load({
@@ -138,4 +141,66 @@ Deno.test("forgetAll() forgets inserts under way, too: an earlier owner may have
   load("a");
   await settle();
   assert.deepEqual(calls, [1]);
+});
+
+/** A lane of due actors, each of which leaves it when it is woken. `wait` delays the store's answers. */
+function dueLane(count: number, { chars = 100, wait = (_call: number): unknown => {} } = {}) {
+  const lane = Array.from({ length: count }, (_, at) => actorId(`a${at}`));
+  const stored = { version: 1 };
+  const parts = setup(async (ids) => {
+    const snapshots = ids.map((id) => {
+      const one = snapshotOf(id)!;
+      return { ...one, ...stored, body: "x".repeat(chars), index: { ...one.index, wakeAtMs: 0 } };
+    });
+    await wait(parts.calls.length);
+    return snapshots;
+  }, (_, most) => lane.slice(0, most));
+  const wake = async (times = 1) => {
+    for (let left = times; left > 0; left--) {
+      parts.load(lane.shift()!);
+      await settle();
+    }
+  };
+  return { ...parts, lane, stored, wake };
+}
+
+Deno.test("actors that are woken one by one are read ahead, the fewer the larger they are", async () => {
+  const small = dueLane(66);
+  await small.wake(66);
+  assert.deepEqual(small.calls, [1, 32, 1, 32]);
+  assert.equal(new Set(small.answers).size, 66);
+  const large = dueLane(3, { chars: 100_000 });
+  await large.wake(3);
+  assert.deepEqual(large.calls, [1, 1, 1]);
+});
+
+Deno.test("nothing is read ahead until the cache has room", async () => {
+  const { wake, calls, inserted, load } = dueLane(5);
+  inserted("large", { body: "x".repeat(FRESH_CHARS_MAX / 4) });
+  await wake();
+  load("large");
+  await wake();
+  assert.deepEqual(calls, [1, 1, 3]);
+});
+
+Deno.test("a late read ahead doesn't bring back an actor's old snapshot (system.L2)", async () => {
+  const late = Promise.withResolvers<void>();
+  const wait = (call: number) => call === 2 ? late.promise : call === 5 && new Promise(() => {});
+  const { wake, lane, stored, answers } = dueLane(2, { wait });
+  await wake(2);
+  stored.version = 2;
+  lane.push(actorId("b"), actorId("a1"));
+  await wake();
+  late.resolve();
+  await settle();
+  await wake();
+  assert.deepEqual(answers, ["a0 1", "a1 1", "b 2", "a1 2"]);
+});
+
+Deno.test("a read ahead that fails harms no actor", async () => {
+  const wait = (call: number) => call === 2 && Promise.reject(new Fault("store.load", "timeout"));
+  const { wake, answers, calls } = dueLane(3, { wait });
+  await wake(3);
+  assert.deepEqual(answers, ["a0 1", "a1 1", "a2 1"]);
+  assert.deepEqual(calls, [1, 2, 1, 1]);
 });
