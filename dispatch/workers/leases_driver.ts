@@ -237,7 +237,10 @@ export class Leases {
         lease.renew(nowMs);
         answer.known.push(token);
         if (lease.stop !== undefined) answer.stop.push({ token, reason: lease.stop.reason });
-      } else if (lease?.hasReportedEnd || this.#storedEnds.get(token)) answer.ended.push(token);
+      } else if (this.#storedEnds.get(token)) {
+        answer.ended.push(token);
+        answer.stop.push({ token, reason: "stale" });
+      } else if (lease?.hasReportedEnd) answer.ended.push(token);
     }
     this.endUnlisted(sender.id, heartbeat, sender.key);
     return answer;

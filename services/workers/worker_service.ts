@@ -382,7 +382,7 @@ export class WorkerService {
 
   async #heartbeat(sender: Sender, heartbeat: Heartbeat): Promise<StopOrder[]> {
     const answers = await this.#deps.workers.heartbeat(sender, heartbeat);
-    const known = new Set(answers.flatMap((answer) => answer.known));
+    const known = new Set(answers.flatMap(({ known, ended = [] }) => [...known, ...ended]));
     const unknown = heartbeat.held.filter((token) => !known.has(token));
     const stop = answers.flatMap((answer): StopOrder[] => answer.stop);
     for (const [token, node] of await this.#supervisors(sender, unknown)) {
