@@ -46,7 +46,10 @@ export interface WorkerDispatcherOptions extends RemotePollsOptions {
   readonly polls: Polls;
   readonly registry: Pick<WorkerRegistry, "get" | "onChange" | "isPaused">;
   readonly trials: Trials;
-  readonly leases: Pick<Leases, "start" | "handOut" | "giveBack" | "giveBackUnready">;
+  readonly leases: Pick<
+    Leases,
+    "start" | "handOut" | "giveBack" | "giveBackUnready" | "storeTimeouts"
+  >;
   /** Lanes must be sorted into pools anew. */
   readonly regroup: () => void;
   readonly mayWork: () => boolean;

@@ -144,7 +144,7 @@ Deno.test("forgetAll() forgets inserts under way, too: an earlier owner may have
 });
 
 /** A lane of due actors, each of which leaves it when it is woken. `wait` delays the store's answers. */
-function dueLane(count: number, { chars = 100, wait = (_call: number): unknown => {} } = {}) {
+function dueLane(count: number, { chars = 100, wait = (_call: number): unknown => null } = {}) {
   const lane = Array.from({ length: count }, (_, at) => actorId(`a${at}`));
   const stored = { version: 1 };
   const parts = setup(async (ids) => {
@@ -198,7 +198,7 @@ Deno.test("a late read ahead doesn't bring back an actor's old snapshot (system.
 });
 
 Deno.test("a read ahead that fails harms no actor", async () => {
-  const wait = (call: number) => call === 2 && Promise.reject(new Fault("store.load", "timeout"));
+  const wait = (call: number) => call === 2 && Promise.reject(new Error("away"));
   const { wake, answers, calls } = dueLane(3, { wait });
   await wake(3);
   assert.deepEqual(answers, ["a0 1", "a1 1", "a2 1"]);
