@@ -82,7 +82,8 @@ export class HeldPermits {
 
   /** A job could have a permit, but lacks something else (limiter.PB6). */
   keep(nowMs: number, lagMs: number): void {
-    this.#keptUntilMs = nowMs + GATHERING_LAGS * lagMs;
+    const forMs = Math.max(PERMIT_SLICE_MS, GATHERING_LAGS * lagMs);
+    this.#keptUntilMs = Math.max(this.#keptUntilMs, nowMs + forMs);
   }
 
   /** An attempt was refused; returns when to claim, ms. */

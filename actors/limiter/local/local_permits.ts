@@ -13,7 +13,8 @@
  * limiter.PB5. A queue or key whose job was refused is reported when it has room, or a claim may bring some. Of one that
  * waits for its rate, only the time of its next start is kept.
  * limiter.PB6. On a slow store a job gets its key's permit, then its queue's, then its starts, and keeps what it has
- * meanwhile. Otherwise each node would hold a part of what a job needs, and return it before the rest has come.
+ * meanwhile. Otherwise each node would hold a part of what a job needs, and return it before the rest has come. On a
+ * fast store it claims all at once, and keeps only its key's permit while it lacks its queue's.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
@@ -151,6 +152,7 @@ export class LocalPermits {
         return refusal;
       }
       if (!this.#refuses(gate, { ahead: ahead(name), nowMs })) continue;
+      if (name !== lane && gate.permits?.isDenied) this.#keepKeyPermit(lane, nowMs);
       if (name === reached || ahead(name) > 0 || !this.#isClaiming(gate, nowMs)) return refusal;
       answer = "claiming";
     }
@@ -353,6 +355,12 @@ export class LocalPermits {
       permits.keep(nowMs, lagMs);
     }
     return undefined;
+  }
+
+  /** (limiter.PB6) */
+  #keepKeyPermit(lane: string, nowMs: number): void {
+    const permits = this.#limits.get(lane)?.permits;
+    if (permits?.room(this.taken(lane))) permits.keep(nowMs, 0);
   }
 
   #lagOf(gate: LocalLimit | undefined): number {
