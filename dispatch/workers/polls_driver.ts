@@ -99,8 +99,8 @@ export class Polls {
   readonly #waiting = new WaitingPolls<Poll>();
   /** Those of them that no match has seen yet. */
   #arrived = new Set<Poll>();
-  /** Those with a take under way. */
-  readonly #taking = new ChurnMap<Poll, true>();
+  /** Those with a take under way, and its answer. */
+  readonly #taking = new ChurnMap<Poll, Promise<readonly HandedAttempt[]>>();
   readonly #offers = new ReceivedOffers();
   readonly #balancers = new WeakMap<Fleet, PollBalancer>();
   readonly #open = new KeyShares(POLLS_MAX);
@@ -190,7 +190,7 @@ export class Polls {
     invariant(wasWaiting && poll.take === null, "only a waiting poll takes");
     poll.takesLeft--;
     poll.take = take;
-    this.#taking.set(poll, true);
+    this.#taking.set(poll, answer);
     try {
       const attempts = await answer;
       const fleet = fleetOf(poll.worker.id);
@@ -216,7 +216,7 @@ export class Polls {
   }
 
   /** The node `from` has jobs that could start. True: a poll follows, or a new one will (worker.P3). */
-  offered(offer: Offer, from: InstanceId): boolean {
+  offered(offer: Offer, from: InstanceId): boolean | Promise<boolean> {
     const { clock, self } = this.#options;
     const received = this.#offers.add(offer, { from, nowMs: clock.monotonicMs() });
     const fleets = this.#waiting.fleets().filter(({ worker }) => takes(worker, offer));
@@ -227,7 +227,11 @@ export class Polls {
       if (offer.needsNewPoll && poll.isOld) this.end(poll);
       else this.#follow(poll, from);
     }
-    return followers.length > 0;
+    if (followers.length > 0 || !offer.isContested) return followers.length > 0;
+    // A poll whose take brings nothing is still free.
+    const answers = this.#taking.keys().filter((poll) => this.#isFor(poll, received))
+      .map((poll) => this.#taking.get(poll)!);
+    return Promise.all(answers).then((all) => all.some(({ length }) => length === 0), () => false);
   }
 
   /** Tells whether a node has offered jobs that must run alone, and that this worker takes. */

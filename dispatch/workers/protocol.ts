@@ -217,6 +217,8 @@ export interface Offer extends DueJobs {
   /** The sender's throughput for each fleet that takes the jobs (poll_balancer.ts). */
   readonly throughputs?: Readonly<Record<string, number>>;
   readonly front?: PoolFront | undefined;
+  /** Other jobs get the room under a limit if no poll follows (wakeups.L8). */
+  readonly isContested?: boolean;
   /** How many of its polls should follow; absent: one. */
   readonly polls?: number;
   /** Present: only those of the workers of this process. */

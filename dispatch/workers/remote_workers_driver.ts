@@ -132,7 +132,7 @@ export class RemoteWorkers implements Runner {
     });
     this.#offers = nodes.channel(
       "workers/due",
-      (offer: Offer, from): boolean => this.polls.offered(offer, from),
+      (offer: Offer, from): boolean | Promise<boolean> => this.polls.offered(offer, from),
     );
     const peers = new Peers(clock, nodes);
     const pools = new WorkerPools();

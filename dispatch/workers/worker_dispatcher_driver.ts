@@ -245,7 +245,8 @@ export class WorkerDispatcher {
       if (due.sizeOf(pool.name) === 0) remote.satisfied();
       else if (left !== undefined) {
         if (pool.jobs.level) this.#suspects.set(pool, this.#options.clock.monotonicMs());
-        remote.offer(() => this.#offerOf(pool, due), left);
+        const isContested = left.isScarce && this.#pools.among(due.pools()).length > 1;
+        remote.offer(() => ({ ...this.#offerOf(pool, due), isContested }), left);
       }
     }
   }
