@@ -21,6 +21,11 @@ import type { WorkerRegistry } from "./registry_driver.ts";
 
 const NO_ANSWER: HeartbeatAnswer = { known: [], stop: [] };
 
+interface Beat {
+  readonly sender: Sender;
+  readonly heartbeat: Heartbeat;
+}
+
 export interface HeartbeatsOptions {
   readonly nodes: Nodes;
   readonly peers: Pick<Peers, "all" | "older">;
@@ -32,12 +37,14 @@ export interface HeartbeatsOptions {
 /** One per node. */
 export class Heartbeats {
   readonly #options: HeartbeatsOptions;
-  readonly #beats: Channel<{ sender: Sender; heartbeat: Heartbeat }, HeartbeatAnswer>;
+  readonly #beats: Channel<Beat, HeartbeatAnswer>;
   readonly #latest: Channel<readonly string[], Heartbeat[]>;
   /** The supervisors of attempts that were taken over, by worker and token. */
   readonly #moved = new Map<string, ReadonlyMap<string, InstanceId>>();
   /** By worker (worker.HB3). */
   readonly #inquirers = new Map<string, Set<InstanceId>>();
+  /** Each worker's latest heartbeat that some nodes didn't answer. They get it when they inquire: their link works then. */
+  readonly #unanswered = new Map<string, { readonly beat: Beat; readonly by: Set<InstanceId> }>();
 
   constructor(options: HeartbeatsOptions) {
     const { nodes, registry, leases, polls } = this.#options = options;
@@ -51,6 +58,8 @@ export class Heartbeats {
       (ids, from) => {
         for (const id of ids.filter((id) => (registry.get(id)?.state ?? "stopped") !== "stopped")) {
           this.#inquirers.set(id, (this.#inquirers.get(id) ?? new Set<InstanceId>()).add(from));
+          const missed = this.#unanswered.get(id);
+          if (missed?.by.delete(from)) this.#beats.tell(from, missed.beat);
         }
         return ids.map((id) => registry.heartbeatOf(id));
       },
@@ -59,6 +68,7 @@ export class Heartbeats {
       if (state !== "stopped") return;
       this.#moved.delete(worker.id);
       this.#inquirers.delete(worker.id);
+      this.#unanswered.delete(worker.id);
     });
   }
 
@@ -77,6 +87,9 @@ export class Heartbeats {
     );
     if (!heartbeat.held.every((token) => found.has(token))) await ask(this.#options.peers.all()); // (worker.HB1)
     this.#noteMoves(sender.id, answers);
+    const by = new Set(answers.keys().filter((node) => answers.get(node) === NO_ANSWER));
+    if (by.size === 0 || heartbeat.state === "stopped") this.#unanswered.delete(sender.id);
+    else this.#unanswered.set(sender.id, { beat: { sender, heartbeat }, by });
     return [...answers.values()];
   }
 
