@@ -44,7 +44,7 @@ export interface PollsOptions {
   /** From another node. */
   readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
-  /** For when `abandon` doesn't arrive. */
+  /** For when `abandon` doesn't arrive, or its node has just lost the job's shard. */
   readonly lost: (take: LostTake) => void;
   readonly reservations: Pick<Reservations, "holderOf" | "withholds">;
   /** An offer may outlive its node. */
@@ -355,12 +355,10 @@ export class Polls {
     poll.takesLeft = 0;
     this.#leave(poll);
     if (poll.take !== null) {
-      const { self, abandon, lost } = this.#options;
+      const { abandon, lost } = this.#options;
       const { from, request } = poll.take;
       abandon(from, request);
-      if (from !== self) {
-        lost({ id: request.id, from, workerId: poll.worker.id, poll: poll.number });
-      }
+      lost({ id: request.id, from, workerId: poll.worker.id, poll: poll.number });
     }
     poll.take = null;
     poll.answer([]);

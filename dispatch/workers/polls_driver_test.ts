@@ -11,22 +11,30 @@ const worker = {
 } as unknown as WorkerInfo;
 const fleet = { id: "f", number: 1, signature: "", worker, slots: 1 };
 
-/** Tells whether a poll waits after a take that brought nothing. */
-async function waitsAfter(duringTake: (polls: Polls) => void): Promise<boolean> {
+const offer: Offer = { queue: "default", name: "mail" };
+
+/** A poll waits at the node `a`. */
+function setup() {
+  const lost: string[] = [];
   const answer = Promise.withResolvers<HandedAttempt[]>();
   const polls = new Polls({
     clock: new VirtualClock(),
     self: "a" as InstanceId,
     take: () => answer.promise,
     abandon: () => {},
-    lost: () => {},
+    lost: ({ from }) => void lost.push(from),
     reservations: { holderOf: () => undefined, withholds: () => false },
     isPeer: () => true,
     fleetOf: () => fleet,
     match: () => false,
   });
-  polls.open({ worker, number: 5, free: 1, waits: true });
-  assert.ok(polls.offered({ queue: "default", name: "mail" } as Offer, "b" as InstanceId));
+  return { polls, answer, lost, open: polls.open({ worker, number: 5, free: 1, waits: true }) };
+}
+
+/** Tells whether a poll waits after a take that brought nothing. */
+async function waitsAfter(duringTake: (polls: Polls) => void): Promise<boolean> {
+  const { polls, answer } = setup();
+  assert.ok(polls.offered(offer, "b" as InstanceId));
   duringTake(polls);
   answer.resolve([]);
   await answer.promise;
@@ -38,4 +46,27 @@ Deno.test("a poll that is ended during a take doesn't wait again", async () => {
   assert.equal(await waitsAfter((polls) => polls.endAll()), false);
   assert.equal(await waitsAfter((polls) => polls.finished("w1", 4)), true);
   assert.equal(await waitsAfter((polls) => polls.finished("w2", 5)), true);
+});
+
+Deno.test("a contested offer is answered when it is known whether a taking poll stays free", async () => {
+  for (const attempts of [[], [{} as HandedAttempt]]) {
+    const { polls, answer } = setup();
+    polls.offered(offer, "b" as InstanceId);
+    assert.equal(polls.offered(offer, "c" as InstanceId), false);
+    const follows = polls.offered({ ...offer, isContested: true }, "c" as InstanceId);
+    answer.resolve(attempts);
+    assert.equal(await follows, attempts.length === 0);
+  }
+});
+
+Deno.test("an abandoned take from this node is noted for the next supervisor (dispatch.SB3)", () => {
+  const { polls, answer, lost, open } = setup();
+  const poll = [...polls.waitingIn([fleet])][0]!;
+  void polls.takes(
+    poll,
+    { from: "a" as InstanceId, request: polls.requestOf(poll) },
+    answer.promise,
+  );
+  open.abandon();
+  assert.deepEqual(lost, ["a"]);
 });

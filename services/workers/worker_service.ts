@@ -382,7 +382,9 @@ export class WorkerService {
       const body = { sender, reports: places.map((at) => reports[at]!) };
       const answers = await (node === nodes.self
         ? channel.ask(node, body)
-        : this.#hedged(() => channel.ask(node, body))).catch(() => []);
+        : this.#hedged(() =>
+          channel.ask(node, body)
+        )).catch(() => []);
       answers.forEach((verdict, at) => verdicts[places[at]!] = verdict);
     }));
     return verdicts;
