@@ -48,7 +48,7 @@ const LIST_WAIT = { deadlineMs: 2_000 } as const;
 /** How long a poll waits for room for its attempts' histories, ms: meanwhile its worker gets no other jobs. */
 const ROOM_WAIT_MS = 1_000;
 /** Reports without an answer from another node are sent again this often, ms. */
-const RESEND_MS = 1_500;
+const RESEND_MS = 1_000;
 /** Pairs of name and queue that are checked for a missing worker. */
 const UNSERVED_MAX = 1_000;
 

@@ -15,7 +15,7 @@ FAULTS.forEach((fault, first) => {
 });
 
 Deno.test("attempts don't wait out their leases for a verdict that a broken link holds up", async () => {
-  for (const seed of [82, 122]) {
+  for (const seed of [82, 122, 161]) {
     const verdict = await runPartial(seed, 20);
     assert.ok(verdict.failure === null, textOfFailure(verdict));
   }
