@@ -20,7 +20,11 @@ import { queueOfLane } from "../../actors/job/codec.ts";
 import type { Leases } from "./leases_driver.ts";
 import { ANSWER_CHARS_MAX, POLL_ATTEMPTS_MAX } from "./limits.ts";
 import { type MatchHost, PollMatch } from "./matching/poll_match_driver.ts";
-import { RemotePolls, type RemotePollsOptions } from "./matching/remote_polls_driver.ts";
+import {
+  RemotePolls,
+  type RemotePollsOptions,
+  type Surplus,
+} from "./matching/remote_polls_driver.ts";
 import type { OwnJobs, Polls } from "./polls_driver.ts";
 import {
   type DueJobs,
@@ -245,18 +249,18 @@ export class WorkerDispatcher {
       if (due.sizeOf(pool.name) === 0) remote.satisfied();
       else if (left !== undefined) {
         if (pool.jobs.level) this.#suspects.set(pool, this.#options.clock.monotonicMs());
-        const isContested = left.isScarce && this.#pools.among(due.pools()).length > 1;
-        remote.offer(() => ({ ...this.#offerOf(pool, due), isContested }), left);
+        remote.offer(() => this.#offerOf(pool, due, left), left);
       }
     }
   }
 
-  #offerOf({ name, jobs, fleets }: WorkerPool, due: Matching): Offer {
+  #offerOf({ name, jobs, fleets }: WorkerPool, due: Matching, { isScarce }: Surplus): Offer {
     const { trials, polls } = this.#options;
     const throughputs = Object.fromEntries(
       Array.from(fleets, (fleet) => [fleet.id, polls.throughputOf(fleet)]),
     );
-    return { ...trials.treatmentOf(jobs), throughputs, front: due.frontOf(name) };
+    const isContested = isScarce && this.#pools.among(due.pools()).length > 1;
+    return { ...trials.treatmentOf(jobs), throughputs, front: due.frontOf(name), isContested };
   }
 
   async #attemptsOf(take: Take): Promise<HandedAttempt[]> {

@@ -380,11 +380,8 @@ export class WorkerService {
     await Promise.all(Array.from(groups, async ([node, places]) => {
       if (node === undefined) return;
       const body = { sender, reports: places.map((at) => reports[at]!) };
-      const answers = await (node === nodes.self
-        ? channel.ask(node, body)
-        : this.#hedged(() =>
-          channel.ask(node, body)
-        )).catch(() => []);
+      const ask = () => channel.ask(node, body);
+      const answers = await (node === nodes.self ? ask() : this.#hedged(ask)).catch(() => []);
       answers.forEach((verdict, at) => verdicts[places[at]!] = verdict);
     }));
     return verdicts;
