@@ -10,6 +10,7 @@
  * the next heartbeat: an earlier supervisor may not have noticed yet that it was replaced.
  * @module
  */
+import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { HeartbeatAnswer, Leases, Sender } from "./leases_driver.ts";
@@ -24,9 +25,19 @@ const NO_ANSWER: HeartbeatAnswer = { known: [], stop: [] };
 interface Beat {
   readonly sender: Sender;
   readonly heartbeat: Heartbeat;
+  /** How long ago the worker sent it; absent: just now. */
+  readonly ageMs?: number;
+}
+
+/** A heartbeat, when it came (monotonic, ms), and the nodes that didn't answer it. */
+interface Unanswered {
+  readonly beat: Beat;
+  readonly atMs: number;
+  readonly by: Set<InstanceId>;
 }
 
 export interface HeartbeatsOptions {
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly nodes: Nodes;
   readonly peers: Pick<Peers, "all" | "older">;
   readonly registry: Pick<WorkerRegistry, "get" | "heartbeatOf" | "noteHeartbeat" | "onChange">;
@@ -44,14 +55,14 @@ export class Heartbeats {
   /** By worker (worker.HB3). */
   readonly #inquirers = new Map<string, Set<InstanceId>>();
   /** Each worker's latest heartbeat that some nodes didn't answer. They get it when they inquire: their link works then. */
-  readonly #unanswered = new Map<string, { readonly beat: Beat; readonly by: Set<InstanceId> }>();
+  readonly #unanswered = new Map<string, Unanswered>();
 
   constructor(options: HeartbeatsOptions) {
-    const { nodes, registry, leases, polls } = this.#options = options;
-    this.#beats = nodes.channel("workers/heartbeat", ({ sender, heartbeat }) => {
+    const { clock, nodes, registry, leases, polls } = this.#options = options;
+    this.#beats = nodes.channel("workers/heartbeat", ({ sender, heartbeat, ageMs }) => {
       registry.noteHeartbeat(sender.id, heartbeat);
       polls.finished(sender.id, heartbeat.state === undefined ? heartbeat.finishedPoll : Infinity);
-      return leases.heartbeat(sender, heartbeat);
+      return leases.heartbeat(sender, heartbeat, ageMs);
     });
     this.#latest = nodes.channel(
       "workers/latest-heartbeats",
@@ -59,7 +70,8 @@ export class Heartbeats {
         for (const id of ids.filter((id) => (registry.get(id)?.state ?? "stopped") !== "stopped")) {
           this.#inquirers.set(id, (this.#inquirers.get(id) ?? new Set<InstanceId>()).add(from));
           const missed = this.#unanswered.get(id);
-          if (missed?.by.delete(from)) this.#beats.tell(from, missed.beat);
+          if (!missed?.by.delete(from)) continue;
+          this.#beats.tell(from, { ...missed.beat, ageMs: clock.monotonicMs() - missed.atMs });
         }
         return ids.map((id) => registry.heartbeatOf(id));
       },
@@ -74,6 +86,7 @@ export class Heartbeats {
 
   /** Passes on a heartbeat that has come to this node. Never rejects. */
   async relay(sender: Sender, heartbeat: Heartbeat): Promise<HeartbeatAnswer[]> {
+    const atMs = this.#options.clock.monotonicMs();
     const answers = new Map<InstanceId, HeartbeatAnswer>();
     const ask = (nodes: Iterable<InstanceId>) =>
       Promise.all(Array.from(nodes, async (node) => {
@@ -89,7 +102,7 @@ export class Heartbeats {
     this.#noteMoves(sender.id, answers);
     const by = new Set(answers.keys().filter((node) => answers.get(node) === NO_ANSWER));
     if (by.size === 0 || heartbeat.state === "stopped") this.#unanswered.delete(sender.id);
-    else this.#unanswered.set(sender.id, { beat: { sender, heartbeat }, by });
+    else this.#unanswered.set(sender.id, { beat: { sender, heartbeat }, atMs, by });
     return [...answers.values()];
   }
 

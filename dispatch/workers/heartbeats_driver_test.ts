@@ -35,6 +35,7 @@ function setup({ older = "", unreachable = "" } = {}) {
     const learnt: Heartbeat[] = [];
     const finishedPolls: number[] = [];
     const heartbeats = new Heartbeats({
+      clock: new VirtualClock(),
       nodes: new Nodes(boot, { calls } as unknown as Members),
       peers: {
         all: () => NODES.filter((node) => node !== boot),

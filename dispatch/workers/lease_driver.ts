@@ -134,8 +134,8 @@ export class Lease implements Execution {
   /** The highest `seq` of each kind of report, and the writes that a repeated report waits for (worker.L4). */
   #seqs: Record<string, number> | undefined;
   #writes: Map<string, Promise<LocalVerdict>> | undefined;
-  /** Its latest request about waits, for a repetition of that. */
-  #asked: { readonly seq: number | undefined; readonly verdict: Promise<LocalVerdict> } | undefined;
+  /** The verdicts on its latest requests about waits, by `seq`, for repetitions of those. */
+  #asked: Map<number, Promise<LocalVerdict>> | undefined;
   /** The end that came from its worker, if one did. */
   #reportedEnd: AttemptOutcome["kind"] | undefined;
   #onEnded: OnVerdict[] | undefined;
@@ -221,11 +221,12 @@ export class Lease implements Execution {
     this.#host.held();
   }
 
-  renew(nowMs: number): void {
+  /** Its worker was heard at this time. */
+  renew(heardMs: number): void {
     this.isReceived = true;
     this.terms.trial?.heard(false);
-    this.#renewedMs = nowMs;
-    this.#inquireAtMs = nowMs + this.#overdueMs;
+    this.#renewedMs = Math.max(this.#renewedMs, heardMs);
+    this.#inquireAtMs = this.#renewedMs + this.#overdueMs;
   }
 
   /** True after a takeover, and then once for each heartbeat that is overdue (worker.HB2). */
@@ -233,6 +234,11 @@ export class Lease implements Execution {
     if (this.state !== "held" || nowMs < this.#inquireAtMs) return false;
     this.#inquireAtMs = nowMs + heartbeatMsOf(this.terms.worker.leaseMs);
     return true;
+  }
+
+  /** A batch's requests about waits begin with this one, so the worker has the verdicts on earlier ones. */
+  asksFrom(seq: number): void {
+    for (const known of this.#asked?.keys() ?? []) if (known < seq) this.#asked?.delete(known);
   }
 
   /** Applies a report of its worker while it is held. */
@@ -260,10 +266,11 @@ export class Lease implements Execution {
       }
       case "wait": {
         const { seq, request } = report;
-        if (seq === undefined || this.#asked?.seq !== seq) {
-          this.#asked = { seq, verdict: this.#askAboutWaits(request, key) };
-        }
-        return void this.#asked.verdict.then(answer);
+        if (seq === undefined) return void this.#askAboutWaits(request, key).then(answer);
+        const asked = this.#asked ??= new Map<number, Promise<LocalVerdict>>();
+        const verdict = asked.get(seq) ?? this.#askAboutWaits(request, key);
+        asked.set(seq, verdict);
+        return void verdict.then(answer);
       }
       case "submit":
         return answer(this.#checkCall({ ...report, key }));

@@ -226,15 +226,15 @@ export class Leases {
     }
   }
 
-  /** Renews the listed leases, and ends attempts that the worker doesn't have. */
-  heartbeat(sender: Sender, heartbeat: Heartbeat): HeartbeatAnswer {
+  /** Renews the listed leases, and ends attempts that the worker doesn't have. `ageMs`: it was held up so long. */
+  heartbeat(sender: Sender, heartbeat: Heartbeat, ageMs = 0): HeartbeatAnswer {
     const answer: Required<HeartbeatAnswer> = { known: [], stop: [], ended: [] };
     const leases = this.#byWorker.get(sender.id);
     const nowMs = this.#options.clock.monotonicMs();
     for (const token of new Set(heartbeat.held)) {
       const lease = leases?.get(token);
       if (lease?.state === "held" && covers(sender.key.namespaces, lease.terms.queue)) {
-        lease.renew(nowMs);
+        lease.renew(nowMs - ageMs);
         answer.known.push(token);
         if (lease.stop !== undefined) answer.stop.push({ token, reason: lease.stop.reason });
       } else if (this.#storedEnds.get(token)) {
@@ -267,6 +267,7 @@ export class Leases {
   /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */
   report(sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
     const { clock } = this.#options;
+    this.#forgetVerdictsBefore(sender, reports);
     return new Promise((resolve) => {
       const verdicts = new Array<LocalVerdict>(reports.length).fill(SLOW);
       const nowMs = clock.monotonicMs();
@@ -329,6 +330,15 @@ export class Leases {
     const own = this.#byWorker.get(worker.id);
     if (own?.delete(token) && own.size === 0) this.#byWorker.delete(worker.id);
     if (answer !== undefined) this.#storedEnds.add(token, { workerId: worker.id, queue, answer });
+  }
+
+  #forgetVerdictsBefore(sender: Sender, reports: readonly Report[]): void {
+    let seen: Set<string> | undefined;
+    for (const { kind, seq, token } of reports) {
+      if (kind !== "wait" || seq === undefined || seen?.has(token)) continue;
+      (seen ??= new Set()).add(token);
+      this.#byWorker.get(sender.id)?.get(token)?.asksFrom(seq);
+    }
   }
 
   #apply(sender: Sender, report: Report, nowMs: number, answer: OnVerdict): void {

@@ -229,9 +229,11 @@ export class Polls {
     }
     if (followers.length > 0 || !offer.isContested) return followers.length > 0;
     // A poll whose take brings nothing is still free.
-    const answers = this.#taking.keys().filter((poll) => this.#isFor(poll, received))
-      .map((poll) => this.#taking.get(poll)!);
-    return Promise.all(answers).then((all) => all.some(({ length }) => length === 0), () => false);
+    return new Promise((resolve) => {
+      const answers = this.#taking.keys().filter((poll) => this.#isFor(poll, received))
+        .map((poll) => this.#taking.get(poll)!.then(({ length }) => length === 0 && resolve(true)));
+      void Promise.allSettled(answers).then(() => resolve(false));
+    });
   }
 
   /** Tells whether a node has offered jobs that must run alone, and that this worker takes. */

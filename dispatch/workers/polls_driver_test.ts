@@ -70,3 +70,15 @@ Deno.test("an abandoned take from this node is noted for the next supervisor (di
   open.abandon();
   assert.deepEqual(lost, ["a"]);
 });
+
+Deno.test("a contested offer doesn't wait for a slow take once another poll is free", async () => {
+  const { polls, answer } = setup();
+  const slow = [...polls.waitingIn([fleet])][0]!;
+  const take = { from: "d" as InstanceId, request: polls.requestOf(slow) };
+  void polls.takes(slow, take, new Promise(() => {}));
+  polls.open({ worker: { ...worker, id: "w2" }, number: 1, free: 1, waits: true });
+  polls.offered(offer, "b" as InstanceId);
+  const follows = polls.offered({ ...offer, isContested: true }, "c" as InstanceId);
+  answer.resolve([]);
+  assert.equal(await follows, true);
+});

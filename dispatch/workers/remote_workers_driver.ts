@@ -137,7 +137,7 @@ export class RemoteWorkers implements Runner {
     const peers = new Peers(clock, nodes);
     const pools = new WorkerPools();
     const polls = this.polls = this.#polls({ reservations, pools, peers });
-    this.#heartbeats = new Heartbeats({ nodes, peers, registry, leases, polls });
+    this.#heartbeats = new Heartbeats({ clock, nodes, peers, registry, leases, polls });
     this.dispatcher = new WorkerDispatcher({
       clock,
       self: self.boot,

@@ -38,17 +38,15 @@ import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { TimeoutQueue } from "../../runtime/timeout_queue.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { Refused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
+import { HedgedReports } from "./hedged_reports.ts";
 
 /** How long a listing waits for another node, ms. */
 const LIST_WAIT = { deadlineMs: 2_000 } as const;
 /** How long a poll waits for room for its attempts' histories, ms: meanwhile its worker gets no other jobs. */
 const ROOM_WAIT_MS = 1_000;
-/** Reports without an answer from another node are sent again this often, ms. */
-const RESEND_MS = 1_000;
 /** Pairs of name and queue that are checked for a missing worker. */
 const UNSERVED_MAX = 1_000;
 
@@ -126,11 +124,11 @@ export interface WorkerServiceDeps {
 
 export class WorkerService {
   readonly #deps: WorkerServiceDeps;
-  readonly #resends: TimeoutQueue;
+  readonly #hedged: HedgedReports;
 
   constructor(deps: WorkerServiceDeps) {
     this.#deps = deps;
-    this.#resends = new TimeoutQueue(deps.clock, RESEND_MS);
+    this.#hedged = new HedgedReports(deps.clock);
   }
 
   /** Leads from declarations to their digests, and back. */
@@ -381,22 +379,11 @@ export class WorkerService {
       if (node === undefined) return;
       const body = { sender, reports: places.map((at) => reports[at]!) };
       const ask = () => channel.ask(node, body);
-      const answers = await (node === nodes.self ? ask() : this.#hedged(ask)).catch(() => []);
+      const asking = node === nodes.self ? ask() : this.#hedged.send(body.reports, ask);
+      const answers = await asking.catch(() => []);
       answers.forEach((verdict, at) => verdicts[places[at]!] = verdict);
     }));
     return verdicts;
-  }
-
-  /** Asks again until the first call ends: on a flapping link, the worker's own few retries may all meet a break. */
-  #hedged<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
-    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
-    const again = () => {
-      timer = this.#resends.set(again);
-      ask().then(resolve, () => {});
-    };
-    let timer = this.#resends.set(again);
-    ask().then(resolve, reject);
-    return promise.finally(() => timer.cancel());
   }
 
   async #heartbeat(sender: Sender, heartbeat: Heartbeat): Promise<StopOrder[]> {

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { orderOf } from "../testing/dispatch_fixture.ts";
+import type { LeaseTerms } from "./lease_driver.ts";
+import { Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
+import type { Report } from "./protocol.ts";
+
+const SENDER = { id: "w", key: { name: "k", namespaces: null } } as Sender;
+
+/** One attempt is held, with a lease of 10 s. */
+function setup() {
+  const clock = new VirtualClock();
+  const stored: number[] = [];
+  const wait = (_: unknown, { value }: { value: number }) => (stored.push(value), {});
+  const leases = new Leases({
+    clock,
+    self: { boot: "a" },
+    attempts: { begin() {}, ended() {}, wait },
+    registry: { get() {} },
+    neighbours: { endedUnreported() {} },
+    mayWork: () => true,
+    unheard: () => () => false,
+    onLoss() {},
+    endPolls() {},
+    inquire() {},
+  } as unknown as LeasesOptions);
+  const terms = { worker: { id: "w", leaseMs: 10_000, poll: 1 }, queue: "default", ready() {} };
+  const lease = leases.start({ order: orderOf(), repeated: false }, terms as unknown as LeaseTerms);
+  lease.hold(clock.monotonicMs());
+  return { clock, leases, lease, stored };
+}
+
+Deno.test("a repeated batch stores none of its cursors again (worker.L4)", async () => {
+  const { leases, lease: { token }, stored } = setup();
+  const cursor = (seq: number) =>
+    ({ kind: "wait", token, seq, request: { kind: "cursor", value: seq } }) as unknown as Report;
+  for (const batch of [[5, 6], [5, 6], [5, 6, 7], [6, 7, 8], [8]]) {
+    const verdicts = await leases.report(SENDER, batch.map(cursor));
+    assert.deepEqual(verdicts, batch.map(() => ({ verdict: "ok" })));
+  }
+  assert.deepEqual(stored, [5, 6, 7, 8]);
+});
+
+Deno.test("a heartbeat that was held up renews a lease from when it was sent", async () => {
+  const { clock, leases, lease } = setup();
+  await clock.pass(5_000);
+  for (const ageMs of [3_000, 4_000]) {
+    leases.heartbeat(SENDER, { held: [lease.token], finishedPoll: 1 }, ageMs);
+  }
+  await clock.pass(6_800);
+  assert.equal(lease.state, "held");
+  await clock.pass(400);
+  assert.equal(lease.state, "ending");
+});
