@@ -223,6 +223,7 @@ function partsOf(
     clock,
     checkedClock,
     hasOwnStore: !isShared(config.store),
+    afterInput: (act) => checkedClock.after(0, act),
     log,
     traces,
     memory,

@@ -41,7 +41,7 @@ import { workerHooks } from "./workers.ts";
 export interface AssemblyOptions
   extends
     Pick<ActorsOptions, "failsOnMismatch">,
-    Pick<SystemOptions, "checkedClock" | "description" | "hasOwnStore"> {
+    Pick<SystemOptions, "checkedClock" | "description" | "hasOwnStore" | "afterInput"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;

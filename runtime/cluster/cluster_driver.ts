@@ -17,11 +17,11 @@ import type { Load } from "../membership/messages.ts";
 import { Membership } from "../membership/membership_driver.ts";
 import type { SwimIdentity } from "../membership/local_member.ts";
 import type { MemberView } from "../membership/swim_events.ts";
-import type { DueEntry } from "../snapshot.ts";
 import type { Fence } from "../store/port.ts";
 import type {
   ActorLocation,
   ActorMessage,
+  InsertNotice,
   JournalAppend,
   RemoteNodes,
 } from "../system/remote_nodes.ts";
@@ -241,7 +241,7 @@ export class Cluster implements RemoteNodes {
     return this.#delivery?.append(entry, shard) ?? Promise.resolve(false);
   }
 
-  scheduled(entry: DueEntry, shard: ShardId): void {
+  scheduled(entry: InsertNotice, shard: ShardId): void {
     this.#delivery?.scheduled(entry, shard);
   }
 

@@ -13,8 +13,12 @@ import type { MessageOutcome } from "../actor/envelope.ts";
 import { Fault } from "../fault.ts";
 import { type ActorId, type InstanceId, type ShardId, shardOf } from "../ids.ts";
 import { ASK_DEADLINE_MS, REMOTE_WAKEUPS_MAX } from "../limits.ts";
-import type { DueEntry } from "../snapshot.ts";
-import type { ActorLocation, ActorMessage, JournalAppend } from "../system/remote_nodes.ts";
+import type {
+  ActorLocation,
+  ActorMessage,
+  InsertNotice,
+  JournalAppend,
+} from "../system/remote_nodes.ts";
 import type { MessageRouter, OnOutcome } from "../system/message_router.ts";
 import type { Transport } from "../transport/port.ts";
 import type { Owner, OwnershipView } from "./ownership_view.ts";
@@ -31,7 +35,7 @@ export interface RemoteDeliveryOptions {
   readonly local: {
     readonly router: Pick<MessageRouter, "deliver" | "appendHere">;
     readonly hosts: (id: ActorId) => boolean;
-    readonly scheduled: (entries: readonly DueEntry[]) => void;
+    readonly scheduled: (entries: readonly InsertNotice[]) => void;
   };
 }
 
@@ -53,7 +57,7 @@ const INSERTED = "actor/inserted";
 export class RemoteDelivery {
   readonly #options: RemoteDeliveryOptions;
   /** Wake-ups to send at the end of this turn of the event loop, by address. */
-  readonly #inserted = new Map<string, DueEntry[]>();
+  readonly #inserted = new Map<string, InsertNotice[]>();
 
   constructor(options: RemoteDeliveryOptions) {
     this.#options = options;
@@ -63,7 +67,7 @@ export class RemoteDelivery {
       (body) => this.#takeMessage(body as ActorLocation & ActorMessage),
     );
     transport.serve(APPEND, (body) => this.#takeAppend(body as JournalAppend));
-    transport.serve(INSERTED, (body) => options.local.scheduled(body as readonly DueEntry[]));
+    transport.serve(INSERTED, (body) => options.local.scheduled(body as readonly InsertNotice[]));
   }
 
   /** Delivers to an actor that another node owns (cluster.CO1). */
@@ -82,7 +86,7 @@ export class RemoteDelivery {
   }
 
   /** Tells the owner that it must wake this actor, together with all others of this turn. May be lost. */
-  scheduled(entry: DueEntry, shard: ShardId): void {
+  scheduled(entry: InsertNotice, shard: ShardId): void {
     const owner = this.#options.owners.ownerOf(shard);
     const address = owner === null ? undefined : this.#options.addressOf(owner.boot);
     if (address === undefined) return;

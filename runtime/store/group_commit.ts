@@ -5,7 +5,8 @@
  * store is busy, writes gather; when it has room, all that gathered goes at once. An idle store is
  * given a write without delay, so batching costs no latency when there is nothing to gain; a busy one
  * gets the next batch ahead only if it is worth a commit of its own. A commit that is on its way doesn't
- * keep the store busy, so commits are pipelined: the longer the round trip, the more of them.
+ * keep the store busy, so commits are pipelined: the longer the round trip, the more of them. Under load, the first
+ * request of a turn of the event loop doesn't get a commit of its own: it waits for the others that have already arrived.
  *
  * Invariants:
  *   store.G1. Writes reach the store in the order of their submission.
@@ -78,6 +79,13 @@ const QUEUE_CUT_AT = 1_024;
 /** The part of a store that is used. */
 type Committing = Pick<Store, "apply" | "commitWritesMax" | "pipelineDepth">;
 
+export interface CommitTiming {
+  /** How long the way to the store and back takes; absent: no time. */
+  readonly roundTripMs?: () => number;
+  /** Calls `act` once the input that has already arrived is handled; absent: no write waits for that. */
+  readonly afterInput?: (act: () => void) => void;
+}
+
 /** The one way in which a node's writes reach its store. */
 export class GroupCommit {
   readonly #store: Committing;
@@ -91,6 +99,9 @@ export class GroupCommit {
   #searches = 0;
   #pending = 0;
   #scheduled = false;
+  #awaitsInput = false;
+  /** The latest batch had several writes. */
+  #isLoaded = false;
   #batches = 0;
   #writes = 0;
   #onIdle: (() => void)[] = [];
@@ -104,7 +115,7 @@ export class GroupCommit {
   constructor(
     store: Committing,
     faulted: (fault: Fault) => void = () => {},
-    private readonly roundTripMs: () => number = () => 0,
+    private readonly timing: CommitTiming = {},
   ) {
     this.#store = store;
     this.#writesMax = Math.min(store.commitWritesMax ?? BATCH_WRITES_MAX, BATCH_WRITES_MAX);
@@ -154,12 +165,24 @@ export class GroupCommit {
     return new Promise((resolve) => this.#onQuiet.push({ upTo: this.#submitted, resolve }));
   }
 
-  /** Writes of one turn go together: sending waits for the end of the turn. */
+  /** Sending waits until the running code has ended, so that its writes go together. */
   #schedule(): void {
     if (this.#scheduled || !this.#worthSending()) return;
     this.#scheduled = true;
     Promise.resolve().then(() => {
       this.#scheduled = false;
+      this.#sendOrGather();
+    });
+  }
+
+  #sendOrGather(): void {
+    const { afterInput } = this.timing;
+    const isSmall = this.#queue.length - this.#first < BATCH_BEHIND_WRITES_MIN;
+    if (afterInput === undefined || !this.#isLoaded || !isSmall) return this.#send();
+    if (this.#awaitsInput) return;
+    this.#awaitsInput = true;
+    afterInput(() => {
+      this.#awaitsInput = false;
       this.#send();
     });
   }
@@ -169,6 +192,7 @@ export class GroupCommit {
       const batch = this.#take();
       this.#inFlight++;
       this.#batches++;
+      this.#isLoaded = batch.length > 1;
       this.#writes += batch.length;
       void this.#apply(batch);
     }
@@ -194,7 +218,7 @@ export class GroupCommit {
   }
 
   #pipelineDepth(): number {
-    const steps = Math.max(1, Math.floor(this.roundTripMs() / PIPELINE_STEP_MS));
+    const steps = Math.max(1, Math.floor((this.timing.roundTripMs?.() ?? 0) / PIPELINE_STEP_MS));
     return Math.min(steps, this.#store.pipelineDepth?.() ?? 1, PIPELINE_DEPTH_MAX);
   }
 

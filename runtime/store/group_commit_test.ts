@@ -41,7 +41,7 @@ async function settled(): Promise<void> {
 
 function setup({ roundTripMs = 0, depth = Infinity } = {}) {
   const store = Object.assign(new HeldStore(), { pipelineDepth: () => depth });
-  const commit = new GroupCommit(store, undefined, () => roundTripMs);
+  const commit = new GroupCommit(store, undefined, { roundTripMs: () => roundTripMs });
   const seen: string[] = [];
   const submit = (name: string, write: Write = insert(name)) => {
     commit.submit(write, (outcome) => {
@@ -367,4 +367,28 @@ Deno.test("GroupCommit reports each refused batch once", async () => {
   commit.submit(insert("b"), () => {});
   await commit.idle();
   assert.deepEqual(heard, [fault]);
+});
+
+Deno.test("under load, a small batch waits for the input that has arrived, and a lone write doesn't", async () => {
+  const store = new HeldStore();
+  const waiting: (() => void)[] = [];
+  const commit = new GroupCommit(store, undefined, { afterInput: (act) => waiting.push(act) });
+  let ids = 0;
+  /** Requests with so many writes arrive together. Returns the batches sent during them, and after them. */
+  const turn = async (...requests: number[]) => {
+    for (const writes of requests) {
+      for (let at = 0; at < writes; at++) commit.submit(insert(`job-${ids++}`), () => {});
+      await settled();
+    }
+    const during = store.sizes();
+    for (const act of waiting.splice(0)) act();
+    const after = store.sizes().slice(during.length);
+    for (const call of store.calls.splice(0)) await call.answer();
+    return [during, after];
+  };
+  assert.deepEqual(await turn(2), [[2], []]);
+  assert.deepEqual(await turn(2, 2, 2), [[], [6]]);
+  assert.deepEqual(await turn(BATCH_BEHIND_WRITES_MIN - 1, 1), [[BATCH_BEHIND_WRITES_MIN], []]);
+  assert.deepEqual(await turn(1), [[], [1]]);
+  assert.deepEqual(await turn(1), [[1], []]);
 });

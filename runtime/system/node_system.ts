@@ -21,7 +21,7 @@ import type { Description } from "../roster/session_notes.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
-import { GroupCommit } from "../store/group_commit.ts";
+import { type CommitTiming, GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
@@ -30,7 +30,7 @@ import { WakeupsDriver } from "../wakeups/wakeups_driver.ts";
 import type { WindowBounds } from "../wakeups/window_events.ts";
 import { Adopter } from "./adoption.ts";
 import { Directory, type Perform } from "./directory.ts";
-import type { JournalAppend, RemoteNodes } from "./remote_nodes.ts";
+import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
 import { Inserter } from "./activation/inserter.ts";
 import { MessageRouter } from "./message_router.ts";
 import type {
@@ -48,15 +48,13 @@ import { UnreadableRecords } from "./unreadable_records.ts";
 import { Sweeper } from "./sweeper.ts";
 import { WakeMessages } from "../wakeups/wake_messages.ts";
 
-export interface SystemOptions {
+export interface SystemOptions extends CommitTiming {
   readonly clock: Clock;
   /** What `clock` takes its time from; absent: that follows every jump of the machine's clock. */
   readonly checkedClock?: CheckedClock | undefined;
   /** For the node's session. */
   readonly description?: Description | undefined;
   readonly store: Store;
-  /** How long the way to the store and back takes; absent: no time. */
-  readonly roundTripMs?: () => number;
   /** No other process can use the store, so there is nobody to admit this node. */
   readonly hasOwnStore?: boolean | undefined;
   readonly claimant: Claimant;
@@ -112,11 +110,7 @@ export class NodeSystem implements ActorSystem {
     this.#options = options;
     this.deadLetters = new DeadLetters((letter) => this.#logDeadLetter(letter));
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
-    this.#commits = new GroupCommit(
-      store,
-      (fault) => this.#health.writeFailed(fault),
-      options.roundTripMs,
-    );
+    this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault), options);
     this.participation = this.#makeParticipation();
     this.#ownership = this.#makeOwnership();
     this.#unreadable = new UnreadableRecords({
@@ -399,9 +393,11 @@ export class NodeSystem implements ActorSystem {
   }
 
   /** Another node inserted these actors, in shards that it takes for this one's. */
-  scheduled(entries: readonly DueEntry[]): void {
+  scheduled(entries: readonly InsertNotice[]): void {
     this.#notices += entries.length;
     this.#wakeups.scheduled(entries.filter(({ id }) => this.ownsShardOf(id)));
+    // After the match, which loads those that can start at once.
+    queueMicrotask(() => this.#directory.loader.prefetch(this.#wakeups.waitingAmong(entries)));
   }
 
   /** The time since a renewal of the session last succeeded or failed, ms. */

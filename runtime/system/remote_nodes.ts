@@ -49,11 +49,17 @@ export interface RemoteNodes extends PeerLinks {
   /** Adds lines through the owner; false when it has no such actor. Rejects with a `Fault`. */
   append(entry: JournalAppend, shard: ShardId): Promise<boolean>;
   /** An actor was inserted that its owner must wake soon. If this is lost, the owner's next rescan finds it. */
-  scheduled(entry: DueEntry, shard: ShardId): void;
+  scheduled(entry: InsertNotice, shard: ShardId): void;
   /** The fences and sessions in the store; about once a second. */
   observed(fences: readonly Fence[], sessions: SessionsReading): void;
   /** These shards were released: `nextOwner` may take them, or, when it is null, the node that should own them. */
   released(shards: readonly ShardId[], nextOwner: NodeName | null): void;
   /** False once the session of `boot` is known to have ended, and with it everything that it ran. */
   isAlive(boot: InstanceId): boolean;
+}
+
+/** What the owner of a new actor is told. */
+export interface InsertNotice extends DueEntry {
+  /** The size of its snapshot. Absent from versions before 0.6.0. */
+  readonly chars?: number;
 }

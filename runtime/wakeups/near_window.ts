@@ -185,6 +185,11 @@ export class NearWindow {
     if (stored !== null) this.#schedule(stored, nowMs);
   }
 
+  /** True while a stored entry of `id` is held, and not taken. */
+  holdsStored(id: ActorId): boolean {
+    return this.#held.has(id) && !this.isProvisional(id);
+  }
+
   isProvisional(id: ActorId): boolean {
     return this.#provisional.has(id);
   }

@@ -115,8 +115,16 @@ export class WakeupsDriver {
 
   /** Those of the first `most` due actors of a lane that are stored, and not in memory. */
   nextInLane(lane: string, most: number): ActorId[] {
-    return this.#window.nextInLane(lane, most).map(({ id }) => id)
-      .filter((id) => !this.#options.isActive(id) && !this.#window.isProvisional(id));
+    return this.waitingAmong(this.#window.nextInLane(lane, most)).map(({ id }) => id);
+  }
+
+  /** Those whose actors are stored, due and not in memory, and only wait for their turn. */
+  waitingAmong<Entry extends DueEntry>(entries: readonly Entry[]): Entry[] {
+    const { clock, isActive } = this.#options;
+    const untilMs = clock.wallMs() + ARM_AHEAD_MS;
+    return entries.filter(({ id, wakeAtMs }) =>
+      wakeAtMs <= untilMs && this.#window.holdsStored(id) && !isActive(id)
+    );
   }
 
   /** Starts reading the index and waking actors. */

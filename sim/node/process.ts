@@ -141,6 +141,7 @@ export class SimProcess {
     const host = new ActorHost({
       clock,
       checkedClock: clock,
+      afterInput: (act) => clock.after(0, act),
       store: mutation?.wire?.(wire) ?? wire,
       claimant,
       shards: options.shards,

@@ -21,9 +21,10 @@ import type { WakeupsDriver } from "../../wakeups/wakeups_driver.ts";
 import type { NewActor, OnCreated } from "../actor_system.ts";
 import type { FirstWrite } from "../cell_host.ts";
 import type { Directory } from "../directory.ts";
-import type { RemoteNodes } from "../remote_nodes.ts";
+import type { InsertNotice, RemoteNodes } from "../remote_nodes.ts";
 import type { RoundMember, Rounds } from "../rounds.ts";
 import type { UnreadableRecords } from "../unreadable_records.ts";
+import { charsOf } from "./snapshot_cache.ts";
 import type { SnapshotLoader } from "./snapshot_loader.ts";
 
 /** What the inserter needs of its node. */
@@ -190,8 +191,11 @@ export class Inserter {
       else loader.unexpect(id);
       if (wakeAtMs === null) continue;
       if (proposed) wakeups.settle(proposed, isOwn);
-      if (!isOwn) remoteNodes.scheduled(insertedEntry(snapshot, wakeAtMs), shard);
-      else if (!proposed) own.push(insertedEntry(snapshot, wakeAtMs));
+      if (!isOwn) {
+        const notice: Mutable<InsertNotice> = insertedEntry(snapshot, wakeAtMs);
+        notice.chars = charsOf(snapshot);
+        remoteNodes.scheduled(notice, shard);
+      } else if (!proposed) own.push(insertedEntry(snapshot, wakeAtMs));
     }
     wakeups.scheduled(own);
     this.options.onInserted?.(created.map(({ snapshot }) => snapshot));

@@ -17,9 +17,9 @@ export class SnapshotCache {
   /** `charsMax`: of all heads and bodies. */
   constructor(private readonly charsMax: number) {}
 
-  /** True while so little is held that more would be taken before it is dropped. */
-  get hasRoom(): boolean {
-    return this.#held.young + this.#held.old < this.charsMax / 4;
+  /** Of all that are held. */
+  get chars(): number {
+    return this.#held.young + this.#held.old;
   }
 
   has(id: ActorId): boolean {

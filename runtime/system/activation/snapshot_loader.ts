@@ -1,7 +1,8 @@
 /**
  * SnapshotLoader: reads the snapshots of actors that are being activated, many per call.
  *
- * Intuition: a worker with one slot wakes one actor at a time. So a small load reads ahead in its actors' lanes.
+ * Intuition: a worker with one slot wakes one actor at a time. So a small load reads ahead in its actors' lanes, and
+ * actors that another node has inserted together are read together.
  *
  * Invariants: system.L1. Each cell is answered once, with `loaded` or `loadFailed`; loads asked for in one turn of the
  * event loop go out together, `LOAD_IDS_MAX` per call.
@@ -15,6 +16,7 @@ import { ChurnMap } from "../../memory/churn_map.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type { Store } from "../../store/port.ts";
 import type { HostedCell } from "../cell_host.ts";
+import type { InsertNotice } from "../remote_nodes.ts";
 import { IdleActors } from "./idle_actors.ts";
 import { charsOf, SnapshotCache } from "./snapshot_cache.ts";
 
@@ -22,6 +24,11 @@ import { charsOf, SnapshotCache } from "./snapshot_cache.ts";
 const SMALL_LOAD_MAX = 8;
 /** What is read ahead in one lane at most, if its snapshots are as large as the last one. */
 const READ_AHEAD = { actors: 32, chars: 64 * 1024 } as const;
+/**
+ * Nothing is read early while the cache has this much: it would be dropped before it is taken. New actors are last in
+ * their lanes, so they leave room for those that are next.
+ */
+const CACHED_CHARS_MAX = { next: FRESH_CHARS_MAX / 4, new: FRESH_CHARS_MAX / 8 } as const;
 
 /** The actors of a lane that are woken next, without those in memory. */
 export type NextInLane = (lane: string, most: number) => readonly ActorId[];
@@ -33,6 +40,7 @@ export class SnapshotLoader {
   readonly #fresh = new SnapshotCache(FRESH_CHARS_MAX);
   /** Actors that were not loaded since their insert was sent, or since this read ahead was. */
   readonly #expected = new ChurnMap<ActorId, "insert" | readonly ActorId[]>();
+  #prefetchingChars = 0;
 
   constructor(
     private readonly store: Pick<Store, "load">,
@@ -68,6 +76,21 @@ export class SnapshotLoader {
     if (this.#expected.get(snapshot.id) !== "insert") return;
     this.#expected.delete(snapshot.id);
     this.#fresh.put(snapshot);
+  }
+
+  /** Reads new actors that wait for their turn. They must be this node's, and not in memory. */
+  prefetch(actors: readonly Pick<InsertNotice, "id" | "chars">[]): void {
+    if (actors.length <= SMALL_LOAD_MAX) return;
+    const room = CACHED_CHARS_MAX.new - this.#fresh.chars - this.#prefetchingChars;
+    const ids: ActorId[] = [];
+    let total = 0;
+    for (const { id, chars = Infinity } of actors) {
+      if (total + chars > room || ids.length === LOAD_IDS_MAX) break;
+      total += chars;
+      this.#addUnknown(id, ids);
+    }
+    this.#prefetchingChars += total;
+    void this.#cache(ids).finally(() => this.#prefetchingChars -= total);
   }
 
   /** Caches the snapshot of an actor that leaves memory, and will be woken soon. */
@@ -110,7 +133,8 @@ export class SnapshotLoader {
       if (snapshot !== undefined) this.forget(cell.id);
       cell.loaded(snapshot);
     }
-    if (cells.length <= SMALL_LOAD_MAX && this.#fresh.hasRoom) await this.#readAhead(snapshots);
+    const hasRoom = this.#fresh.chars < CACHED_CHARS_MAX.next;
+    if (cells.length <= SMALL_LOAD_MAX && hasRoom) await this.#readAhead(snapshots);
   }
 
   async #readAhead(loaded: readonly (Snapshot | undefined)[]): Promise<void> {
@@ -118,12 +142,18 @@ export class SnapshotLoader {
     for (const snapshot of loaded) {
       if (snapshot === undefined || snapshot.index.wakeAtMs === null) continue;
       const most = Math.min(READ_AHEAD.actors, Math.floor(READ_AHEAD.chars / charsOf(snapshot)));
-      for (const id of this.nextInLane(snapshot.index.lane, most)) {
-        if (this.#expected.has(id) || this.#fresh.has(id)) continue;
-        this.#expected.set(id, ids);
-        ids.push(id);
-      }
+      for (const id of this.nextInLane(snapshot.index.lane, most)) this.#addUnknown(id, ids);
     }
+    await this.#cache(ids);
+  }
+
+  #addUnknown(id: ActorId, ids: ActorId[]): void {
+    if (this.#expected.has(id) || this.#fresh.has(id)) return;
+    this.#expected.set(id, ids);
+    ids.push(id);
+  }
+
+  async #cache(ids: readonly ActorId[]): Promise<void> {
     if (ids.length === 0) return;
     // After a failure each is loaded when it is woken.
     const snapshots = await this.store.load(ids).catch(() => []);

@@ -204,3 +204,38 @@ Deno.test("a read ahead that fails harms no actor", async () => {
   assert.deepEqual(answers, ["a0 1", "a1 1", "a2 1"]);
   assert.deepEqual(calls, [1, 2, 1, 1]);
 });
+
+Deno.test("actors that another node has inserted together are read in one call", async () => {
+  const { loader, lane, wake, calls, answers } = dueLane(50);
+  loader.prefetch(lane.map((id) => ({ id, chars: 100 })));
+  await settle();
+  await wake(50);
+  assert.deepEqual([calls, answers.length], [[50], 50]);
+});
+
+Deno.test("new actors are read only as far as they fit, and if their size is known", async () => {
+  const chars = FRESH_CHARS_MAX / 8 / 16;
+  const { loader, lane, calls } = dueLane(60, { chars });
+  const announce = () => loader.prefetch(lane.splice(0, 20).map((id) => ({ id, chars })));
+  loader.prefetch(lane.map((id) => ({ id })));
+  announce();
+  announce();
+  await settle();
+  announce();
+  assert.deepEqual(calls, [16]);
+});
+
+Deno.test("an actor that is woken during its prefetch is not cached (system.L2)", async () => {
+  const late = Promise.withResolvers<void>();
+  const { loader, lane, wake, stored, answers } = dueLane(20, {
+    wait: (call) => call === 1 && late.promise,
+  });
+  loader.prefetch(lane.map((id) => ({ id, chars: 100 })));
+  await wake();
+  stored.version = 2;
+  late.resolve();
+  await settle();
+  lane.unshift(actorId("a0"));
+  await wake();
+  assert.deepEqual(answers, ["a0 1", "a0 2"]);
+});
