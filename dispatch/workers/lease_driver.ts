@@ -131,7 +131,7 @@ export class Lease implements Execution {
   /** Absent: not yet, or by another node. */
   #handout: Handout | undefined;
   #knownHandler: WorkerHandler | undefined;
-  /** The highest `seq` of each kind of report, and the writes that a repeated report waits for (worker.L4). */
+  /** The highest `seq` of each kind of report and each cursor, and the writes that a repeated report waits for (worker.L4). */
   #seqs: Record<string, number> | undefined;
   #writes: Map<string, Promise<LocalVerdict>> | undefined;
   /** The verdicts on its latest requests about waits, by `seq`, for repetitions of those. */
@@ -268,6 +268,9 @@ export class Lease implements Execution {
         const { seq, request } = report;
         if (seq === undefined) return void this.#askAboutWaits(request, key).then(answer);
         const asked = this.#asked ??= new Map<number, Promise<LocalVerdict>>();
+        const isOldCursor = request.kind === "cursor" &&
+          !this.#isNew({ kind: `cursor ${request.turn} ${request.name}`, seq });
+        if (isOldCursor && !asked.has(seq)) return answer(OK);
         const verdict = asked.get(seq) ?? this.#askAboutWaits(request, key);
         asked.set(seq, verdict);
         return void verdict.then(answer);
@@ -334,7 +337,7 @@ export class Lease implements Execution {
   }
 
   /** Tells whether the report is later than all of its kind so far, and notes it (worker.L4). */
-  #isNew({ kind, seq }: Report): boolean {
+  #isNew({ kind, seq }: Pick<Report, "seq"> & { readonly kind: string }): boolean {
     if (seq === undefined) return true;
     const seqs = this.#seqs ??= {};
     if (seq <= (seqs[kind] ?? -1)) return false;

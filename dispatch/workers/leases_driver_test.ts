@@ -30,11 +30,11 @@ function setup() {
   return { clock, leases, lease, stored };
 }
 
-Deno.test("a repeated batch stores none of its cursors again (worker.L4)", async () => {
+Deno.test("a repeated or delayed batch stores none of its cursors again (worker.L4)", async () => {
   const { leases, lease: { token }, stored } = setup();
   const cursor = (seq: number) =>
     ({ kind: "wait", token, seq, request: { kind: "cursor", value: seq } }) as unknown as Report;
-  for (const batch of [[5, 6], [5, 6], [5, 6, 7], [6, 7, 8], [8]]) {
+  for (const batch of [[5, 6], [5, 6], [5, 6, 7], [6, 7, 8], [8], [5, 6]]) {
     const verdicts = await leases.report(SENDER, batch.map(cursor));
     assert.deepEqual(verdicts, batch.map(() => ({ verdict: "ok" })));
   }

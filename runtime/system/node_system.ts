@@ -395,9 +395,10 @@ export class NodeSystem implements ActorSystem {
   /** Another node inserted these actors, in shards that it takes for this one's. */
   scheduled(entries: readonly InsertNotice[]): void {
     this.#notices += entries.length;
-    this.#wakeups.scheduled(entries.filter(({ id }) => this.ownsShardOf(id)));
+    const own = entries.filter(({ id }) => this.ownsShardOf(id));
+    this.#wakeups.scheduled(own);
     // After the match, which loads those that can start at once.
-    queueMicrotask(() => this.#directory.loader.prefetch(this.#wakeups.waitingAmong(entries)));
+    queueMicrotask(() => this.#directory.loader.prefetch(this.#wakeups.waitingAmong(own)));
   }
 
   /** The time since a renewal of the session last succeeded or failed, ms. */

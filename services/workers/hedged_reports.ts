@@ -28,7 +28,7 @@ export class HedgedReports {
 
   /** `ask` sends the reports. Resolves with the first answer, and rejects if the first call does. */
   send(reports: readonly Report[], ask: () => Promise<LocalVerdict[]>): Promise<LocalVerdict[]> {
-    if (!reports.every(({ kind, seq }) => seq !== undefined || kind === "end")) return ask(); // (workers.HR1)
+    if (!mayCopy(reports)) return ask();
     const { promise, resolve, reject } = Promise.withResolvers<LocalVerdict[]>();
     let knownChars: number | undefined;
     const again = () => {
@@ -42,4 +42,11 @@ export class HedgedReports {
     ask().then(resolve, reject);
     return promise.finally(() => timer.cancel());
   }
+}
+
+/** A supervisor before 0.6.0 recognizes only an attempt's latest request about waits (workers.HR1). */
+function mayCopy(reports: readonly Report[]): boolean {
+  const asking = reports.filter(({ kind }) => kind === "wait").map(({ token }) => token);
+  return reports.every(({ kind, seq }) => seq !== undefined || kind === "end") &&
+    (asking.length < 2 || new Set(asking).size === asking.length);
 }
