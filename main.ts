@@ -13,6 +13,7 @@ import {
   loadKeys,
   type LoadOutcome,
 } from "./config/load.ts";
+import { comesFromEnd } from "./handler/steps/ended.ts";
 import { withIdentity } from "./node/joining/identity.ts";
 import { platformProblem } from "./node/platform.ts";
 import { StartGivenUp, untilReachable } from "./node/store_retry.ts";
@@ -94,7 +95,8 @@ function catchTheRest(): void {
   });
   globalThis.addEventListener("unhandledrejection", (event) => {
     event.preventDefault();
-    fail(event.reason);
+    // That is an inline handler's branch, which was stopped at its attempt's end.
+    if (!comesFromEnd(event.reason)) fail(event.reason);
   });
 }
 

@@ -204,6 +204,10 @@ const queue = z.strictObject({
       description:
         "The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted.",
     }),
+    inherit: field(z.boolean().default(false), {
+      description:
+        "Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one.",
+    }),
   }).prefault({}),
   keys: z.record(
     z.string().regex(/^[A-Za-z0-9._:@/~+=-]+$/),

@@ -9,7 +9,6 @@
  *   dispatch.X1. An outcome is sent to its job until the job has handled it: an unreachable store or a full mailbox
  *     only delays it.
  *   dispatch.X2. A step or checkpoint resolves when it is durable, never before; after the attempt's end it is refused.
- *   dispatch.X3. Progress is sent at most once per `PROGRESS_EVERY_MS` and attempt; the latest value wins.
  *   dispatch.X4. A start whose commit was confirmed only after its actor was dropped is not lost: when a job says that
  *     an attempt runs here which was never ordered, it gets an end for it, and an order that comes later doesn't run.
  *     An at-most-once attempt whose end was acknowledged but not kept is reported as lost, not as never begun.
@@ -30,6 +29,7 @@ import type { Mutable } from "../runtime/mutable.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, untilUpgrade } from "../actors/job/attempt/postponement.ts";
 import {
+  HOLD_REVISION,
   LATEST_REVISION,
   REVISION,
   type WaitAnswer,
@@ -37,6 +37,7 @@ import {
 } from "../actors/job/attempt/waits.ts";
 import type {
   AttemptKey,
+  AttemptNews,
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
@@ -45,21 +46,22 @@ import type {
 } from "../actors/job/attempt/attempt.ts";
 import { queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
-import { LOG_STREAM } from "../actors/job/state.ts";
+import { type JobNews, LOG_STREAM } from "../actors/job/state.ts";
 import {
   AttemptWriter,
   type AttemptWriterOptions,
   type SignalJob,
 } from "./attempt_writer_driver.ts";
 import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
+import { NewsSender } from "./news_driver.ts";
+import { type StepFailures, withFailureOf, withFailures } from "./step_failures.ts";
+import { StepNeighbours } from "./step_neighbours_driver.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
 import { HistoryReader } from "./history_reader_driver.ts";
 import type { AttemptDispatch } from "./runner.ts";
 import type { Slots } from "./slots.ts";
 import { encodeStep, stepStream, withoutValues } from "../actors/job/attempt/step_journal.ts";
 
-/** How often an attempt's progress is sent to its job, ms. */
-export const PROGRESS_EVERY_MS = 250;
 /** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
 export const CHECK_EVERY_MS = 1_000;
 
@@ -106,7 +108,8 @@ export interface AttemptsOptions {
   readonly whyNoWaits?: (() => string | null) | undefined;
   /** False while a node doesn't know the worker protocol's present revision; absent: never. */
   readonly hasRevision?: (() => boolean) | undefined;
-  /** The same for its latest revision. */
+  /** The same for the later revisions. */
+  readonly hasHoldRevision?: (() => boolean) | undefined;
   readonly hasLatestRevision?: (() => boolean) | undefined;
   /** Absent: they are only in the logs of their jobs. */
   readonly replayWarnings?: { note(line: string, source: WarningSource): void };
@@ -148,10 +151,13 @@ interface Attempt {
   /** `reading`: its steps, so its execution doesn't have it yet (dispatch.X5). */
   state: "reading" | "running" | "ended";
   writer: AttemptWriter | undefined;
+  news: JobNews | undefined;
+  failures: StepFailures | undefined;
+  neighbours: StepNeighbours | undefined;
 }
 
 /** The addressee of an attempt's messages. */
-type Sender = Pick<Attempt, "id" | "key"> & {
+type Sender = Pick<Attempt, "id" | "key"> & Partial<Pick<Attempt, "news">> & {
   readonly execution: Pick<Execution, "supervisor" | "acknowledged">;
 };
 
@@ -163,8 +169,7 @@ export class Attempts implements AttemptReports {
   /** By token, for dispatch.X4: attempts that `confirm` gave back, and at-most-once ones that have ended. */
   readonly #past = new Map<string, "given-back" | "ended">();
   #unacknowledged = 0;
-  readonly #progress = new Map<Attempt, number>();
-  #progressTimed = false;
+  readonly #news: NewsSender<Attempt>;
   #logTime = { atMs: NaN, text: "" };
   /** By the supervisor that signs their messages. */
   readonly #writerOptions = new Map<InstanceId | undefined, AttemptWriterOptions>();
@@ -173,6 +178,11 @@ export class Attempts implements AttemptReports {
 
   constructor(options: AttemptsOptions) {
     this.#options = options;
+    this.#news = new NewsSender(options.clock, ({ id, execution }, message, failed) => {
+      options.signal(id, signed(message, execution.supervisor), ({ kind }) => {
+        if (kind !== "handled" && kind !== "missing") failed();
+      });
+    });
     this.#reader = new HistoryReader(options.system);
   }
 
@@ -206,6 +216,9 @@ export class Attempts implements AttemptReports {
       isAtMostOnce: order.exclusive,
       state: hasHistory ? "reading" : "running",
       writer: undefined,
+      news: undefined,
+      failures: undefined,
+      neighbours: undefined,
     };
     execution.slots.began();
     this.#attempts.set(key.token, attempt);
@@ -217,14 +230,14 @@ export class Attempts implements AttemptReports {
 
   progress({ token }: AttemptKey, percent: number): void {
     const attempt = this.#open(token);
+    if (attempt !== undefined) this.#news.progress(attempt, percent);
+  }
+
+  news({ token }: AttemptKey, news: AttemptNews): void {
+    const attempt = this.#open(token);
     if (attempt === undefined) return;
-    this.#progress.set(attempt, percent);
-    if (this.#progressTimed) return;
-    this.#progressTimed = true;
-    this.#options.clock.after(PROGRESS_EVERY_MS, () => {
-      this.#progressTimed = false;
-      for (const attempt of [...this.#progress.keys()]) this.#sendProgress(attempt);
-    });
+    if (news.begun) (attempt.neighbours ??= new StepNeighbours()).heardOf(news.begun);
+    this.#news.news(attempt, news);
   }
 
   log({ token }: AttemptKey, lines: readonly string[]): void {
@@ -248,13 +261,24 @@ export class Attempts implements AttemptReports {
     this.#options.replayWarnings?.note(line, source);
   }
 
-  async step(key: AttemptKey, ...[name, result, turn, effects]: KeptStep): Promise<void> {
+  async step(key: AttemptKey, ...step: KeptStep): Promise<void> {
+    const [name, result, turn, effects, times] = step;
+    const attempt = this.#opened(key);
     const atMs = this.#options.clock.wallMs();
-    await this.#openWriter(key).step(encodeStep({ name, result, turn, effects, atMs }));
+    attempt.failures = withFailureOf(step, attempt.failures);
+    await (attempt.neighbours ??= new StepNeighbours()).store(
+      step,
+      (beside) =>
+        this.#writerOf(attempt).step(
+          encodeStep({ name, result, turn, effects, atMs, times, beside }),
+        ),
+    );
   }
 
-  async wait(key: AttemptKey, request: WaitRequest): Promise<WaitAnswer> {
-    const writer = this.#openWriter(key);
+  async wait(key: AttemptKey, asked: WaitRequest): Promise<WaitAnswer> {
+    const attempt = this.#opened(key);
+    const writer = this.#writerOf(attempt);
+    const request = asked.kind === "wait" ? withFailures(asked, attempt.failures) : asked;
     const message = request.kind === "outcomes" ? null : this.#options.whyNoWaits?.();
     if (!message) return await writer.wait(request);
     writer.whyUpgradeFirst = message;
@@ -262,7 +286,7 @@ export class Attempts implements AttemptReports {
   }
 
   async checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void> {
-    await this.#openWriter(key).checkpoint(value, marks);
+    await this.#writerOf(this.#opened(key)).checkpoint(value, marks);
   }
 
   ended(key: AttemptKey, reported: AttemptOutcome): void {
@@ -276,9 +300,7 @@ export class Attempts implements AttemptReports {
     execution.histories?.ended(key.token);
     execution.ended?.(key);
     execution.slots.ended(lane);
-    // The progress of a postponed job still matters.
-    if (isPostponed(outcome)) this.#sendProgress(attempt);
-    else if (this.#progress.size > 0) this.#progress.delete(attempt);
+    this.#news.ended(attempt, { isPostponed: isPostponed(outcome) });
     if (writer === undefined) this.#sendOutcome(attempt, outcome);
     else writer.end(outcome, (final, log) => this.#sendOutcome(attempt, final, log));
   }
@@ -343,10 +365,10 @@ export class Attempts implements AttemptReports {
       .filter(({ state, execution }) => state !== "ended" && execution.supervisor === undefined);
   }
 
-  #openWriter({ token }: AttemptKey): AttemptWriter {
+  #opened({ token }: AttemptKey): Attempt {
     const attempt = this.#open(token);
     if (attempt === undefined) throw new Error("the attempt is over"); // (dispatch.X2)
-    return this.#writerOf(attempt);
+    return attempt;
   }
 
   #writerOf(attempt: Attempt): AttemptWriter {
@@ -387,7 +409,8 @@ export class Attempts implements AttemptReports {
       return postponed;
     }
     if (outcome.kind !== "interrupted" || outcome.waits === undefined) return outcome;
-    return { ...outcome, storedSteps: attempt.writer?.steps ?? 0 };
+    const waits = withFailures(outcome.waits, attempt.failures);
+    return { ...outcome, waits, storedSteps: attempt.writer?.steps ?? 0 };
   }
 
   #whyUpgradeFirst(outcome: AttemptOutcome, { writer }: Attempt): string | null | undefined {
@@ -471,13 +494,15 @@ export class Attempts implements AttemptReports {
     }
     const steps = lines.length - (history.waits?.ended.length ?? 0);
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
+    for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
     attempt.execution.run({ ...order, ...history, revision: this.#revision() });
   }
 
   #revision(): AttemptOrder["revision"] {
-    const { hasRevision, hasLatestRevision } = this.#options;
+    const { hasRevision, hasHoldRevision, hasLatestRevision } = this.#options;
     if (hasRevision?.() === false) return undefined;
-    return hasLatestRevision?.() === false ? REVISION : LATEST_REVISION;
+    if (hasHoldRevision?.() === false) return REVISION;
+    return hasLatestRevision?.() === false ? HOLD_REVISION : LATEST_REVISION;
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {
@@ -497,6 +522,7 @@ export class Attempts implements AttemptReports {
       outcome,
     };
     if (log !== undefined) message.log = log;
+    if (sender.news !== undefined) message.news = sender.news;
     if (execution.supervisor !== undefined) message.supervisor = execution.supervisor;
     signal(id, message, (settled) => {
       if (settled.kind !== "handled" && settled.kind !== "missing") {
@@ -515,14 +541,6 @@ export class Attempts implements AttemptReports {
       this.#unacknowledged--;
       execution.acknowledged?.(reply);
     });
-  }
-
-  #sendProgress(attempt: Attempt): void {
-    const percent = this.#progress.get(attempt);
-    if (percent === undefined) return;
-    this.#progress.delete(attempt);
-    const message: JobMessage = { kind: "progress", token: attempt.key.token, percent };
-    this.#options.signal(attempt.id, signed(message, attempt.execution.supervisor), () => {});
   }
 }
 

@@ -7,7 +7,8 @@ import { settle } from "../runtime/testing/virtual_clock.ts";
 import type { AttemptOutcome } from "../actors/job/attempt/attempt.ts";
 import { ended } from "../actors/job/ending.ts";
 import { jobIn } from "../actors/job/testing/samples.ts";
-import { CHECK_EVERY_MS, PROGRESS_EVERY_MS } from "./attempts_driver.ts";
+import { CHECK_EVERY_MS } from "./attempts_driver.ts";
+import { PROGRESS_EVERY_MS } from "./news_driver.ts";
 import { encodeStep } from "../actors/job/attempt/step_journal.ts";
 import { HERE, ID, KEY, setup } from "./testing/dispatch_fixture.ts";
 

@@ -11,12 +11,11 @@ import type { JournalLine } from "../runtime/store/port.ts";
 import {
   type StepTry,
   type StoredWaits,
-  waitId,
   type WaitOutcome,
   type WaitSummary,
 } from "../actors/job/attempt/waits.ts";
 import type { KeptStep } from "../actors/job/attempt/attempt.ts";
-import type { EndedWait } from "../actors/job/waits/state.ts";
+import { type EndedWait, refOf } from "../actors/job/waits/state.ts";
 import { decodeLine, type HistoryLine } from "../actors/job/attempt/step_journal.ts";
 
 export interface History {
@@ -54,11 +53,15 @@ function latestSteps(lines: readonly HistoryLine[]): ReadonlySet<StepLine> {
 }
 
 /** Tells one try of a step from all others of its job's run. */
-export function tryKeyOf([name, , turn = 1, effects]: KeptStep): string {
-  return keyOf([name, turn, effects?.try ?? 1]);
+export function tryKeyOf(step: KeptStep): string {
+  return keyOfTry(tryOf(step));
 }
 
-function keyOf([name, turn, tries]: StepTry): string {
+export function tryOf([name, , turn = 1, effects]: KeptStep): StepTry {
+  return [name, turn, effects?.try ?? 1];
+}
+
+export function keyOfTry([name, turn, tries]: StepTry): string {
   return `${turn} ${tries} ${name}`;
 }
 
@@ -67,7 +70,7 @@ function withRerun(
   rerun: readonly StepTry[] = [],
 ): readonly KeptStep[] {
   if (rerun.length === 0) return steps;
-  const keys = new Set(rerun.map(keyOf));
+  const keys = new Set(rerun.map(keyOfTry));
   return steps.map((step) => {
     const [name, result, turn, effects = { submitted: [], inner: [] }] = step;
     return keys.has(tryKeyOf(step)) ? [name, result, turn, { ...effects, again: true }] : step;
@@ -133,6 +136,5 @@ export function readHistory(
 }
 
 export function outcomeOf(wait: EndedWait): WaitOutcome {
-  const { check, result, error } = wait;
-  return { id: waitId(wait), check, result, error };
+  return { ...refOf(wait), result: wait.result, error: wait.error };
 }

@@ -21,6 +21,9 @@ import type { Attempts } from "./attempts_driver.ts";
 import type { Sender } from "./workers/leases_driver.ts";
 import type { LostTake, Report } from "./workers/protocol.ts";
 
+/** The reports whose verdicts a worker doesn't wait for. */
+const UNANSWERED: readonly Report["kind"][] = ["log", "progress", "status", "begun"];
+
 /** How long attempts may take to finish, and then to obey their signal, ms: the node's shards wait meanwhile. */
 const FINISH_MS = 750;
 const INTERRUPT_MS = 250;
@@ -87,7 +90,7 @@ export class Standby implements Workload {
       // The worker waits for the verdict on any other report, and none could come back.
       const [last, ...earlier] = reports.map(({ kind }) => kind).reverse();
       const isEnd = last === "end" &&
-        earlier.every((kind) => kind === "log" || kind === "progress");
+        earlier.every((kind) => UNANSWERED.includes(kind));
       if (isEnd) this.#ends.set(token, { sender, reports });
     }
   }

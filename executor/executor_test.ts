@@ -23,6 +23,7 @@ function ordered(tokens: readonly string[]) {
     boot: "b1",
   }, {
     progress: unused,
+    news: unused,
     log: unused,
     step: unused,
     wait: unused,

@@ -11,6 +11,7 @@ export function withEnds(
 ): AttemptReports {
   return {
     progress: (key, percent) => reports.progress(key, percent),
+    news: (key, news) => reports.news(key, news),
     log: (key, lines) => reports.log(key, lines),
     step: (...step) => reports.step(...step),
     checkpoint: (...checkpoint) => reports.checkpoint(...checkpoint),

@@ -12,6 +12,7 @@ import { type IsForWorkers, withRoutedJobs } from "../actors/job/worker_lanes.ts
 import { limiterBehaviour } from "../actors/limiter/behaviour.ts";
 import { lagOf } from "../actors/limiter/lag.ts";
 import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
+import { type KeyRules, withInheritedKeys } from "../actors/job/submitting/inherited_keys.ts";
 import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
@@ -20,13 +21,17 @@ import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
 
-export interface ActorsOptions
-  extends
-    Omit<FeatureNode, "partsOf" | "isForWorkers">,
-    Pick<AttemptsOptions, "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasLatestRevision">,
-    Pick<JobOptions, "failsOnMismatch">,
-    Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
+export interface ActorsOptions extends
+  Omit<FeatureNode, "partsOf" | "isForWorkers">,
+  Pick<
+    AttemptsOptions,
+    "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasHoldRevision" | "hasLatestRevision"
+  >,
+  Pick<JobOptions, "failsOnMismatch">,
+  Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
+  /** Absent: no job inherits a key. */
+  readonly keyRules?: KeyRules;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
   readonly interceptSignals?: (signal: AttemptsOptions["signal"]) => AttemptsOptions["signal"];
 }
@@ -52,7 +57,7 @@ interface ClaimCall {
 
 /** Before the runtime's start. */
 export function hostActors(options: ActorsOptions): NodeActors {
-  const { host, slots, claimant, beginTrace, isOrdered, pauses } = options;
+  const { host, slots, claimant, beginTrace, isOrdered, pauses, keyRules } = options;
   const { clock, log, nodes, system, events } = host;
   const isForWorkers: IsForWorkers = (job) =>
     dispatcher.isForWorkers(job) || pauses?.over(job)?.kind === "handler";
@@ -102,8 +107,9 @@ export function hostActors(options: ActorsOptions): NodeActors {
     beginTrace,
     failsOnMismatch: options.failsOnMismatch,
   });
+  const keyed = keyRules ? withInheritedKeys(jobs, keyRules) : jobs;
   host.register({
-    behaviour: withTurns(withRoutedJobs(jobs, isForWorkers), isOrdered),
+    behaviour: withTurns(withRoutedJobs(keyed, isForWorkers), isOrdered),
     perform: (effect, snapshot) => dispatcher.perform(effect, snapshot),
     afterEffects: () => dispatcher.publish(),
     admission: dispatcher,

@@ -125,10 +125,15 @@ export function assemble(options: AssemblyOptions): Assembly {
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),
+    keyRules: {
+      inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
+      restraintOf: (queue, key) => queues.restraintOf(queue, key),
+    },
     mayEndWithLog: () => versions.allows("end-with-log"),
     whyNoWaits: () => versions.refusal("waits")?.message ?? null,
     hasRevision: () => versions.allows("workflows-2"),
-    hasLatestRevision: () => versions.allows("workflows-3"),
+    hasHoldRevision: () => versions.allows("workflows-3"),
+    hasLatestRevision: () => versions.allows("workflows-4"),
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;

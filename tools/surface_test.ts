@@ -34,6 +34,8 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     /^mod.ts › (HandlerContext|defineJob) › .* › submit › \(?[123]\)?: /,
     /^mod.ts › JobDefinition › type › name: (was string, is|may now be) anything$/,
     /^mod.ts › defineJob › value › =>: (was JobDefinition, is|may now be) DefinedJob$/,
+    // It takes `CallOptions` as before, and one further field that is optional.
+    /^gateway\/client.ts › JobHandle › type › purge › 1: (was CallOptions, is nothing \||may now be) object$/,
     // Only in a call; tests/support/name_uses.ts shows that fakes and `Parameters` still get `StepOptions`.
     / › HandlerContext › type › step › 3: may now be object$/,
     // It is `any`, which can be read as before; see tests/support/name_uses.ts.

@@ -18,7 +18,7 @@ export class JobStats {
   completed = 0;
   failed = 0;
   cancelled = 0;
-  /** Attempts that failed or were lost, and are repeated. */
+  /** Attempts that failed or were lost, and tries of steps that failed, if they are repeated. */
   retried = 0;
   /** Jobs that became due, also for a retry or after a wait. */
   arrived = 0;

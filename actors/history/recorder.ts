@@ -7,6 +7,7 @@
  */
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND, label } from "../job/codec.ts";
+import { stepRetriesIn } from "../job/waits/step_backoff.ts";
 import type { JobSubscriber } from "../job/events.ts";
 import type { Delta } from "./behaviour.ts";
 import type { Change } from "./job_stats.ts";
@@ -31,6 +32,8 @@ export class Recorder implements JobSubscriber {
     for (const event of events) {
       const { atMs, before, after: { state, spec } } = event;
       if (state !== before.state) this.#tableAt(atMs).of(spec.queue, spec.name).observe(event);
+      const retries = stepRetriesIn(event);
+      if (retries > 0) this.#tableAt(atMs).of(spec.queue, spec.name).retried += retries;
     }
   }
 

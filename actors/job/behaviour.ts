@@ -12,7 +12,7 @@
  * Invariants are named where they are kept: step.ts, start.ts, ending.ts, expiry.ts, and in commands/. Over all
  * messages: job.J9. `running` is set exactly in state `running`, `finishedAtMs` exactly in a finished one.
  * job.J10. Attempt numbers never exceed `maxAttempts`. job.J11. A completed job changes only when a user runs it again
- *   from scratch, or deletes something of it.
+ *   from scratch or from a step, or deletes something of it.
  *
  * Not here: slots and queues (the dispatcher), running (executor/), storage (codec.ts).
  * @module
@@ -30,13 +30,14 @@ import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
-import { released } from "./failure/hold.ts";
+import { hasHold, released } from "./failure/hold.ts";
 import type { JobEvents } from "./events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply, StartMessage } from "./messages.ts";
 import { forgetParent, purge } from "./commands/purge.ts";
 import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
-import { checkpoint, commitStart, deadline, progress } from "./reports.ts";
+import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
+import { rerun } from "./commands/rerun.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
 import { handlerKnown, overdue, type SandboxAnswer, start } from "./start.ts";
@@ -149,7 +150,10 @@ function withAftermath(step: JobStep, before: JobState, context: ReducerContext)
       ? withChildNews(step, before, context)
       : step;
   }
-  const told = withChildNews(withState(step, released(step.state)), before, context);
+  // After a rerun, it takes an attempt to show that the hold is over.
+  const isStillHeld = hasHold(step.state) && before.finishedAtMs === null;
+  const next = isStillHeld ? step : withState(step, released(step.state));
+  const told = withChildNews(next, before, context);
   if (finishedAtMs !== null) return withUnreadLogged(told, finishedAtMs);
   return run === before.run ? told : withoutEarlierRun(told, before);
 }
@@ -215,6 +219,8 @@ function receive(
       return commitStart(job, message);
     case "progress":
       return progress(job, message, context);
+    case "news":
+      return news(job, message, context);
     case "checkpoint":
       return checkpoint(job, message, context);
     case "wait":
@@ -252,6 +258,8 @@ function receive(
       return revoke(job, context);
     case "retry":
       return outdatedRetry(job, message, context) ?? retry(job, context, message);
+    case "rerun":
+      return rerun(job, message, context);
     case "run-now":
       return job.waits?.suspended && job.runAtMs > context.nowMs
         ? endSleep(job, context)

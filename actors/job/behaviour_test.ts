@@ -9,6 +9,7 @@ import { isExpired } from "./deadlines/expiry.ts";
 import type { JobMessage } from "./messages.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "./state.ts";
+import { NO_WAITS } from "./waits/state.ts";
 
 /** Dismissing changes no state: tests/node/failures_test.ts has it. */
 type Kind = Exclude<JobMessage["kind"], "dismiss" | "restore">;
@@ -31,6 +32,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   },
   "commit-start": { kind: "commit-start", token: TOKEN },
   "progress": { kind: "progress", token: TOKEN, percent: 40 },
+  "news": { kind: "news", token: TOKEN, news: { status: "1" } },
   "checkpoint": { kind: "checkpoint", token: TOKEN, value: '{"at":3}' },
   "adopted": { kind: "adopted" },
   "deadline": { kind: "deadline", atMs: NOW_MS },
@@ -38,6 +40,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "cancel": { kind: "cancel" },
   "revoke": { kind: "revoke" },
   "retry": { kind: "retry" },
+  "rerun": { kind: "rerun", ifVersion: 1, waits: NO_WAITS, lines: [], begun: undefined },
   "run-now": { kind: "run-now" },
   "hurry": { kind: "hurry" },
   "supersede": { kind: "supersede", spec: specOf() },
@@ -69,6 +72,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "ended-submitting": IGNORED,
     "commit-start": REFUSED,
     "progress": REFUSED,
+    "news": REFUSED,
     "checkpoint": REFUSED,
     "adopted": IGNORED,
     "deadline": IGNORED,
@@ -76,6 +80,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "cancel": "cancelled · done · changed",
     "revoke": "cancelled · done · changed",
     "retry": REFUSED,
+    "rerun": "pending · done · changed",
     "run-now": "pending · done · changed",
     "hurry": "pending · done · changed",
     "supersede": "pending · done · changed",
@@ -103,6 +108,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "ended-submitting": IGNORED,
     "commit-start": REFUSED,
     "progress": REFUSED,
+    "news": REFUSED,
     "checkpoint": REFUSED,
     "adopted": IGNORED,
     "deadline": IGNORED,
@@ -110,6 +116,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "cancel": "cancelled · done · changed",
     "revoke": "cancelled · done · changed",
     "retry": REFUSED,
+    "rerun": "pending · done · changed",
     "run-now": IGNORED,
     "hurry": IGNORED,
     "supersede": "pending · done · changed",
@@ -137,6 +144,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "ended-submitting": "completed · done · changed",
     "commit-start": IGNORED,
     "progress": "running · done · changed",
+    "news": "running · done · changed",
     "checkpoint": "running · done · changed",
     "adopted": IGNORED + " confirm",
     "deadline": IGNORED,
@@ -144,6 +152,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "cancel": "running · stopping · abort changed",
     "revoke": IGNORED,
     "retry": REFUSED,
+    "rerun": REFUSED,
     "run-now": REFUSED,
     "hurry": REFUSED,
     "supersede": REFUSED,
@@ -171,6 +180,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "ended-submitting": IGNORED,
     "commit-start": REFUSED,
     "progress": REFUSED,
+    "news": REFUSED,
     "checkpoint": REFUSED,
     "adopted": IGNORED,
     "deadline": IGNORED,
@@ -178,6 +188,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "cancel": "cancelled · done · changed",
     "revoke": IGNORED,
     "retry": REFUSED,
+    "rerun": "pending · done · changed",
     "run-now": "pending · done · changed",
     "hurry": "pending · done · changed",
     "supersede": REFUSED,
@@ -211,6 +222,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "ended-submitting": IGNORED,
     "commit-start": REFUSED,
     "progress": REFUSED,
+    "news": REFUSED,
     "checkpoint": REFUSED,
     "adopted": IGNORED,
     "deadline": IGNORED,
@@ -218,6 +230,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "cancel": REFUSED,
     "revoke": IGNORED,
     "retry": retry,
+    "rerun": "pending · done · changed",
     "run-now": REFUSED,
     "hurry": REFUSED,
     "supersede": REFUSED,
@@ -253,6 +266,11 @@ for (const state of JOB_STATES) {
     assert.deepEqual(Object.fromEntries(row), TABLE[state]);
   });
 }
+
+Deno.test("jobBehaviour() refuses a rerun that was planned for another version", () => {
+  const outdated = { ...MESSAGES.rerun, ifVersion: 0 } as JobMessage;
+  assert.equal(cell(jobIn("completed"), outdated), REFUSED);
+});
 
 Deno.test("jobBehaviour() keeps exactly running jobs in memory, and adopts them by their label", () => {
   for (const state of JOB_STATES) {

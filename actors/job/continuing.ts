@@ -17,7 +17,7 @@ import type { JobSpec } from "./spec.ts";
 import type { AttemptRecord, JobState } from "./state.ts";
 import { type JobPatch, type JobStep, unchanged } from "./step.ts";
 import { mailboxWith } from "./waits/signals.ts";
-import { NO_WAITS, undoStream } from "./waits/state.ts";
+import { type JobRun, NO_WAITS, undoStream } from "./waits/state.ts";
 
 /** Idempotency keys of signals that a run passes on to the next, the latest ones (job.J25). */
 const KEYS_PASSED_ON_MAX = 1_000;
@@ -39,6 +39,7 @@ export function nextRun(
     attempts: [{ ...last, error: continuedReport(run + 1) }],
     error: null,
     progress: null,
+    begun: undefined,
     checkpoint: "null",
     checkpointNote: undefined,
     waits: {
@@ -46,6 +47,7 @@ export function nextRun(
       mailbox: mailboxWith(waits, unread, nowMs), // (job.J24)
       keys: waits.keys.slice(-KEYS_PASSED_ON_MAX),
       continuedAtMs: nowMs,
+      ...(waits.reruns && { reruns: waits.reruns }), // (rerun.R1)
     },
   };
 }
@@ -67,13 +69,15 @@ export function nextSpec(
 }
 
 /** The journals that belong to one run, apart from those of its fan-outs. */
-export function journalsOfRun(run: number | undefined): readonly string[] {
-  return [stepStream(run), undoStream(run)];
+export function journalsOfRun(job: JobRun): readonly string[] {
+  return [stepStream(job.run), undoStream(job)];
 }
 
 /** `step`, which begins another run of the job `before`, with the deletion of the earlier run's journals (job.J25). */
 export function withoutEarlierRun(step: JobStep, before: JobState): JobStep {
-  return { ...step, carries: { ...step.carries, droppedJournals: journalsOfRun(before.run) } };
+  const kept = journalsOfRun(step.state);
+  const droppedJournals = journalsOfRun(before).filter((stream) => !kept.includes(stream));
+  return { ...step, carries: { ...step.carries, droppedJournals } };
 }
 
 /** `drop-journals`: deletes journals of an earlier run. */

@@ -26,12 +26,14 @@ import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
 import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/attempt.ts";
-import type { ErrorReport } from "./attempt/error.ts";
+import { briefError, type ErrorReport } from "./attempt/error.ts";
 import { refusedWaits, WAITING } from "./attempt/suspension.ts";
+import { afterAttempt } from "./attempt/step_starts.ts";
 import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
 import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
 import { whyNoRoomFor } from "./waits/signals.ts";
+import { backoffErrorOf } from "./waits/step_backoff.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
@@ -64,8 +66,6 @@ import {
   type RunningAttempt,
 } from "./state.ts";
 
-/** Longest error message kept in the history, characters: the head stays small; the last error is kept whole. */
-export const HISTORY_ERROR_CHARS_MAX = 500;
 /** The name of a time-out in the policy's lists, and for users. */
 const TIMEOUT_ERROR_NAME = "TimeoutError";
 /** Those lists also know it by a name that the time-outs of sockets and requests don't have. */
@@ -109,7 +109,8 @@ export function ended(
   const cleared = job.suspicion && hasRunToItsEnd(outcome) ? unsuspected(job) : job;
   const isPastHold = hasHold(job) && !holds && outcome.kind !== "unknown-handler" &&
     hasRunToItsEnd(outcome);
-  const judged = isPastHold ? released(cleared) : cleared;
+  const past = isPastHold ? released(cleared) : cleared;
+  const judged = message.news === undefined ? past : { ...past, ...message.news };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
   const concluded = conclude(
@@ -209,7 +210,16 @@ function abortOf(running: RunningAttempt, key: AttemptKey): JobEffect[] {
   return [{ kind: "abort", boot, key, reason: "cancelled", ...(worker && { worker }) }];
 }
 
-function conclude(ending: Ending, outcome: AttemptOutcome): JobStep {
+/** No step of an attempt that has ended is shown as running. */
+function withStepsEnded(ending: Ending, { kind }: AttemptOutcome): Ending {
+  const { job, nowMs } = ending;
+  if (job.begun === undefined) return ending;
+  const begun = afterAttempt(job.begun, { nowMs, isComplete: kind === "ok" });
+  return { ...ending, job: { ...job, begun } };
+}
+
+function conclude(given: Ending, outcome: AttemptOutcome): JobStep {
+  const ending = withStepsEnded(given, outcome);
   if (outcome.kind === "ok") {
     const { continues } = outcome;
     return continues ? continued(ending, outcome, continues.unread) : completed(ending, outcome);
@@ -269,7 +279,9 @@ function submitting(ending: Ending, { submissions = [] }: End<"ok">, patch: JobP
   const submitted = submissions.map((submission) => submission.id);
   const step = transitionTo(job, { ...patch, submitted }, ending);
   const parent = { id, spec: job.spec };
-  return withInserts(step, draftsOfSubmissions(submissions, { parent, nowMs })); // (continuation.SB1)
+  const earlier = job.waits?.fromStep?.submitted;
+  const added = earlier ? submissions.filter(({ id }) => !earlier.includes(id)) : submissions; // (job.R3)
+  return withInserts(step, draftsOfSubmissions(added, { parent, nowMs })); // (continuation.SB1)
 }
 
 function cancelled(ending: Ending, outcome: Exclude<AttemptOutcome, { kind: "ok" }>): JobStep {
@@ -383,7 +395,7 @@ function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
   const { job } = ending;
   if (outcome.begun === false) return sentBack(ending, outcome.noWorker ? "handler" : null);
   if (outcome.waits !== undefined) {
-    return suspended(ending, outcome.waits, outcome.storedSteps ?? 0);
+    return suspended(ending, outcome.waits, outcome.storedSteps);
   }
   if (outcome.postponedToMs !== undefined) {
     return postponed(ending, outcome.postponedToMs, outcome);
@@ -424,17 +436,18 @@ function postponed(
 }
 
 /** Its handler can only wait. Nothing is counted, and losses before this progress no longer are. */
-function suspended(ending: Ending, report: WaitReport, steps: number): JobStep {
+function suspended(ending: Ending, report: WaitReport, steps: number | undefined): JobStep {
   const { job } = ending;
-  const message = whyNoSuspension(job, report, steps);
+  const message = whyNoSuspension(job, report, steps ?? 0);
   if (message !== null) {
     return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
   }
-  const { patch, carries } = suspend(job, report, ending);
+  const { patch, carries } = suspend(job, report, { id: ending.id, nowMs: ending.nowMs, steps });
   const past = recorded(ending, "interrupted", WAITING);
+  const error = backoffErrorOf(patch.waits!);
   const step = transitionTo(
     job,
-    { ...OVER, ...past, ...laneAfter(ending), ...patch, lost: 0, error: null },
+    { ...OVER, ...past, ...laneAfter(ending), ...patch, lost: 0, error },
     ending,
   );
   return carries === undefined ? step : { ...step, carries };
@@ -493,7 +506,7 @@ function recorded(
     startedAtMs: running.startedAtMs,
     finishedAtMs: Math.max(nowMs, running.startedAtMs),
     outcome,
-    error: error === undefined ? null : brief(error),
+    error: error === undefined ? null : briefError(error),
   };
   if (running.worker !== undefined) record.worker = running.worker.id;
   // A suspended attempt goes on after its wait, or after the upgrade, so it has one record in the end.
@@ -504,18 +517,4 @@ function recorded(
   const attempts = earlier.slice(1 - ATTEMPTS_KEPT_MAX);
   attempts.push(record);
   return { attempts };
-}
-
-/** The error without its stack and with a shortened message; with its causes as far as there is room. */
-function brief(
-  { name, message, code, cause }: ErrorReport,
-  charsMax = HISTORY_ERROR_CHARS_MAX,
-): ErrorReport {
-  const room = charsMax - message.length;
-  return {
-    name,
-    message: room >= 0 ? message : message.slice(0, charsMax - 1) + "…",
-    ...(code !== undefined && { code }),
-    ...(cause !== undefined && room > 0 && { cause: brief(cause, room) }),
-  };
 }

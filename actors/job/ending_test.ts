@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "./attempt/attempt.ts";
-import { adopted, ended, HISTORY_ERROR_CHARS_MAX } from "./ending.ts";
+import { HISTORY_ERROR_CHARS_MAX } from "./attempt/error.ts";
+import { adopted, ended } from "./ending.ts";
 import { LABEL_WAITS_FOR_HANDLER } from "./codec.ts";
 import { indexingOf } from "./stored/indexing.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "./testing/samples.ts";

@@ -46,5 +46,9 @@ function journalsOfJob(snapshot: Snapshot): readonly string[] {
   // Whatever writes a line for a job has changed the job before, or does so in the same commit.
   if (snapshot.version === 1) return [];
   const { run, waits } = ifReadable(() => decodeJob(snapshot)) ?? {};
-  return [LOG_STREAM, ...journalsOfRun(run), ...waits === undefined ? [] : fanOutJournalsOf(waits)];
+  return [
+    LOG_STREAM,
+    ...journalsOfRun({ run, waits }),
+    ...waits === undefined ? [] : fanOutJournalsOf(waits),
+  ];
 }

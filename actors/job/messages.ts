@@ -8,8 +8,8 @@ import type { Submission } from "./submitting/submission.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
 import type { JobChanges, JobSpec } from "./spec.ts";
-import type { AssignedWorker, JobState, JobStateName } from "./state.ts";
-import type { ChildEnd, UndoneHistory, Vacancy } from "./waits/state.ts";
+import type { AssignedWorker, JobNews, JobState, JobStateName } from "./state.ts";
+import type { ChildEnd, JobWaits, UndoneHistory, Vacancy } from "./waits/state.ts";
 
 /** An instance that runs attempts. */
 export interface ExecutorPlace {
@@ -58,6 +58,8 @@ type JobOrder =
     readonly outcome: AttemptOutcome;
     /** The attempt's last lines for the job's log. Versions before 0.3.0 drop them. */
     readonly log?: readonly string[];
+    /** Its last ones. */
+    readonly news?: JobNews;
     /** As in `JobOptions`; set by the job's own node. */
     readonly failsOnMismatch?: true;
   }
@@ -112,12 +114,16 @@ type JobOrder =
     readonly kind: "signal";
     readonly name: string;
     readonly body: string;
+    /** Only the wait with this key takes it. */
+    readonly waitKey?: string;
     readonly idempotency?: { readonly key: string; readonly request: string };
   }
   /** The attempt `token` asks whether it is still the current one. */
   | { readonly kind: "commit-start"; readonly token: string }
   /** The progress of the attempt `token`, 0 to 100. */
   | { readonly kind: "progress"; readonly token: string; readonly percent: number }
+  /** Its status, or the steps that it has begun. */
+  | { readonly kind: "news"; readonly token: string; readonly news: JobNews }
   /** The attempt `token` stores `value` (JSON text) for later attempts; `final`: and no other one after it. */
   | {
     readonly kind: "checkpoint";
@@ -163,6 +169,17 @@ type JobOrder =
     /** It starts at this time instead of now. */
     readonly atMs?: number;
   }
+  /** A user runs it again from a step. The rest is what stays of the job as it was in `ifVersion`. */
+  | Signed & {
+    readonly kind: "rerun";
+    readonly ifVersion: number;
+    readonly waits: JobWaits;
+    /** Of the journal of steps. */
+    readonly lines: readonly string[];
+    readonly begun: JobState["begun"];
+    /** It starts at this time instead of now. */
+    readonly atMs?: number | undefined;
+  }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }
   /** A user purges a finished job. */
@@ -177,7 +194,7 @@ type JobOrder =
   | { readonly kind: "your-turn"; readonly ticket: string }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
-  /** The same for one of many, at `atMs` at the latest. It ends no sleep. */
+  /** The same for one of many, at `atMs` at the latest. It ends no sleep but a step's backoff. */
   | Signed & { readonly kind: "hurry"; readonly atMs?: number }
   /** A later submission with the same key replaces the spec. */
   | { readonly kind: "supersede"; readonly spec: JobSpec };
@@ -212,6 +229,8 @@ export type JobReply =
     };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;
+    /** To `signal`: it names no key, although so many waits for it have one. */
+    readonly keyedWaits?: number;
     /** To the end of a worker's attempt: what the job is now. Absent from versions before 0.4.0. */
     readonly state?: JobStateName;
     /** With `state`: why the attempt has failed. */
@@ -229,6 +248,8 @@ export type JobReply =
     readonly reason?: SignalRefusal;
     /** To `retry`: it would build on an undone step. */
     readonly isUndone?: true;
+    /** To `rerun`: the job has another version. */
+    readonly isOutdated?: true;
   }
   /** It does not belong to those for whom the sender acts. */
   | { readonly kind: "missing" };

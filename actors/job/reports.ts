@@ -37,6 +37,17 @@ export function progress(
   return transitionTo(job, { progress: percent }, { nowMs: context.nowMs });
 }
 
+/** `news`: an unchanged status is not written again. */
+export function news(
+  job: JobState,
+  { token, news }: Report<"news">,
+  { nowMs }: ReducerContext,
+): JobStep {
+  if (job.running?.token !== token) return refused(job, STALE);
+  const isKnown = news.status === job.status && news.begun === undefined;
+  return isKnown ? unchanged(job) : transitionTo(job, news, { nowMs });
+}
+
 /** `checkpoint`: stored for later attempts, at most `CHECKPOINT_CHARS_MAX` long. */
 export function checkpoint(
   job: JobState,

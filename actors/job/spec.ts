@@ -71,6 +71,11 @@ export interface JobSpec {
   /** How long it is kept after its end, ms; a cancelled job is kept like a failed one. */
   readonly retention: { readonly completedMs: number; readonly failedMs: number };
   readonly concurrencyKey: string | null;
+  /**
+   * `caller`: it is a child, and has inherited its key. `declined`: its handler has asked for none
+   * (submitting/inherited_keys.ts).
+   */
+  readonly keyOrigin?: "caller" | "declined";
   /** W3C trace id (32 hex digits) of the request that created it; null without tracing. */
   readonly traceId: string | null;
   /** The span of its submission (16 hex digits), the parent of its attempts' spans; absent: they are not traced. */

@@ -24,7 +24,8 @@ import { laneOf } from "./stored/indexing.ts";
 import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
 import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
-import { summaryOf } from "./waits/state.ts";
+import { firstRunOf, summaryOf } from "./waits/state.ts";
+import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
 import { traceparentOf } from "./job_trace.ts";
 
 /** Whether a job has a sandbox: now; perhaps in a moment, when it is woken again; or not for the time being. */
@@ -144,6 +145,8 @@ export function orderOf(
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;
   if (spec.metadata !== undefined) order.metadata = spec.metadata;
+  if (spec.concurrencyKey !== null) order.concurrencyKey = spec.concurrencyKey;
+  if (job.begun !== undefined) order.begun = job.begun.map(({ name, turn }) => ({ name, turn }));
   if (beginByMs !== undefined) order.beginByMs = beginByMs;
   if (spec.parents !== undefined) order.parents = spec.parents;
   if (job.run !== undefined) order.run = job.run;
@@ -151,7 +154,8 @@ export function orderOf(
   if (waits === undefined) return order;
   order.waitSummary = summaryOf(waits);
   if (waits.checkpointFinal) order.checkpointFinal = true;
-  if (waits.undoRounds) order.idempotencyKey = `${id}#${roundOf(job)}`;
+  if (waits.undoRounds || waits.fromStep) order.idempotencyKey = id + keySuffixOf(job);
+  if (waits.stepKeys) order.stepKeys = stepKeysOf(id, waits.stepKeys);
   return order;
 }
 
@@ -159,16 +163,15 @@ function isExclusive({ spec }: JobState): boolean {
   return spec.delivery === "at-most-once";
 }
 
-/** The job's run, and how often it was retried in that after its steps were undone. */
-function roundOf({ run = 1, waits }: JobState): string {
-  return waits?.undoRounds === undefined ? `${run}` : `${run}.${waits.undoRounds}`;
-}
-
 /** Another run of the job gets other submission ids; another attempt of the same run gets the same. */
 export function submitterOf(job: JobState): SubmissionScope {
-  const { queue, namespaces, limits } = job.spec;
-  const scope: Mutable<SubmissionScope> = { series: `${job.createdAtMs}.${job.run ?? 1}`, queue };
-  if (job.waits?.undoRounds) scope.childSeries = `${job.createdAtMs}.${roundOf(job)}`;
+  const { createdAtMs, run, waits, spec: { queue, namespaces, limits } } = job;
+  const scope: Mutable<SubmissionScope> = { series: `${createdAtMs}.${firstRunOf(job)}`, queue };
+  if (waits?.fromStep) {
+    scope.childSeries = `${createdAtMs}.${run}.${waits.undoRounds ?? 0}`;
+    scope.stepSeries = waits.fromStep.resubmitting
+      .map(({ name, turn, run }) => ({ name, turn, series: `${createdAtMs}.${run}` })); // (job.R3)
+  } else if (waits?.undoRounds) scope.childSeries = `${createdAtMs}.${roundOf(job)}`;
   if (namespaces !== undefined) scope.namespaces = namespaces;
   if (limits !== undefined) scope.limits = limits;
   return scope;

@@ -4,6 +4,7 @@
  */
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { ErrorReport } from "./attempt/error.ts";
+import type { BegunStep } from "./attempt/step_starts.ts";
 import type { JobSpec } from "./spec.ts";
 import type { JobWaits } from "./waits/state.ts";
 
@@ -80,7 +81,13 @@ export interface JobState {
   readonly turn?: { readonly ticket: string; readonly isHeld: boolean };
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
+  /** The line for its log that says that its children escape its key; empty: it is logged. */
+  readonly keyWarning?: string;
   readonly progress: number | null;
+  /** What its handler has last given to `ctx.status`, JSON text. */
+  readonly status?: string | undefined;
+  /** As an attempt has last reported them. Those that were stored since are in its journal too. */
+  readonly begun?: readonly BegunStep[] | undefined;
   /** JSON text; `null` when there is none. */
   readonly checkpoint: string;
   /** What the library of its handler has stored with that. */
@@ -109,6 +116,9 @@ export interface JobState {
   /** Who cancelled it last, likewise. */
   readonly cancelledBy?: string;
 }
+
+/** What an attempt has reported about itself, with the node's times. */
+export type JobNews = Pick<JobState, "status" | "begun">;
 
 /** The deadlines that a job can miss: of its start, its end, its success. */
 export type ServiceLevel = "start" | "finish" | "success";

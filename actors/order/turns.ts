@@ -43,6 +43,11 @@ export function keyIdOf({ queue, concurrencyKey }: JobSpec): ActorId {
   return orderedKeyId(queue, concurrencyKey ?? "");
 }
 
+/** Tells whether such a job takes a place if its queue is ordered (submit.IK2). */
+function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
+  return concurrencyKey !== null && keyOrigin !== "caller";
+}
+
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
 export function takeTurn(job: JobState, ticket: string, { nowMs }: ReducerContext): JobStep {
   if (job.turn?.ticket !== ticket) return refused(job, "it no longer has that place");
@@ -59,7 +64,7 @@ export function heldDraft(draft: Omit<Draft, "shard">, ticket: string): Omit<Dra
 
 /** The behaviour of jobs, with turns. */
 export function withTurns(jobs: JobBehaviour, isOrdered: IsOrdered): JobBehaviour {
-  const needsTurn = ({ spec }: JobState) => spec.concurrencyKey !== null && isOrdered(spec.queue);
+  const needsTurn = ({ spec }: JobState) => takesPlace(spec) && isOrdered(spec.queue);
   return {
     ...jobs,
     receive: (job, message, context) => {
@@ -135,8 +140,9 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
 ): Step<State, Reply, Effect> {
   const drafts = step.carries?.inserts;
   if (drafts === undefined || drafts.length >= ATOMIC_INSERTS_MAX) return step;
-  const joins = ({ kind, index: { lane } }: Omit<Draft, "shard">) =>
-    kind === JOB_KIND && hasKey(lane) && isOrdered(queueOfLane(lane) ?? "");
+  const joins = (draft: Omit<Draft, "shard">) =>
+    draft.kind === JOB_KIND && hasKey(draft.index.lane) &&
+    isOrdered(queueOfLane(draft.index.lane) ?? "") && takesPlace(decodeJob(draft as Snapshot).spec);
   if (!drafts.some(joins)) return step;
   const ticket = ticketOf(`${context.unique} new`);
   const places = new Map<ActorId, Place[]>();

@@ -99,6 +99,7 @@ function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueRe
 export function sameSettings(left: QueueState, right: QueueState): boolean {
   return left.paused === right.paused && sameLimits(left, right) &&
     !left.perKey.ordered === !right.perKey.ordered &&
+    !left.perKey.inherit === !right.perKey.inherit &&
     sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys) &&
     JSON.stringify(left.pauses) === JSON.stringify(right.pauses);
 }

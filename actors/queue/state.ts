@@ -19,8 +19,12 @@ export interface QueueState extends QueueLimits {
   readonly name: string;
   /** Its due jobs wait; running ones go on. */
   readonly paused: boolean;
-  /** `ordered`: the jobs of each key run one at a time, in the order of their acceptance (actors/order/). */
-  readonly perKey: RunLimits & { readonly ordered?: boolean };
+  readonly perKey: RunLimits & {
+    /** The jobs of each key run one at a time, in the order of their acceptance (actors/order/). */
+    readonly ordered?: boolean;
+    /** Jobs that handlers create get their parent's key (actors/job/submitting/inherited_keys.ts). */
+    readonly inherit?: boolean;
+  };
   /** Only patterns have any; never empty. */
   readonly pauses?: readonly NamedPause[];
 }
@@ -41,11 +45,11 @@ export type QueueUpdate = QueueState & {
 export function updatedQueue(
   { keys, keyChanges = {}, pauses: before = [], pauseChange, ...settings }: QueueUpdate,
 ): QueueState {
-  const { ordered, ...perKey } = settings.perKey;
+  const { ordered, inherit, ...perKey } = settings.perKey;
   const pauses = pauseChange ? changedPauses(before, pauseChange) : before;
   const rest = {
     ...settings,
-    perKey: ordered ? { ...perKey, ordered } : perKey,
+    perKey: { ...perKey, ...(ordered && { ordered }), ...(inherit && { inherit }) },
     ...(pauses.length > 0 && { pauses }),
   };
   const next = new Map(Object.entries(keys ?? {}));

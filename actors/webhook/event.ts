@@ -14,7 +14,7 @@ import { webhookEventId } from "./ids.ts";
 export interface WebhookEvent {
   /** An event that is sent twice has one id (webhook.NW2). */
   readonly id: string;
-  /** Only its progress changed. */
+  /** Only its progress or its status changed. */
   readonly progressOnly: boolean;
   readonly atMs: number;
   readonly job: {
@@ -28,6 +28,8 @@ export interface WebhookEvent {
     readonly maxAttempts: number;
     readonly node: string | null;
     readonly progress: number | null;
+    /** JSON text; absent: it has none. */
+    readonly status?: string;
     readonly runAtMs: number;
     readonly startedAtMs: number | null;
     readonly finishedAtMs: number | null;
@@ -41,12 +43,13 @@ export interface WebhookEvent {
 /** Longest message of an error that is sent, characters; the rest is cut. */
 const ERROR_CHARS_MAX = 1_000;
 
-/** The event that a transition is; undefined: neither state nor progress changed, or it is nobody's (webhook.NW3). */
+/** The event that a transition is; undefined: neither state, progress nor status changed, or it is nobody's (webhook.NW3). */
 export function webhookEventOf(
   { id, version, atMs, before, after }: JobEvent,
 ): WebhookEvent | undefined {
   const progressOnly = before.state === after.state;
-  if (progressOnly && (before.progress === after.progress || after.progress === null)) return;
+  const hasProgress = before.progress !== after.progress && after.progress !== null;
+  if (progressOnly && !hasProgress && before.status === after.status) return;
   const { spec, createdAtMs } = after;
   if (spec.queue.startsWith(OWN_PREFIX)) return;
   const { runAtMs, startedAtMs, finishedAtMs, progress, maxAttempts, state } = after;
@@ -66,6 +69,7 @@ export function webhookEventOf(
       node: last?.node ?? null,
       maxAttempts,
       progress,
+      ...(after.status !== undefined && { status: after.status }),
       runAtMs,
       startedAtMs,
       finishedAtMs,

@@ -251,6 +251,12 @@ export class Lease implements Execution {
       case "progress":
         if (this.#isNew(report)) reports.progress(attempt, report.percent);
         return answer(OK);
+      case "status":
+        if (this.#isNew(report)) reports.news(attempt, { status: report.value });
+        return answer(OK);
+      case "begun":
+        if (this.#isNew(report)) reports.news(attempt, { begun: report.steps });
+        return answer(OK);
       case "log":
         if (this.#isNew(report)) reports.log(attempt, report.lines);
         return answer(OK);
@@ -261,7 +267,8 @@ export class Lease implements Execution {
         return void this.#write("checkpoint", write).then(answer);
       }
       case "step": {
-        const write = () => reports.step(attempt, ...report.step);
+        const [name, result, turn, effects] = report.step;
+        const write = () => reports.step(attempt, name, result, turn, effects, report.times);
         return void this.#write(tryKeyOf(report.step), write).then(answer);
       }
       case "wait": {

@@ -2,6 +2,7 @@
  * Protocol: what remote workers and nodes tell each other, after validation. See docs/reference/worker-protocol.md.
  * @module
  */
+import type { BegunReport, StepTimes } from "../../actors/job/attempt/step_starts.ts";
 import type { NamedTexts } from "../../actors/job/spec.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
@@ -73,6 +74,9 @@ export interface HandedAttempt {
   readonly traceparent: string | undefined;
   readonly traceContext?: NamedTexts | undefined;
   readonly metadata?: NamedTexts | undefined;
+  readonly concurrencyKey?: string | undefined;
+  readonly begun?: AttemptOrder["begun"];
+  readonly stepKeys?: AttemptOrder["stepKeys"];
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
   readonly hasSteps: true | undefined;
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
@@ -107,6 +111,9 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     traceparent: order.trace?.parent,
     traceContext: order.traceContext,
     metadata: order.metadata,
+    concurrencyKey: order.concurrencyKey,
+    begun: order.begun,
+    stepKeys: order.stepKeys,
     hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
     historyChars: order.historyChars || undefined,
     waitSummary: order.waitSummary,
@@ -118,9 +125,11 @@ export type Report =
   & { readonly token: string; readonly seq?: number | undefined }
   & (
     | { readonly kind: "progress"; readonly percent: number }
+    | { readonly kind: "status"; readonly value: string }
+    | { readonly kind: "begun"; readonly steps: readonly BegunReport[] }
     | { readonly kind: "log"; readonly lines: readonly string[] }
     | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks
-    | { readonly kind: "step"; readonly step: KeptStep }
+    | { readonly kind: "step"; readonly step: KeptStep; readonly times?: StepTimes }
     | { readonly kind: "wait"; readonly request: WaitRequest }
     /** `number`: that of the call, or 0 inside a step. Nodes up to 0.4.0 send and read it only here. */
     | { readonly kind: "submit"; readonly call: JobRequestCall; readonly number: number }

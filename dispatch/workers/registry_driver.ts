@@ -31,6 +31,10 @@ import {
 
 /** Another node hears of the workers here this often at most, ms. */
 const SHARE_EVERY_MS = 1_000;
+/** A node that gets a worker's requests itself hears of that worker so many times in a lease. */
+const REMINDERS_PER_LEASE = 4;
+/** And at least this often, so that it shows when a worker with a long lease was last seen, ms. */
+const REMIND_EVERY_MS_MAX = 5_000;
 /** After changes were sent, further ones are gathered for this long for each other node, ms. */
 const GATHER_MS = 5;
 /** Characters of declarations after which a message to another node is full. */
@@ -363,10 +367,11 @@ export class WorkerRegistry {
 
   /** Tells a node of the workers that were seen here since `sinceMs`. */
   #sendSeen(boot: InstanceId, sinceMs: number): void {
+    const nowMs = this.clock.monotonicMs();
     this.#informed.delete(boot);
-    this.#informed.set(boot, this.clock.monotonicMs());
-    const entries = this.#entries.values().filter(({ seenHereMs }) => seenHereMs >= sinceMs)
-      .toArray();
+    this.#informed.set(boot, nowMs);
+    const span = { sinceMs, nowMs };
+    const entries = this.#entries.values().filter((one) => this.#isDue(one, boot, span)).toArray();
     if (this.#hasOlderNodes) return this.#send(entries, [boot]);
     for (let at = 0; at < entries.length; at += SHORT_SIGHTINGS_MAX) {
       const batch = entries.slice(at, at + SHORT_SIGHTINGS_MAX).map((entry) => {
@@ -378,6 +383,22 @@ export class WorkerRegistry {
         () => this.#informed.delete(boot),
       );
     }
+  }
+
+  /**
+   * Behind a load balancer, every node sees every worker. So while the other node has seen this one itself, and will
+   * keep it beyond the next reminder, a sighting waits for that.
+   */
+  #isDue(
+    { worker, untilMs, seenHereMs }: Entry,
+    to: InstanceId,
+    { sinceMs, nowMs }: { readonly sinceMs: number; readonly nowMs: number },
+  ): boolean {
+    const everyMs = Math.min(worker.leaseMs / REMINDERS_PER_LEASE, REMIND_EVERY_MS_MAX);
+    const remindedMs = sinceMs - sinceMs % everyMs;
+    if (nowMs >= remindedMs + everyMs) return seenHereMs >= remindedMs;
+    const keptMs = Math.min((untilMs.get(to) ?? 0) - nowMs, worker.leaseMs);
+    return seenHereMs >= sinceMs && keptMs < 2 * everyMs + 3 * this.#roundMs;
   }
 
   #send(entries: readonly Entry[], to: readonly InstanceId[]): void {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { Random } from "../../sim/world/random.ts";
 import { POLLS_MAX, WORKERS_MAX } from "./limits.ts";
 import { type Members, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Polls } from "./polls_driver.ts";
@@ -60,7 +61,7 @@ function twoNodes(otherVersion: string) {
       await clock.advance(500);
     }
   };
-  return { here, there, sent, work, emptyThere: () => start(1) };
+  return { clock, here, there, sent, work, emptyThere: () => start(1) };
 }
 
 Deno.test("a node gets a declaration once, and again if it lacks it or it has changed", async () => {
@@ -77,6 +78,53 @@ Deno.test("a node gets a declaration once, and again if it lacks it or it has ch
   await work({ ...worker, name: "changed" });
   assert.equal(emptied.get(worker.id)?.worker.name, "changed");
   assert.equal(emptied.declaration(worker.id, digest), undefined);
+});
+
+Deno.test("nodes that both get a worker's requests seldom tell each other", async () => {
+  const { clock, here, there, sent } = twoNodes("0.5.0");
+  const worker = { ...workerOf("a", 0), leaseMs: 15_000 };
+  for (let n = 0; n < 600; n++) {
+    const node = n % 2 === 0 ? here : there;
+    node.requestBegan(worker);
+    node.requestEnded(worker.id);
+    await clock.advance(100);
+  }
+  assert.ok(sent.length <= 2 * 20, `${sent.length} messages in a minute`);
+});
+
+Deno.test("the node that a worker with a long lease has left knows when it was last seen", async () => {
+  const { clock, here, there } = twoNodes("0.5.0");
+  const worker = { ...workerOf("a", 0), leaseMs: 3_600_000 };
+  for (let n = 0; n < 60; n++) {
+    const node = n < 5 ? there : here;
+    node.requestBegan(worker);
+    node.requestEnded(worker.id);
+    await clock.advance(2_000);
+  }
+  const ageMs = clock.wallMs() - there.get(worker.id)!.lastSeenAtMs;
+  assert.ok(ageMs < 10_000, `${ageMs} ms ago`);
+});
+
+Deno.test("a worker that moves between nodes is known to all while it lives, and not much longer", async () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    const random = new Random(seed);
+    const { clock, here, there } = twoNodes("0.5.0");
+    const worker = { ...workerOf("a", 0), leaseMs: random.pick([3_000, 7_000, 15_000, 60_000]) };
+    let forgotten = 0;
+    for (const node of [here, there]) {
+      node.onChange(({ state }) => state === "stopped" && forgotten++);
+    }
+    for (let n = 0; n < 40; n++) {
+      const node = random.pick([here, there]);
+      node.requestBegan(worker);
+      await clock.advance(random.pick([0, 0, 1_300, 20_000]));
+      node.requestEnded(worker.id);
+      await clock.advance(random.pick([0.01, 0.1, 0.3, 1]) * (worker.leaseMs - 1_500));
+    }
+    assert.equal(forgotten, 0, `seed ${seed}`);
+    await clock.advance(worker.leaseMs + 2_000);
+    assert.equal(forgotten, 2, `seed ${seed}`);
+  }
 });
 
 Deno.test("beside an older node, there are no digests", async () => {

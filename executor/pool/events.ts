@@ -120,12 +120,15 @@ export function wireOrderOf(
     checkpointNote: order.checkpointNote,
     revision: order.revision,
     steps: [...order.steps],
+    begun: order.begun,
+    stepKeys: order.stepKeys,
     waits: order.waits,
     historyChars: historyChars > SMALL_BYTES ? historyChars : undefined,
     exclusive: profile.exclusive === true,
     beginByMs: order.beginByMs,
     parents: order.parents,
     idempotencyKey: hasOwnKey ? idempotencyKeyOf(order) : undefined,
+    concurrencyKey: order.concurrencyKey,
     traceparent: order.trace?.parent,
   };
 }

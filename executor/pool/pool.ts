@@ -187,11 +187,13 @@ export class Pool {
         return reports.ended(key, report.outcome);
       case "progress":
         return reports.progress(key, report.percent);
+      case "news":
+        return reports.news(key, report.news);
       case "log":
         return reports.log(key, report.lines);
       case "step":
         return this.#answer(
-          reports.step(key, report.name, report.result, report.turn, report.effects),
+          reports.step(key, report.name, report.result, report.turn, report.effects, report.times),
           {
             ticket,
             request: report.request,

@@ -35,14 +35,17 @@ import {
   type SubmitCall,
 } from "../../actors/job/submitting/submit_call.ts";
 import {
+  type AttemptNews,
   type AttemptOrder,
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
   CHECKPOINT_NOTE_CHARS_MAX,
   type KeptStep,
   RESULT_CHARS_MAX,
+  STATUS_CHARS_MAX,
   type StepEffects,
 } from "../../actors/job/attempt/attempt.ts";
+import { BEGUN_STEPS_MAX, type StepTimes } from "../../actors/job/attempt/step_starts.ts";
 
 /** A host's exit code when memory outside of V8's bound ran out; V8's own abort is a signal. */
 export const EXIT_MEMORY = 86;
@@ -71,6 +74,9 @@ export interface WireOrder {
   readonly waits?: StoredWaits | undefined;
   /** The size of these two, characters; absent: it is small. */
   readonly historyChars?: number | undefined;
+  readonly begun?: AttemptOrder["begun"];
+  readonly stepKeys?: AttemptOrder["stepKeys"];
+  readonly concurrencyKey?: string | undefined;
   /** It needs a sandbox of its own. */
   readonly exclusive: boolean;
   /** It must not begin from then on (ms, wall clock). */
@@ -189,6 +195,7 @@ export type DescribeResult =
 export type AttemptReport =
   | { readonly kind: "ended"; readonly outcome: AttemptOutcome }
   | { readonly kind: "progress"; readonly percent: number }
+  | { readonly kind: "news"; readonly news: AttemptNews }
   | { readonly kind: "log"; readonly lines: readonly string[] }
   | {
     readonly kind: "step";
@@ -197,6 +204,7 @@ export type AttemptReport =
     readonly result: string;
     readonly turn?: number;
     readonly effects?: StepEffects;
+    readonly times?: StepTimes;
   }
   | {
     readonly kind: "checkpoint";
@@ -257,6 +265,8 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
       return isOutcome(value.outcome);
     case "progress":
       return typeof value.percent === "number" && value.percent >= 0 && value.percent <= 100;
+    case "news":
+      return isNews(value.news);
     case "log":
       return Array.isArray(value.lines) && value.lines.length <= LOG_LINES_PER_REPORT_MAX &&
         value.lines.every((line) => isText(line, TEXT_CHARS_MAX));
@@ -264,7 +274,8 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
       return Number.isInteger(value.request) && isText(value.name, TEXT_CHARS_MAX) &&
         isText(value.result, RESULT_CHARS_MAX) &&
         (value.turn === undefined || Number.isInteger(value.turn)) &&
-        (value.effects === undefined || isStepEffects(value.effects));
+        (value.effects === undefined || isStepEffects(value.effects)) &&
+        (value.times === undefined || isStepTimes(value.times));
     case "checkpoint":
       return Number.isInteger(value.request) && isText(value.value, CHECKPOINT_CHARS_MAX) &&
         isFlag(value.final) &&
@@ -275,6 +286,36 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
       return Number.isInteger(value.request) && isSubmitCall(value.call);
     default:
       return false;
+  }
+}
+
+function isNews(value: unknown): value is AttemptNews {
+  if (!isRecord(value)) return false;
+  const { status = "null", begun = [] } = value;
+  return isText(status, STATUS_CHARS_MAX) && isJson(status as string) && Array.isArray(begun) &&
+    begun.length <= BEGUN_STEPS_MAX && Array.from(begun).every(isBegunStep);
+}
+
+function isBegunStep(value: unknown): boolean {
+  if (!isRecord(value)) return false;
+  const { name, turn, try: tries = 1, runMs, agoMs, error, ...others } = value;
+  return Object.keys(others).length === 0 && isText(name, WAIT_NAME_CHARS_MAX) && isCount(turn) &&
+    isCount(tries) && isStepTimes({ runMs, agoMs }) &&
+    (error === undefined || isErrorReport(error));
+}
+
+function isStepTimes(value: unknown): boolean {
+  return isRecord(value) && isCount(value.runMs) &&
+    (value.agoMs === undefined || isCount(value.agoMs));
+}
+
+/** A status becomes part of its job's events as it is. */
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return !/[\n\r]/.test(text);
+  } catch {
+    return false;
   }
 }
 

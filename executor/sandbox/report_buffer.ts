@@ -1,13 +1,14 @@
 /**
  * ReportBuffer: gathers the reports of attempts, until the host requests them as one batch.
  *
- * Intuition: reports of the same turn of the event loop are sent together. Progress is kept only as its latest value,
+ * Intuition: reports of the same turn of the event loop are sent together. Progress and news are kept only as their latest values,
  * and log lines of one attempt as one list, so that a handler with many reports costs little.
  *
- * Bound: pending reports are at most the sandbox's attempts × (one end, one progress, a bounded log, its unanswered
+ * Bound: pending reports are at most the sandbox's attempts × (one end, one progress, one of news, a bounded log, its unanswered
  * durable reports); a handler is slowed by awaiting those.
  * @module
  */
+import type { AttemptNews } from "../../actors/job/attempt/attempt.ts";
 import { List, Map } from "../../handler/attempt/primordials.ts";
 import type { LastLines } from "../pool/last_lines.ts";
 import {
@@ -26,6 +27,7 @@ export interface SlotClaim {
 interface PendingReports {
   readonly place: SlotClaim;
   percent: number | null;
+  news: AttemptNews | null;
   lines: string[];
 }
 
@@ -57,6 +59,12 @@ export class ReportBuffer {
     this.#wake();
   }
 
+  news(place: SlotClaim, news: AttemptNews): void {
+    const pending = this.#pendingOf(place);
+    pending.news = { ...pending.news, ...news };
+    this.#wake();
+  }
+
   /** Adds a line to the attempt's log. */
   log(place: SlotClaim, line: string): void {
     const pending = this.#pendingOf(place);
@@ -79,7 +87,10 @@ export class ReportBuffer {
   #pendingOf(place: SlotClaim): PendingReports {
     let chatter = this.#pending.get(place.slot);
     if (!chatter) {
-      this.#pending.set(place.slot, chatter = { place, percent: null, lines: new List() });
+      this.#pending.set(
+        place.slot,
+        chatter = { place, percent: null, news: null, lines: new List() },
+      );
     }
     return chatter;
   }
@@ -89,8 +100,9 @@ export class ReportBuffer {
     if (!chatter) return;
     this.#pending.delete(slot);
     this.#addLines(chatter);
-    const { place: { sequence }, percent } = chatter;
+    const { place: { sequence }, percent, news } = chatter;
     if (percent !== null) this.#events.push([slot, sequence, { kind: "progress", percent }]);
+    if (news !== null) this.#events.push([slot, sequence, { kind: "news", news }]);
   }
 
   #addLines({ place: { slot, sequence }, lines }: PendingReports): void {

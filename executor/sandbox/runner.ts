@@ -23,6 +23,8 @@ import { AbortController, Error, List, Map, Promise } from "../../handler/attemp
 import { type BigIntChoice, parseForeignJson } from "../../handler/attempt/bigint_json.ts";
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
+import { Neighbours } from "../../handler/replay/patience.ts";
+import { comesFromEnd } from "../../handler/steps/ended.ts";
 import { decodedUrl } from "../stack_url.ts";
 import type { HandlerContext, RetryWithClasses } from "../../handler/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
@@ -102,6 +104,7 @@ export class Runner {
   readonly #spans: CodeSpans | undefined;
   /** By slot. Entries are overwritten: deleting would keep ended attempts in memory (churn_map.ts). */
   readonly #live = new Map<number, LiveAttempt | undefined>();
+  readonly #neighbours = new Neighbours();
   #load = 0;
   #begun = 0;
   readonly #context = new AsyncStorage<LiveAttempt>();
@@ -162,7 +165,7 @@ export class Runner {
   /** An uncaught error ends the attempt that it belongs to; one without an attempt is dropped. */
   uncaught(error: unknown, what: "unhandled rejection" | "uncaught error"): void {
     const attempt = this.#context.getStore() ?? this.#only() ?? this.#byStack(error);
-    if (!attempt) return;
+    if (!attempt || comesFromEnd(error)) return;
     this.#end(attempt, failed(error, { where: `${what}: `, retry: this.#retryOf(attempt) }));
     attempt.controller?.abort(error); // Its remaining code should stop, too.
   }
@@ -229,10 +232,12 @@ export class Runner {
       bigint,
       strict,
       retry,
+      neighbours: this.#neighbours,
       sink: {
         progress: (percent) => attempt.over || outbox.progress(attempt, percent),
+        news: (news) => attempt.over || outbox.news(attempt, news),
         log: (line) => attempt.over || outbox.log(attempt, line),
-        step: (name, result, turn, effects) =>
+        step: (name, result, turn, effects, times) =>
           this.#keep(attempt, {
             kind: "step",
             request: ++attempt.requests,
@@ -240,6 +245,7 @@ export class Runner {
             result,
             ...(turn !== undefined && { turn }),
             ...(effects !== undefined && { effects }),
+            ...(times !== undefined && { times }),
           }),
         checkpoint: (value, marks) => {
           const request = ++attempt.requests;
@@ -301,8 +307,8 @@ export class Runner {
   #end(attempt: LiveAttempt, outcome: AttemptOutcome): void {
     if (this.#live.get(attempt.slot) !== attempt) return; // (executor.R2)
     attempt.printed?.end();
-    attempt.over = true;
     if (attempt.ctx !== null) attemptOf(attempt.ctx).close();
+    attempt.over = true;
     this.#live.set(attempt.slot, undefined);
     this.#load--;
     this.#reports.report(attempt, { kind: "ended", outcome: attempt.postponed ?? outcome });

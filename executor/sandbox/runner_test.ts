@@ -139,8 +139,8 @@ Deno.test("Runner refuses reports of abandoned code, and reports when it has sto
   runner.push([{ kind: "abandon", slot: 0, sequence: 1 }]);
   assert.equal(outcomeOf(await collect()).kind, "ok");
   assert.deepEqual(refusals, [
-    "the step could not be saved: the attempt is over",
-    "the attempt is over",
+    'the step "before" is not stored, because the attempt is over',
+    'the step "after" is not stored, because the attempt is over',
   ]);
   assert.equal(runner.load, 0);
 });

@@ -2,7 +2,7 @@
  * Children: reads the jobs that `ctx.call` and `ctx.callEach` ask for, by the same rules as those of `ctx.submit`.
  * @module
  */
-import { batchOf, childId } from "../../actors/job/submitting/child_ids.ts";
+import { batchOf, childId, childPlace } from "../../actors/job/submitting/child_ids.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
 import { type JobRequestCall, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
 import type { NewWait, WaitKind, WaitReport, WaitRequest } from "../../actors/job/attempt/waits.ts";
@@ -60,8 +60,7 @@ function childOf(
   if (naming !== undefined) {
     throw new SubmissionRefused(`${naming}: a child job gets its id from its parent; use name`);
   }
-  // The handler is part of the id, so that items which were checked for one can't be given to another.
-  const step = [JSON.stringify([kind, name, options?.name]), turn, 0] as const;
+  const step = childPlace({ kind, name, turn }, options?.name);
   const child = read({ kind: "submit", request, payload, step }, { unmetered: kind !== "call" });
   const id = childId(child.id);
   if (child.relay !== undefined || id.length + INDEX_CHARS > ID_CHARS_MAX) {

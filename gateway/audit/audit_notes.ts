@@ -11,11 +11,15 @@ import { AUDIT_IDS_MAX } from "../../services/limits.ts";
 export interface AuditNotes {
   /** Which things are meant: the conditions of the request, no payload. */
   readonly filter?: Readonly<Record<string, unknown>>;
+  /** The step from which they were to run again. */
+  readonly fromStep?: string;
   /** Nothing was to be changed. */
   readonly dryRun?: true;
   /** How many there were, and how many it was done to. */
   readonly matched?: number;
   readonly done?: number;
+  /** How many of their descendants it was done to as well. */
+  readonly descendants?: number;
   /** The first of them. */
   readonly ids?: readonly string[];
 }

@@ -68,6 +68,13 @@ Deno.test("every write is written down with who, what, which and what came of it
   ]);
 });
 
+Deno.test("a rerun is written down with its step", async () => {
+  const { as, lines } = audited();
+  await as("ci", "POST /job/a/retry", { body: { fromStep: "tax" } });
+  await as("ci", "POST /jobs/retry", { body: { all: true, fromStep: "invoice" } });
+  assert.deepEqual(lines.map(({ fromStep }) => fromStep), ["tax", "invoice"]);
+});
+
 Deno.test("reads are not written down, refused writes are, with whoever tried", async () => {
   const { as, ask, lines } = audited();
   await as("eye", "GET /jobs");

@@ -15,6 +15,7 @@ const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
   ...["id", "state", "jobId", "jobIds", "next", "cursor"],
   ...["accepted", "rejected", "jobs", "errors", "omitted", "incomplete", "outcomes", "early"],
   ...["matched", "done", "refused", "refusals", "spared", "preview", "asOf"],
+  ...["alreadyRerun", "withoutStep", "descendants"],
 ]);
 
 /** `response` to a write, cut down to what may be told (auth.WR1). Refusals and streams of ids stay as they are. */
@@ -33,6 +34,7 @@ export async function writeOnlyResponse(response: Response): Promise<Response> {
 function visibleOf(name: string, value: unknown): unknown {
   if (name === "jobs") return visibleItemsOf(value);
   if (name === "preview") return namelessPreview(value as Preview);
+  if (name === "descendants") return { ...value as object, unfinished: [] };
   if (name === "refusals") {
     return (value as object[]).map((one) => ({ ...one, example: undefined }));
   }
@@ -44,7 +46,7 @@ function visibleOf(name: string, value: unknown): unknown {
 }
 
 /** Of a dry run: enough to ask before undos run. */
-function namelessPreview(preview: Preview): Preview {
+function namelessPreview({ rerun: _, ...preview }: Preview): Preview {
   const count = preview.undos.reduce((sum, one) => sum + one.count, 0);
   return { ...preview, examples: [], undos: count > 0 ? [{ name: "-", step: "-", count }] : [] };
 }

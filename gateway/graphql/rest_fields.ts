@@ -62,10 +62,10 @@ export const MUTATIONS: RestFields = {
   submitJobs: { request: ({ jobs }) => post("/jobs", jobs) },
   cancelJob: { request: ({ id }) => remove(one("job", id)) },
   retryJob: {
-    request: ({ id, payload, fromStart, acceptChange }) => {
+    request: ({ id, payload, fromStart, acceptChange, fromStep, fromTurn, rerunId }) => {
       const edit = {
         ...(payload !== undefined && { payload }),
-        ...given({ fromStart, acceptChange }),
+        ...given({ fromStart, acceptChange, fromStep, fromTurn, rerunId }),
       };
       return post(`${one("job", id)}/retry`, Object.keys(edit).length === 0 ? undefined : edit);
     },

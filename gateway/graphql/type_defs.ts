@@ -48,6 +48,7 @@ const NAMES: TypeHints["names"] = {
   HistoryGroup: "HistoryGroup",
   RunTimeChange: "RunTimeChange",
   FailureGroup: "FailureGroup",
+  PurgedDescendants: "PurgedDescendants",
   "Job.submittedBy": "ID",
   "Job.submitted": "ID",
   "Job.traceId": "String",
@@ -176,6 +177,7 @@ const LISTS = /* GraphQL */ `
 
 const ACTION =
   "filter: JobFilter, all: Boolean, limit: Int, cursor: String, dryRun: Boolean, asOf: DateTime";
+const RERUN = "fromStep: String, fromTurn: Int, rerunId: String";
 
 const ROOTS = /* GraphQL */ `
   type Query {
@@ -210,8 +212,8 @@ const ROOTS = /* GraphQL */ `
     "An invalid job is rejected without affecting the others."
     submitJobs(jobs: [JobInput!]!): BulkSubmission
     cancelJob(id: ID!): Job
-    "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code."
-    retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean): Job
+    "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code. fromStep runs that step again, and what came after it."
+    retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean, ${RERUN}): Job
     runJob(id: ID!): Job
     revokeJob(id: ID!): Job
     "Updates a waiting job."
@@ -219,9 +221,9 @@ const ROOTS = /* GraphQL */ `
     "Permanently deletes a finished job and returns its id."
     purgeJob(id: ID!): ID
     cancelJobs(${ACTION}): BulkAction
-    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, spread: Duration): BulkAction
+    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, spread: Duration): BulkAction
     runJobs(${ACTION}, spread: Duration): BulkAction
-    purgeJobs(${ACTION}): BulkAction
+    purgeJobs(${ACTION}, descendants: Boolean): BulkAction
     dismissJobs(${ACTION}): BulkAction
     restoreJobs(${ACTION}): BulkAction
     silenceFailure(id: ID!, for: Duration!, note: String): FailureGroup

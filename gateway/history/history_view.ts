@@ -25,7 +25,7 @@ const statsShape = {
   completed: z.number(),
   failed: z.number().describe("Jobs that failed with no retries left."),
   cancelled: z.number(),
-  retried: z.number().describe("Attempts that failed or were lost, and are retried."),
+  retried: z.number().describe("Attempts and steps that failed or were lost, and are retried."),
   lag: durationsSchema.nullable().describe("Time from due to started; null if nothing started."),
   runTime: durationsSchema.nullable().describe(
     "The handler's own run time, in attempts that returned, threw or timed out.",

@@ -16,13 +16,15 @@ import { given } from "../schemas/validate.ts";
 import {
   jobActionSchema,
   jobFilter,
+  jobPurgeActionSchema,
   jobRetryActionSchema,
   jobRunActionSchema,
 } from "./job_filter.ts";
 import { actionResponseSchema } from "./job_responses.ts";
+import { rerunWishOf } from "./rerun_request.ts";
 
 type Command = BulkRequest["command"];
-type Action = z.output<typeof jobRetryActionSchema>;
+type Action = z.output<typeof jobRetryActionSchema> & z.output<typeof jobPurgeActionSchema>;
 
 const ACTIONS: Record<Command, { readonly summary: string; readonly schema?: z.ZodType<Action> }> =
   {
@@ -32,7 +34,7 @@ const ACTIONS: Record<Command, { readonly summary: string; readonly schema?: z.Z
       schema: jobRunActionSchema,
     },
     cancel: { summary: "Cancel jobs by filter" },
-    purge: { summary: "Permanently delete finished jobs by filter" },
+    purge: { summary: "Permanently delete finished jobs by filter", schema: jobPurgeActionSchema },
     dismiss: { summary: "Dismiss failed jobs from the failure inbox; they stay failed" },
     restore: { summary: "Restore dismissed jobs to the failure inbox" },
   };
@@ -66,26 +68,37 @@ function actionRoute(command: Command, clock: Clock): Route {
           scope: "read",
         });
       }
-      const { limit = ACTION_LIMIT_MAX, ids, fromStart, acceptChange, dryRun } = body;
+      const { limit = ACTION_LIMIT_MAX, ids, fromStart, acceptChange, descendants, dryRun } = body;
+      const wish = rerunWishOf(body);
       const filter = jobFilter(command === "run" && !ids ? { state: "retrying", ...body } : body);
       const terms = JSON.stringify([
         filter,
         command,
         ...(fromStart ? ["from start"] : []),
         ...(acceptChange ? ["accept change"] : []),
+        ...(wish ? [wish] : []),
+        ...(descendants ? ["descendants", ids] : []),
       ]);
       const cursor = body.cursor && openCursor(body.cursor, terms);
       if (cursor === undefined && body.cursor !== undefined) return BAD_CURSOR;
-      noteForAudit(raw, { filter: withoutValues(filter), ...(dryRun && { dryRun }) });
+      noteForAudit(raw, {
+        filter: withoutValues(filter),
+        ...(wish && { fromStep: wish.step }),
+        ...(dryRun && { dryRun }),
+      });
       const asOf = iso(body.asOf ?? clock.wallMs() + 1);
+      // The cursor has the filter of earlier versions, so that it works on their nodes too.
+      const { state, ...inAnyState } = filter;
       const { first, ...result } = await jobs.bulk({
-        filter,
+        filter: state === body.state ? filter : { ...inAnyState, inBackoff: true },
         command,
         limit,
-        ...given({ ids, fromStart, acceptChange, dryRun, cursor }),
+        ...given({ ids, fromStart, acceptChange, descendants, dryRun, cursor }),
+        ...(wish && { fromStep: { ...wish, isOneOfMany: true } }),
         ...given({ asOfMs: body.asOf, spreadMs: body.spread }),
       });
       noteForAudit(raw, { matched: result.matched, done: result.done, ids: first });
+      if (result.descendants) noteForAudit(raw, { descendants: result.descendants.total });
       return {
         ...result,
         cursor: result.cursor === null ? null : sealCursor(result.cursor, terms),

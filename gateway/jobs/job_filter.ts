@@ -10,6 +10,7 @@ import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
 import { parseCondition } from "../../services/jobs/find/where.ts";
 import { given } from "../schemas/validate.ts";
 import { acceptChange, fromStart } from "./job_request.ts";
+import { checkRerun, rerunShape } from "./rerun_request.ts";
 import {
   duration,
   instant,
@@ -146,7 +147,7 @@ function checkAll(
   else if (filtered && action.all === true) refuse("all: true and a filter can't be used together");
 }
 
-/** The body of `POST /jobs/cancel|purge|dismiss|restore`. */
+/** The body of `POST /jobs/cancel|dismiss|restore`. */
 export const jobActionSchema = z.strictObject(actionShape).superRefine(checkAll)
   .meta({ id: "JobAction" });
 
@@ -155,9 +156,22 @@ export const jobRetryActionSchema = z.strictObject({
   ...actionShape,
   fromStart,
   acceptChange,
+  ...rerunShape,
   spread,
 })
-  .superRefine(checkAll).meta({ id: "JobRetryAction" });
+  .superRefine(checkAll).superRefine(checkRerun).meta({ id: "JobRetryAction" });
+
+/** The body of `POST /jobs/purge`. */
+export const jobPurgeActionSchema = z.strictObject({
+  ...actionShape,
+  descendants: z.boolean().optional().meta({
+    description: "Also delete their children, their undos and the jobs that they have submitted, " +
+      "at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`.",
+  }),
+}).superRefine(checkAll).refine(({ descendants, limit }) => !descendants || limit === undefined, {
+  path: ["limit"],
+  message: "descendants and limit can't be used together",
+}).meta({ id: "JobPurgeAction" });
 
 /** The body of `POST /jobs/run`. */
 export const jobRunActionSchema = z.strictObject({ ...actionShape, spread }).superRefine(checkAll)

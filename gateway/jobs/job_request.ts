@@ -32,6 +32,7 @@ import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
+import { checkRerun, rerunShape } from "./rerun_request.ts";
 
 /** Longest time-out of an attempt, ms: a week, well within one platform timer. */
 export const TIMEOUT_MS_MAX = 7 * 86_400_000;
@@ -300,8 +301,9 @@ export const retryRequestSchema = z.strictObject({
   payload: jobShape.payload,
   fromStart,
   acceptChange,
+  ...rerunShape,
 })
-  .meta({ id: "JobRetryRequest" });
+  .superRefine(checkRerun).meta({ id: "JobRetryRequest" });
 
 /** A spec, or why there can be none: its payload is too large. */
 export type SpecResult =

@@ -3,6 +3,7 @@
  * @module
  */
 import { JOB_STATES } from "../../actors/job/state.ts";
+import { RERUN_EFFECTS } from "../../services/jobs/rerun/effects.ts";
 import { z } from "../../deps.ts";
 import { NAMED_LABELS_MAX, NAMES_COUNTED_MAX } from "../../services/jobs/find/waiting_for.ts";
 import { jobId, jobStateName } from "../schemas/fields.ts";
@@ -130,6 +131,21 @@ export const actionResponseSchema = z.strictObject({
     }).meta({ id: "RefusalGroup" }),
   ).optional().meta({ description: "Why jobs were refused." }),
   spared: z.int().optional().meta({ description: "Further jobs, left alone because of `asOf`." }),
+  alreadyRerun: z.int().optional().meta({
+    description: "With `fromStep`: further jobs, left alone because they have had this rerun.",
+  }),
+  withoutStep: z.int().optional().meta({
+    description: "With `fromStep`: further jobs, left alone because they have not run that step.",
+  }),
+  descendants: z.strictObject({
+    total: z.int().meta({ description: "How many were deleted, or in a dry run, would be." }),
+    refused: z.int().meta({ description: "How many stay; `refusals` says why." }),
+    unfinished: z.array(z.string()).meta({
+      description: "The ids of the descendants that stay because they have not finished.",
+    }),
+  }).meta({ id: "PurgedDescendants" }).optional().meta({
+    description: "Of a purge with `descendants`. The numbers leave out those that have matched.",
+  }),
   preview: z.strictObject({
     total: z.int().meta({ description: "The number of jobs that would be changed." }),
     states: z.array(z.strictObject({ state: jobStateName, count: z.int() })),
@@ -149,6 +165,20 @@ export const actionResponseSchema = z.strictObject({
     parents: z.array(z.strictObject({ id: z.string(), undos: z.int() })).meta({
       description:
         "Further jobs that would fail, and run so many undos, unless they catch their child's error. Several pages may list the same one.",
+    }),
+    rerun: z.array(
+      z.strictObject({
+        effect: z.enum(RERUN_EFFECTS),
+        name: z.string().meta({
+          description: "Of a step or wait without its key, or of a handler.",
+        }),
+        count: z.int(),
+        description: z.string().meta({
+          description: "The rest of a sentence that begins with the name.",
+        }),
+      }).meta({ id: "RerunEffect" }),
+    ).optional().meta({
+      description: "With `fromStep`: what would become of steps, signals, children and undos.",
     }),
   }).meta({ id: "ActionPreview" }).optional(),
   asOf: moment.optional().meta({ description: "For the next request: when the action began." }),

@@ -22,6 +22,8 @@ import { payloadText, retryRequestSchema } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
 import { logQuery, stepsQuery } from "./job_filter.ts";
 import { jobJson, type JobView } from "./job_view.ts";
+import { rerunWishOf } from "./rerun_request.ts";
+import { noteForAudit } from "../audit/audit_notes.ts";
 
 /** The path parameters of the routes of one job. */
 export const jobParams = z.strictObject({ id: jobId });
@@ -128,17 +130,20 @@ function retryRoute(clock: Clock): Route {
     access: WRITE,
     id: "retryJob",
     tag: "jobs",
-    summary: "Run a finished or held job again",
+    summary: "Run a job again, or a part of it",
     description:
       "A payload in the body replaces the job's payload, and the old one is recorded in its " +
       "log. Completed steps and the checkpoint are kept unless fromStart is true. A completed " +
-      "job can only be rerun with fromStart. A held job is tried at once, and takes only acceptChange.",
+      "job can only be rerun with fromStart or fromStep, and a waiting one only with fromStep. A " +
+      "held job is tried at once, and takes only acceptChange or fromStep. For a dry run, give " +
+      "the job's id to POST /jobs/retry.",
     params: jobParams,
     body: { schema: retryRequestSchema, optional: true },
     responses: DONE,
-    handle: async ({ params: { id }, body }, { jobs }) => {
+    handle: async ({ params: { id }, body, raw }, { jobs }) => {
       const edit = retryOptions(body);
       if (edit instanceof Problem) return edit;
+      if (edit.fromStep) noteForAudit(raw, { fromStep: edit.fromStep.step });
       const outcome = await jobs.command(id, "retry", edit);
       return commandResult(outcome, { id, nowMs: clock.wallMs() });
     },
@@ -146,8 +151,12 @@ function retryRoute(clock: Clock): Route {
 }
 
 function retryOptions(
-  { payload, fromStart = false, acceptChange = false }: z.output<typeof retryRequestSchema>,
+  { payload, fromStart = false, acceptChange = false, ...rest }: z.output<
+    typeof retryRequestSchema
+  >,
 ): RetryOptions | Problem {
+  const fromStep = rerunWishOf(rest);
+  if (fromStep !== undefined) return { fromStep };
   const terms = { ...(fromStart && { fromStart }), ...(acceptChange && { acceptChange }) };
   if (payload === undefined) return terms;
   const text = payloadText(payload);
@@ -213,7 +222,8 @@ function purgeRoute(): Route {
     summary: "Permanently delete a finished job",
     description:
       "Deletes the job's record, log and steps, and the copies of its data in its flow and in " +
-      "that flow's dependent jobs. Its id and Idempotency-Key can be used again.",
+      "that flow's dependent jobs. Its id and Idempotency-Key can be used again. To delete its " +
+      "descendants too, use `POST /jobs/purge` with `ids` and `descendants`.",
     params: jobParams,
     responses: {
       200: { description: "Deleted", schema: purgedResponseSchema },

@@ -1,7 +1,7 @@
 /**
  * JobView: a job as users see it.
  *
- * Intuition: payload, result and checkpoint are JSON text in the store and are spliced into the
+ * Intuition: payload, result, checkpoint and status are JSON text in the store and are spliced into the
  * answer as they are: they are never parsed on the way out, however large.
  *
  * Invariants: gateway.V1. Every documented field is always present. gateway.V2. The text is valid JSON if the stored
@@ -14,6 +14,7 @@ import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
+import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
@@ -131,12 +132,15 @@ export const jobResponseSchema = z.strictObject({
     description: "The failure group of a failed or held job.",
   }),
   retryingGroup: z.string().nullable().meta({
-    description: "The failure group of a job that waits for a retry.",
+    description: "The failure group of a job that waits for a retry, its own or a step's.",
   }),
   heldSince: moment.nullable().meta({
     description: "Set while the job is held, because its code doesn't fit its history.",
   }),
   progress: z.number().nullable(),
+  status: z.unknown().meta({
+    description: "What its handler has last given to ctx.status, or null.",
+  }),
   createdAt: moment,
   runAt: moment.meta({
     description: "When it is due. While it waits without a time limit: when it last began to run.",
@@ -220,6 +224,10 @@ export const jobEventSchema = z.strictObject({
   queue: z.string(),
   attempt: z.int(),
   progress: z.number().nullable(),
+  status: z.unknown().optional().meta({ description: "As in the job; absent if it has none." }),
+  stepRetries: z.int().optional().meta({
+    description: "How many of its steps have failed with this change, and will be tried again.",
+  }),
   lag: ms.nullable().meta({ description: "How late the current attempt started, in ms." }),
   at: moment,
 }).meta({ id: "JobEvent" });
@@ -252,7 +260,8 @@ export function jobText(record: JobRecord, nowMs: number): string {
   return `${
     JSON.stringify(responder).slice(0, -1)
   },"payload":${spec.payload},"result":${job.result}` +
-    `,"checkpoint":${job.checkpoint},${JSON.stringify(remainder(record)).slice(1)}`;
+    `,"checkpoint":${job.checkpoint},"status":${job.status ?? "null"},` +
+    JSON.stringify(remainder(record)).slice(1);
 }
 
 /** Everything but the texts that are spliced; the fingerprint and attempt tokens stay inside. */
@@ -335,9 +344,15 @@ export function eventView(event: StreamedEvent): JobEventView {
     queue: event.queue,
     attempt: event.attempt,
     progress: event.progress,
+    ...statusView(event),
+    ...(event.stepRetries && { stepRetries: event.stepRetries }),
     lag: event.lagMs,
     at: iso(event.atMs),
   };
+}
+
+function statusView({ status }: Pick<JobState, "status">) {
+  return status === undefined ? undefined : { status: new JsonPart(status) };
 }
 
 /** The current state of a job in the form of its events. */
@@ -351,6 +366,7 @@ export function recordEventView(record: JobRecord, nowMs: number): JobEventView 
     queue: job.spec.queue,
     attempt: job.running?.number ?? job.counted,
     progress: job.progress,
+    ...statusView(job),
     lag: lagMsOf(job),
     at: iso(nowMs),
   };

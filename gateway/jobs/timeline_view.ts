@@ -63,26 +63,40 @@ export const timelineSchema = z.strictObject({
       }),
       state: z.enum(["waiting", "running", "abandoned", "completed", "timed-out", "failed"]).meta({
         description: "An abandoned wait has lost a race, or was open when its job ended. " +
+          "An abandoned step was running when its attempt ended. " +
           "An undo is waiting until its job is created, and then running until that ends.",
       }),
       startedAt: moment.nullable().meta({
-        description: "Null for steps, and for undos without a job.",
+        description:
+          "Null for steps that a version before 0.6.0 has run, and for undos without a job.",
       }),
       endedAt: moment.nullable(),
       result: z.unknown().meta({ description: "Of a step or a child, or the body of a signal." }),
       resultOmitted: z.boolean().meta({
         description: `The result has more than ${TIMELINE_RESULT_CHARS_MAX} characters.`,
       }),
-      error: z.strictObject({ name: z.string(), message: z.string() }).nullable(),
+      error: z.strictObject({ name: z.string(), message: z.string() }).nullable()
+        .meta({ description: "For a step's backoff that has not ended: the step's error." }),
     }).meta({ id: "TimelineEntry" }),
   ).meta({
-    description: "In the order in which the handler got them; then open waits, then undos.",
+    description:
+      "In the order in which the handler got them; then steps that are running or have only failed, then open waits, then undos.",
   }),
-  signals: z.array(z.strictObject({ name: z.string(), body: z.unknown(), receivedAt: moment }))
+  signals: z.array(
+    z.strictObject({
+      name: z.string(),
+      key: z.string().optional(),
+      body: z.unknown(),
+      receivedAt: moment,
+    }),
+  )
     .meta({ description: "The mailbox: signals that no wait has taken yet, oldest first." }),
   run: runSchema,
   continuedAt: moment.nullable().meta({
     description: "When this run began, if the job continued as new.",
+  }),
+  rerun: z.strictObject({ step: z.string(), turn: z.int(), at: moment }).optional().meta({
+    description: "The job was last rerun from this step. The entries before it are older.",
   }),
 }).meta({ id: "JobTimeline" });
 
@@ -100,7 +114,7 @@ export function openWaitView(entry: TimelineEntry) {
 }
 
 /** The JSON text of a timeline. Results keep their digits. */
-export function timelineText({ entries, mailbox, run, continuedAtMs }: Timeline): string {
+export function timelineText({ entries, mailbox, run, continuedAtMs, rerun }: Timeline): string {
   return JSON.stringify({
     entries: entries.map((entry) => ({
       ...openWaitView(entry),
@@ -111,10 +125,11 @@ export function timelineText({ entries, mailbox, run, continuedAtMs }: Timeline)
       resultOmitted: entry.result === null,
       error: entry.error ?? null,
     })),
-    signals: mailbox.map(({ name, body, atMs }) => (
-      { name, body: new JsonPart(body), receivedAt: iso(atMs) }
+    signals: mailbox.map(({ name, key, body, atMs }) => (
+      { name, key, body: new JsonPart(body), receivedAt: iso(atMs) }
     )),
     run,
     continuedAt: isoOrNull(continuedAtMs ?? null),
+    rerun: rerun && { step: rerun.step, turn: rerun.turn, at: isoOrNull(rerun.atMs) },
   });
 }

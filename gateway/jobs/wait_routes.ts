@@ -2,7 +2,11 @@
  * The routes for jobs that wait: `POST /job/{id}/signal/{name}` and `GET /job/{id}/timeline`.
  * @module
  */
-import { SIGNAL_NAME, SIGNAL_NAME_RULE } from "../../actors/job/attempt/waits.ts";
+import {
+  SIGNAL_NAME,
+  SIGNAL_NAME_RULE,
+  WAIT_NAME_CHARS_MAX,
+} from "../../actors/job/attempt/waits.ts";
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { type BodyReader, JSON_TYPES } from "../http/body.ts";
@@ -12,12 +16,13 @@ import { JsonText, Reply } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobId } from "../schemas/fields.ts";
+import { warnings } from "../schemas/responses.ts";
 import { timelineSchema, timelineText } from "./timeline_view.ts";
 
 /** A signal waits in its job's head, which is written at every change. */
 const SIGNAL_BYTES_MAX = 64 * 1024;
 
-const receiptSchema = z.strictObject({ id: jobId, signal: z.string() }).meta({
+const receiptSchema = z.strictObject({ id: jobId, signal: z.string(), warnings }).meta({
   id: "SignalReceipt",
 });
 
@@ -37,6 +42,11 @@ function signalRoute(bodies: BodyReader): Route {
       "The body is any JSON of up to 64 KiB; without one it is null. The signal is durable when it " +
       "is acknowledged, and stays in the job's mailbox until a ctx.waitFor of this name takes it.",
     params: z.strictObject({ id: jobId, name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE) }),
+    query: z.object({
+      key: z.string().min(1).max(WAIT_NAME_CHARS_MAX).optional().meta({
+        description: "Only the ctx.waitFor with this key takes the signal.",
+      }),
+    }),
     headers: {
       "Idempotency-Key": {
         ...IDEMPOTENCY_KEY,
@@ -50,7 +60,7 @@ function signalRoute(bodies: BodyReader): Route {
       409: { description: "The job has finished, or its mailbox is full" },
       422: { description: "The Idempotency-Key was used with another body" },
     },
-    handle: async ({ params: { id, name }, headers, raw, memory }, { jobs }) => {
+    handle: async ({ params: { id, name }, query, headers, raw, memory }, { jobs }) => {
       const read = await bodies.typedJson({ raw, memory }, {
         bytesMax: SIGNAL_BYTES_MAX,
         optional: true,
@@ -60,9 +70,18 @@ function signalRoute(bodies: BodyReader): Route {
       const body = read.value instanceof JsonPart
         ? read.value.text
         : JSON.stringify(read.value ?? null);
-      const outcome = await jobs.signal(id, { name, body, key: headers["Idempotency-Key"] });
+      const outcome = await jobs.signal(id, {
+        name,
+        body,
+        key: headers["Idempotency-Key"],
+        ...(query.key && { waitKey: query.key }),
+      });
       const receipt = { id, signal: name };
-      if (outcome.kind === "accepted") return new Reply(202, receipt);
+      if (outcome.kind === "accepted") {
+        const { keyedWaits } = outcome;
+        const warned = keyedWaits && { warnings: [keyMissing(name, keyedWaits)] };
+        return new Reply(202, { ...receipt, ...warned });
+      }
       if (outcome.kind === "repeated") return receipt;
       if (outcome.kind !== "refused" || outcome.reason === undefined) {
         return unmetProblem(outcome, "job", id);
@@ -71,6 +90,11 @@ function signalRoute(bodies: BodyReader): Route {
       return new Problem("mailbox-full", outcome.why);
     },
   });
+}
+
+function keyMissing(name: string, waits: number): string {
+  return `the job waits for ${waits} signals "${name}" with different keys, and this one names no ` +
+    "key, so it may go to another item's wait: send it with the key of its item";
 }
 
 function timelineRoute(): Route {

@@ -182,6 +182,7 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
     concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
     rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
     ...((perKey?.ordered ?? now.perKey.ordered) && { ordered: true }),
+    ...((perKey?.inherit ?? now.perKey.inherit) && { inherit: true }),
   };
   return {
     ...now,
@@ -205,7 +206,11 @@ function view(
     paused,
     ...(pausedBy !== undefined && { pausedBy }),
     ...limitsView(settings),
-    perKey: { ...limitsView(perKey), ...(perKey.ordered && { ordered: true }) },
+    perKey: {
+      ...limitsView(perKey),
+      ...(perKey.ordered && { ordered: true }),
+      ...(perKey.inherit && { inherit: true }),
+    },
     ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
     inUse,
   };

@@ -76,8 +76,13 @@ export const queueSettingsSchema = z.strictObject({
       description:
         "The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted.",
     }),
+    inherit: z.boolean().optional().meta({
+      description:
+        "Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one.",
+    }),
   }).nullable().optional().meta({
-    description: "Limits that apply to each concurrency key; null: no limits and no order.",
+    description:
+      "Limits that apply to each concurrency key; null: no limits, no order and no inheriting.",
   }),
   keys: keys.optional().meta({
     description:

@@ -183,7 +183,8 @@ function triggerRoute(): Route {
     summary: "Run a schedule now",
     description:
       "Ignores the rule and the overlap policy, and works while the schedule is paused. It " +
-      "does not count toward the schedule's runs. Each call creates a job.",
+      "does not count toward the schedule's runs. Each call creates a job. `warnings` says so if " +
+      "it overlaps with another run against the policy.",
     params: scheduleParams,
     responses: { 202: { description: "The job is durable", schema: triggerResponseSchema } },
     handle: async ({ params: { id } }, { schedules }) => {
@@ -193,9 +194,23 @@ function triggerRoute(): Route {
       const location = made.flowId === undefined
         ? `/job/${encodeURIComponent(made.jobId ?? "")}`
         : `/flow/${encodeURIComponent(made.flowId)}`;
-      return new Reply(202, made, { location });
+      const { beside } = outcome;
+      return new Reply(202, { ...made, ...(beside && { warnings: [overlapWarning(beside)] }) }, {
+        location,
+      });
     },
   });
+}
+
+function overlapWarning(
+  { overlap, runIds }: { readonly overlap: string; readonly runIds: readonly string[] },
+): string {
+  const { jobId, flowId } = namedRun(runIds[0]!);
+  const others = runIds.length === 1
+    ? `${flowId ?? jobId} has not finished`
+    : `${runIds.length} earlier runs have not finished, such as ${flowId ?? jobId}`;
+  return `a trigger ignores overlap "${overlap}": the new run doesn't wait, although ${others}. ` +
+    "Cancel one if they must not run together";
 }
 
 function backfillRoute(): Route {

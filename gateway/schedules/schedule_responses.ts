@@ -143,7 +143,9 @@ export const schedulePageResponseSchema = z.strictObject({
 }).meta({ id: "SchedulePage" });
 
 /** What became of a trigger. */
-export const triggerResponseSchema = z.strictObject(made).meta({ id: "ScheduleTriggered" });
+export const triggerResponseSchema = z.strictObject({ ...made, warnings }).meta({
+  id: "ScheduleTriggered",
+});
 
 /** What became of a backfill. */
 export const backfillResponseSchema = z.strictObject({

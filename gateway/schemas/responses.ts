@@ -43,6 +43,9 @@ export const queueResponseSchema = z.strictObject({
     ordered: z.boolean().optional().meta({
       description: "True if the jobs of each key run in order; otherwise absent.",
     }),
+    inherit: z.boolean().optional().meta({
+      description: "True if jobs that handlers create get their parent's key; otherwise absent.",
+    }),
   }),
   keys: z.record(z.string(), z.strictObject({ concurrency: z.int().nullable(), rate })).optional()
     .meta({

@@ -4,6 +4,7 @@
  * Each report is checked by itself, so that a wrong one spoils no other. Not here: what they do (services/workers/).
  * @module
  */
+import { BEGUN_STEPS_MAX } from "../../actors/job/attempt/step_starts.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
@@ -17,6 +18,7 @@ import {
   CHECKPOINT_NOTE_CHARS_MAX,
   LOG_LINE_CHARS_MAX,
   RESULT_CHARS_MAX,
+  STATUS_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
 import {
@@ -24,6 +26,7 @@ import {
   FAN_OUT_CONCURRENCY,
   FAN_OUT_ITEMS_MAX,
   FAN_OUT_PAGES_MAX,
+  HOLD_REVISION,
   ITEMS_PER_PAGE_MAX,
   LATEST_REVISION,
   NEW_WAITS_MAX,
@@ -213,7 +216,7 @@ const waitsShape = {
     PAYLOADS_RULE,
   ),
   awaited: z.array(z.string().max(2 * WAIT_NAME_CHARS_MAX)).max(2 * JOURNAL_LINES_MAX),
-  revision: z.literal([REVISION, LATEST_REVISION]).optional(),
+  revision: z.literal([REVISION, HOLD_REVISION, LATEST_REVISION]).optional(),
 };
 
 const rerunSchema = z.array(z.union([z.tuple([stepName, counter(1), counter(1)]), stepName])).max(
@@ -226,6 +229,16 @@ const submittedSchema = z.array(callSchema)
   .optional();
 
 const runMs = whole(0, DURATION_MS_MAX).optional();
+const agoMs = runMs;
+
+const begunSchema = z.strictObject({
+  name: stepName,
+  turn: counter(1),
+  try: counter(1).optional(),
+  runMs: runMs.unwrap(),
+  agoMs,
+  error: z.strictObject({ name: z.string(), message: z.string() }).optional(),
+}).meta({ id: "WorkerBegunStep" });
 
 function report<Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) {
   return z.strictObject({ token, kind: z.literal(kind), seq: counter(0).optional(), ...shape });
@@ -235,6 +248,8 @@ const reportSchema = z.discriminatedUnion(
   "kind",
   [
     report("progress", { percent: z.number().min(0).max(100) }),
+    report("status", { value: jsonText(STATUS_CHARS_MAX) }),
+    report("begun", { steps: z.array(begunSchema).max(BEGUN_STEPS_MAX) }),
     report("log", { lines: z.array(z.string()).min(1).max(JOURNAL_LINES_MAX) }),
     report("checkpoint", {
       value: jsonText(CHECKPOINT_CHARS_MAX),
@@ -253,6 +268,8 @@ const reportSchema = z.discriminatedUnion(
       error: errorSchema.optional(),
       retryable: z.boolean().optional(),
       backoffMs: whole(0, DURATION_MS_MAX).optional(),
+      runMs,
+      agoMs,
     }),
     report("undo", { name: stepName, turn: counter(1), try: counter(1).optional(), ...childShape }),
     report("cursor", { name: stepName, turn: counter(1), value: jsonText(CURSOR_CHARS_MAX.each) }),
@@ -297,7 +314,7 @@ const reportSchema = z.discriminatedUnion(
     report("cancelled", {}),
     report("interrupted", { begun: z.boolean().optional() }),
   ],
-  "must be a report whose kind is progress, log, checkpoint, step, cursor, undo, submit, wait, items, outcomes, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
+  "must be a report whose kind is progress, status, begun, log, checkpoint, step, cursor, undo, submit, wait, items, outcomes, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
 )
   .meta({ id: "WorkerReport" });
 
@@ -456,7 +473,9 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
   const { token, seq } = report;
   switch (report.kind) {
     case "progress":
+    case "begun":
       return report;
+    case "status":
     case "checkpoint":
       return { ...report, value: inOneLine(report.value) };
     case "log":
@@ -480,7 +499,14 @@ export function readReport(sent: unknown, nowMs: number): Report | string {
       const step = submitted.length + inner.length + Object.keys(marks).length > 0
         ? [name, inOneLine(result), turn, effects] as const
         : [name, inOneLine(result), turn] as const;
-      return { kind: "step", token, seq, step };
+      const { runMs, agoMs } = report;
+      return {
+        kind: "step",
+        token,
+        seq,
+        step,
+        ...(runMs !== undefined && { times: { runMs, agoMs } }),
+      };
     }
     case "wait":
     case "items":

@@ -31,7 +31,12 @@ const stepSchema = z.object({
   again: z.literal(true).optional(),
 });
 
-const waitShape = { id: z.string(), check: z.string().optional() };
+const waitShape = {
+  id: z.string(),
+  check: z.string().optional(),
+  payloadCheck: z.string().optional(),
+};
+const useShape = { name: z.string(), turn: z.int() };
 const endShape = { result: jsonText.optional(), error: errorReport.optional() };
 
 export const workAnswerSchema = z.object({
@@ -52,6 +57,8 @@ export const workAnswerSchema = z.object({
     checkpointNote: jsonText.optional(),
     revision: z.int().optional(),
     steps: z.array(stepSchema).optional(),
+    begun: z.array(z.object(useShape)).optional(),
+    stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),
     waits: z.object({
       ended: z.array(z.object({ ...waitShape, ...endShape, position: z.int() })),
       open: z.array(z.object(waitShape)),
@@ -66,6 +73,7 @@ export const workAnswerSchema = z.object({
     traceparent: z.string().optional(),
     traceContext: z.record(z.string(), z.string()).optional(),
     metadata: z.record(z.string(), z.string()).optional(),
+    concurrencyKey: z.string().optional(),
   })),
   verdicts: z.array(z.object({
     verdict: z.enum(["ok", "retry", "stale", "refused"]),

@@ -11,14 +11,13 @@
  * @module
  */
 import type { DedupRule } from "../../actors/unique/spec.ts";
-import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import {
   type CallOrigin,
-  type JobRequestCall,
   type ReadSubmission,
   SubmissionRefused,
 } from "../../actors/job/submitting/submit_call.ts";
 import { companionId, submittedId } from "../../actors/job/submitting/ids.ts";
+import { type Place, submittedName } from "../../actors/job/submitting/names_driver.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
 import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -49,6 +48,7 @@ const notByHandlers = z.never(NOT_BY_HANDLERS_RULE).optional();
 const submissionSchema = z.strictObject({
   ...jobShape,
   payload: z.never("is the second argument of ctx.submit").optional(),
+  concurrencyKey: jobShape.concurrencyKey.nullable(),
   runAt: instant.optional(),
   delay: duration().optional(),
   id: jobId.optional(),
@@ -68,12 +68,7 @@ const submissionSchema = z.strictObject({
   if (first && second) refuse(second, `${first} and ${second} can't be used together`);
 });
 
-/** Hex digits of a submission's name: two of one shard never have the same. */
-const NAME_CHARS = 20;
-
 type Origin = Parameters<ReadSubmission>[1];
-/** Calls in a step are numbered within it, so that skipping the step changes no other id. */
-type Place = NonNullable<JobRequestCall["step"]> | number;
 type Request = z.output<typeof submissionSchema>;
 
 /** Reads what handlers submit; `defaults` as for requests, `quotas` by their last count. */
@@ -96,7 +91,8 @@ export function readSubmission(
       throw refusal([{ path: "queue", message: `${queue} is outside the namespaces of this job` }]);
     }
     const payload = payloadOf(call.payload);
-    const made = jobTemplate({ ...request, queue, payload }, defaults);
+    const concurrencyKey = request.concurrencyKey ?? undefined;
+    const made = jobTemplate({ ...request, concurrencyKey, queue, payload }, defaults);
     if (!made.ok) throw refusal(made.errors);
     const full = !origin.unmetered && quotas?.take([{
       ...made.template,
@@ -107,7 +103,9 @@ export function readSubmission(
     const { runAt: runAtMs = null, delay: delayMs = 0 } = request;
     const trace = traceOf(origin);
     return {
-      job: made.template,
+      job: request.concurrencyKey === null
+        ? { ...made.template, keyOrigin: "declined" }
+        : made.template,
       runAtMs,
       delayMs,
       ...naming(request, { origin, queue, place: call.step ?? origin.count }),
@@ -139,7 +137,7 @@ function naming(
     readonly place: Place;
   },
 ): Pick<Submission, "id" | "relay"> {
-  const name = nameOf(origin, key ?? place);
+  const name = submittedName(origin.jobId, origin.submitter, key ?? place);
   const parent = actorId(origin.jobId);
   const relayed = (own: string, gate: DedupRule | null = null) => ({
     id: actorId(own),
@@ -160,11 +158,6 @@ function naming(
   }
   const made = submittedId(parent, name);
   return made === undefined ? relayed(`~${name}`) : { id: made };
-}
-
-function nameOf({ jobId, submitter: { series } }: Origin, keyOrPlace: string | Place): string {
-  const text = JSON.stringify([jobId, series, keyOrPlace]);
-  return sha256(text).slice(0, NAME_CHARS);
 }
 
 function traceOf({ traceparent }: CallOrigin): Submission["trace"] {

@@ -18,6 +18,7 @@ function setup() {
   const exposition = new Exposition(metrics.metrics());
   const heard: unknown[] = [];
   const inner: AttemptReports = {
+    news: () => {},
     progress: (...said) => void heard.push(["progress", ...said]),
     log: (...said) => void heard.push(["log", ...said]),
     step: (...said) => Promise.resolve(void heard.push(["step", ...said])),

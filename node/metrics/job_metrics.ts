@@ -7,6 +7,7 @@
  * @module
  */
 import { wasPostponed } from "../../actors/job/attempt/postponement.ts";
+import { stepRetriesIn } from "../../actors/job/waits/step_backoff.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../../actors/job/state.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
@@ -63,15 +64,17 @@ export class JobMetrics {
     this.#registry.of(queue, name).created[origin]++;
   }
 
-  /** Jobs of ours changed. Cost for what is no transition, such as progress: two comparisons. */
+  /** Jobs of ours changed. Cost for what is no transition, such as progress: three comparisons. */
   changed(events: readonly Pick<JobEvent, "before" | "after">[]): void {
     for (const event of events) this.#count(event);
   }
 
   #count({ before, after: job }: Pick<JobEvent, "before" | "after">): void {
     const moved = job.state !== before.state;
-    if (!moved && job.breached === before.breached) return;
+    const stepRetries = stepRetriesIn({ before, after: job });
+    if (!moved && job.breached === before.breached && stepRetries === 0) return;
     const series = this.#registry.of(job.spec.queue, job.spec.name);
+    series.retries.error += stepRetries;
     for (const level of job.breached.slice(before.breached.length)) {
       series.breaches[level]++;
     }
@@ -111,7 +114,7 @@ export class JobMetrics {
       }),
       this.#counter({
         name: "orrery_job_retries_total",
-        help: "Attempts that will be retried, by outcome.",
+        help: "Attempts and steps that will be retried, by outcome.",
         by: "cause",
         keys: CAUSES,
         of: ({ retries }) => retries,

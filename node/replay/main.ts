@@ -16,16 +16,18 @@ const HELP = `Usage: orrery replay [DIR] [flags]      (in a checkout: deno task 
 
 Replays a cluster's waiting jobs against the handlers in DIR (default: handlers), without running
 a step or changing a job. Exit code 1: a job would stray; 2: the trial could not be run;
-3: all jobs were skipped.
+3: all jobs were skipped, or with --fail-on-skipped, any.
 
   --url URL            a node of the cluster  [ORRERY_URL]
   --key KEY            an API key with the scope read  [ORRERY_KEY]
   --key-file FILE      a file with that key  [ORRERY_KEY_FILE]
   --config FILE        a node's configuration, for its rules about handlers (default: cluster.json)
   --timeout DURATION   skip a job whose replay takes longer (default: 10s)
+  --fail-on-skipped    fail if a job could not be checked
   --json               print all jobs as JSON`;
 const EXIT = { fits: 0, strays: 1, failed: 2, unchecked: 3 } as const;
 const ALL_SKIPPED = "all jobs were skipped, so nothing was checked: see the reasons in the report";
+const SOME_SKIPPED = "not all jobs could be checked: see the reasons in the report";
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean" } as const;
 const FLAGS = {
@@ -34,6 +36,7 @@ const FLAGS = {
   "key-file": TEXT,
   config: TEXT,
   timeout: TEXT,
+  "fail-on-skipped": SWITCH,
   json: SWITCH,
   help: SWITCH,
 };
@@ -63,11 +66,11 @@ async function replay(args: string[]): Promise<number> {
   const trial = new Trial(new TrialSource([{ url, key }]), { timeout: values.timeout });
   const report = await replayFolder(trial, loaded.config);
   console.log(values.json ? JSON.stringify(report) : reportLines(report).join("\n"));
-  if (report.replayed === 0 && report.skipped.length > 0) {
-    console.error(`orrery replay: ${ALL_SKIPPED}`);
-    return EXIT.unchecked;
-  }
-  return report.strayed.length > 0 ? EXIT.strays : EXIT.fits;
+  const { replayed, strayed, skipped } = report;
+  if (strayed.length > 0) return EXIT.strays;
+  if (skipped.length === 0 || replayed > 0 && !values["fail-on-skipped"]) return EXIT.fits;
+  console.error(`orrery replay: ${replayed === 0 ? ALL_SKIPPED : SOME_SKIPPED}`);
+  return EXIT.unchecked;
 }
 
 function fail({ message }: Error): number {

@@ -12,6 +12,7 @@
  * less learns it when he comes back.
  * @module
  */
+import { stepRetriesIn } from "../../actors/job/waits/step_backoff.ts";
 import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
@@ -23,7 +24,7 @@ import type {
   StreamedEvent,
 } from "../jobs/service.ts";
 
-/** Events held for subscribers that come back: some 2 MB, a second of full load. */
+/** Events held for subscribers that come back: some 2 MB without statuses, a second of full load. */
 export const EVENTS_BUFFERED_MAX = 10_000;
 
 /** What is published: the feed numbers it. */
@@ -59,9 +60,11 @@ const NO_PEERS: RemoteSubscription = { heard: Promise.resolve([]), stop: () => {
 
 /** What streams tell of a job's change, or of its beginning. */
 export function jobChangeOf(
-  { id, version, skippedVersions, atMs, after: job }: Omit<JobEvent, "before">,
+  { id, version, skippedVersions, atMs, before, after: job }:
+    & Omit<JobEvent, "before">
+    & Partial<Pick<JobEvent, "before">>,
 ): JobChange {
-  const change: JobChange = {
+  const change: Mutable<JobChange> = {
     jobId: id,
     version,
     state: job.state,
@@ -72,6 +75,9 @@ export function jobChangeOf(
     lagMs: lagMsOf(job),
     atMs,
   };
+  const stepRetries = before && stepRetriesIn({ before, after: job });
+  if (stepRetries) change.stepRetries = stepRetries;
+  if (job.status !== undefined) change.status = job.status;
   if (job.finishedAtMs !== null && !job.purged) change.ended = job;
   return skippedVersions === undefined ? change : { ...change, skippedVersions };
 }
@@ -133,6 +139,8 @@ export class BufferedFeed implements WritableJobFeed {
     if (held.skippedVersions !== change.skippedVersions) {
       held.skippedVersions = change.skippedVersions;
     }
+    if (held.status !== change.status) held.status = change.status;
+    if (held.stepRetries !== change.stepRetries) held.stepRetries = change.stepRetries;
     if (this.#everything.size === 0 && this.#byJob.size === 0) return;
     const event = { ...held };
     this.publishing = change;

@@ -10,13 +10,14 @@ export const BULK_COMMANDS_IN_FLIGHT_MAX = 128;
 export async function mapConcurrently<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,
+  inFlightMax = BULK_COMMANDS_IN_FLIGHT_MAX,
 ): Promise<readonly Result[]> {
   const results: Result[] = [];
   const queue = items.entries();
   const lane = async () => {
     for (const [at, item] of queue) results[at] = await work(item);
   };
-  const lanes = Math.min(BULK_COMMANDS_IN_FLIGHT_MAX, items.length);
+  const lanes = Math.min(inFlightMax, items.length);
   await Promise.all(Array.from({ length: lanes }, lane));
   return results;
 }

@@ -48,6 +48,7 @@ import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
+import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
 import { readQueueUse } from "./queue_use.ts";
@@ -70,6 +71,7 @@ import type {
   SubmitAnswer,
   SubmitOutcome,
 } from "./service.ts";
+import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 
@@ -205,6 +207,11 @@ class Jobs implements JobService {
     if (command === "retry") {
       const refusal = await refusalOfUndoneChild(this.#system, id, asked);
       if (refusal !== undefined) return refusal;
+      const { fromStep, atMs } = terms;
+      if (fromStep !== undefined) {
+        const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
+        return await rerunJob(deps, id, { ...asked, fromStep, atMs });
+      }
       await this.#reserveChange(id, terms);
       const cleared = await retakeUniqueKey(this.#deps, id, terms);
       if ("kind" in cleared) return cleared;
@@ -238,13 +245,14 @@ class Jobs implements JobService {
 
   bulk(request: BulkRequest): Promise<BulkResult> {
     const { system, clock } = this.#deps;
+    if (request.descendants) return purgeWithDescendants({ system, clock }, request);
     return applyToAll({ system, clock, act: (jobs) => this.#commandEach(jobs, request) }, request);
   }
 
   /** Returns only why commands were not done: the other outcomes hold their jobs. */
   async #commandEach(
     jobs: readonly ChosenJob[],
-    { command, fromStart, acceptChange, spreadMs, ...request }: BulkRequest,
+    { command, fromStart, acceptChange, fromStep, spreadMs, ...request }: BulkRequest,
   ): Promise<readonly (Unmet | undefined)[]> {
     if (command === "purge") {
       const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
@@ -255,6 +263,7 @@ class Jobs implements JobService {
         ...askedBy(request),
         ...(fromStart && { fromStart }),
         ...(acceptChange && { acceptChange }),
+        ...(fromStep && { fromStep }),
         ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
         // Its parent may have retried it, and it may have failed again.
         ...(command === "retry" && isChildId(id) && { ifVersion: version }),
@@ -264,7 +273,7 @@ class Jobs implements JobService {
         : this.command(id, command, terms);
       const outcome = await asked.catch(unknownAfter);
       return "record" in outcome ? undefined : outcome;
-    });
+    }, fromStep && RERUNS_IN_FLIGHT_MAX);
   }
 
   async logs(

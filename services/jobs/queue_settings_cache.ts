@@ -20,7 +20,7 @@ import {
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
-import { UNLIMITED } from "../../actors/limiter/limits.ts";
+import { isLimited, limitsOfKey, UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import type { QueueSettings } from "./service.ts";
 
@@ -95,6 +95,17 @@ export class QueueSettingsCache {
   /** Whether new jobs of the queue take a place in the order of their key. */
   isOrdered(name: string): boolean {
     return this.#settings.get(name)?.perKey.ordered === true;
+  }
+
+  /** Whether jobs that handlers create in the queue get their parent's key. */
+  inherits(name: string): boolean {
+    return this.#settings.get(name)?.perKey.inherit === true;
+  }
+
+  /** What holds back the jobs of this key in the queue; undefined: nothing. */
+  restraintOf(queue: string, concurrencyKey: string): "limit" | "pause" | undefined {
+    if (this.pauses.over({ queue, name: undefined, concurrencyKey })) return "pause";
+    return isLimited(limitsOfKey(this.settings(queue), concurrencyKey)) ? "limit" : undefined;
   }
 
   /** The pattern by which the queue is paused together with others (actors/queue/pauses.ts); undefined: none. */

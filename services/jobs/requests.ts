@@ -59,8 +59,25 @@ export type Unmet =
     readonly why: string;
     /** The reason without the ids and names in `why`, to group refusals; absent: it has none. */
     readonly general?: string;
+    /** As in the job's reply. */
+    readonly isOutdated?: true;
+    readonly needless?: Needless;
   }
   | Unanswered;
+
+/** Why a job needs no rerun from a step: it has had it, or has not run that step. */
+export type Needless = "alreadyRerun" | "withoutStep";
+
+/** The step from which a job is to run again. */
+export interface RerunWish {
+  /** Without a key, it means all keys. */
+  readonly step: string;
+  readonly turn: number;
+  /** A job takes a rerun with this id only once. */
+  readonly id?: string;
+  /** Without an id, any earlier rerun from this step counts as this one. */
+  readonly isOneOfMany?: true;
+}
 
 /** Who asks for a change. */
 export interface RequestedBy {
@@ -78,6 +95,8 @@ export interface RetryOptions extends RequestedBy {
   readonly fromStart?: boolean;
   /** A held job goes on despite the change that its error names. */
   readonly acceptChange?: boolean;
+  /** Instead of the three above; waiting and completed jobs too. */
+  readonly fromStep?: RerunWish;
   /** It starts at this time instead of now. */
   readonly atMs?: number;
   /** Only if the stored job has this version. */
@@ -85,11 +104,14 @@ export interface RetryOptions extends RequestedBy {
 }
 
 /** A command on all jobs of a filter. */
-export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart" | "acceptChange"> {
+export interface BulkRequest
+  extends RequestedBy, Pick<RetryOptions, "fromStart" | "acceptChange" | "fromStep"> {
   readonly filter: JobFilter;
   /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
   readonly ids?: readonly string[];
   readonly command: "cancel" | "retry" | "run" | "purge" | "dismiss" | "restore";
+  /** For `purge`: with the jobs that they have created, at any depth. `limit` then doesn't apply, and `cursor` does. */
+  readonly descendants?: boolean;
   /** Change nothing, and say what would happen. */
   readonly dryRun?: boolean;
   /** Jobs that were submitted or have ended at or after this time are left alone. */
@@ -103,6 +125,8 @@ export interface BulkRequest extends RequestedBy, Pick<RetryOptions, "fromStart"
 /** Which jobs a list or a bulk action means: all given conditions hold. */
 export interface JobFilter {
   readonly state?: JobStateName;
+  /** It is retrying, or a step of it waits for its next try. */
+  readonly inBackoff?: true;
   readonly name?: string;
   readonly queue?: string;
   readonly tag?: string;

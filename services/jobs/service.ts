@@ -97,11 +97,14 @@ export interface SignalRequest extends Pick<RequestedBy, "onBehalfOf"> {
   readonly body: string;
   /** Its Idempotency-Key; null: none. */
   readonly key: string | null;
+  /** Only the wait with this key takes it. */
+  readonly waitKey?: string | undefined;
 }
 
 /** What became of a signal. */
 export type SignalOutcome =
-  | { readonly kind: "accepted" }
+  /** `keyedWaits`: it names no key, although so many waits for it have one. */
+  | { readonly kind: "accepted"; readonly keyedWaits?: number }
   | { readonly kind: "repeated" }
   | {
     readonly kind: "refused";
@@ -132,6 +135,10 @@ export interface StreamedEvent {
   readonly queue: string;
   readonly attempt: number;
   readonly progress: number | null;
+  /** JSON text; absent: the job has none. */
+  readonly status?: string | undefined;
+  /** How many of its steps have begun to wait for their next try; absent: none. */
+  readonly stepRetries?: number | undefined;
   /** How long after it was due the attempt under way was started, ms; null: none is under way. */
   readonly lagMs: number | null;
   readonly atMs: number;

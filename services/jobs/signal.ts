@@ -13,21 +13,24 @@ import { isJobId } from "./submit/job_ids.ts";
 export async function sendSignal(
   system: Pick<ActorSystem, "ref">,
   id: string,
-  { name, body, key, onBehalfOf }: SignalRequest,
+  { name, body, key, waitKey, onBehalfOf }: SignalRequest,
 ): Promise<SignalOutcome> {
   if (!isJobId(id)) return { kind: "missing" };
+  const request = waitKey === undefined ? body : `${body}\n${waitKey}`;
   const outcome = await system.ref<JobMessage, JobReply>(JOB_KIND, id).ask({
     kind: "signal",
     name,
     body,
+    ...(waitKey !== undefined && { waitKey }),
     ...(key !== null &&
-      { idempotency: { key: hash(`${name} ${key}`, 14), request: hash(body, 6) } }),
+      { idempotency: { key: hash(`${name} ${key}`, 14), request: hash(request, 6) } }),
     ...(onBehalfOf && { onBehalfOf }),
   });
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   if (reply.kind === "refused" || reply.kind === "missing") return reply;
-  return reply.kind === "done" && reply.repeated ? { kind: "repeated" } : { kind: "accepted" };
+  const { repeated, keyedWaits } = reply.kind === "done" ? reply : {};
+  return repeated ? { kind: "repeated" } : { kind: "accepted", ...(keyedWaits && { keyedWaits }) };
 }
 
 /** Short, because a job keeps them in its head; it has 2,000 at most. */

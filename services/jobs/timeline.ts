@@ -4,7 +4,8 @@
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import type { FanOutResult, WaitKind } from "../../actors/job/attempt/waits.ts";
-import { inOrder } from "../../dispatch/history.ts";
+import type { BegunStep } from "../../actors/job/attempt/step_starts.ts";
+import { inOrder, keyOfTry } from "../../dispatch/history.ts";
 import {
   decodeLine,
   type HistoryLine,
@@ -18,6 +19,7 @@ import {
   type EndedWait,
   NEVER_MS,
   type OpenWait,
+  type RerunRecord,
   type Signal,
   type StepUndo,
 } from "../../actors/job/waits/state.ts";
@@ -41,7 +43,7 @@ export interface TimelineEntry {
   readonly turn: number;
   /** Of a step, also for its undo; absent: the first. */
   readonly try?: number | undefined;
-  /** `abandoned`: it has lost a race, or its job has ended. */
+  /** `abandoned`: it has lost a race, or its job or attempt has ended. */
   readonly state: "waiting" | "running" | "abandoned" | "completed" | "timed-out" | "failed";
   readonly startedAtMs?: number | undefined;
   readonly endedAtMs?: number | undefined;
@@ -64,13 +66,15 @@ export interface ChildCounts {
 }
 
 export interface Timeline {
-  /** Those that have ended, in the order in which the handler got them, then the open ones, and then undos. */
+  /** Those that have ended, in the order in which the handler got them, then steps that are not stored, open waits, and undos. */
   readonly entries: readonly TimelineEntry[];
   readonly mailbox: readonly Signal[];
   /** The job's run: only the entries of this one are kept. */
   readonly run: number;
   /** When the run before it continued the job as new. */
   readonly continuedAtMs?: number | undefined;
+  /** The rerun from a step with which this run began. */
+  readonly rerun?: RerunRecord | undefined;
 }
 
 /** The timeline of the job, which was read before this call. */
@@ -94,12 +98,15 @@ export async function readTimeline(
     }
   }
   const ended = inOrder([...entries.keys()]).map((line) => entries.get(line)!);
+  const stored = new Set(ended.filter(({ kind }) => kind === "step").map(tryOf));
+  const begun = job.begun?.filter((step) => !stored.has(tryOf(step))).map(begunEntry) ?? [];
   const open = job.waits?.open.map((wait) => openEntry(wait, job)) ?? [];
   return {
-    entries: [...ended, ...open, ...await undoEntries(system, job)],
+    entries: [...ended, ...begun, ...open, ...await undoEntries(system, job)],
     mailbox: job.waits?.mailbox ?? [],
     run: job.run ?? 1,
     continuedAtMs: job.waits?.continuedAtMs,
+    rerun: job.waits?.fromStep && job.waits.reruns?.at(-1),
   };
 }
 
@@ -149,10 +156,21 @@ async function undoEntries(
   }));
 }
 
-function stepEntry({ step, atMs }: Extract<HistoryLine, { step: unknown }>): TimelineEntry {
+function stepEntry({ step, atMs, times }: Extract<HistoryLine, { step: unknown }>): TimelineEntry {
   const [name, result, turn = 1, effects] = step;
-  const entry = { kind: "step", name, turn, try: effects?.try, endedAtMs: atMs } as const;
-  return { ...entry, ...endOf(result, effects?.error) };
+  const endedAtMs = atMs && atMs - (times?.agoMs ?? 0);
+  const entry = { kind: "step", name, turn, try: effects?.try, endedAtMs } as const;
+  const start = times && { startedAtMs: endedAtMs! - times.runMs };
+  return { ...entry, ...start, ...endOf(result, effects?.error) };
+}
+
+function begunEntry(step: BegunStep): TimelineEntry {
+  const unfinished = step.endedAtMs === undefined ? "running" : "abandoned";
+  return { kind: "step", ...step, state: step.error === undefined ? unfinished : "failed" };
+}
+
+function tryOf({ name, turn, try: tries = 1 }: Pick<BegunStep, "name" | "turn" | "try">): string {
+  return keyOfTry([name, turn, tries]);
 }
 
 function endedEntry(wait: EndedWait): TimelineEntry {
@@ -168,7 +186,9 @@ function endedEntry(wait: EndedWait): TimelineEntry {
 
 function openEntry(wait: OpenWait, { finishedAtMs }: JobState): TimelineEntry {
   const state = wait.dormant || finishedAtMs !== null ? "abandoned" : "waiting";
-  if (wait.fanOut === undefined) return { ...factsOf(wait), state };
+  if (wait.fanOut === undefined) {
+    return { ...factsOf(wait), state, error: endOf(undefined, wait.failure).error };
+  }
   const { total, created, active: { length: active }, failed } = wait.fanOut;
   const counts = { total, active, completed: created - active - failed, failed };
   return { ...factsOf(wait), state, children: { idPrefix: `${wait.child}-`, ...counts } };

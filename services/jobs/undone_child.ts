@@ -21,7 +21,7 @@ export async function refusalOfUndoneChild(
   const parentId = child?.spec.submittedBy;
   if (child === undefined || parentId === undefined) return undefined;
   const parent = ownJob(await system.read(actorId(parentId)), {});
-  if (parent === undefined || !hasUndoneChild(parent, child.createdAtMs)) return undefined;
+  if (parent === undefined || !hasUndoneChild(parent, id, child.createdAtMs)) return undefined;
   const why = "has undone steps that it may be built on: retry the parent, which gets new children";
   const general = `its parent ${why}`;
   return { kind: "refused", state: child.state, why: `its parent ${parentId} ${why}`, general };

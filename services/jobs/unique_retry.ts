@@ -32,14 +32,16 @@ import { uniqueHashOf } from "./submit/unique_ids.ts";
 
 const TAKEN = "another job holds its unique key";
 
-type Deps = SharedKeyDeps & { readonly versions?: VersionGate | undefined };
+export interface UniqueRetryDeps extends SharedKeyDeps {
+  readonly versions?: VersionGate | undefined;
+}
 
 /** The condition to send the retry with, or why it must not be sent. */
 type Clearance = { readonly ifVersion?: number } | CommandOutcome;
 
 /** Does nothing for a job without a unique key. Rejects with `Fault`. */
 export async function retakeUniqueKey(
-  deps: Deps,
+  deps: UniqueRetryDeps,
   id: string,
   terms: RetryOptions,
 ): Promise<Clearance> {
@@ -56,7 +58,7 @@ export async function retakeUniqueKey(
 
 /** For a dry run: foresees the refusals of retries, including those because of a job that it has let pass. */
 export function uniqueKeyForecast(
-  system: Pick<Deps["system"], "read">,
+  system: Pick<UniqueRetryDeps["system"], "read">,
   { onBehalfOf = {}, nowMs }: Pick<RetryOptions, "onBehalfOf"> & { readonly nowMs: number },
 ): (id: string, job: JobState) => Promise<Unmet | undefined> {
   const retried = new Map<string, string>();
@@ -74,7 +76,7 @@ export function uniqueKeyForecast(
 
 /** Undefined: another request was faster, or the key didn't answer. */
 async function tryRetake(
-  deps: Deps,
+  deps: UniqueRetryDeps,
   { id, hash }: { readonly id: string; readonly hash: string },
   { onBehalfOf = {}, ...wish }: RetryOptions,
 ): Promise<Clearance | undefined> {
@@ -115,7 +117,7 @@ function whyTaken(
 
 /** The job keeps its window while that lasts; otherwise it holds the key until it has finished. */
 async function readmit(
-  { system, clock }: Deps,
+  { system, clock }: UniqueRetryDeps,
   { id: jobId, version: retriedVersion }: Snapshot,
   { hash, key: { exists, read, holder: last } }: {
     readonly hash: string;

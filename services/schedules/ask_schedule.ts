@@ -9,6 +9,7 @@ import type { ScheduleCommand, ScheduleReply } from "../../actors/schedule/messa
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { invariant } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 
 /** What a schedule answers in the end. */
@@ -24,12 +25,20 @@ export async function askSchedule(
   const first = await ref.ask(command);
   if (first.kind !== "replied") return first;
   if (first.reply.kind !== "look-first") return { ...first, reply: first.reply };
-  const { jobIds } = first.reply;
-  const jobs = await system.readAll(jobIds.map(actorId));
-  const whose = scheduleAsMaker(first.snapshot);
-  const over = jobIds.filter((_, at) => isOverFor(jobs[at], whose));
+  const over = await runsOver(system, first.snapshot, first.reply.jobIds);
   const second = await ref.ask({ ...command, over });
   if (second.kind !== "replied") return second;
   invariant(second.reply.kind !== "look-first", `${id} was told, and asks again`);
   return { ...second, reply: second.reply };
+}
+
+/** Those of a schedule's runs that have ended. Rejects with `Fault`. */
+export async function runsOver(
+  system: Pick<ActorSystem, "readAll">,
+  schedule: Snapshot,
+  runIds: readonly string[],
+): Promise<string[]> {
+  const runs = runIds.length === 0 ? [] : await system.readAll(runIds.map(actorId));
+  const whose = scheduleAsMaker(schedule);
+  return runIds.filter((_, at) => isOverFor(runs[at], whose));
 }

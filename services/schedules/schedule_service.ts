@@ -45,7 +45,7 @@ import { queuesWithin } from "../jobs/search.ts";
 import { FIRES_CHECKED_MAX } from "../limits.ts";
 import { withLastStates } from "./last_run.ts";
 import { findMissingTimes, type MissingTimesPage } from "./missing_times.ts";
-import { askSchedule, type CommandReply } from "./ask_schedule.ts";
+import { askSchedule, type CommandReply, runsOver } from "./ask_schedule.ts";
 import type {
   FiredOutcome,
   Preview,
@@ -187,7 +187,22 @@ class Schedules implements ScheduleService {
   async trigger(id: string): Promise<FiredOutcome> {
     const record = await this.get(id);
     if (record !== undefined) await reserveQuota(this.deps.quotas, jobsOf(record.schedule.spec));
-    return await this.#fire(id, { kind: "trigger" });
+    const outcome = await this.#ask(id, { kind: "trigger" });
+    if (outcome.kind !== "replied") return unanswered(outcome);
+    const { reply, snapshot } = outcome;
+    if (reply.kind === "refused") return reply;
+    const jobIds = reply.kind === "fired" ? reply.jobIds : [];
+    const { spec: { overlap }, open } = decodeSchedule(snapshot);
+    const others = overlap === "allow" ? [] : open.filter((one) => !jobIds.includes(one));
+    // The run exists, so a failed read must not make the caller trigger another.
+    const over = await runsOver(this.deps.system, snapshot, others).catch(() => others);
+    const runIds = others.filter((one) => !over.includes(one));
+    return {
+      kind: "fired",
+      jobIds,
+      nextMs: null,
+      ...(runIds.length > 0 && { beside: { overlap, runIds } }),
+    };
   }
 
   /** As many looks, and steps of the actor, as the range takes; those that it may take are bounded. */
@@ -372,14 +387,6 @@ class Schedules implements ScheduleService {
     const { reply, snapshot } = outcome;
     if (reply.kind === "refused") return reply;
     return { kind: "done", record: this.#withWarnings(this.#recordOf(snapshot)) };
-  }
-
-  async #fire(id: string, message: ScheduleCommand): Promise<FiredOutcome> {
-    const outcome = await this.#ask(id, message);
-    if (outcome.kind !== "replied") return unanswered(outcome);
-    const { reply } = outcome;
-    if (reply.kind === "refused") return reply;
-    return { kind: "fired", jobIds: reply.kind === "fired" ? reply.jobIds : [], nextMs: null };
   }
 
   async #ask(id: string, command: ScheduleCommand): Promise<AskOutcome<CommandReply>> {

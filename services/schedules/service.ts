@@ -44,6 +44,11 @@ export type FiredOutcome =
     readonly kind: "fired";
     readonly jobIds: readonly string[];
     readonly nextMs: number | null;
+    /** Of a trigger: the runs under way, beside which the schedule's `overlap` would have started none. */
+    readonly beside?: {
+      readonly overlap: ScheduleSpec["overlap"];
+      readonly runIds: readonly string[];
+    };
   };
 
 /** A page of a list. */

@@ -220,6 +220,22 @@ const TABLE = {
     title: "a job that is held, has an accepted change or a step's cursor, or undoes a call",
     stored: { [JOB_KIND]: usesThirdRevision },
   },
+  "workflows-4": { since: "0.6.0", title: "a job's status, and the starts of its steps" },
+  "from-step": {
+    since: "0.6.0",
+    title: "rerunning a job from a step",
+    stored: { [JOB_KIND]: goesOnFromStep },
+  },
+  "signal-keys": {
+    since: "0.6.0",
+    title: "a signal with a key",
+    stored: { [JOB_KIND]: hasKeyedSignal },
+  },
+  "inherited-keys": {
+    since: "0.6.0",
+    title: "a queue with perKey.inherit",
+    queue: ({ perKey }) => perKey.inherit === true,
+  },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "schedule-problems": {
     since: "0.5.0",
@@ -292,6 +308,18 @@ function usesThirdRevision({ head, index }: Snapshot): boolean {
   const { open = [], undos = [], ...waits }: Partial<JobWaits> = JSON.parse(head).y ?? {};
   return (waits.heldSinceMs ?? waits.accepted ?? waits.cursors) !== undefined ||
     open.some(({ undo }) => undo) || undos.some(({ outcome }) => outcome);
+}
+
+/** Earlier versions would give such a job another idempotency key, and would not find its undos. */
+function goesOnFromStep({ head, index }: Snapshot): boolean {
+  const waits: Partial<JobWaits> = JSON.parse(head).y ?? {};
+  return waits.fromStep !== undefined && !index.labels.includes(label.state("completed"));
+}
+
+function hasKeyedSignal({ head, index }: Snapshot): boolean {
+  if (index.labels.includes(label.state("completed"))) return false;
+  const { mailbox = [] }: Partial<JobWaits> = JSON.parse(head).y ?? {};
+  return mailbox.some(({ key }) => key !== undefined);
 }
 
 function hasDetailFields(snapshot: Snapshot): boolean {

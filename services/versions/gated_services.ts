@@ -93,6 +93,7 @@ export function withVersionGate(
       command: async (id, command, terms) => {
         if (command === "revoke") await requireFeature(deps, "revoke");
         if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
+        if (terms?.fromStep) await requireFeature(deps, "from-step");
         if (terms?.fromStart) await requireFeature(deps, "from-start");
         return await jobs.command(id, command, terms);
       },
@@ -102,10 +103,12 @@ export function withVersionGate(
       },
       signal: async (id, signal) => {
         await requireFeature(deps, "waits");
+        if (signal.waitKey !== undefined) await requireFeature(deps, "signal-keys");
         return await jobs.signal(id, signal);
       },
       bulk: async (request) => {
         if (request.acceptChange) await requireFeature(deps, "workflows-3");
+        if (request.fromStep) await requireFeature(deps, "from-step");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
         if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");

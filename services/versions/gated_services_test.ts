@@ -76,14 +76,18 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
   const expiry = { afterMs: 1 };
   const gate = { mode: "unique", key: "k", windowMs: null, onConflict: "queue-one" } as const;
   const flowOf = (job: unknown) => ({ nodes: [{ job }], callback: null }) as never;
+  const fromStep = { step: "tax", turn: 1 };
   const refused = [
     [/expiry/, jobs.update("a", { expiry })],
     [/expiry/, flows.create(flowOf(jobOf({ expiry })), naming)],
     [/perKey.ordered/, jobs.setQueue({ name: "q", perKey: { ordered: true } } as never)],
+    [/perKey.inherit/, jobs.setQueue({ name: "q", perKey: { inherit: true } } as never)],
     [/queue-one/, submitOne(jobs, { spec: jobOf(), naming: { kind: "gated", gate } })],
     [/from the start/, jobs.command("a", "retry", { fromStart: true })],
     [/accepted change/, jobs.command("a", "retry", { acceptChange: true })],
     [/accepted change/, jobs.bulk({ command: "retry", filter: {}, limit: 1, acceptChange: true })],
+    [/from a step/, jobs.command("a", "retry", { fromStep })],
+    [/from a step/, jobs.bulk({ command: "retry", filter: {}, limit: 1, fromStep })],
     [/revoking/, jobs.command("a", "revoke")],
     [/purging/, jobs.purge("a")],
     [/purging/, jobs.bulk({ command: "purge", filter: {}, limit: 1 })],

@@ -60,6 +60,7 @@ export class SimExecutor implements Executor {
     this.#options = options;
     this.#reports = this.#submissions.wrap({
       progress: (key, percent) => reports.progress(key, percent),
+      news: (key, news) => reports.news(key, news),
       log: (key, lines) => reports.log(key, lines),
       step: (...step) => reports.step(...step),
       checkpoint: (key, value) => reports.checkpoint(key, value),

@@ -16,6 +16,7 @@ function setup() {
   const told: string[] = [];
   const said: string[] = [];
   const reports: AttemptReports = {
+    news: () => {},
     progress: () => said.push("progress"),
     log: (_key, lines) => said.push(...lines),
     step: (_key, name) => Promise.resolve(void said.push(name)),

@@ -23,12 +23,16 @@ export interface WorkflowAttempt {
 
 export async function runWorkflowAttempt(
   order: AttemptOrder,
-  { clock, reports, observe, signal, isLive, end }: WorkflowAttempt,
+  { clock, reports, observe, signal, isLive, end: endAttempt }: WorkflowAttempt,
 ): Promise<void> {
   const { key } = order;
   let fate: AttemptOutcome | undefined;
   const durable = <Kept>(keep: () => Promise<Kept>): Promise<Kept> =>
     isLive() ? keep() : Promise.reject(new Error("the attempt is over"));
+  const end = (outcome: AttemptOutcome): void => {
+    attemptOf(ctx).close();
+    endAttempt(outcome);
+  };
   const ctx = createContext({ ...order, ...key }, {
     signal: () => signal,
     now: () => clock.wallMs(),
@@ -36,6 +40,7 @@ export async function runWorkflowAttempt(
     nextTurn: (run) => void clock.after(0, run),
     sink: {
       progress: () => {},
+      news: (news) => isLive() && reports.news(key, news),
       log: (line) => isLive() && reports.log(key, [line]),
       step: (...step) => durable(() => reports.step(key, ...step)),
       checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),

@@ -215,6 +215,8 @@ export const THIRD_PARTY_IMPORTERS: readonly string[] = [
 /** What tests may import by name: third parties of their own, and what handlers of users import: Orrery, spans. */
 export const TEST_ONLY_IMPORTS: readonly string[] = [
   "fast-check",
+  "p-limit",
+  "p-map",
   "yaml",
   "@opentelemetry/api",
   "axe-core",

@@ -7,6 +7,7 @@ import type { NamedTexts } from "../spec.ts";
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
+import type { BegunReport, StepTimes, StepUse } from "./step_starts.ts";
 import type {
   StepTry,
   StoredWaits,
@@ -27,14 +28,28 @@ export interface AttemptKey {
 
 /**
  * A completed step: its name, its result as JSON text, and the number of the name's use within its attempt; absent: the
- * first. `effects`: absent if it had none.
+ * first. `effects`: absent if it had none. `times`: only in a report, from the latest revision on.
  */
 export type KeptStep = readonly [
   name: string,
   result: string,
   turn?: number | undefined,
   effects?: StepEffects | undefined,
+  times?: StepTimes | undefined,
 ];
+
+/** A step whose idempotency key follows from this one, and not from its attempt's. */
+export interface StepKey extends StepUse {
+  readonly idempotencyKey: string;
+}
+
+/** What has changed in a running attempt. Only the latest of each counts. */
+export interface AttemptNews {
+  /** JSON text of up to `STATUS_CHARS_MAX`. */
+  readonly status?: string | undefined;
+  /** All its tries that have begun and are not stored, `BEGUN_STEPS_MAX` at most. */
+  readonly begun?: readonly BegunReport[] | undefined;
+}
 
 /** What a step did through `ctx`: later attempts skip its code, and must still account for this. */
 export interface StepEffects {
@@ -95,6 +110,9 @@ export interface AttemptOrder {
   readonly revision?: number | undefined;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
   readonly steps: Iterable<KeptStep>;
+  /** The steps of which an earlier attempt has last reported a try that it hadn't stored. Some may be stored since. */
+  readonly begun?: readonly StepUse[] | undefined;
+  readonly stepKeys?: readonly StepKey[] | undefined;
   /** From the job; absent: it has had no waits and no signals. */
   readonly waitSummary?: WaitSummary;
   /** What the dispatcher makes of that and of the job's journal. */
@@ -115,6 +133,8 @@ export interface AttemptOrder {
   readonly trace?: AttemptTrace;
   readonly traceContext?: NamedTexts;
   readonly metadata?: NamedTexts;
+  /** Absent: the job has none. */
+  readonly concurrencyKey?: string;
   /** Absent: it can submit no jobs, because the version of its job's owner does not support that. */
   readonly submitter?: SubmissionScope;
 }
@@ -201,6 +221,8 @@ export type AttemptOutcome =
 export interface AttemptReports {
   /** Percent, 0 to 100. Only the latest counts; it may be dropped under load. */
   progress(key: AttemptKey, percent: number): void;
+  /** Stored soon, and at the latest with the attempt's end. */
+  news(key: AttemptKey, news: AttemptNews): void;
   /** Lines for the job's log, at most `LOG_LINE_CHARS_MAX` each. */
   log(key: AttemptKey, lines: readonly string[]): void;
   /** A step was completed. */
@@ -235,6 +257,8 @@ export interface CheckpointMarks {
 export const CHECKPOINT_NOTE_CHARS_MAX = 160 * 1024;
 /** Longest checkpoint, characters of JSON text. */
 export const CHECKPOINT_CHARS_MAX = 64 * 1024;
+/** Longest status, characters of JSON text: every event of its job has it. */
+export const STATUS_CHARS_MAX = 1_024;
 /** Longest log line; the rest is cut. */
 export const LOG_LINE_CHARS_MAX = 4_096;
 /** How long a lost attempt has run: until its worker's last heartbeat, or until the next was due. */

@@ -28,3 +28,20 @@ export const REPLAY_WARNING = "ReplayWarning: ";
 export const ERROR_CHARS_MAX = 8_192;
 /** Names of base classes in one error; the rest is dropped. */
 export const ERROR_BASES_MAX = 32;
+
+/** Longest error message kept in a job's history, characters: the head stays small; the last error is kept whole. */
+export const HISTORY_ERROR_CHARS_MAX = 500;
+
+/** The error without its stack and with a shortened message; with its causes as far as there is room. */
+export function briefError(
+  { name, message, code, cause }: ErrorReport,
+  charsMax = HISTORY_ERROR_CHARS_MAX,
+): ErrorReport {
+  const room = charsMax - message.length;
+  return {
+    name,
+    message: room >= 0 ? message : message.slice(0, charsMax - 1) + "…",
+    ...(code !== undefined && { code }),
+    ...(cause !== undefined && room > 0 && { cause: briefError(cause, room) }),
+  };
+}

@@ -6,13 +6,18 @@
  * form of these messages is in docs/reference/worker-protocol-workflows.md.
  * @module
  */
+import { fnv1a } from "../../../runtime/ids.ts";
 import type { Submission } from "../submitting/submission.ts";
 import type { ErrorReport } from "./error.ts";
 
 /** The revision of the worker protocol that has tries of steps, undo, continuing, and stored empty fan-outs. */
 export const REVISION = 2;
 /** The one that holds jobs, and has cursors and undos of calls. Only attempts name it: reports need not. */
-export const LATEST_REVISION = 3;
+export const HOLD_REVISION = 3;
+/** The one in which steps have starts and durations, and jobs a status. Likewise. */
+export const LATEST_REVISION = 4;
+/** What the name of a step's backoff, which is a sleep, ends with. */
+export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
 export const CURSOR_CHARS_MAX = { each: 4_096, all: 64 * 1024 } as const;
 /** New waits in one report: their children, with a deadline each, must fit into one commit. */
@@ -89,7 +94,8 @@ interface ChildCall {
 
 /** What a new wait waits for. The `payload` of a fan-out is that of its first item, if it has one. */
 export type WaitTerms =
-  | { readonly kind: "sleep" } & WaitTime
+  /** `failure`: from the node, the error of the step whose backoff this is. */
+  | { readonly kind: "sleep"; readonly failure?: ErrorReport | undefined } & WaitTime
   | { readonly kind: "signal"; readonly signal: string } & WaitTime
   | {
     readonly kind: "call";
@@ -156,8 +162,15 @@ export type WaitRequest =
 export interface WaitOutcome {
   readonly id: string;
   readonly check?: string | undefined;
+  /** Of a call: the {@link checkOf} its payload. Absent: a version before 0.6.0 has stored it. */
+  readonly payloadCheck?: string | undefined;
   readonly result?: string | undefined;
   readonly error?: ErrorReport | undefined;
+}
+
+/** The hash by which a replay compares a payload, or a handler's name, with a stored one. */
+export function checkOf(text: string): string {
+  return `${text.length.toString(36)}.${(fnv1a(text) >>> 0).toString(36)}`;
 }
 
 /** The result of a fan-out. */
@@ -195,7 +208,7 @@ export interface WaitAnswer {
 }
 
 /** A wait that has begun and not ended. */
-export type OpenWaitRef = Pick<WaitOutcome, "id" | "check">;
+export type OpenWaitRef = Pick<WaitOutcome, "id" | "check" | "payloadCheck">;
 
 /** A job's waits at the start of an attempt. The outcomes are in its journal. */
 export interface WaitSummary extends Pick<StoredWaits, "cursors" | "accepted"> {

@@ -20,6 +20,7 @@ import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import { type CommandContext, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
+import { isInStepBackoff, withBackoffsEndingBy } from "../waits/step_backoff.ts";
 
 /** `cancel`: see the table. A second one repeats the abort, in case the first one was lost. */
 export function cancel(job: JobState, context: CommandContext): JobStep {
@@ -61,11 +62,16 @@ export function runNow(job: JobState, { nowMs }: CommandContext, atMs = 0): JobS
   return transitionTo(job, dueWithin(job, { nowMs, atMs }), { nowMs });
 }
 
-/** `hurry`: as `run-now`, but a handler that waits goes on waiting. */
-export function hurry(job: JobState, context: CommandContext, atMs?: number): JobStep {
-  return job.state === "scheduled" && job.waits?.suspended
-    ? refused(job, "its handler waits for a sleep, a signal or a child job")
-    : runNow(job, context, atMs);
+/** `hurry`: as `run-now`, but of a handler's waits it ends only the backoffs of steps. */
+export function hurry(job: JobState, context: CommandContext, atMs = 0): JobStep {
+  const { state, waits } = job;
+  if (state !== "scheduled" || !waits?.suspended) return runNow(job, context, atMs);
+  if (!isInStepBackoff(job)) {
+    return refused(job, "its handler waits for a sleep, a signal or a child job");
+  }
+  const { nowMs } = context;
+  const shortened = withBackoffsEndingBy(waits, Math.max(nowMs, atMs));
+  return transitionTo(job, { ...dueWithin(job, { nowMs, atMs }), waits: shortened }, { nowMs });
 }
 
 /** The time and state of a waiting job that is due at `atMs` at the latest. */

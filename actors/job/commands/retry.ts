@@ -78,8 +78,10 @@ export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep
 }
 
 /** The state of a new run from scratch. */
-function freshRun({ startedAtMs, run = 1, submitted, waits, checkpointNote }: JobState): JobPatch {
+function freshRun(job: JobState): JobPatch {
+  const { startedAtMs, run = 1, submitted, waits, checkpointNote, status, begun } = job;
   return {
+    ...((status ?? begun) !== undefined && { status: undefined, begun: undefined }),
     result: "null",
     checkpoint: "null",
     ...(checkpointNote !== undefined && { checkpointNote: undefined }),

@@ -53,10 +53,12 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
 }
 
 function specWith(job: JobState, { runAtMs, retry, expiry, tags, ...rest }: JobChanges): JobSpec {
-  const base = expiry === undefined ? job.spec : withoutExpiry(job.spec);
+  const { keyOrigin, ...base } = expiry === undefined ? job.spec : withoutExpiry(job.spec);
+  const { concurrencyKey = base.concurrencyKey } = rest;
   const spec = {
     ...base,
     ...rest,
+    ...(keyOrigin && concurrencyKey === base.concurrencyKey && { keyOrigin }),
     ...(tags !== undefined && { tags: [...new Set(tags)] }),
     retry: retryWith(base.retry, retry),
     ...(expiry != null && { expiry }),

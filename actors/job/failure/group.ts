@@ -11,6 +11,7 @@
 import { fingerprint } from "../../alert/ids.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import type { AttemptRecord, JobState } from "../state.ts";
+import { isInStepBackoff } from "../waits/step_backoff.ts";
 import { changeOf, heldSinceMs, isHeld } from "./hold.ts";
 
 /** The form of a group's id: `QUEUE~HASH`, alone or followed by `~dismissed`, `~held` or `~retrying`. */
@@ -28,7 +29,7 @@ const TELLING =
 const VALUE = /"[^"]*"|(?<!\w)'[^']*'|\{.*|[\w.:+-]*[\d@/][\w.:+@/?&=%~-]*/;
 const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi");
 
-/** The id of the job's group; null unless it is failed, held, or waits for a retry. */
+/** The id of the job's group; null unless it is failed, held, or waits for a retry, its own or a step's. */
 export function failureOf(job: JobState): string | null {
   if (isHeld(job)) return groupId(job, changeOf(job)) + HELD;
   if (awaitsRetry(job)) return groupId(job, essenceOf(job.error?.cause)) + RETRYING;
@@ -37,9 +38,11 @@ export function failureOf(job: JobState): string | null {
 }
 
 /** Also once its backoff is over, and it is pending. A job that was postponed since keeps its error, but is past it. */
-function awaitsRetry({ state, error, attempts }: JobState): boolean {
-  return error !== null && (state === "retrying" || state === "pending") &&
-    hasFailed(attempts.at(-1));
+function awaitsRetry(job: JobState): boolean {
+  const { state, error, attempts } = job;
+  if (error === null) return false;
+  return (state === "retrying" || state === "pending") && hasFailed(attempts.at(-1)) ||
+    isInStepBackoff(job);
 }
 
 /** Tells whether an attempt has thrown, timed out, or was lost. */

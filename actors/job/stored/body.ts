@@ -25,7 +25,7 @@ const WHAT = "job body";
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
  * L limits of the key that asked for it [waiting jobs, handlers].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
- * read as fields. Only annotations: d metadata · t trace context.
+ * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
 /**
@@ -69,6 +69,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     h: retry.asked === false ? 1 : undefined,
     d: spec.metadata,
     t: spec.traceContext,
+    c: spec.keyOrigin,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
@@ -91,6 +92,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const limits = decodeLimits(fields);
   const metadata = namedTextsIn(annotations, "d");
   const traceContext = namedTextsIn(annotations, "t");
+  const keyOrigin = annotations.raw("c");
   const runAtMs = createdAtMs + fields.number("r", 0);
   const lateMs = fields.number("d", undefined);
   const spec: Mutable<JobSpec> = {
@@ -122,6 +124,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (limits !== undefined) spec.limits = limits;
   if (metadata !== undefined) spec.metadata = metadata;
   if (traceContext !== undefined) spec.traceContext = traceContext;
+  if (keyOrigin === "caller" || keyOrigin === "declined") spec.keyOrigin = keyOrigin;
   return spec;
 }
 
@@ -136,6 +139,11 @@ function namedTextsIn(fields: Fields, key: string): NamedTexts | undefined {
     Object.values(value).every((text) => typeof text === "string");
   if (!isRead) throw fields.wrong(key, "object of texts");
   return value as NamedTexts;
+}
+
+/** What the bodies of the jobs have that the job `id` has created, for a search. */
+export function submitterText(id: ActorId): string {
+  return `"b":${JSON.stringify(id)}`;
 }
 
 /** Only the payload of a body; throws a `corrupt` fault. */

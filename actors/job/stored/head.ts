@@ -10,6 +10,7 @@
  */
 import type { InstanceId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
+import type { BegunStep } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import type {
   AssignedWorker,
@@ -49,7 +50,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
  * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
- * it · d who cancelled it. The last two are also read as fields.
+ * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
+ * children escape its key.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -91,6 +93,9 @@ export function encodeHead(job: JobState): string {
     t: job.suspicion?.trialMs,
     i: job.changedBy,
     d: job.cancelledBy,
+    s: job.status,
+    b: job.begun,
+    c: job.keyWarning,
   });
 }
 
@@ -112,6 +117,8 @@ export function decodeHead(
   const level = annotations.number("l", null);
   const changedBy = annotations.text("i", fields.text("i", null));
   const cancelledBy = annotations.text("d", fields.text("d", null));
+  const status = annotations.text("s", null);
+  const keyWarning = annotations.text("c", null);
   const job: Mutable<JobState> = {
     spec,
     createdAtMs,
@@ -149,7 +156,18 @@ export function decodeHead(
   if (level !== null) job.suspicion = { level, trialMs: annotations.number("t", 0) };
   if (changedBy !== null) job.changedBy = changedBy;
   if (cancelledBy !== null) job.cancelledBy = cancelledBy;
+  if (status !== null) job.status = status;
+  if (keyWarning !== null) job.keyWarning = keyWarning;
+  if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   return job;
+}
+
+function decodeBegun(value: unknown): BegunStep {
+  const { name, turn, startedAtMs } = Object(value);
+  if (typeof name !== "string" || typeof turn !== "number" || typeof startedAtMs !== "number") {
+    throw corrupt(WHAT, 'annotation "b" is not a list of steps');
+  }
+  return value as BegunStep;
 }
 
 function encodeRunning(running: RunningAttempt, birthMs: number): readonly unknown[] {

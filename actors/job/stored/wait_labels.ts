@@ -7,6 +7,7 @@
  */
 import type { JobState } from "../state.ts";
 import { awaitedOf, type OpenWait } from "../waits/state.ts";
+import { isInStepBackoff } from "../waits/step_backoff.ts";
 
 /** The kinds in terms; a call and a fan-out are both `child`. The names of earlier ones get their labels first. */
 export const TERM_KINDS = ["signal", "child", "sleep"] as const;
@@ -20,6 +21,9 @@ export const LABEL_WAITS_FOR_MORE = `${WAIT_LABELS}more`;
 
 /** An actor can have 40 labels. A waiting job has up to 26 others, and 5 of these have no name. */
 export const NAMED_LABELS_MAX = 8;
+/** The label of a job that waits for the next try of a step. It has three more for its failure group. */
+export const LABEL_STEP_BACKOFF = "#step-backoff";
+const STEP_BACKOFF_LABELS = 4;
 
 /** The label for a term. Not every store can count labels with control characters or halves of surrogate pairs. */
 export function waitLabel(term: string): string {
@@ -35,11 +39,14 @@ export function isAwaiting({ state, waits }: JobState): boolean {
 export function waitLabelsOf(job: JobState): readonly string[] {
   const kinds = new Set(awaitedOf(job.waits!).map(kindOf));
   const named = namedLabelsOf(job);
+  const isInBackoff = isInStepBackoff(job);
+  const room = NAMED_LABELS_MAX - (isInBackoff ? STEP_BACKOFF_LABELS : 0);
   return [
     LABEL_WAITS,
     ...[...kinds].map(waitLabel),
-    ...named.slice(0, NAMED_LABELS_MAX),
-    ...(named.length > NAMED_LABELS_MAX ? [LABEL_WAITS_FOR_MORE] : []),
+    ...named.slice(0, room),
+    ...(named.length > room ? [LABEL_WAITS_FOR_MORE] : []),
+    ...(isInBackoff ? [LABEL_STEP_BACKOFF] : []),
   ];
 }
 

@@ -13,6 +13,14 @@ export function childId(submitted: ActorId): ActorId {
   return actorId(submitted.replace("/~", MARK));
 }
 
+/** The place of that call. It has the handler, so that items which were checked for one can't be given to another. */
+export function childPlace(
+  { kind, name, turn }: { readonly kind: string; readonly name: string; readonly turn: number },
+  handler: unknown,
+): readonly [name: string, turn: number, call: number] {
+  return [JSON.stringify([kind, name, handler]), turn, 0];
+}
+
 export function isChildId(id: string): boolean {
   return id.includes(MARK);
 }

@@ -9,6 +9,7 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../../runtime/limits.ts";
 import type { FlowJobPlan } from "../../flow/spec.ts";
 import type { DedupRule } from "../../unique/spec.ts";
+import type { StepUse } from "../attempt/step_starts.ts";
 import type { JobLimits } from "../spec.ts";
 import type { JobTrace } from "../job_trace.ts";
 
@@ -33,8 +34,10 @@ export interface Relay {
 export interface SubmissionScope {
   /** Differs between the jobs that had an id one after another, and between a job's runs: each submits jobs of its own. */
   readonly series: string;
-  /** The same for its children, which are new after an undo; absent: `series`. */
+  /** The same for its children, which are new after an undo or a rerun; absent: `series`. */
   readonly childSeries?: string;
+  /** The same for the steps that submit new jobs after a rerun. */
+  readonly stepSeries?: readonly (StepUse & { readonly series: string })[];
   readonly queue: string;
   /** Where its submissions may go; absent: anywhere. */
   readonly namespaces?: readonly string[];

@@ -10,7 +10,9 @@ import type { AtomicWrites } from "../../../runtime/actor/behaviour.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
+import { keyOf } from "../attempt/keys.ts";
 import { encodeEndedWait, stepStream } from "../attempt/step_journal.ts";
+import type { WaitKey } from "../attempt/waits.ts";
 import type { JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { DONE, type JobStep, transitionTo, unchanged } from "../step.ts";
@@ -65,7 +67,7 @@ export class WaitsChange {
 
   /** (waits.W1) */
   end(wait: OpenWait, outcome: Pick<EndedWait, "result" | "error"> = {}): void {
-    const { round: _round, fanOut: _fanOut, dormant, ...kept } = wait;
+    const { round: _round, fanOut: _fanOut, failure: _failure, dormant, ...kept } = wait;
     const number = this.waits.ended + 1;
     this.write(
       this.history,
@@ -75,8 +77,13 @@ export class WaitsChange {
     this.hasNews ||= !dormant;
     const { undos, keptChild = wait.name } = this.waits;
     if (wait.child === undefined || outcome.error !== undefined) return;
-    if (wait.undo !== undefined) this.set({ undos: [...undos ?? [], undoOfCall(wait, number)] });
-    else if (undos) this.set({ keptChild });
+    if (wait.undo !== undefined) {
+      // After a rerun, the same job may undo an earlier child already.
+      const others = undos?.filter(({ name, turn, job }) =>
+        name !== wait.name || turn !== wait.turn || job?.job.payload !== (outcome.result ?? "null")
+      );
+      this.set({ undos: [...others ?? [], undoOfCall(wait, number)] });
+    } else if (undos?.some(({ superseded }) => !superseded)) this.set({ keptChild });
   }
 
   /** Ends the waits whose time or signal has come. `isUpToDate`: the handler had every outcome before this change. */
@@ -116,7 +123,8 @@ export class WaitsChange {
   }
 }
 
-function undoOfCall({ name, turn }: OpenWait, outcome: number): StepUndo {
+/** The undo of the call that has ended with the job's `outcome`th outcome. */
+export function undoOfCall({ name, turn }: WaitKey, outcome: number): StepUndo {
   const line = JOURNAL_LINES_MAX + outcome;
   return { name, turn, try: 1, check: 0, line, outcome, state: "ready" };
 }
@@ -132,17 +140,26 @@ function earliestOf(waits: readonly OpenWait[], nowMs: number): OpenWait | undef
 
 /**
  * The oldest signal that a wait takes. Of several waits for one name, those of the latest report come first: an older
- * one may have lost a race without its library noticing.
+ * one may have lost a race without its library noticing. A signal with a key goes only to a wait with that key.
  */
 function firstMatchOf(
   waits: readonly OpenWait[],
   mailbox: readonly Signal[],
 ): { readonly wait: OpenWait; readonly signal: Signal } | undefined {
   if (mailbox.length === 0) return undefined;
-  const takers = new Map<string | undefined, OpenWait>();
+  const takers = new Map<string, OpenWait>();
   for (const wait of waits) {
-    if (wait.round > (takers.get(wait.signal)?.round ?? -1)) takers.set(wait.signal, wait);
+    if (wait.signal === undefined) continue;
+    for (const key of [undefined, keyOf(wait.name)]) {
+      const address = addressOf({ name: wait.signal, key });
+      if (wait.round > (takers.get(address)?.round ?? -1)) takers.set(address, wait);
+    }
   }
-  const signal = mailbox.find(({ name }) => takers.has(name));
-  return signal && { signal, wait: takers.get(signal.name)! };
+  const signal = mailbox.find((one) => takers.has(addressOf(one)));
+  return signal && { signal, wait: takers.get(addressOf(signal))! };
+}
+
+/** Names of signals have no spaces. */
+function addressOf({ name, key }: { name: string; key?: string | undefined }): string {
+  return key === undefined ? name : `${name} ${key}`;
 }

@@ -6,6 +6,8 @@
  * error failed it, the children that failed along with that one. Each keeps its time if it has not started. A child
  * that has completed meanwhile, or is detached and was cancelled, stays as it is, and the parent gets that outcome.
  * A parent that continues as new counts as ended for its children. Those of its next run have other ids.
+ * So does one that is rerun from a step, for the children after that step. If it had completed, it has taken no news
+ * since, so it now gets the outcomes of the earlier ones, and only those that its end has cancelled are retried.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
@@ -23,13 +25,19 @@ import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
 /** The `cancelledBy` of such a child. */
 export const BY_PARENT = "(parent job)";
 
+export interface ChildRetry {
+  readonly parent: ActorId;
+  /** A child that has failed stays so: its error hasn't failed the parent. */
+  readonly keepsFailed?: true | undefined;
+}
+
 /** The content of an entry. */
 export interface ChildNews {
   readonly ended?: { readonly parent: ActorId; readonly end: ChildEnd } | undefined;
   /** A parent whose fan-outs may have room for more children, or that has steps to undo. */
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
-  readonly retry?: { readonly parent: ActorId; readonly children: readonly ActorId[] } | undefined;
+  readonly retry?: ChildRetry & { readonly children: readonly ActorId[] } | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }
@@ -65,24 +73,32 @@ export function withChildNews(
   let news: ChildNews | undefined;
   if (job.finishedAtMs !== null) {
     waits &&= { ...waits, suspended: undefined };
-    if (waits?.undos && job.state === "completed") waits = { ...waits, undos: undefined };
+    // A rerun finds them in the journals again, unless there has been one before.
+    if (waits?.undos && job.state === "completed" && waits.fromStep === undefined) {
+      waits = { ...waits, undos: undefined };
+    }
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (isUndoing(job)) news = { ...news, fill: id }; // (waits.U2)
     else if (parent !== undefined) news = { ...news, ended: { parent, end: endOf(id, job) } }; // (waits.W10)
-  } else if (job.run !== before.run) {
+  } else if (job.run !== before.run && waits?.fromStep === undefined) {
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(before.waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     const itemPages = before.waits?.itemPages;
     if (itemPages !== undefined) news = { ...news, drop: { parent: id, itemPages } }; // (job.J25)
-  } else if (waits !== undefined) {
-    waits = withFailedCalls(waits, before.error);
-    if (waits === job.waits && !before.waits?.undos) {
+  } else if (before.finishedAtMs === null) {
+    const kept = new Set(attachedChildrenOf(waits));
+    const cancel = attachedChildrenOf(before.waits).filter((child) => !kept.has(child));
+    if (cancel.length > 0) news = { cancel }; // (waits.W11)
+  } else if (waits !== undefined && (before.state !== "completed" || job.run !== before.run)) {
+    const keepsFailed = before.state === "completed" || undefined;
+    if (!keepsFailed) waits = withFailedCalls(waits, before.error);
+    if (waits === job.waits && !before.waits?.undos && job.run === before.run) {
       step = withStayingErrorLogged(step, before, nowMs);
     }
     const children = childrenOf(waits).map(({ id }) => id);
     const hasChildren = waits.open.some(({ child }) => child !== undefined);
-    if (hasChildren) news = { retry: { parent: id, children }, fill: id }; // (waits.W12)
+    if (hasChildren) news = { retry: { parent: id, children, keepsFailed }, fill: id }; // (waits.W12)
   }
   const changed = waits === undefined ? step : { ...step, state: { ...job, waits } };
   if (news === undefined) return changed;

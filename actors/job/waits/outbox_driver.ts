@@ -25,6 +25,7 @@ import {
   CHILD_OUTBOX,
   type ChildNews,
   childrenOf,
+  type ChildRetry,
   endOf,
   expiryOf,
 } from "./outbox.ts";
@@ -36,7 +37,7 @@ import { readUndo } from "./undo_driver.ts";
 type Item =
   | { readonly kind: "ended"; readonly end: ChildEnd }
   | { readonly kind: "fill" | "cancel" }
-  | { readonly kind: "retry"; readonly parent: ActorId }
+  | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
 /** Journals that one commit deletes. Each has a page of a fan-out. */
@@ -66,7 +67,7 @@ export class ChildNewsDriver {
   async #tell(id: ActorId, items: readonly Item[]): Promise<void> {
     for (const item of items) {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
-      else if (item.kind === "retry") await this.#retry(id, item.parent);
+      else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
     }
     const ends = items.flatMap((item) => item.kind === "ended" ? item.end : []);
@@ -85,11 +86,11 @@ export class ChildNewsDriver {
    * Entries are told in any order: the parent may have ended again, or continued as new, and its cancellation have come
    * before this retry.
    */
-  async #retry(id: ActorId, parentId: ActorId): Promise<void> {
+  async #retry(id: ActorId, { parent: parentId, keepsFailed }: ChildRetry): Promise<void> {
     const [child, before] = await Promise.all([this.#read(id), this.#read(parentId)]);
     const awaited = childrenOf(before?.waits).find((one) => one.id === id);
     if (awaited === undefined) return;
-    if (child !== undefined && staysFinished(child, awaited)) { // (waits.W12)
+    if (child && (staysFinished(child, awaited) || keepsFailed && child.state === "failed")) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)]);
     }
     // The retries of many parents may be spread over a period.
@@ -129,7 +130,9 @@ export class ChildNewsDriver {
       return reply?.kind === "done" ? reply.children : undefined;
     };
     let next = await ask({ kind: "children-ended", ends });
-    await Promise.all((next?.toRetry ?? []).map((child) => this.#retry(actorId(child), id)));
+    await Promise.all(
+      (next?.toRetry ?? []).map((child) => this.#retry(actorId(child), { parent: id })),
+    );
     while (next?.again) next = await ask({ kind: "children-ended", ends });
     if (next?.undoes) await this.#undoNext(id);
     while (next?.vacancy) {
@@ -208,8 +211,9 @@ function itemsOf(
   { ended, fill, cancel = [], retry, drop }: ChildNews,
 ): readonly OutboxItem<Item>[] {
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" } }));
-  for (const to of retry?.children ?? []) {
-    items.push({ to, item: { kind: "retry", parent: retry!.parent } });
+  if (retry) {
+    const { children, ...terms } = retry;
+    for (const to of children) items.push({ to, item: { kind: "retry", ...terms } });
   }
   if (ended) items.push({ to: ended.parent, item: { kind: "ended", end: ended.end } });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });

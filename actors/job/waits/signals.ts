@@ -8,11 +8,12 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { TakenSignal } from "../attempt/attempt.ts";
+import { keyOf } from "../attempt/keys.ts";
 import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
-import { type JobStep, refused, unchanged } from "../step.ts";
+import { DONE, type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
-import type { JobWaits, Signal } from "./state.ts";
+import { awaitedOf, type JobWaits, type Signal } from "./state.ts";
 
 /** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
 const MAILBOX_SIGNALS_MAX = 1_000;
@@ -24,7 +25,7 @@ const NAMES_LOGGED_MAX = 10;
 
 export function receiveSignal(
   job: JobState,
-  { name, body, idempotency }: Extract<JobMessage, { kind: "signal" }>,
+  { name, body, waitKey, idempotency }: Extract<JobMessage, { kind: "signal" }>,
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
   const change = new WaitsChange(job, nowMs);
@@ -41,12 +42,18 @@ export function receiveSignal(
   if (job.finishedAtMs !== null) {
     return refused(job, `the job is already ${job.state}, so it takes no more signals`);
   }
+  const keyedWaits = awaitedOf(change.waits)
+    .filter((wait) => wait.signal === name && keyOf(wait.name) !== undefined).length;
+  const signal = { name, body, atMs: nowMs, ...(waitKey !== undefined && { key: waitKey }) };
   change.set({
-    mailbox: [...mailbox, { name, body, atMs: nowMs }],
+    mailbox: [...mailbox, signal],
     keys: entry === undefined ? keys : [...keys, entry],
   });
   if (suspended) change.settle(true);
-  if (fillOf(change.waits.mailbox) <= 1) return change.step();
+  if (fillOf(change.waits.mailbox) <= 1) {
+    const isAmbiguous = waitKey === undefined && keyedWaits > 1;
+    return change.step(isAmbiguous ? { kind: "done", keyedWaits } : DONE);
+  }
   return refuse(
     "mailbox-full",
     `the job's mailbox is full: it has ${mailbox.length} signals that its handler hasn't taken, and ` +
@@ -55,8 +62,8 @@ export function receiveSignal(
 }
 
 /** 1 for a full mailbox. */
-function fillOf(signals: readonly TakenSignal[]): number {
-  const chars = signals.reduce((sum, { body }) => sum + body.length, 0);
+function fillOf(signals: readonly Omit<Signal, "atMs">[]): number {
+  const chars = signals.reduce((sum, { body, key = "" }) => sum + body.length + key.length, 0);
   return Math.max(signals.length / MAILBOX_SIGNALS_MAX, chars / MAILBOX_CHARS_MAX);
 }
 

@@ -8,12 +8,14 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { INSTANT_MS_END } from "../../../runtime/instant.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
 import type { ErrorReport } from "../attempt/error.ts";
+import type { StepUse } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import { itemsStream, outcomesStream } from "../submitting/child_ids.ts";
 import type { Submission } from "../submitting/submission.ts";
 import {
   type ItemOutcome,
   ITEMS_PER_PAGE_MAX,
+  type OpenWaitRef,
   OUTCOMES_PER_PAGE,
   type StepCursor,
   type StepTry,
@@ -27,7 +29,12 @@ export const NEVER_MS = INSTANT_MS_END * 2;
 
 export interface OpenWait extends WaitKey {
   readonly check?: string | undefined;
+  readonly payloadCheck?: string | undefined;
+  /** It is the backoff of a step that has thrown this. */
+  readonly failure?: ErrorReport | undefined;
   readonly sinceMs: number;
+  /** The job had reported so many tries of steps by then, so it is built on no later one. Absent: that isn't known. */
+  readonly afterSteps?: number | undefined;
   /** The number of waits that had begun before the report with this one. */
   readonly round: number;
   /** The end of a sleep, or the time-out of a signal. */
@@ -64,7 +71,7 @@ export interface FanOut {
 }
 
 /** A line of the journal of steps. `number` counts the job's outcomes, from 1. */
-export interface EndedWait extends Omit<OpenWait, "round" | "fanOut" | "dormant"> {
+export interface EndedWait extends Omit<OpenWait, "round" | "fanOut" | "dormant" | "failure"> {
   readonly number: number;
   readonly endedAtMs: number;
   /** JSON text. */
@@ -77,6 +84,8 @@ export interface Signal {
   /** JSON text. */
   readonly body: string;
   readonly atMs: number;
+  /** Only the wait with this key takes it. */
+  readonly key?: string;
 }
 
 /** What undoes one try of a step, or a call (undo.ts). */
@@ -90,6 +99,10 @@ export interface StepUndo {
   readonly line: number;
   /** For a call: the number of its outcome, which has the job and its payload. */
   readonly outcome?: number | undefined;
+  /** A rerun has taken its step or call out of the history. What that did still holds. */
+  readonly superseded?: true | undefined;
+  /** For such a call: the job, with its payload. Its `outcome` is 0. */
+  readonly job?: Submission | undefined;
   readonly state: "ready" | "running" | "completed" | "failed";
   /** Set when it begins. */
   readonly jobId?: ActorId | undefined;
@@ -99,6 +112,8 @@ export interface StepUndo {
 export interface UndoneHistory {
   /** The steps that are undone, those inside them, and those that have failed. */
   readonly steps: readonly StepTry[];
+  /** Those of them that have only failed. Absent: a version before 0.6.0 has undone the steps. */
+  readonly failed?: readonly StepUse[] | undefined;
   /** The ids of the waits for children that have failed or are undone, and for signals that have not come. */
   readonly waits: readonly string[];
   /** The first step, signal or unfinished child whose work nothing undoes. */
@@ -107,11 +122,36 @@ export interface UndoneHistory {
   readonly skipped?: string | undefined;
 }
 
+/** A step whose idempotency key follows from the job's id and this suffix (step_keys.ts). */
+export interface KeySuffix extends StepUse {
+  readonly suffix: string;
+}
+
+/** One rerun from a step, as it was asked for. */
+export interface RerunRecord {
+  readonly step: string;
+  readonly turn: number;
+  readonly id?: string | undefined;
+  readonly atMs: number;
+}
+
+/** What a job keeps of its reruns (commands/rerun.ts). */
+export interface FromStep {
+  /** The run before the first of them. Its keys, its ids of submitted jobs and its journal of undos go on. */
+  readonly firstRun: number;
+  /** The ids of the jobs that it had submitted when it completed. */
+  readonly submitted: readonly string[];
+  /** The steps that had submitted some of those, each with the run since which it submits others. */
+  readonly resubmitting: readonly (StepUse & { readonly run: number })[];
+}
+
 export interface JobWaits {
   readonly open: readonly OpenWait[];
   /** How many waits have begun, and how many outcomes are stored. */
   readonly begun: number;
   readonly ended: number;
+  /** How many of the waits that have begun are backoffs of steps; absent: none. */
+  readonly backoffs?: number | undefined;
   /** As in {@link WaitSummary}. */
   readonly seen?: number | undefined;
   /** What `seen` was when a library that reports empty fan-outs took over, or -1; absent: none has. */
@@ -130,6 +170,12 @@ export interface JobWaits {
   readonly undoRounds?: number | undefined;
   /** When that last happened. */
   readonly redoneAtMs?: number | undefined;
+  /** If that was a rerun: the children from before it that stay, as in {@link OpenWait.child}. */
+  readonly sparedChildren?: readonly ActorId[] | undefined;
+  readonly stepKeys?: readonly KeySuffix[] | undefined;
+  readonly fromStep?: FromStep | undefined;
+  /** Its latest reruns from a step, oldest first, also from before it continued as new. */
+  readonly reruns?: readonly RerunRecord[] | undefined;
   /** The ids of the waits whose outcomes a retry has discarded, until they begin again. */
   readonly dropped?: readonly string[] | undefined;
   readonly cursors?: readonly StepCursor[] | undefined;
@@ -181,12 +227,17 @@ export function readWaits(stored: unknown): JobWaits {
   return waits;
 }
 
+/** What a replay knows a wait by. */
+export function refOf(wait: WaitKey & Omit<OpenWaitRef, "id">): OpenWaitRef {
+  const { check, payloadCheck } = wait;
+  return { id: waitId(wait), check, ...(payloadCheck !== undefined && { payloadCheck }) };
+}
+
 export function summaryOf(waits: JobWaits): WaitSummary {
   const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun, dropped } = waits;
-  const refs = open.map((wait) => ({ id: waitId(wait), check: wait.check }));
   const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
   return {
-    open: refs,
+    open: open.map(refOf),
     begun,
     ended,
     seen,
@@ -199,9 +250,20 @@ export function summaryOf(waits: JobWaits): WaitSummary {
   };
 }
 
-/** The journal with the jobs that undo the steps of a job's `run`th run. */
-export function undoStream(run = 1): string {
-  return `undo-${run}`;
+/** A job's run, or a job as far as that is known. */
+export interface JobRun {
+  readonly run?: number | undefined;
+  readonly waits?: JobWaits | undefined;
+}
+
+/** The number of the job's run, not counting its reruns from a step. */
+export function firstRunOf({ run = 1, waits }: JobRun): number {
+  return waits?.fromStep?.firstRun ?? run;
+}
+
+/** The journal with the jobs that undo the job's steps. */
+export function undoStream(job: JobRun): string {
+  return `undo-${firstRunOf(job)}`;
 }
 
 /** Tells whether a job has failed or was cancelled, and not all of its undos have ended, or a child may yet need one. */

@@ -14,12 +14,14 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import { fnv1a } from "../../../runtime/ids.ts";
+import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
-import { undoId } from "../submitting/child_ids.ts";
+import { itemIndexOf, undoId } from "../submitting/child_ids.ts";
 import { specOfSubmission } from "../submitting/submission_drafts.ts";
 import { type StepTry, waitId } from "../attempt/waits.ts";
+import type { StepUse } from "../attempt/step_starts.ts";
 import { callsToReplace } from "./failed_calls.ts";
+import { presentKeysOf, useKeyOf } from "./step_keys.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
@@ -44,9 +46,12 @@ export function storeUndo(
   const change = new WaitsChange(job, nowMs);
   const { undos = [], undoLines = 0 } = change.waits;
   const check = fnv1a(child.job.payload);
-  if (undos.some((one) => one.name === name && one.turn === turn && one.check === check)) {
-    return unchanged(job);
+  const same = undos.find((one) => one.name === name && one.turn === turn && one.check === check);
+  if (same?.superseded) {
+    const again = { ...same, try: tries, superseded: undefined };
+    change.set({ undos: [...undos.filter((one) => one !== same), again] });
   }
+  if (same !== undefined) return change.step();
   if (undoLines >= JOURNAL_LINES_MAX) {
     const refusal = `a job can have ${JOURNAL_LINES_MAX} steps with undo at most`;
     return unchanged(job, { kind: "done", refusal });
@@ -54,7 +59,7 @@ export function storeUndo(
   const line = undoLines + 1;
   const undo: StepUndo = { name, turn, try: tries, check, line, state: "ready" };
   change.set({ undos: [...undos, undo], undoLines: line });
-  change.writeCounted(undoStream(job.run), JSON.stringify(child));
+  change.writeCounted(undoStream(job), JSON.stringify(child));
   return change.step();
 }
 
@@ -119,7 +124,7 @@ function log(change: WaitsChange, line: string): void {
   change.write(LOG_STREAM, `${new Date(change.nowMs).toISOString()} ${line}`);
 }
 
-function titleOf({ name, outcome }: StepUndo): string {
+export function titleOf({ name, outcome }: StepUndo): string {
   return `the ${outcome === undefined ? "step" : "call"} ${JSON.stringify(name)}`;
 }
 
@@ -127,11 +132,8 @@ function titleOf({ name, outcome }: StepUndo): string {
 export function whyNoRetry(waits: JobWaits | undefined): string | null {
   if (waits?.undos === undefined) return null;
   const { undos, undone, keptChild, open } = waits;
-  const failed = undos.find(({ state }) => state === "failed");
-  if (failed !== undefined) {
-    return `${titleOf(failed)} could not be undone, so nobody knows whether it ` +
-      `still holds: first retry the job ${failed.jobId}, or retry this one with fromStart: true`;
-  }
+  const doubt = whyUndoInDoubt(undos);
+  if (doubt !== null) return doubt;
   if (undone?.skipped !== undefined) {
     return `the inner step ${
       JSON.stringify(undone.skipped)
@@ -145,10 +147,33 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
     "true to run all of it again";
 }
 
+/** Null: none of the undos has failed. */
+export function whyUndoInDoubt(undos: readonly StepUndo[]): string | null {
+  const failed = undos.find(({ state }) => state === "failed");
+  if (failed === undefined) return null;
+  return `${titleOf(failed)} could not be undone, so nobody knows whether it ` +
+    `still holds: first retry the job ${failed.jobId}, or retry this one with fromStart: true`;
+}
+
 /** Tells whether a child that was created at this time belongs to work that its parent has undone (waits.U3). */
-export function hasUndoneChild({ waits, finishedAtMs }: JobState, createdAtMs: number): boolean {
-  return finishedAtMs !== null && waits?.undos !== undefined ||
-    createdAtMs < (waits?.redoneAtMs ?? 0);
+export function hasUndoneChild(
+  { waits, state }: JobState,
+  id: string,
+  createdAtMs: number,
+): boolean {
+  if (waits === undefined) return false;
+  return (state === "failed" || state === "cancelled") && waits.undos !== undefined ||
+    isReplacedChild(waits, id, createdAtMs);
+}
+
+/** Tells whether that child is from before the job's last retry after undos, and hasn't stayed in its history. */
+export function isReplacedChild(
+  { redoneAtMs = 0, sparedChildren = [] }: JobWaits,
+  id: string,
+  createdAtMs: number,
+): boolean {
+  const isOwn = (child: ActorId) => child === id || itemIndexOf(id, child) !== undefined;
+  return createdAtMs < redoneAtMs && !sparedChildren.some(isOwn);
 }
 
 function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
@@ -157,20 +182,21 @@ function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
 }
 
 /** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3). */
-export function afterUndo({ waits, error }: JobState, nowMs: number): JobPatch {
+export function afterUndo(job: JobState, nowMs: number): JobPatch {
+  const { waits, error } = job;
   if (waits?.undos === undefined) {
     if (!waits?.open.some(({ cancelled }) => cancelled)) return {};
     return { waits: { ...waits, open: waits.open.map(({ cancelled: _, ...wait }) => wait) } };
   }
   const { undos, undone, rerun = [], dropped = [], undoRounds = 0 } = waits;
   const failedCalls = callsToReplace(waits, error);
+  const own = undos.filter(({ outcome, superseded }) => outcome === undefined && !superseded);
   const steps = [
     ...rerun,
     ...undone?.steps ?? [],
-    ...undos.filter(({ outcome }) => outcome === undefined).map((
-      one,
-    ): StepTry => [one.name, one.turn, one.try]),
+    ...own.map((one): StepTry => [one.name, one.turn, one.try]),
   ];
+  const stepKeys = presentKeysOf(job, stepsInDoubt(job, own));
   return {
     checkpoint: "null",
     checkpointNote: undefined,
@@ -181,6 +207,8 @@ export function afterUndo({ waits, error }: JobState, nowMs: number): JobPatch {
       dropped: [...new Set([...dropped, ...undone?.waits ?? [], ...failedCalls.map(waitId)])],
       undoRounds: undoRounds + 1,
       redoneAtMs: nowMs,
+      sparedChildren: undefined,
+      stepKeys: stepKeys.length === 0 ? undefined : stepKeys,
       undos: undefined,
       undone: undefined,
       failedCalls: undefined,
@@ -191,4 +219,16 @@ export function afterUndo({ waits, error }: JobState, nowMs: number): JobPatch {
       seen: undefined,
     },
   };
+}
+
+/** The steps that may have taken effect without completing, and that nothing has undone (waits.K1). */
+function stepsInDoubt({ waits, begun = [] }: JobState, undos: readonly StepUndo[]): StepUse[] {
+  const { rerun = [], cursors = [], stepKeys = [], undone } = waits!;
+  const { steps = [], failed = [] } = undone ?? {};
+  const useOf = ([name, turn]: StepTry): StepUse => ({ name, turn });
+  const renewed = new Set(steps.map(useOf).map(useKeyOf));
+  for (const use of failed) renewed.delete(useKeyOf(use));
+  for (const use of undos) renewed.add(useKeyOf(use));
+  return [...failed, ...begun, ...cursors, ...stepKeys, ...rerun.map(useOf)]
+    .filter((use) => !renewed.has(useKeyOf(use)));
 }

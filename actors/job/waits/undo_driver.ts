@@ -3,7 +3,6 @@
  * @module
  */
 import type { ActorId } from "../../../runtime/ids.ts";
-import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { itemId } from "../submitting/child_ids.ts";
@@ -16,6 +15,8 @@ import {
   stepStream,
   withoutValues,
 } from "../attempt/step_journal.ts";
+import { readJournal } from "../attempt/journal_driver.ts";
+import type { StepUse } from "../attempt/step_starts.ts";
 import type { KeptStep } from "../attempt/attempt.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
@@ -32,16 +33,13 @@ interface Journals extends Pick<ActorSystem, "journal"> {
   job(id: ActorId): Promise<JobState | undefined>;
 }
 
-/** How much of the journal of steps is in memory at once. */
-const READ_BYTES = 1024 * 1024;
-
 /** The message that begins `undo`; undefined: the job has changed, and that line is gone. */
 export async function readUndo(
   system: Journals,
   { id, job, undo }: { id: ActorId; job: JobState; undo: StepUndo },
 ): Promise<JobMessage | undefined> {
   const { run, waits } = job;
-  const child = await readJob(system, { id, run, undo });
+  const child = await readJob(system, { id, job, undo });
   if (child === undefined) return undefined;
   const history = waits === undefined || waits.undone
     ? undefined
@@ -51,15 +49,16 @@ export async function readUndo(
 
 async function readJob(
   system: Journals,
-  { id, run, undo }: { id: ActorId; run: number | undefined; undo: StepUndo },
+  { id, job, undo }: { id: ActorId; job: JobState; undo: StepUndo },
 ): Promise<Submission | undefined> {
+  if (undo.job !== undefined) return undo.job;
   if (undo.outcome === undefined) {
-    const query = { id, stream: undoStream(run), after: undo.line - 1, limit: 1 };
+    const query = { id, stream: undoStream(job), after: undo.line - 1, limit: 1 };
     const [stored] = await system.journal(query);
     return stored && JSON.parse(stored.text);
   }
   // At least the outcomes before it come before it.
-  for await (const line of linesOf(system, { id, run, after: undo.outcome - 1 })) {
+  for await (const line of linesOf(system, { id, run: job.run, after: undo.outcome - 1 })) {
     if (!("wait" in line) || line.wait.number !== undo.outcome) continue;
     const { undo: child, result = "null" } = line.wait;
     return child && { ...child, job: { ...child.job, payload: result } };
@@ -110,15 +109,9 @@ async function* linesOf(
   system: Journals,
   { id, run, after }: { id: ActorId; run: number | undefined; after: number },
 ): AsyncGenerator<HistoryLine> {
-  const query = { id, stream: stepStream(run), limit: JOURNAL_LINES_MAX, bytesMax: READ_BYTES };
-  for (;;) {
-    const lines = await system.journal({ ...query, after });
-    if (lines.length === 0) return;
-    after = lines.at(-1)!.n;
-    for (const { text } of lines) {
-      const line = ifReadable(() => decodeLine(text));
-      if (line !== undefined) yield line;
-    }
+  for await (const { text } of readJournal(system, { id, stream: stepStream(run), after })) {
+    const line = ifReadable(() => decodeLine(text));
+    if (line !== undefined) yield line;
   }
 }
 
@@ -137,12 +130,14 @@ function undoneHistoryOf(
     if ("step" in line) last.set(useOf(line.step[0], line.step[2]), line.step);
   }
   const undone = new Set(
-    undos.flatMap(({ name, turn, outcome }) => outcome === undefined ? useOf(name, turn) : []),
+    undos.filter(({ outcome, superseded }) => outcome === undefined && !superseded)
+      .map(({ name, turn }) => useOf(name, turn)),
   );
   for (const use of [...undone]) {
     for (const [name, turn] of last.get(use)?.[3]?.inner ?? []) undone.add(useOf(name, turn));
   }
   const steps: StepTry[] = [];
+  const failed: StepUse[] = [];
   const waits: string[] = [];
   let kept: string | undefined;
   for (const line of lines) {
@@ -162,8 +157,9 @@ function undoneHistoryOf(
     if (!isAfter) continue;
     if (isUndone || effects?.error !== undefined) steps.push([name, turn, effects?.try ?? 1]);
     else kept ??= name;
+    if (!isUndone && effects?.error !== undefined) failed.push({ name, turn });
   }
-  return { steps, waits, kept, skipped: skippedOf([...last.values()]) };
+  return { steps, failed, waits, kept, skipped: skippedOf([...last.values()]) };
 }
 
 function skippedOf(steps: readonly KeptStep[]): string | undefined {

@@ -14,17 +14,27 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemsStream } from "../submitting/child_ids.ts";
-import { type NewWait, NO_ITEMS, waitId, type WaitKey, type WaitReport } from "../attempt/waits.ts";
+import {
+  checkOf,
+  type NewWait,
+  NO_ITEMS,
+  waitId,
+  type WaitKey,
+  type WaitReport,
+} from "../attempt/waits.ts";
 import { afterNewWaits } from "./failed_calls.ts";
 import type { Rerun } from "../attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
+import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { beginChildren } from "./children.ts";
 import { awaitedOf, type JobWaits, nextTimeMs, NO_WAITS, type OpenWait } from "./state.ts";
 
-type Moment = Pick<ReducerContext, "id" | "nowMs">;
+interface Moment extends Pick<ReducerContext, "id" | "nowMs"> {
+  /** How many tries of steps the job has reported. */
+  readonly steps?: number | undefined;
+}
 
 const STALE = "the attempt is no longer the current one";
 
@@ -68,20 +78,26 @@ export function whyNoSuspension(job: JobState, report: WaitReport, steps: number
 export function reportWaits(
   job: JobState,
   { token, report, steps }: Extract<JobMessage, { kind: "wait" }>,
-  context: Moment,
+  { id, nowMs }: Moment,
 ): JobStep {
   if (job.running?.token !== token) return refused(job, STALE);
-  const change = new WaitsChange(job, context.nowMs);
+  const change = new WaitsChange(job, nowMs);
   const refusal = whyRefused(job, report, steps);
   if (refusal !== null) return unchanged(job, { kind: "done", refusal });
-  const isApplied = apply(change, report, context);
+  const isApplied = apply(change, report, { id, nowMs, steps });
   const { begun, ended, mailbox } = change.waits;
   const nextMs = nextTimeMs(change.waits);
   const reply: JobReply = {
     kind: "done",
     waits: { isApplied, begun, ended, signals: mailbox.length, nextMs },
   };
-  return change.step(reply);
+  const step = change.step(reply);
+  if (change.waits.backoffs === job.waits?.backoffs) return step;
+  // A step's retry is an event, also when its job isn't suspended for it.
+  return {
+    ...step,
+    ...transitionTo(job, { waits: change.waits }, { nowMs, reply }),
+  };
 }
 
 /** A job may store so many items in a full namespace, as it may a checkpoint: its fan-out then waits for room. */
@@ -185,6 +201,8 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
     );
     change.set({ begun: begun + added.length, dropped, ...afterNewWaits(change.waits, added) });
   }
+  const backoffs = added.filter(({ failure }) => failure !== undefined).length;
+  if (backoffs > 0) change.set({ backoffs: (change.waits.backoffs ?? 0) + backoffs });
   change.settle(true);
   for (const wait of change.waits.open) {
     if (wait.kind === "each" && wait.fanOut === undefined) {
@@ -201,12 +219,14 @@ function newWaitsOf({ waits = NO_WAITS }: JobState, { begin }: WaitReport): read
 
 function opened(wait: NewWait, change: WaitsChange, moment: Moment): OpenWait {
   const { kind, name, turn, check } = wait;
-  const { nowMs } = moment;
-  const open = { kind, name, turn, check, sinceMs: nowMs, round: change.waits.begun };
+  const { nowMs, steps: afterSteps } = moment;
+  const open = { kind, name, turn, check, sinceMs: nowMs, afterSteps, round: change.waits.begun };
   if (wait.kind === "each" && wait.total === 0) return open;
   if (wait.kind === "call" || wait.kind === "each") {
-    return { ...open, ...beginChildren(change, wait, moment.id) };
+    const compared = wait.kind === "call" && { payloadCheck: checkOf(wait.payload) };
+    return { ...open, ...compared, ...beginChildren(change, wait, moment.id) };
   }
   const untilMs = wait.delayMs === undefined ? wait.untilMs : nowMs + wait.delayMs;
-  return { ...open, untilMs, ...(wait.kind === "signal" && { signal: wait.signal }) };
+  if (wait.kind === "signal") return { ...open, untilMs, signal: wait.signal };
+  return { ...open, untilMs, ...(wait.failure && { failure: wait.failure }) };
 }

@@ -4,6 +4,7 @@
  * Source: CloudEvents 1.0, JSON format and JSON batch format; its extension `sequence`.
  * @module
  */
+import { JsonPart } from "../../../runtime/json/part.ts";
 import type { WebhookEvent } from "../event.ts";
 
 /** An event and its number in its webhook. */
@@ -64,7 +65,7 @@ export function testMessage(
 
 function cloudEvent({ sequence, event }: NumberedEvent): Readonly<Record<string, unknown>> {
   const { id, atMs, progressOnly, job } = event;
-  const { runAtMs, startedAtMs, finishedAtMs, before, ...rest } = job;
+  const { runAtMs, startedAtMs, finishedAtMs, before, status, ...rest } = job;
   return {
     specversion: "1.0",
     id,
@@ -76,6 +77,7 @@ function cloudEvent({ sequence, event }: NumberedEvent): Readonly<Record<string,
     datacontenttype: "application/json",
     data: {
       ...rest,
+      ...(status !== undefined && { status: new JsonPart(status) }),
       before,
       runAt: moment(runAtMs),
       startedAt: moment(startedAtMs),

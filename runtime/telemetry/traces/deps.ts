@@ -29,6 +29,7 @@ export {
   type ReadableSpan,
   type Sampler,
   type SpanExporter,
+  type SpanProcessor,
   TraceIdRatioBasedSampler,
 } from "@opentelemetry/sdk-trace-base";
 export { PbfReader } from "pbf";

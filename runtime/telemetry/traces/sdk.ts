@@ -34,6 +34,7 @@ import {
 import { type Serve, traceOutgoingRequests, traceRequests } from "./http_spans.ts";
 import { relayHostSpans } from "./relay.ts";
 import type { TraceSettings } from "./settings.ts";
+import { endByWallClock } from "./span_ends.ts";
 
 /** The SDK's own default of 2,048 would not hold the spans of a few large batches of jobs. */
 const QUEUE_SPANS = 8_192;
@@ -76,7 +77,8 @@ export async function startSdk(
     ...(!Deno.env.get("OTEL_BSP_SCHEDULE_DELAY") && { scheduledDelayMillis: DELAY_MS }),
   });
   const sampler = samplerOf(settings);
-  const provider = new BasicTracerProvider({ resource, sampler, spanProcessors: [processor] });
+  const spanProcessors = [endByWallClock, processor];
+  const provider = new BasicTracerProvider({ resource, sampler, spanProcessors });
   overrideProviders(() => {
     context.setGlobalContextManager(contextManager);
     trace.setGlobalTracerProvider(provider);

@@ -17,21 +17,24 @@ import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { readEach } from "../read_each.ts";
-import type { BulkRequest, Unmet } from "../requests.ts";
+import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { isDoneByParent, isSpared, ownRefusalOf } from "./choice.ts";
+import { isDoneByParent, isPassedOver, isSpared, needlessOf, ownRefusalOf } from "./choice.ts";
 import { DryRun, type Preview } from "./dry_run.ts";
 import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
 
 /** Pages of one call: each may be five time slices of the store (~100 ms) without a match. */
 const PAGES_MAX = 10;
 /** No further page is begun after this time, so that clients can show progress, and stop. */
-const CALL_MS = 2_000;
+export const CALL_MS = 2_000;
 /** Jobs of one page of a dry run, which also reads their children, parents or flows. */
 const DRY_PAGE = 100;
 
-/** What a bulk request came to; `refused` counts every job that was not, or not surely, changed. */
-export interface BulkResult {
+/**
+ * What a bulk request came to; `refused` counts every job that was not, or not surely, changed. Jobs that need no rerun
+ * have counts of their own, and have not matched.
+ */
+export interface BulkResult extends Readonly<Partial<Record<Needless, number>>> {
   readonly matched: number;
   readonly done: number;
   readonly refused: number;
@@ -41,6 +44,14 @@ export interface BulkResult {
   readonly spared?: number;
   /** Of a dry run. */
   readonly preview?: Preview;
+  /** Of a purge with descendants: those that the filter doesn't have itself. */
+  readonly descendants?: {
+    /** They were deleted, or would be. */
+    readonly total: number;
+    readonly refused: number;
+    /** The ids of all descendants that stay because they haven't finished. */
+    readonly unfinished: string[];
+  };
   readonly cursor: string | null;
   /** The first of those that matched: `AUDIT_IDS_MAX` at most. */
   readonly first: readonly string[];
@@ -49,7 +60,10 @@ export interface BulkResult {
 export type ChosenJob = Pick<Snapshot, "id" | "version">;
 
 export interface BulkDeps {
-  readonly system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read" | "readAll">;
+  readonly system: Pick<
+    ActorSystem,
+    "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal"
+  >;
   readonly clock: Pick<Clock, "wallMs">;
   /** Does the command. Returns for each job why it was not done, if so. */
   readonly act: (jobs: readonly ChosenJob[]) => Promise<readonly (Unmet | undefined)[]>;
@@ -103,6 +117,7 @@ class BulkCall {
   used = 0;
   #matched = 0;
   #spared = 0;
+  readonly #needless: Partial<Record<Needless, number>> = {};
   readonly #first: string[] = [];
   readonly #refusals = new Refusals();
   readonly #dryRun: DryRun | undefined;
@@ -127,7 +142,7 @@ class BulkCall {
       versions.set(id, snapshot.version);
       const job = ifReadable(() => decodeJob(snapshot));
       if (job === undefined) outcomes.set(id, { kind: "unreadable-record", actor: id });
-      else if (job.purged) continue;
+      else if (job.purged || isPassedOver(job, this.request)) continue;
       else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
       else outcomes.set(id, await this.#refusalOf(id, job));
     }
@@ -139,6 +154,12 @@ class BulkCall {
         const unmet = results[at];
         if (unmet && !isDoneByParent(id, unmet, this.request)) outcomes.set(id, unmet);
       });
+    }
+    for (const [id, unmet] of outcomes) {
+      const needless = needlessOf(unmet, this.request);
+      if (needless === undefined) continue;
+      this.#needless[needless] = (this.#needless[needless] ?? 0) + 1;
+      outcomes.delete(id);
     }
     this.#spared += spared.length;
     this.#matched += outcomes.size;
@@ -164,6 +185,7 @@ class BulkCall {
       refused,
       ...(refused > 0 && { refusals }),
       ...(this.#spared > 0 && { spared: this.#spared }),
+      ...this.#needless,
       ...(this.#dryRun && { preview: this.#dryRun.preview() }),
       cursor,
       first: this.#first,

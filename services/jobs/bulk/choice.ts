@@ -13,12 +13,37 @@ import type { JobState } from "../../../actors/job/state.ts";
 import { type CommandContext, type JobStep, refused } from "../../../actors/job/step.ts";
 import { isChildId, isUndoId } from "../../../actors/job/submitting/child_ids.ts";
 import { hash32 } from "../../../runtime/ring/hash.ts";
-import type { BulkRequest, Unmet } from "../requests.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { isOfFilter } from "../find/find_jobs.ts";
+import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 
-/** Tells whether the job was submitted, or has ended, since the request's moment. For `run`, an attempt's end counts. */
-export function isSpared(job: JobState, { command, asOfMs = Infinity }: BulkRequest): boolean {
-  const ended = command === "run" ? job.attempts.at(-1) : job;
+/**
+ * Tells whether the job was submitted, or has ended, since the request's moment. For `run`, an attempt's end counts.
+ * For a rerun no end does: a job that has completed meanwhile needs it all the more.
+ */
+export function isSpared(
+  job: JobState,
+  { command, fromStep, asOfMs = Infinity }: BulkRequest,
+): boolean {
+  const ended = command === "run" ? job.attempts.at(-1) : fromStep ? undefined : job;
   return Math.max(job.createdAtMs, ended?.finishedAtMs ?? 0) >= asOfMs;
+}
+
+/** Tells whether the request means this job itself, which was found by way of another. */
+export function isChosen(stored: Snapshot, job: JobState, request: BulkRequest): boolean {
+  return (request.ids?.includes(stored.id) ?? true) && isOfFilter(stored, request.filter) &&
+    !isSpared(job, request);
+}
+
+/** A rerun revives cancelled jobs only if it names them, by their state or their ids. */
+export function isPassedOver({ state }: JobState, { fromStep, filter, ids }: BulkRequest): boolean {
+  return fromStep !== undefined && state === "cancelled" && (filter.state ?? ids) === undefined;
+}
+
+/** Why a job that has refused a rerun doesn't count as refused; undefined: it does. */
+export function needlessOf(unmet: Unmet | undefined, { ids }: BulkRequest): Needless | undefined {
+  const needless = unmet?.kind === "refused" ? unmet.needless : undefined;
+  return needless === "withoutStep" && ids !== undefined ? undefined : needless;
 }
 
 /**
@@ -30,12 +55,13 @@ export function isDoneByParent(id: string, unmet: Unmet, { command }: BulkReques
   return command === "retry" || command === "cancel" && unmet.state === "cancelled";
 }
 
-/** Undefined: the job itself has nothing against the command. */
+/** Undefined: the job itself has nothing against the command. For a rerun, that takes its history (../rerun/). */
 export function ownRefusalOf(
   job: JobState,
   request: BulkRequest,
   at: CommandContext,
 ): Unmet | undefined {
+  if (request.fromStep !== undefined) return undefined;
   const { reply } = stepOf(job, request, at);
   return reply?.kind === "refused" ? reply : undefined;
 }

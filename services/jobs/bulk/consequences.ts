@@ -10,10 +10,9 @@ import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import { isOfFilter } from "../find/find_jobs.ts";
 import { readEach } from "../read_each.ts";
 import type { BulkRequest } from "../requests.ts";
-import { isSpared } from "./choice.ts";
+import { isChosen } from "./choice.ts";
 
 /** Different undos that are listed. Steps may be named after items, so there can be any number. */
 const UNDOS_MAX = 100;
@@ -53,7 +52,8 @@ export class Consequences {
     for (const { name } of waits?.undos ?? []) this.#addUndo(spec.name, withoutKey(name));
     for await (const stored of readEach(this.system, attachedChildrenOf(waits))) {
       const child = this.#unfinished(stored);
-      if (child === undefined || this.#isChosen(stored, child)) continue;
+      // A chosen job is counted when the request comes to it.
+      if (child === undefined || isChosen(stored, child, this.request)) continue;
       this.#children++;
       await this.#addBelow(child);
     }
@@ -66,7 +66,7 @@ export class Consequences {
       const stored = await this.system.read(actorId(id));
       const parent = this.#unfinished(stored);
       const isCancelled = parent !== undefined &&
-        (this.#isChosen(stored!, parent) || await this.#addAbove(id, parent));
+        (isChosen(stored!, parent, this.request) || await this.#addAbove(id, parent));
       if (parent && !isCancelled) {
         this.#parents.push({ id, undos: parent.waits?.undos?.length ?? 0 });
       }
@@ -78,13 +78,6 @@ export class Consequences {
   #unfinished(stored: Snapshot | undefined): JobState | undefined {
     const job = ownJob(stored, this.request.onBehalfOf ?? {});
     return job?.finishedAtMs === null ? job : undefined;
-  }
-
-  /** Such a job is counted when the request comes to it. */
-  #isChosen(stored: Snapshot, job: JobState): boolean {
-    const { ids, filter } = this.request;
-    return (ids?.includes(stored.id) ?? true) && isOfFilter(stored, filter) &&
-      !isSpared(job, this.request);
   }
 
   #addUndo(name: string, own: string): void {

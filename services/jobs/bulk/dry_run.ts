@@ -7,6 +7,8 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
+import { type CountedEffect, EffectCounts } from "../rerun/effects.ts";
+import { readRerun } from "../rerun/rerun.ts";
 import { refusalOfUndoneChild } from "../undone_child.ts";
 import { uniqueKeyForecast } from "../unique_retry.ts";
 import { type CancelPreview, Consequences } from "./consequences.ts";
@@ -19,6 +21,8 @@ export interface Preview extends CancelPreview {
   readonly total: number;
   readonly states: { state: JobStateName; count: number }[];
   readonly examples: { id: string; name: string; state: JobStateName; payloadStart: string }[];
+  /** Of a rerun from a step. */
+  readonly rerun?: CountedEffect[];
 }
 
 export class DryRun {
@@ -27,11 +31,12 @@ export class DryRun {
   readonly #flows = new Map<string, Unmet | undefined>();
   readonly #keyRefusalOf: ReturnType<typeof uniqueKeyForecast>;
   readonly #consequences: Consequences;
+  readonly #effects = new EffectCounts();
 
   constructor(
-    private readonly system: Pick<ActorSystem, "read" | "readAll">,
+    private readonly system: Pick<ActorSystem, "read" | "readAll" | "journal">,
     private readonly request: BulkRequest,
-    nowMs: number,
+    private readonly nowMs: number,
   ) {
     this.#consequences = new Consequences(system, request);
     this.#keyRefusalOf = uniqueKeyForecast(system, { ...request, nowMs });
@@ -41,14 +46,18 @@ export class DryRun {
   async take(id: ActorId, job: JobState): Promise<Unmet | undefined> {
     const refusal = await this.#refusalOf(id, job);
     if (refusal !== undefined) return refusal;
-    const { state, spec: { name, payload } } = job;
+    this.count(id, job);
+    if (this.request.command === "cancel") await this.#consequences.add(id, job);
+  }
+
+  /** Counts a job that would take the command. */
+  count(id: ActorId, { state, spec: { name, payload } }: JobState): void {
     const earlier = this.#states.get(state) ?? 0;
     this.#states.set(state, earlier + 1);
     if (this.#examples.length < EXAMPLES_MAX) {
       const payloadStart = payload.slice(0, PAYLOAD_CHARS_MAX).toWellFormed();
       this.#examples.push({ id, name, state, payloadStart });
     }
-    if (this.request.command === "cancel") await this.#consequences.add(id, job);
   }
 
   preview(): Preview {
@@ -58,17 +67,28 @@ export class DryRun {
       states,
       examples: this.#examples,
       ...this.#consequences.preview(),
+      ...(this.request.fromStep && { rerun: this.#effects.list() }),
     };
   }
 
   async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
     const { system, request } = this;
     if (request.command === "retry") {
-      return await refusalOfUndoneChild(system, id, request) ?? await this.#keyRefusalOf(id, job);
+      return await refusalOfUndoneChild(system, id, request) ?? await this.#tryRetry(id, job);
     }
     const { flowId } = job.spec;
     if (request.command !== "purge" || flowId === undefined) return undefined;
     if (!this.#flows.has(flowId)) this.#flows.set(flowId, await refusalOfFlow(system, flowId));
     return this.#flows.get(flowId);
+  }
+
+  /** Counts the effects of a rerun that nothing refuses. */
+  async #tryRetry(id: ActorId, job: JobState): Promise<Unmet | undefined> {
+    const { system, nowMs, request: { fromStep: wish } } = this;
+    const rerun = wish && await readRerun(system, { id, job }, { wish, nowMs });
+    if (rerun !== undefined && "kind" in rerun) return rerun;
+    const refusal = await this.#keyRefusalOf(id, job);
+    if (rerun !== undefined && refusal === undefined) this.#effects.add(rerun.effects);
+    return refusal;
   }
 }

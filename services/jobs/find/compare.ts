@@ -5,7 +5,8 @@
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { payloadOf } from "../../../actors/job/stored/body.ts";
-import { keyOfLane } from "../../../actors/job/stored/indexing.ts";
+import { keyOfLane, label } from "../../../actors/job/stored/indexing.ts";
+import { LABEL_STEP_BACKOFF } from "../../../actors/job/stored/wait_labels.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { decoded } from "../../../runtime/unreadable.ts";
 import type { JobFilter } from "../requests.ts";
@@ -15,6 +16,9 @@ import { meetsAll, storedPartOfValue } from "./where.ts";
 
 /** The start of an id that a library has made, as lists show it. Other ids may be `worker-1` and `worker-12`. */
 const SHORT_WORKER_ID = /^[0-9a-f]{8,16}$/;
+
+/** A job that is in a backoff has one of these. */
+export const BACKOFF_LABELS = [label.state("retrying"), LABEL_STEP_BACKOFF];
 
 type JobTest = (id: string, job: JobState) => boolean;
 
@@ -36,7 +40,9 @@ export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean
   const tests = testsOf(filter);
   return (snapshot) => {
     let job: JobState | undefined;
-    return (concurrencyKey === undefined || keyOfLane(snapshot.index.lane) === concurrencyKey) &&
+    return (!filter.inBackoff ||
+      BACKOFF_LABELS.some((one) => snapshot.index.labels.includes(one))) &&
+      (concurrencyKey === undefined || keyOfLane(snapshot.index.lane) === concurrencyKey) &&
       (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
       (where === undefined ||
         decoded(snapshot.id, "a job", () => meetsAll(payloadOf(snapshot.body), where))) &&

@@ -142,7 +142,7 @@ export class Failures {
       return all.filter(({ id }) => covers(query.within ?? null, queueOfFailure(id)));
     }
     const groups: GroupCount[] = [];
-    for (const queue of (await this.#byQueue(["retrying", "pending"], query)).keys()) {
+    for (const queue of (await this.#byQueue(["retrying", "pending", "scheduled"], query)).keys()) {
       groups.push(...await count(`${queue}~`));
     }
     return groups;

@@ -13,7 +13,7 @@ import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobFilter, JobListQuery } from "../requests.ts";
 import { queuesWithin, searchOf } from "../search.ts";
-import { comparisonOf, needsComparing, storedPartOfFilter } from "./compare.ts";
+import { BACKOFF_LABELS, comparisonOf, needsComparing, storedPartOfFilter } from "./compare.ts";
 import { labelsFor, NOTHING } from "./waiting_for.ts";
 
 /** Pages of the store for one call; those of a search for a text are shorter. */
@@ -38,6 +38,7 @@ export async function findJobs(
   const search = searchOf(filter);
   const text = storedPartOfFilter(filter);
   const isAlike = comparisonOf(filter);
+  const anyOf = awaited.length > 1 ? awaited : filter.inBackoff && BACKOFF_LABELS;
   const query = {
     kind: JOB_KIND,
     order,
@@ -45,7 +46,7 @@ export async function findJobs(
     ...(awaited.length === 1 && { labels: [...search.labels, ...awaited] }),
     ...(text !== undefined && { text }),
     ...(indexOnly && !readsJobs && { indexOnly }),
-    ...(awaited.length > 1 ? { anyOf: awaited } : await queuesWithin(system, JOB_KIND, whose)),
+    ...(anyOf ? { anyOf } : await queuesWithin(system, JOB_KIND, whose)),
   };
   const snapshots: Snapshot[] = [];
   let next: string | null | undefined = cursor;

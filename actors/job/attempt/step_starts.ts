@@ -1,0 +1,66 @@
+/**
+ * Step starts: the tries of steps that have begun and are not stored, because they are running or have only failed.
+ *
+ * Libraries report durations, because their clocks may differ from the node's.
+ * @module
+ */
+import type { ErrorReport } from "./error.ts";
+
+/** Tries in one report, and the characters of each one's error: they are in the job's head. */
+export const BEGUN_STEPS_MAX = 100;
+export const BEGUN_ERROR_CHARS_MAX = 200;
+
+/** One use of a step: `turn` is 1 for the first of its name, and so on. */
+export interface StepUse {
+  readonly name: string;
+  readonly turn: number;
+}
+
+/** When a try ran, as of its report. */
+export interface StepTimes {
+  /** How long its function has run, ms. */
+  readonly runMs: number;
+  /** How long ago that has ended, ms. Absent: just now, or, among those that have begun, not yet. */
+  readonly agoMs?: number | undefined;
+}
+
+/** A try as its library reports it. */
+export interface BegunReport extends StepUse, StepTimes {
+  /** Absent: the first. */
+  readonly try?: number | undefined;
+  readonly error?: Pick<ErrorReport, "name" | "message"> | undefined;
+}
+
+/** A try as its job keeps it. Times are ms, wall clock. */
+export interface BegunStep extends Omit<BegunReport, keyof StepTimes> {
+  readonly startedAtMs: number;
+  /** Absent: it is running. Without an error, its attempt has ended then. */
+  readonly endedAtMs?: number | undefined;
+}
+
+export function begunStepOf(
+  { runMs, agoMs, error, ...use }: BegunReport,
+  nowMs: number,
+): BegunStep {
+  const endedAtMs = nowMs - (agoMs ?? 0);
+  return {
+    ...use,
+    startedAtMs: endedAtMs - runMs,
+    ...((agoMs ?? error) !== undefined && { endedAtMs }),
+    ...(error && { error: { name: cut(error.name), message: cut(error.message) } }),
+  };
+}
+
+function cut(text: string): string {
+  return text.slice(0, BEGUN_ERROR_CHARS_MAX).toWellFormed();
+}
+
+/** The tries after their attempt has ended at `nowMs`. If that completes the job, only the failed ones are left. */
+export function afterAttempt(
+  steps: readonly BegunStep[],
+  { nowMs, isComplete }: { readonly nowMs: number; readonly isComplete: boolean },
+): readonly BegunStep[] | undefined {
+  const left = steps.filter(({ error }) => !isComplete || error !== undefined)
+    .map((step) => ({ ...step, endedAtMs: step.endedAtMs ?? Math.max(nowMs, step.startedAtMs) }));
+  return left.length === 0 ? undefined : left;
+}

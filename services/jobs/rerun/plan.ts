@@ -1,0 +1,267 @@
+/**
+ * Plan: the history and the waits with which a job goes on after a rerun from a step.
+ *
+ * Invariants: rerun.P1. A signal that a discarded wait has taken is in the mailbox again, in its order, for the wait
+ * with that key. rerun.P2. No step stays that was undone, by itself or with its outer step.
+ * Not here: which steps and waits stay (cut.ts).
+ * @module
+ */
+import { keyOf } from "../../../actors/job/attempt/keys.ts";
+import {
+  encodeEndedWait,
+  encodeStep,
+  type HistoryLine,
+} from "../../../actors/job/attempt/step_journal.ts";
+import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
+import { waitId, type WaitKey } from "../../../actors/job/attempt/waits.ts";
+import type { JobMessage } from "../../../actors/job/messages.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { undoOfCall } from "../../../actors/job/waits/change.ts";
+import {
+  type EndedWait,
+  firstRunOf,
+  type FromStep,
+  type JobWaits,
+  type KeySuffix,
+  NO_WAITS,
+  type OpenWait,
+  type RerunRecord,
+  type Signal,
+  type StepUndo,
+} from "../../../actors/job/waits/state.ts";
+import { presentKeysOf, useKeyOf } from "../../../actors/job/waits/step_keys.ts";
+import { isReplacedChild, titleOf } from "../../../actors/job/waits/undo.ts";
+import { utf8Bytes } from "../../../runtime/json/text.ts";
+import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
+import { type Cut, idOfLine, keptInside, stepId, type UsedStep } from "./cut.ts";
+import { Obstacle } from "./obstacle.ts";
+
+/** The results that stay: they go to the job in one message, and to the store in one commit. */
+export const KEPT_BYTES_MAX = 2.5 * 1024 * 1024;
+/** The job's waits, which are in its head. */
+const WAITS_BYTES_MAX = 1024 * 1024;
+/** The reruns that a job remembers. */
+const RERUNS_KEPT_MAX = 20;
+
+export type Plan = Pick<Extract<JobMessage, { kind: "rerun" }>, "waits" | "lines" | "begun">;
+
+/** A job's history, and where it is cut. */
+export interface CutHistory {
+  readonly job: JobState;
+  /** In the order of their delivery. Those that are discarded have only the values that {@link isNeeded} asks for. */
+  readonly lines: readonly HistoryLine[];
+  /** Also those that it had when it completed. */
+  readonly undos: readonly StepUndo[];
+  readonly cut: Cut;
+}
+
+/** Tells whether a plan needs the result in this line. */
+export function isNeeded(line: HistoryLine, { kept }: Cut): boolean {
+  if (kept.has(idOfLine(line))) return true;
+  return "wait" in line && (line.wait.kind === "signal" || line.wait.undo !== undefined);
+}
+
+export function tooLarge(): Obstacle {
+  return new Obstacle(
+    `the results and signals that a rerun keeps can have ${
+      KEPT_BYTES_MAX / 2 ** 20
+    } MiB at most: ` +
+      "rerun from an earlier step",
+  );
+}
+
+/** Throws an {@link Obstacle}. */
+export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
+  const { job, cut: { kept } } = history;
+  const recounted = recounterOf(history);
+  const lines = history.lines.filter((line) => kept.has(idOfLine(line)))
+    .map((line) => "wait" in line ? { wait: recounted(line.wait) } : line);
+  const before = job.waits ?? NO_WAITS;
+  const stays = (wait: WaitKey) => kept.has(waitId(wait));
+  const staying = (waits: readonly OpenWait[] | undefined) =>
+    orAbsent(waits?.filter(stays).map(recounted));
+  const outcomes = outcomesOf(lines);
+  const numbers = new Map(outcomes.map(({ number }, at) => [number, at + 1]));
+  const keptUpTo = (seen: number | undefined) =>
+    seen === undefined || seen < 0 ? seen : outcomes.filter(({ number }) => number <= seen).length;
+  const open = before.open.filter(stays).map(({ cancelled: _, ...wait }) => recounted(wait));
+  const wasUndone = history.undos.some(({ state }) => state === "completed");
+  const waits: JobWaits = {
+    ...before,
+    // Of several waits for a signal, the one with the highest round takes it.
+    open: open.map((wait) => ({
+      ...wait,
+      round: open.filter(({ round }) => round < wait.round).length,
+    })),
+    begun: outcomes.length + open.length,
+    ended: outcomes.length,
+    seen: keptUpTo(before.seen),
+    seenBeforeRevision: keptUpTo(before.seenBeforeRevision),
+    suspended: undefined,
+    mailbox: [...takenSignalsOf(history), ...before.mailbox],
+    rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),
+    dropped: orAbsent(before.dropped?.filter((id) => kept.has(id))),
+    cursors: orAbsent(before.cursors?.filter((use) => kept.has(stepId(use)))),
+    checkpointFinal: undefined,
+    failedCalls: staying(before.failedCalls),
+    earlierFailedCalls: staying(before.earlierFailedCalls),
+    keyedFailedCalls: staying(before.keyedFailedCalls),
+    laterSleeps: orAbsent(before.laterSleeps?.filter((id) => kept.has(id))),
+    undos: orAbsent(readyUndosOf(history, numbers)),
+    undone: undefined,
+    keptChild: outcomes.some(({ name }) => name === before.keptChild) && !wasUndone
+      ? before.keptChild
+      : undefined,
+    // As in any retry after undos, the job gets another idempotency key.
+    ...(wasUndone && {
+      undoRounds: (before.undoRounds ?? 0) + 1,
+      redoneAtMs: rerun.atMs,
+      sparedChildren: orAbsent(
+        [...outcomes, ...open].flatMap(({ child, sinceMs }) =>
+          child === undefined || isReplacedChild(before, child, sinceMs) ? [] : child
+        ),
+      ),
+    }),
+    stepKeys: orAbsent(stepKeysOf(history)),
+    fromStep: fromStepOf(history),
+    reruns: [...before.reruns ?? [], rerun].slice(-RERUNS_KEPT_MAX),
+  };
+  if (utf8Bytes(JSON.stringify(waits)) > WAITS_BYTES_MAX) {
+    throw new Obstacle(
+      "the signals and the undos of calls that a rerun keeps for later can have 1 MiB at most: " +
+        "rerun from a later step",
+    );
+  }
+  return {
+    waits,
+    lines: lines.map((line) => textOf(line, numbers)),
+    begun: orAbsent(job.begun?.filter((use) => kept.has(stepId(use)))),
+  };
+}
+
+/** Tells whether the step has a result that is still in force, or was undone. */
+export function hasTakenEffect(step: UsedStep, { job, undos }: CutHistory): boolean {
+  const { name, turn, last } = step;
+  const isUndone = undos.some((undo) =>
+    undo.state === "completed" && isOfStep(undo) && useKeyOf(undo) === useKeyOf(step)
+  );
+  if (isUndone || last === undefined || last.error !== undefined) return isUndone;
+  // One that a retry runs again has its new key already.
+  return !job.waits?.rerun?.some((one) =>
+    one[0] === name && one[1] === turn && one[2] === (last.try ?? 1)
+  );
+}
+
+/** Tells whether the step or call of this undo is in the history, and is discarded. */
+export function isDiscarded(undo: StepUndo, { kept }: Cut): boolean {
+  const kind = undo.outcome === undefined ? "step" : "call";
+  return !undo.superseded && !kept.has(waitId({ ...undo, kind }));
+}
+
+export function outcomesOf(lines: readonly HistoryLine[]): EndedWait[] {
+  return lines.flatMap((line) => "wait" in line ? line.wait : []);
+}
+
+function isOfStep({ outcome, superseded }: StepUndo): boolean {
+  return outcome === undefined && !superseded;
+}
+
+function orAbsent<Item>(items: readonly Item[] | undefined): readonly Item[] | undefined {
+  return items?.length ? items : undefined;
+}
+
+/** Returns the function that makes a wait's `afterSteps` count only the steps that stay. */
+function recounterOf(
+  { lines, cut: { kept } }: CutHistory,
+): <Wait extends OpenWait | EndedWait>(wait: Wait) => Wait {
+  const stay = lines.flatMap((line) => "step" in line ? kept.has(idOfLine(line)) : []);
+  return (wait) =>
+    wait.afterSteps === undefined
+      ? wait
+      : { ...wait, afterSteps: stay.slice(0, wait.afterSteps).filter(Boolean).length };
+}
+
+/** The new journal is in the order of delivery, so its steps need no positions. */
+function textOf(line: HistoryLine, numbers: ReadonlyMap<number, number>): string {
+  if ("wait" in line) {
+    return encodeEndedWait({ ...line.wait, number: numbers.get(line.wait.number)! });
+  }
+  const { step: [name, result, turn, placed], atMs, times, beside } = line;
+  const { position: _, ...effects } = placed ?? { submitted: [], inner: [] };
+  const time = atMs !== undefined && { atMs, times, beside };
+  return encodeStep({ name, result, turn, effects: placed && effects, ...time });
+}
+
+/** (rerun.P1) A signal has come before its wait's time-out, however late the job looked at it. */
+function takenSignalsOf({ lines, cut }: CutHistory): Signal[] {
+  return outcomesOf(lines).flatMap((wait) => {
+    const { signal: name, result: body, endedAtMs, untilMs = Infinity } = wait;
+    if (name === undefined || body === undefined || cut.kept.has(waitId(wait))) return [];
+    const key = keyOf(wait.name);
+    return { name, body, atMs: Math.min(endedAtMs, untilMs), ...(key !== undefined && { key }) };
+  });
+}
+
+/** (job.R2) `numbers`: the new numbers of the outcomes that stay. */
+function readyUndosOf(history: CutHistory, numbers: ReadonlyMap<number, number>): StepUndo[] {
+  const { undos, lines, cut } = history;
+  const built = undos.find((undo) =>
+    undo.state === "completed" &&
+    (!undo.superseded && !isDiscarded(undo, cut) ||
+      undo.outcome === undefined && keptInside(undo, cut).length > 0)
+  );
+  if (built !== undefined) { // (rerun.P2)
+    throw new Obstacle(
+      "an earlier step was undone, so a rerun would build on an undone step",
+      `${titleOf(built)} was undone, so no later step can build on it: rerun the job from there ` +
+        "or earlier, or retry it without a step",
+    );
+  }
+  // Beyond the lines of the undos of all other calls.
+  let lastLine = Math.max(2 * JOURNAL_LINES_MAX, ...undos.map(({ line }) => line));
+  return undos.filter(({ state }) => state === "ready").map((undo): StepUndo => {
+    if (undo.superseded) return undo;
+    if (undo.outcome === undefined) {
+      return isDiscarded(undo, cut) ? { ...undo, superseded: true } : undo;
+    }
+    const wait = outcomesOf(lines).find(({ number }) => number === undo.outcome)!;
+    if (numbers.has(wait.number)) return undoOfCall(wait, numbers.get(wait.number)!);
+    const job = { ...wait.undo!, job: { ...wait.undo!.job, payload: wait.result ?? "null" } };
+    return { ...undo, line: ++lastLine, outcome: 0, superseded: true, job };
+  });
+}
+
+/** (waits.K1) The keys that stay are listed too, because the job's own may change, now or after later undos. */
+function stepKeysOf(history: CutHistory): KeySuffix[] {
+  const { job, cut: { keptSteps, discardedSteps } } = history;
+  const isDone = (step: UsedStep) => hasTakenEffect(step, history);
+  const known = new Set([...keptSteps, ...discardedSteps].map(useKeyOf));
+  const unreached = job.waits?.stepKeys?.filter((use) => !known.has(useKeyOf(use))) ?? [];
+  const unfinished = [...keptSteps, ...discardedSteps].filter((step) => !isDone(step));
+  const suffix = `#${(job.run ?? 1) + 1}`;
+  return [
+    ...presentKeysOf(job, [...unreached, ...unfinished]),
+    ...discardedSteps.filter(isDone).map(({ name, turn }) => ({ name, turn, suffix })),
+  ];
+}
+
+/** (job.R3) */
+function fromStepOf({ job, cut }: CutHistory): FromStep {
+  const { submitted = [], resubmitting = [] } = job.waits?.fromStep ?? {};
+  const hasSubmitted = job.state === "completed";
+  const run = (job.run ?? 1) + 1;
+  const again = hasSubmitted ? submittersOf(cut).map((use) => ({ ...use, run })) : [];
+  return {
+    firstRun: firstRunOf(job),
+    submitted: hasSubmitted ? [...new Set([...submitted, ...job.submitted ?? []])] : submitted,
+    resubmitting: [
+      ...new Map([...resubmitting, ...again].map((one) => [useKeyOf(one), one])).values(),
+    ],
+  };
+}
+
+/** The discarded steps that have called `ctx.submit`, once for each call. */
+export function submittersOf({ discardedSteps }: Cut): StepUse[] {
+  return discardedSteps.flatMap(({ last }) => last?.submitted ?? [])
+    .flatMap(({ step }) => step === undefined ? [] : { name: step[0], turn: step[1] });
+}
