@@ -140,6 +140,8 @@ export interface SubmitOptions {
   readonly tags?: readonly string[];
   readonly retention?: { readonly completed?: DurationLike; readonly failed?: DurationLike };
   readonly concurrencyKey?: string;
+  /** False: without a `concurrencyKey` it gets none, even if its queue has `perKey.inherit`. */
+  readonly inheritKey?: boolean;
   /** The basis of its id, instead of its position among the attempt's submissions: any text, once in an attempt. */
   readonly key?: string;
   /** An id of your own. If a job with that id exists, none is created, and the submitting job's log says so. */
@@ -406,6 +408,8 @@ export interface HandlerContext extends Submit {
   readonly isLastAttempt: boolean;
   /** The same for every attempt of the job: pass it to services that deduplicate. */
   readonly idempotencyKey: string;
+  /** The job's, or null. */
+  readonly concurrencyKey: string | null;
   /** Grows with every attempt: pass it to storage that can refuse late writers. */
   readonly fence: number;
   /**
@@ -448,6 +452,8 @@ export interface HandlerContext extends Submit {
   checkpoint(value: unknown): Promise<void>;
   /** Reports the attempt's progress, 0 to 100. Only the latest value counts. Never fails. */
   progress(percent: number): Promise<void>;
+  /** Sets the job's `status`: JSON of up to 1,024 characters. A replay doesn't set it back. Never fails. */
+  status(value: unknown): Promise<void>;
   /**
    * Waits for a duration, or until a Date. Like all waits, it frees the job's slot and uses up no attempt: the handler is
    * called again later, and gets the stored results of its steps and waits. So do all work in steps. A step can't wait.

@@ -22,6 +22,7 @@ import type { ContextParts } from "./attempt/parts.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
 import type { HandlerContext } from "./define.ts";
+import { Neighbours } from "./replay/patience.ts";
 import { endOf, GRACE_MS, interrupted, stopped, type StopReason } from "./attempt/outcomes.ts";
 import {
   type AttemptKey,
@@ -92,6 +93,7 @@ export class InlineRunner {
   readonly #clock: Clock;
   readonly #spans: CodeSpans | undefined;
   readonly #stopwatch = new Stopwatch(() => this.#clock.monotonicMs());
+  readonly #neighbours = new Neighbours();
   readonly #attempts = new ChurnMap<string, InlineAttempt>();
   /** The async context in which the runner was made. A caller's may be that of another job. */
   readonly #root = new AsyncResource("OrreryRunner");
@@ -198,10 +200,14 @@ export class InlineRunner {
       attempt: number,
       maxAttempts: attempt.order.maxAttempts,
       timeoutMs: attempt.timeoutMs,
+      graceMs: attempt.graceMs,
       fence,
       scheduledForMs,
       checkpoint,
       steps,
+      begun: attempt.order.begun,
+      stepKeys: attempt.order.stepKeys,
+      concurrencyKey: attempt.order.concurrencyKey,
       waits: attempt.order.waits,
       checkpointFinal: attempt.order.checkpointFinal,
       checkpointNote: attempt.order.checkpointNote,
@@ -216,6 +222,7 @@ export class InlineRunner {
       strict,
       retry,
       sha256,
+      neighbours: this.#neighbours,
       now: () => this.#clock.wallMs(),
       after: (ms, run) => {
         const timer = this.#clock.after(ms, run);
@@ -223,6 +230,7 @@ export class InlineRunner {
       },
       sink: {
         progress: (percent) => live() && reports.progress(key, percent),
+        news: (news) => live() && reports.news(key, news),
         log: (line) => live() && this.#log(attempt, line),
         step: (...step) => durable(() => reports.step(key, ...step)),
         checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),
@@ -262,9 +270,9 @@ export class InlineRunner {
   #end(attempt: InlineAttempt, outcome: AttemptOutcome): void {
     const { key } = attempt.order;
     if (this.#attempts.get(key.token) !== attempt) return;
+    if (attempt.ctx !== null) attemptOf(attempt.ctx).close();
     this.#attempts.delete(key.token);
     attempt.timer?.cancel();
-    if (attempt.ctx !== null) attemptOf(attempt.ctx).close();
     this.#reportLines(attempt);
     attempt.ended?.(outcome, attempt.ending);
     this.#reports.ended(key, outcome);

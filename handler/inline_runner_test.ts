@@ -48,6 +48,7 @@ function setup(run: InlineRun, { timeoutMs = null, graceMs, spans, trace }: Setu
   const steps: string[] = [];
   const reports: AttemptReports = {
     progress: () => {},
+    news: () => {},
     log: () => {},
     step(_key, name) {
       steps.push(name);

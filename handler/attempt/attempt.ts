@@ -2,7 +2,8 @@
  * Attempt: connects the steps, waits and checkpoints of one attempt, and decides how the attempt ends.
  *
  * Invariant: handler.AT1. An attempt doesn't end by itself while a step that can be undone is running: that step
- * would finish, and never be undone.
+ * would finish, and never be undone. handler.AT2. One that fails first stores the other steps that are running, so that
+ * its retry doesn't repeat them (steps/running.ts has the limits).
  * Not here: the functions of `ctx` (context.ts).
  * @module
  */
@@ -10,20 +11,27 @@ import { behavesAs, type CompatVersion } from "../../runtime/compat_driver.ts";
 import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
-import { LATEST_REVISION, PATCH, type WaitRequest } from "../../actors/job/attempt/waits.ts";
-import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import {
+  BACKOFF,
+  HOLD_REVISION,
+  LATEST_REVISION,
+  type WaitRequest,
+} from "../../actors/job/attempt/waits.ts";
+import { type AttemptOutcome, STATUS_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
-import { ReplayGuard, type Work } from "../replay/guard.ts";
+import { type GuardParts, ReplayGuard, type Work } from "../replay/guard.ts";
 import { TrialGuard, unsafeCheckpoint } from "../replay/trial_guard.ts";
-import { withKey } from "../../actors/job/attempt/keys.ts";
+import { isPatchMarker, Patches } from "../replay/patches.ts";
+import type { Neighbours } from "../replay/patience.ts";
 import {
   patchAfterCheckpoint,
   type ReplayMismatchError,
   skippedSubmission,
 } from "../replay/mismatches.ts";
+import { BegunSteps } from "../steps/begun.ts";
 import { type CheckpointHost, Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
 import type { StepScope } from "../steps/scope.ts";
@@ -35,8 +43,9 @@ import { cut, reportOf } from "./error_report.ts";
 import { failureOf } from "./failure.ts";
 import { encodeJson } from "./json.ts";
 import { boundedLog } from "./log.ts";
+import { GRACE_MS } from "./outcomes.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
-import { Date, JSON, Map, Object, Promise } from "./primordials.ts";
+import { Date, JSON, Object, Promise } from "./primordials.ts";
 
 /** How soon a job looks again whether all nodes are upgraded, ms. */
 const UPGRADE_POLL_MS = 10_000;
@@ -59,7 +68,8 @@ type Failure = AttemptOutcome & { readonly kind: "error" };
 export class Attempt implements StepHost, CheckpointHost {
   readonly steps: Steps;
   readonly hasRevision: boolean;
-  readonly hasLatestRevision: boolean;
+  readonly hasHoldRevision: boolean;
+  readonly #hasLatestRevision: boolean;
   readonly after: StepHost["after"];
   readonly #begunAtMs: number;
   readonly #facts: AttemptFacts;
@@ -68,8 +78,11 @@ export class Attempt implements StepHost, CheckpointHost {
   #checkpoints: Checkpoints | undefined;
   #waits: WaitFunctions | undefined;
   #guard: ReplayGuard | undefined;
+  #begun: BegunSteps | undefined;
   #currentSteps: CurrentSteps | undefined;
-  #patches: Map<string, boolean> | undefined;
+  #patches: Patches | undefined;
+  /** The first call of `ctx.submit` that no earlier attempt has made. */
+  #submitted: SubmitCall | undefined;
   /** Its job is to be held, whatever else its code does. */
   #isHeld = false;
   /** The outcome that the attempt is bound to have. */
@@ -86,7 +99,8 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#parts = parts;
     this.#write = boundedLog(sink.log);
     this.hasRevision = facts.revision !== undefined;
-    this.hasLatestRevision = (facts.revision ?? 1) >= LATEST_REVISION;
+    this.hasHoldRevision = (facts.revision ?? 1) >= HOLD_REVISION;
+    this.#hasLatestRevision = (facts.revision ?? 1) >= LATEST_REVISION;
     this.after = parts.after ?? afterRealTime;
     this.#begunAtMs = this.#nowMs();
     this.steps = new Steps(facts.steps, {
@@ -112,6 +126,17 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.steps.deliveries.isReplaying && !this.isInStep;
   }
 
+  get graceMs(): number {
+    return this.#facts.graceMs ?? GRACE_MS;
+  }
+
+  readonly timeLeftMs = (): number =>
+    this.#begunAtMs + (this.#facts.timeoutMs ?? Infinity) - this.#nowMs();
+
+  get neighbours(): Neighbours | undefined {
+    return this.#parts.neighbours;
+  }
+
   get isHeld(): boolean {
     return this.#isHeld;
   }
@@ -134,17 +159,43 @@ export class Attempt implements StepHost, CheckpointHost {
   };
 
   readonly warn = (text: string): void => {
-    if (this.#warned?.has(text) || this.steps.deliveries.isOver) return;
-    (this.#warned ??= new Set()).add(text);
-    this.#write(REPLAY_WARNING + text);
+    if (!this.steps.deliveries.isOver && this.#isFirst(text)) this.#write(REPLAY_WARNING + text);
   };
 
   /** Logs once for each `path` that `value` is taken as ms, if it is so small that seconds may be meant. */
   warnOfUnit(path: string, value: unknown): void {
     const [warning] = unitWarnings(path, value, TIMEOUT_UNIT);
-    if (warning === undefined || this.#warned?.has(path)) return;
-    (this.#warned ??= new Set()).add(path);
-    this.log(warning);
+    if (warning !== undefined && this.#isFirst(path)) this.log(warning);
+  }
+
+  #isFirst(topic: string): boolean {
+    const warned = this.#warned ??= new Set();
+    return !warned.has(topic) && Boolean(warned.add(topic));
+  }
+
+  /** `ctx.status`. */
+  setStatus(value: unknown): void {
+    const isOld = this.isRepeated || this.#hasHistory && !this.isInStep && this.guard.isRepeating;
+    if (isOld) return;
+    try {
+      const status = encodeJson(value, { charsMax: STATUS_CHARS_MAX, what: "it", digits: true });
+      if (this.#hasLatestRevision) this.#parts.sink.news({ status });
+    } catch (error) {
+      if (this.#isFirst("status")) this.log(`the status is ignored: ${reportOf(error).message}`);
+    }
+  }
+
+  get #hasHistory(): boolean {
+    return this.steps.tries.length > 0 || this.#facts.waits !== undefined;
+  }
+
+  get begun(): BegunSteps | undefined {
+    if (!this.#hasLatestRevision) return undefined;
+    return this.#begun ??= new BegunSteps({
+      nowMs: () => this.#nowMs(),
+      after: this.after,
+      news: this.#parts.sink.news,
+    });
   }
 
   get checkpoints(): Checkpoints {
@@ -155,10 +206,29 @@ export class Attempt implements StepHost, CheckpointHost {
   get guard(): ReplayGuard {
     if (this.#guard !== undefined) return this.#guard;
     const { steps: { tries, deliveries }, after, hold, warn } = this;
-    const { waits } = this.#facts;
-    const { signal, sink } = this.#parts;
-    const parts = { tries, waits, deliveries, signal, after, hold, warn };
+    const { waits, name: handler, timeoutMs } = this.#facts;
+    const { signal, sink, neighbours } = this.#parts;
+    const parts: GuardParts = {
+      tries,
+      waits,
+      deliveries,
+      signal,
+      after,
+      hold,
+      warn,
+      handler,
+      neighbours,
+      hasRunningSteps: () => this.steps.areRunning,
+      nowMs: () => this.#nowMs(),
+      timeoutAtMs: this.#begunAtMs + (timeoutMs ?? Infinity),
+      patches: !waits?.isTrial && tries.some(isPatchMarker) ? this.patches : undefined,
+    };
     return this.#guard = waits?.isTrial ? new TrialGuard(parts, sink.end) : new ReplayGuard(parts);
+  }
+
+  get patches(): Patches {
+    const { begun = [], waits: { cursors = [] } = {} } = this.#facts;
+    return this.#patches ??= new Patches({ host: this, begun, cursors, log: this.#write });
   }
 
   get waits(): WaitFunctions {
@@ -179,10 +249,24 @@ export class Attempt implements StepHost, CheckpointHost {
       warnOfUnit: (path, value) => this.warnOfUnit(path, value),
       after,
       ask: sink.wait,
-      end: sink.end,
+      end: (outcome) => {
+        this.#logSubmitted(outcome);
+        sink.end(outcome);
+      },
       fail: (outcome) => this.endWith(this.#fate ?? outcome),
       fate: () => this.#fate,
     });
+  }
+
+  /** A job may be waiting for what it has submitted. */
+  #logSubmitted(outcome: AttemptOutcome): void {
+    if (this.#submitted?.kind !== "submit" || outcome.kind !== "interrupted") return;
+    if (!outcome.waits?.awaited.some((id) => !id.endsWith(BACKOFF))) return;
+    const job = JSON.stringify(JSON.parse(this.#submitted.request).name);
+    this.#write(
+      `the job waits, but ${job} from ctx.submit is only created when the job completes. To start ` +
+        "it now, use ctx.call, with detached if you don't need its result",
+    );
   }
 
   /** The attempt ends with `outcome`, however its code ends. */
@@ -205,6 +289,7 @@ export class Attempt implements StepHost, CheckpointHost {
   submit(call: SubmitCall): Promise<string> {
     const { steps } = this;
     if (!this.#guard?.needsKeys || this.isInStep) {
+      if (!this.isRepeated) this.#submitted ??= call;
       return steps.deliveries.request(() => steps.submit(call));
     }
     this.hold(skippedSubmission("checkpoint"));
@@ -215,10 +300,11 @@ export class Attempt implements StepHost, CheckpointHost {
   currentStep(): CurrentStep {
     const { scope } = this.steps;
     if (scope === undefined) throw new TypeError("ctx.currentStep: call it inside a step");
-    const { jobId, idempotencyKey = jobId, waits } = this.#facts;
+    const { jobId, idempotencyKey = jobId, waits, stepKeys = [] } = this.#facts;
     const { sink, signal, bigint } = this.#parts;
     this.#currentSteps ??= new CurrentSteps(waits?.cursors ?? [], {
       idempotencyKey,
+      stepKeys,
       sha256: this.#parts.sha256 ?? sha256,
       signal,
       bigint,
@@ -229,19 +315,12 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#currentSteps.of(scope);
   }
 
-  /** `ctx.patched`. A job that has passed this place stays behind here in every replay, so only true is stored. */
+  /** `ctx.patched`. */
   patched(id: string): boolean {
-    const { steps } = this;
     if (this.isInStep) throw new TypeError("ctx.patched: call it outside of steps");
-    const marker = withKey(PATCH, id);
-    const patches = this.#patches ??= new Map();
-    if (patches.has(marker)) return patches.get(marker)!;
-    if (this.guard.needsKeys) this.hold(patchAfterCheckpoint(id));
-    const isStored = steps.tries.some(({ name }) => name === marker);
-    const isPatched = isStored || !this.guard.isBehind;
-    patches.set(marker, isPatched);
-    if (isPatched && !isStored && !steps.deliveries.isClosed) void steps.mark(marker);
-    return isPatched;
+    const { patches } = this;
+    if (!patches.isAnswered(id) && this.guard.needsKeys) this.hold(patchAfterCheckpoint(id));
+    return patches.answer(id);
   }
 
   stepCompleted(scope: StepScope): Promise<unknown> | undefined {
@@ -256,13 +335,15 @@ export class Attempt implements StepHost, CheckpointHost {
 
   /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
   isShort(delayMs: number): boolean {
-    if (this.behavesAs("0.4")) return false;
+    if (this.behavesAs("0.4") || this.#facts.waits?.isTrial) return false;
     const endsAfterMs = this.#nowMs() + delayMs - this.#begunAtMs;
     return delayMs <= IN_PLACE_MS_MAX && endsAfterMs <= (this.#facts.timeoutMs ?? Infinity) / 2;
   }
 
-  /** The attempt has ended. */
+  /** The attempt ends now. Its last reports are made here. */
   close(): void {
+    this.#begun?.close();
+    this.steps.close();
     endWatching(this.steps.deliveries);
   }
 
@@ -308,11 +389,17 @@ export class Attempt implements StepHost, CheckpointHost {
   returned(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
     const fits = this.#guardEnd({ kind: "end" });
     if (fits !== undefined) return fits.then(() => this.returned(value, encode));
-    const undoable = this.steps.settled("undoable"); // (handler.AT1)
-    if (undoable !== undefined) {
-      this.steps.deliveries.isClosed = true;
-      return undoable.then(() => this.returned(value, encode));
-    }
+    const { steps } = this;
+    steps.end();
+    // (handler.AT1)
+    const running = this.#fate === undefined ? steps.settled("undoable") : steps.finish(undefined);
+    if (running === undefined) return this.#complete(value, encode);
+    steps.deliveries.isClosed = true;
+    return running.then(() => this.#isHeld ? never() : this.#complete(value, encode));
+  }
+
+  #complete(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
+    if (this.#facts.begun && this.steps.haveRun && !this.isEnding()) this.patches.logReplaced();
     this.#guard?.warnOfUnreached({ isComplete: !this.isEnding() });
     return this.#waits?.finish().then(() => this.#success(value, encode)) ??
       this.#success(value, encode);
@@ -325,15 +412,15 @@ export class Attempt implements StepHost, CheckpointHost {
     if (fits !== undefined) await fits;
     steps.deliveries.isClosed = true;
     if (!this.signal.aborted) this.#guard?.warnOfUnreached({ isComplete: false });
-    const outcome = this.#judged(error, failure);
-    await steps.settled("undoable"); // (handler.AT1)
-    return outcome;
+    steps.end();
+    const running = steps.finish(error); // (handler.AT1, handler.AT2)
+    if (running !== undefined) await running;
+    return this.#judged(error, failure);
   }
 
   #guardEnd(end: Work): Promise<void> | undefined {
     if (this.#isHeld) return never();
-    const hasHistory = this.steps.tries.length > 0 || this.#facts.waits !== undefined;
-    return hasHistory && !this.isEnding() ? this.guard.before(end) : undefined;
+    return this.#hasHistory && !this.isEnding() ? this.guard.before(end) : undefined;
   }
 
   #success(value: unknown, encode: Encode): AttemptOutcome {
@@ -394,8 +481,8 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   mayUse(feature: string): boolean {
-    if (!this.hasLatestRevision) void this.#halt(this.#untilUpgrade(feature, "0.5.0"));
-    return this.hasLatestRevision;
+    if (!this.hasHoldRevision) void this.#halt(this.#untilUpgrade(feature, "0.5.0"));
+    return this.hasHoldRevision;
   }
 
   #nowMs(): number {

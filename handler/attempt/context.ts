@@ -2,7 +2,7 @@
  * Context: builds the `ctx` of one attempt on a sink for its reports. Shared by sandboxes and inline code.
  *
  * Intuition: every call of a handler is checked and bounded here, at its source. A mistake in data to be stored throws
- * at the line that made it; progress and log lines never fail the attempt.
+ * at the line that made it; progress, status and log lines never fail the attempt.
  *
  * Not here: steps (steps/), waits (waits/), the attempt's end (attempt.ts), lines (log.ts), transport of reports
  * (executor/sandbox/, inline_runner.ts).
@@ -11,6 +11,7 @@
 import type { CallOptions, HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { Attempt } from "./attempt.ts";
+import { forNode, withUndoForNode } from "./inherit_key.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
 import { handlerName, signalName } from "./names.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
@@ -52,21 +53,26 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     maxAttempts,
     isLastAttempt: facts.attempt >= maxAttempts,
     idempotencyKey: facts.idempotencyKey ?? facts.jobId,
+    concurrencyKey: facts.concurrencyKey ?? null,
     fence: facts.fence,
     scheduledFor: new Date(facts.scheduledForMs),
     parents: {},
     step: ((name, fn, options) => {
       attempt.warnOfUnit("the timeout of ctx.step", options?.timeout);
-      return steps.use(name, fn, options as StepOptions<never>);
+      return steps.use(name, fn, withUndoForNode(options, facts) as StepOptions<never>);
     }) as HandlerContext["step"],
     currentStep: (() => attempt.currentStep()) as HandlerContext["currentStep"],
     patched: (id) => attempt.patched(id),
     sleep: (when, options) => attempt.waits.sleep(when, options),
     waitFor: (signal, options) => attempt.waits.waitFor(signalName(signal), options) as never,
     call: (handler, payload, options) =>
-      attempt.waits.call(handlerName(handler), payload, options as CallOptions) as never,
+      attempt.waits.call(
+        handlerName(handler),
+        payload,
+        forNode(options, facts) as CallOptions,
+      ) as never,
     callEach: (handler, items, options) =>
-      attempt.waits.callEach(handlerName(handler), items, options) as never,
+      attempt.waits.callEach(handlerName(handler), items, forNode(options, facts)) as never,
     continueAsNew: (payload) => attempt.continueAsNew(payload) as never,
     async checkpoint(value) {
       const text = encodeJson(value, {
@@ -78,16 +84,24 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       await attempt.checkpoints.write(text);
     },
     progress(percent: unknown) {
-      const known = percentOf(percent);
-      if (known !== undefined && !attempt.isRepeated) sink.progress(known);
-      if ((known === undefined || Math.abs(known - Number(percent)) > 1) && !oddProgress) {
+      const valid = percentOf(percent);
+      if (valid !== undefined && !attempt.isRepeated) sink.progress(valid);
+      if ((valid === undefined || Math.abs(valid - Number(percent)) > 1) && !oddProgress) {
         oddProgress = true;
-        const taken = known === undefined ? "ignored" : `taken as ${known}`;
+        const taken = valid === undefined ? "ignored" : `taken as ${valid}`;
         log("progress must be a number from 0 to 100:", percent, `is ${taken}`);
       }
       return Promise.resolve();
     },
-    submit: createSubmit((call) => attempt.submit(call), attempt),
+    status(value) {
+      attempt.setStatus(value);
+      return Promise.resolve();
+    },
+    submit: createSubmit(
+      (call) => attempt.submit(call),
+      attempt,
+      (options) => forNode(options, facts),
+    ),
     postpone: createPostpone(attempt, now),
     log,
     // Last, because V8 adds the properties after a computed key one by one.

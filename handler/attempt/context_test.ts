@@ -23,6 +23,7 @@ function setup(facts: Partial<AttemptFacts> = {}, bigint?: boolean) {
       ...(bigint !== undefined && { bigint }),
       sink: {
         progress: (percent) => said.push(["progress", percent]),
+        news: (news) => said.push(["news", news]),
         log: (line) => said.push(["log", line]),
         step(name, result) {
           said.push(["step", name, result]);

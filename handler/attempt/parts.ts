@@ -3,13 +3,17 @@
  * @module
  */
 import type {
+  AttemptNews,
   AttemptOutcome,
   CheckpointMarks,
   KeptStep,
+  StepKey,
 } from "../../actors/job/attempt/attempt.ts";
+import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
 import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { RetryWithClasses } from "../define.ts";
+import type { Neighbours } from "../replay/patience.ts";
 import type { BigIntChoice } from "./bigint_json.ts";
 import type { CodeSpans } from "./spans.ts";
 
@@ -22,6 +26,8 @@ export interface AttemptFacts {
   readonly maxAttempts?: number | undefined;
   /** Null or absent: it has none. */
   readonly timeoutMs?: number | null;
+  /** Absent: the default. */
+  readonly graceMs?: number | undefined;
   readonly fence: number;
   readonly scheduledForMs: number;
   /** JSON text. */
@@ -31,16 +37,20 @@ export interface AttemptFacts {
   /** Of the worker protocol; absent: the first. */
   readonly revision?: number | undefined;
   readonly steps: Iterable<KeptStep>;
+  readonly begun?: readonly StepUse[] | undefined;
+  readonly stepKeys?: readonly StepKey[] | undefined;
   readonly waits?: StoredWaits | undefined;
   /** JSON text; absent: the job had no parents. */
   readonly parents?: string | undefined;
   /** Absent: the job's id. */
   readonly idempotencyKey?: string | undefined;
+  readonly concurrencyKey?: string | undefined;
 }
 
 /** The receiver of an attempt's reports. Promises resolve when the report is durable. */
 export interface ReportSink {
   progress(percent: number): void;
+  news(news: AttemptNews): void;
   log(line: string): void;
   step(...step: KeptStep): Promise<void>;
   checkpoint(value: string, marks?: CheckpointMarks): Promise<void>;
@@ -67,6 +77,8 @@ export interface ContextParts {
   readonly nextTurn?: (run: () => void) => void;
   /** In hex. The default loads `node:crypto` late, which Node.js can only from 20.16 on. */
   readonly sha256?: ((text: string) => string) | undefined;
+  /** Absent: it shares nothing with other attempts. */
+  readonly neighbours?: Neighbours;
   /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;

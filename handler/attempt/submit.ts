@@ -18,15 +18,18 @@ import { reportOf } from "./error_report.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
 import { handlerName } from "./names.ts";
 
-/** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. */
+/** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `known` fits options to the node. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
   attempt: Pick<Attempt, "warnOfUnit" | "isRepeated">,
+  known: (options: unknown) => unknown = (options) => options,
 ): HandlerContext["submit"] {
   return (handler, payload, options) => {
     const name = handlerName(handler);
     attempt.warnOfUnit("the timeout of ctx.submit", options?.timeout);
-    const submitted = submit(callOf({ name, payload, options, isRepeated: attempt.isRepeated }));
+    const submitted = submit(
+      callOf({ name, payload, options: known(options), isRepeated: attempt.isRepeated }),
+    );
     submitted.catch(() => {}); // (handler.SU1)
     return submitted;
   };

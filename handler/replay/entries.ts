@@ -5,6 +5,7 @@
  * @module
  */
 import {
+  BACKOFF,
   isMarker,
   type StoredWaits,
   waitId,
@@ -32,9 +33,6 @@ export interface Entry extends Use {
   readonly isDone: boolean;
 }
 
-/** What the name of a step's backoff ends with. */
-export const BACKOFF = " (retry)";
-
 /** How a change of this step or wait is named when an operator accepts it. */
 export function changeOf({ kind, name }: Pick<Use, "kind" | "name">): string {
   return `${kind}:${withoutKey(name)}`;
@@ -48,7 +46,10 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
     ),
   );
   const lines = [
-    ...tries.map(({ name, turn, step }) => ({ ...step, id: waitId({ kind: "step", name, turn }) })),
+    ...tries.filter(({ name }) => !isMarker(name)).map(({ name, turn, step }) => ({
+      ...step,
+      id: waitId({ kind: "step", name, turn }),
+    })),
     ...ended.map(({ id, position }) => ({ id, position, again: id === "" })),
   ].sort((one, other) => one.position - other.position);
   const lastAt = new Map(lines.map(({ id, position }) => [id, position]));
@@ -66,19 +67,14 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
       const use = useOf(id);
       const isOptional = position <= optionalUpTo || accepted.includes(changeOf(use));
       const isDone = use.kind === "step" && !("error" in line);
-      if (isOurs(use)) continue;
+      if (use.kind === "sleep" && use.name.endsWith(BACKOFF)) continue;
       entries.push({ ...use, id, key: keyOf(use.name), position, isOptional, isDone });
     }
   }
   return entries;
 }
 
-function useOf(id: string): Use {
+export function useOf(id: string): Use {
   const [kind, turn, ...name] = id.split(":");
   return { kind: kind as Use["kind"], turn: Number(turn), name: name.join(":") };
-}
-
-function isOurs({ kind, name }: Use): boolean {
-  return kind === "sleep" && name.endsWith(BACKOFF) ||
-    kind === "step" && isMarker(name);
 }

@@ -4,15 +4,17 @@
  * A strict handler must come to every entry that no checkpoint skips. Any handler must come to the one that followed a stored
  * error, because it gets only a copy of that error. Each key is a sequence of its own, so items may change their order.
  *
- * Invariant: handler.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached.
+ * Invariant: handler.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached,
+ * unless an operator has accepted that.
  * @module
  */
 import { behavesAs, compatHint } from "../../runtime/compat_driver.ts";
 import { waitId } from "../../actors/job/attempt/waits.ts";
-import { Promise } from "../attempt/primordials.ts";
+import type { Promise } from "../attempt/primordials.ts";
 import { ChangedCode, type ChangedCodeParts } from "../guesses/changed_code.ts";
 import { isNextItem } from "../guesses/next_item.ts";
 import { never } from "../waits/watched.ts";
+import { Acceptance } from "./acceptance.ts";
 import { changeOf, entriesOf, type Entry, type Use } from "./entries.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
@@ -23,13 +25,12 @@ import {
   type ReplayMismatchError,
   unreached,
 } from "./mismatches.ts";
+import { Patience, type PatienceParts } from "./patience.ts";
 
-/** The time for a parallel branch that does I/O outside of steps, which strict handlers don't. */
-const PATIENCE = { looks: 20, everyMs: 100 } as const;
-
-export interface GuardParts extends ChangedCodeParts {
+export interface GuardParts extends ChangedCodeParts, PatienceParts {
   readonly signal: () => AbortSignal;
-  readonly after: (ms: number, run: () => void) => unknown;
+  /** Absent: the job has no marker that new work could void. */
+  readonly patches?: { readonly hasDoubts: boolean; voidUnasked(): Promise<void> } | undefined;
   readonly hold: (error: ReplayMismatchError) => void;
 }
 
@@ -55,6 +56,8 @@ export class ReplayGuard {
   readonly #parts: GuardParts;
   readonly #reached = new Set<string>();
   readonly #changes: ChangedCode | undefined;
+  readonly #acceptance: Acceptance | undefined;
+  #patience: Patience | undefined;
   #entries: readonly Entry[] | undefined;
   #required: Entry[] | undefined;
   #forks: Fork[] = [];
@@ -67,15 +70,30 @@ export class ReplayGuard {
     this.#parts = parts;
     this.mayPassOver = !parts.deliveries.isStrict;
     if (!parts.deliveries.isStrict) this.#changes = new ChangedCode(this, parts);
+    const accepted = parts.waits?.accepted;
+    if (accepted?.length) this.#acceptance = new Acceptance(this, accepted, parts.deliveries);
   }
 
   get entries(): readonly Entry[] {
     return this.#entries ??= entriesOf(this.#parts.tries, this.#parts.waits);
   }
 
+  /** The ids of the steps and waits that the handler has called. */
+  get reached(): ReadonlySet<string> {
+    return this.#reached;
+  }
+
   /** Tells whether an earlier attempt has come further than this one so far. */
   get isBehind(): boolean {
     return this.entries.some((entry) => this.#lacks(entry));
+  }
+
+  /** Tells whether the handler has yet to get a stored result, so that an earlier attempt has run the present code. */
+  get isRepeating(): boolean {
+    const last = this.entries.findLast(({ isOptional, position, key }) =>
+      !isOptional && position < Infinity && !(this.hasResumed && key !== undefined)
+    );
+    return last !== undefined && this.#parts.deliveries.isBefore(last.position);
   }
 
   hasReached({ id }: Entry): boolean {
@@ -88,7 +106,10 @@ export class ReplayGuard {
 
   /** The handler calls a step or wait. Returns the rule that this breaks, if any. */
   reach(use: Use, { isInStep = false } = {}): ReplayMismatchError | undefined {
-    this.#reached.add(waitId(use));
+    const id = waitId(use);
+    this.#reached.add(id);
+    this.#acceptance?.called(use);
+    if (this.#patience && this.entries.some((entry) => entry.id === id)) this.#patience.renew();
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
       if (!isInStep) this.#changes?.warnOfOrder(use);
@@ -122,7 +143,8 @@ export class ReplayGuard {
   before(work: Work): Promise<void> | undefined {
     if (work.kind === "end") this.#hasEnded = true;
     else this.#hasNewWork = true;
-    return this.#mismatchOf(work) && this.#afterReplay(work); // (handler.RG1)
+    const mayVoid = "name" in work && this.#parts.patches?.hasDoubts;
+    return this.#mismatchOf(work) || mayVoid ? this.#afterReplay(work) : undefined; // (handler.RG1)
   }
 
   /** The handler can only wait for these ids. False: the guard ends the attempt, or lets it look again. */
@@ -152,19 +174,25 @@ export class ReplayGuard {
 
   /** A parallel branch may yet reach the entry. */
   async #afterReplay(work: Work): Promise<void> {
-    const { deliveries, after, signal, hold } = this.#parts;
-    const mismatch = () => signal().aborted ? undefined : this.#mismatchOf(work);
+    const { deliveries, signal, hold, patches } = this.#parts;
+    const isMoot = () =>
+      deliveries.isOver ||
+      work.kind !== "end" && deliveries.isClosed || work.kind === "step" && this.#hasEnded;
+    const mismatch = () => signal().aborted || isMoot() ? undefined : this.#mismatchOf(work);
+    const patience = this.#patience ??= new Patience(this.#parts);
+    let error: ReplayMismatchError | undefined;
     deliveries.working++;
-    await deliveries.replayed();
-    for (let look = 0; look < PATIENCE.looks && !deliveries.isStrict && mismatch(); look++) {
-      await new Promise<void>((resume) => after(PATIENCE.everyMs, resume));
+    for (;;) {
       await deliveries.replayed();
+      error = mismatch();
+      const look = error && patience.awaitEntry(error.change!);
+      if (look === undefined) break;
+      await look;
     }
     deliveries.working--;
     deliveries.schedule();
-    if (this.#hasEnded && work.kind === "step") return await never();
-    const error = mismatch();
-    if (error === undefined) return;
+    if (isMoot()) return await never();
+    if (error === undefined) return "name" in work ? await patches?.voidUnasked() : undefined;
     if ("cause" in work) error.cause = work.cause;
     hold(error);
     await never();
@@ -186,7 +214,10 @@ export class ReplayGuard {
       return otherWay(fork.failed, fork.next, isStrict ? "" : compatHint("0.4"));
     }
     const entry = this.mayPassOver ? undefined : this.passedOver(work);
-    return entry && unreached(entry);
+    if (entry === undefined) return undefined;
+    const isAccepted = work.kind !== "end" &&
+      this.#acceptance?.letsPass("name" in work ? work : undefined, entry);
+    return isAccepted ? undefined : unreached(entry);
   }
 
   #lacks(entry: Entry): boolean {

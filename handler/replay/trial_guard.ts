@@ -8,8 +8,9 @@ import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
+import { BACKOFF } from "../../actors/job/attempt/waits.ts";
 import { never } from "../waits/watched.ts";
-import { BACKOFF, changeOf, type Entry } from "./entries.ts";
+import { changeOf, type Entry } from "./entries.ts";
 import { type GuardParts, ReplayGuard, type Work } from "./guard.ts";
 
 /** The `code` of an error that says why a trial can't judge its job. */

@@ -27,7 +27,7 @@ import type { StepHost, Steps } from "./steps.ts";
 /** What checkpoints need of the rest of their attempt. */
 export interface CheckpointHost
   extends
-    Pick<StepHost, "guard" | "hold" | "warn" | "hasRevision" | "hasLatestRevision" | "behavesAs"> {
+    Pick<StepHost, "guard" | "hold" | "warn" | "hasRevision" | "hasHoldRevision" | "behavesAs"> {
   readonly steps: Steps;
   readonly isHeld: boolean;
   /** An earlier attempt has run the code that is running. */
@@ -68,6 +68,7 @@ export class Checkpoints {
   #submissions: KeptSubmissions | undefined;
   /** The checkpoint was taken for a repetition, and not stored. */
   #isUnstored = false;
+  #isUsed = false;
   #wasReadOutside = false;
   #hasWarned = false;
 
@@ -85,7 +86,7 @@ export class Checkpoints {
     return this.#submissions ??= new KeptSubmissions({
       tries: steps.tries,
       batches: isNoted ? this.#note?.submitted ?? [] : undefined,
-      store: (name, calls) => steps.mark(name, calls),
+      store: (name, calls) => steps.mark(name, { submitted: calls }),
       warn,
     });
   }
@@ -97,7 +98,14 @@ export class Checkpoints {
       this.#parts.host.steps.scope?.withOuter.some((one) => one.hasReadCheckpoint) === true;
   }
 
+  /** Tells whether the job's checkpoint was written by code that this attempt has yet to come to. */
+  get isAhead(): boolean {
+    return this.#start !== "null" && !this.#isUsed &&
+      this.#parts.host.steps.deliveries.isReplayBefore(this.#note?.position ?? 0);
+  }
+
   read(): unknown {
+    this.#isUsed = true;
     const { host: { guard, steps: { scope, deliveries } }, bigint } = this.#parts;
     const start = this.#start;
     if (scope === undefined) this.#wasReadOutside = true;
@@ -123,6 +131,7 @@ export class Checkpoints {
     const { host } = this.#parts;
     const { scope, deliveries: { isStrict }, settledLength: position } = host.steps;
     const isInStep = scope !== undefined;
+    this.#isUsed = true;
     const resuming = scope?.withOuter.filter((one) => one === scope || one.hasReadCheckpoint);
     if (isStrict && resuming?.some(({ submitted }) => submitted.length > 0)) {
       host.hold(skippedSubmission("checkpoint"));
@@ -163,7 +172,7 @@ export class Checkpoints {
       const Refusal = this.#loopsOf04 ? ReplayMismatchError : WaitRefusedError;
       return void host.refuse(new Refusal(SKIPPED_SLEEP));
     }
-    if (action === "note" && host.hasLatestRevision) {
+    if (action === "note" && host.hasHoldRevision) {
       return this.#isUnstored && host.isRepeated
         ? undefined
         : this.#storeWithSubmissions(this.#written);
@@ -182,7 +191,7 @@ export class Checkpoints {
   }
 
   #storeWithSubmissions(text: string): Promise<void> {
-    const storing = this.#parts.host.hasLatestRevision ? this.#submissions?.store() : undefined;
+    const storing = this.#parts.host.hasHoldRevision ? this.#submissions?.store() : undefined;
     return storing?.then(() => this.#isFinal ? undefined : this.#store(text)) ?? this.#store(text);
   }
 
@@ -192,9 +201,12 @@ export class Checkpoints {
   }
 
   #marks(): CheckpointMarks | undefined {
-    const { hasRevision, hasLatestRevision } = this.#parts.host;
+    const { hasRevision, hasHoldRevision, steps: { deliveries } } = this.#parts.host;
     if (this.#isFinal) return hasRevision ? { final: true } : undefined;
-    if (this.#loops === undefined || !hasLatestRevision) return undefined;
+    if (!hasHoldRevision) return undefined;
+    const { isStrict, length: position } = deliveries;
+    if (isStrict && position > 0) return { note: JSON.stringify({ position }) };
+    if (this.#loops === undefined) return undefined;
     const { batches } = this.submissions;
     const note: Note = { ...this.#loops.note, ...(batches.length > 0 && { submitted: batches }) };
     return { note: JSON.stringify(note) };

@@ -8,6 +8,7 @@ import {
   type WaitAnswer,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
+import type { StepKey } from "../../actors/job/attempt/attempt.ts";
 import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Map } from "../attempt/primordials.ts";
@@ -19,6 +20,7 @@ import type { StepScope } from "./scope.ts";
 export interface CurrentStepParts {
   /** The job's. */
   readonly idempotencyKey: string;
+  readonly stepKeys: readonly StepKey[];
   readonly signal: () => AbortSignal;
   readonly sha256: (text: string) => string;
   readonly bigint: BigIntChoice;
@@ -39,7 +41,7 @@ export class CurrentSteps {
   }
 
   of(scope: StepScope): CurrentStep {
-    const { idempotencyKey, signal, sha256, bigint } = this.#parts;
+    const { idempotencyKey, stepKeys, signal, sha256, bigint } = this.#parts;
     const read = () => {
       this.#assertUsable(scope);
       scope.resumes = true;
@@ -47,7 +49,9 @@ export class CurrentSteps {
     };
     return {
       get idempotencyKey() {
-        return sha256(`${idempotencyKey}\n${useOf(scope)}`).slice(0, 32);
+        const use = useOf(scope);
+        const own = stepKeys.find((step) => useOf(step) === use)?.idempotencyKey;
+        return sha256(`${own ?? idempotencyKey}\n${use}`).slice(0, 32);
       },
       get cursor() {
         return read();

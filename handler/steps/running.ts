@@ -1,16 +1,25 @@
 /**
- * RunningSteps: the tries outside of other steps that are not stored yet, and what becomes of them when their attempt is
- * told to stop. They may never return, so that is settled at once.
+ * RunningSteps: the tries outside of other steps that are not stored yet, and how long their attempt's end waits
+ * for them. When it is told to stop they may never return, so what becomes of them is settled at once.
  * @module
  */
 import { read } from "../attempt/error_report.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
 import { marksOf } from "../attempt/retry_classes.ts";
+import type { Neighbours } from "../replay/patience.ts";
+import type { Listeners } from "../waits/watched.ts";
 import type { StepRetry } from "./options.ts";
 import type { StepScope } from "./scope.ts";
 
+/** How long a job without a timeout waits for steps after a failure, ms: one may be waiting for the failed one. */
+const AFTER_FAILURE_MS = 600_000;
+/** The part of the time until its timeout for which a job waits: a timeout would replace the handler's error. */
+const PART_OF_TIME_LEFT = 0.9;
+
 interface Terms {
   readonly hasUndo: boolean;
+  /** Those of the step's promise. */
+  readonly listeners: Listeners;
   /** Undefined: the job's timeout uses up none of the step's tries. */
   readonly storeTimeout: ((error: Error, stored: () => void) => Promise<unknown>) | undefined;
 }
@@ -18,41 +27,123 @@ interface Terms {
 interface Running extends Terms {
   readonly scope: StepScope;
   readonly ended: Promise<unknown>;
+  /** The steps and children that had failed when it began. */
+  readonly failuresBefore: number;
+}
+
+export interface RunningParts {
+  readonly signal: AbortSignal;
+  readonly log: (line: string) => void;
+  readonly after: (ms: number, run: () => void) => () => void;
+  readonly graceMs: number;
+  /** Until the job's timeout; infinite without one. */
+  readonly timeLeftMs: () => number;
+  readonly neighbours: Neighbours | undefined;
 }
 
 export class RunningSteps {
-  readonly #log: (line: string) => void;
+  readonly #parts: RunningParts;
   #running: Running[] = [];
-  /** The tries that the job's timeout has failed, while they are being stored. */
-  readonly #storing = new Set<Promise<unknown>>();
+  /** The tries that the job's timeout has failed, while they are being stored, and those that may yet need their undo. */
+  readonly #late = new Set<Promise<unknown>>();
+  readonly #timers = new Set<() => void>();
+  #neighbours: Neighbours | undefined;
+  #failures = 0;
 
-  constructor(signal: AbortSignal, log: (line: string) => void) {
-    this.#log = log;
+  constructor(parts: RunningParts) {
+    const { signal } = this.#parts = parts;
+    this.#neighbours = parts.neighbours;
     signal.addEventListener("abort", () => this.#aborted(signal.reason));
+  }
+
+  get isEmpty(): boolean {
+    return this.#running.length === 0;
   }
 
   /** Returns the function to call when the try is stored, or won't be. */
   add(scope: StepScope, terms: Terms): () => void {
     if (scope.outer !== undefined) return () => {};
-    let resolve = (_?: unknown) => {};
-    const running = { ...terms, scope, ended: new Promise((given) => resolve = given) };
+    let resolve: ((_?: unknown) => void) | undefined;
+    const ended = new Promise((given) => resolve = given);
+    const running = { ...terms, scope, ended, failuresBefore: this.#failures };
     this.#running.push(running);
+    if (this.#neighbours) this.#neighbours.steps++;
     return () => {
+      if (resolve === undefined) return;
       this.#running = this.#running.filter((one) => one !== running);
+      if (this.#neighbours) this.#neighbours.steps--;
       resolve();
+      resolve = undefined;
     };
   }
 
-  /** See `Steps.settled`. */
+  /** A step or a child has failed. */
+  noteFailure(): void {
+    this.#failures++;
+  }
+
+  /** Resolves when the steps are stored or have failed: all, or those that can be undone. Undefined: there are none. */
   settled(which: "all" | "undoable"): Promise<unknown> | undefined {
     const running = this.#running.filter(({ hasUndo }) => hasUndo || which === "all");
-    if (running.length + this.#storing.size === 0) return undefined;
-    return Promise.all([...running.map(({ ended }) => ended), ...this.#storing]);
+    if (running.length + this.#late.size === 0) return undefined;
+    const ended = Promise.all([...running.map(({ ended }) => ended), ...this.#late]);
+    return ended.then(() => this.#late.size > 0 ? this.settled(which) : undefined);
+  }
+
+  /**
+   * Like `settled`, for a handler that has thrown: a step that lost a race doesn't count. Without a failure beside it,
+   * a timer of the handler's own may have given up on it, so it gets only the grace period.
+   */
+  finish({ isRethrown }: { readonly isRethrown: boolean }): Promise<unknown> | undefined {
+    const { log, graceMs, timeLeftMs } = this.#parts;
+    const wanted = this.#running.filter((one) => !one.hasUndo && !one.listeners.hasLostRace);
+    if (wanted.length === 0) return this.settled("undoable");
+    const isPatient = isRethrown || wanted.some((one) => one.failuresBefore < this.#failures);
+    const ended = Promise.all(wanted.map(({ ended }) => ended));
+    const roomMs = Math.max(0, PART_OF_TIME_LEFT * timeLeftMs());
+    const patientMs = roomMs === Infinity ? AFTER_FAILURE_MS : roomMs;
+    const limited = this.#atMost(isPatient ? patientMs : Math.min(graceMs, roomMs), ended);
+    return limited.then(() => this.settled("undoable")).then(() => {
+      for (const { scope } of wanted.filter((one) => this.#running.includes(one))) {
+        log(
+          `the step ${JSON.stringify(scope.name)} was still running when the attempt ended, so a ` +
+            "retry runs it again",
+        );
+      }
+    });
+  }
+
+  /** A step with an undo has exceeded its own timeout. Resolves when `work` has ended, or the grace period. */
+  awaitLate(work: Promise<unknown>): Promise<unknown> {
+    const late: Promise<unknown> = this.#atMost(this.#parts.graceMs, work)
+      .then(() => this.#late.delete(late));
+    this.#late.add(late);
+    return late;
+  }
+
+  /** The attempt has ended. */
+  close(): void {
+    if (this.#neighbours) this.#neighbours.steps -= this.#running.length;
+    this.#neighbours = undefined;
+    if (this.#timers.size > 0) this.#timers.forEach((cancel) => cancel());
+  }
+
+  #atMost(ms: number, work: Promise<unknown>): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        cancel();
+        this.#timers.delete(cancel);
+        resolve();
+      };
+      const cancel = this.#parts.after(ms, end);
+      this.#timers.add(cancel);
+      work.then(end, end);
+    });
   }
 
   toldToStop(scope: StepScope): void {
     if (!this.#running.some((one) => one.scope === scope && one.hasUndo)) return;
-    this.#log(
+    this.#parts.log(
       `the step ${JSON.stringify(scope.name)} was told to stop while it was running. If it still ` +
         "takes effect, it is not undone unless this log says so",
     );
@@ -66,8 +157,8 @@ export class RunningSteps {
       const message = `the job's timeout ran out during the step ${JSON.stringify(scope.name)}`;
       const storing: Promise<unknown> = new Promise<void>((stored) =>
         storeTimeout(new AttemptTimeoutError(message), stored).catch(() => stored())
-      ).then(() => this.#storing.delete(storing));
-      this.#storing.add(storing);
+      ).then(() => this.#late.delete(storing));
+      this.#late.add(storing);
       // A result that still comes takes the place of that failure.
       scope.tries++;
     }

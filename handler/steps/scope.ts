@@ -43,6 +43,9 @@ export class StepScope {
   readonly name: string;
   readonly turn: number;
   tries: number;
+  /** When its function was called, and when that ended or timed out, ms. Set only if the node keeps such times. */
+  startedAtMs: number | undefined;
+  endedAtMs: number | undefined;
   /** False once its function has ended: later calls belong to the step around it. */
   isOpen = true;
   /** It has read where an earlier try stopped. */

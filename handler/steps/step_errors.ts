@@ -5,14 +5,15 @@
  * done. One that fails the attempt must not, or no retry could succeed. An error can be both, after `catch` or
  * `finally`. These look alike from here, and the block may have undone earlier steps, which a retry passes over. So
  * if it has waited, the job is not retried; if it has only run steps, the job's log says so.
- * The job of a strict handler is retried in neither case.
+ * The job of a strict handler is retried in neither case. There, what other items do builds on no error (items.ts).
  * @module
  */
 import { type StepTry, waitId, type WaitKey } from "../../actors/job/attempt/waits.ts";
 import type { Rerun } from "../../actors/job/attempt/attempt.ts";
 import { read } from "../attempt/error_report.ts";
 import { JSON } from "../attempt/primordials.ts";
-import { retryAfterReaction, type Warn } from "../guesses/warnings.ts";
+import { type Named, retryAfterReaction, type Warn } from "../guesses/warnings.ts";
+import { type ItemError, Items, type ItemUse } from "./items.ts";
 import type { Listeners } from "../waits/watched.ts";
 
 /** A step outside of others that has thrown in this attempt. */
@@ -21,6 +22,8 @@ export interface ThrownStep {
   readonly error: unknown;
   /** Those of the step's promise. */
   readonly listeners: Listeners;
+  /** Set if it has a key, and the handler is strict. */
+  readonly item: ItemUse | undefined;
   /** `replayed`: by an earlier attempt. */
   stored: "no" | "yes" | "replayed";
   /** It has used up the tries of its own. */
@@ -43,6 +46,18 @@ interface Tracked {
   readonly sleeps: string[];
   /** A later use of its name has completed. */
   isSuperseded?: true;
+  readonly item: ItemError | undefined;
+  /** The steps and waits of other items since, but for steps that have failed. */
+  others: number;
+  /** The first of them that would have built on it, had it not run in a branch. */
+  inBranch?: string;
+}
+
+/** `half done`: it has failed, and its next try may skip a part. */
+type StepEnd = "completed" | "failed" | "half done";
+
+export interface StepUnderWay extends Pick<ThrownStep, "item"> {
+  readonly ended: (how: StepEnd) => void;
 }
 
 /** What the end of an attempt means for its steps. */
@@ -58,7 +73,9 @@ const ERRORS_MAX = 2_000;
 
 export class StepErrors {
   readonly #tracked: Tracked[] = [];
+  #items: Items | undefined;
   #hasWork = false;
+  #isClosed = false;
 
   constructor(private readonly isStrict: boolean, private readonly warn: Warn) {}
 
@@ -68,35 +85,60 @@ export class StepErrors {
     return this.#tracked.some(({ step }) => step.isSpent && errors.has(step.error));
   }
 
-  add(step: ThrownStep): void {
-    this.#tracked.push({ step, hadWork: this.#hasWork, running: 0, sleeps: [] });
+  /** Tells whether `thrown` is, or comes from, the error of a step. */
+  isRethrown(thrown: unknown): boolean {
+    const errors = errorsIn(thrown);
+    return this.#tracked.some(({ step }) => errors.has(step.error));
   }
 
-  /** A step begins. Returns the function to call at its end. */
-  stepBegins(name: string): (how: "completed" | "failed") => void {
-    const received = this.#received();
+  add(step: ThrownStep): void {
+    const item = step.item && this.#items!.errorOf(step.item);
+    this.#tracked.push({ step, hadWork: this.#hasWork, running: 0, sleeps: [], item, others: 0 });
+  }
+
+  /** The handler has thrown. Steps that end from now on build on nothing. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  stepBegins(name: string, listeners: Listeners): StepUnderWay {
+    const item = this.#itemOf({ kind: "step", name }, listeners);
+    const [received, others] = this.#received(item);
     for (const one of received) {
       one.running++;
       one.follower ??= name;
     }
-    return (how) => {
+    const ended = (how: StepEnd) => {
+      this.#items?.end(item);
+      if (how === "half done" || this.#isClosed) return;
       for (const one of received) one.running--;
-      if (how === "failed") return;
+      if (how === "failed") return others.forEach((one) => one.others--);
       this.#hasWork = true;
+      this.#noteBranch(others, name, item);
       for (const one of received) {
         one.reaction ??= name;
         if (one.step.use[0] === name) one.isSuperseded = true;
       }
     };
+    return { item, ended };
   }
 
-  waitBegins(wait: WaitKey): void {
+  /** Returns the function to call at its end. */
+  waitBegins(wait: WaitKey, listeners: Listeners): () => void {
     const { kind, name } = wait;
-    for (const one of this.#received()) {
+    const item = this.#itemOf(wait, listeners);
+    const [received, others] = this.#received(item);
+    this.#noteBranch(others, name, item);
+    for (const one of received) {
       one.hasWaited = true;
       if (kind === "call" || kind === "each") one.reaction ??= name;
       else if (kind === "sleep" && name === "sleep") one.sleeps.push(waitId(wait));
     }
+    return () => this.#items?.end(item);
+  }
+
+  #itemOf(use: Named, listeners: Listeners): ItemUse | undefined {
+    return this.isStrict ? (this.#items ??= new Items()).begin(use, listeners) : undefined;
   }
 
   childCompleted(): void {
@@ -122,8 +164,14 @@ export class StepErrors {
     const keepsStored = !escaped.some(({ step }) => step.stored === "replayed");
     const isFollowed = ({ step, running }: Tracked) =>
       running > 0 || keepsStored && step.stored === "replayed";
-    const rerun = this.#tracked.filter((one) =>
-      hasEscaped(one) || !isBuiltOn(one) && !(this.isStrict && isFollowed(one)) ||
+    // The items of a loop fail together, but one that has replaced another, like a second provider, has built on it.
+    const hasItemsFailed = escaped.every(({ item }) => item !== undefined);
+    const first = this.#tracked.findIndex(hasEscaped);
+    const isReplaced = ({ others, item }: Tracked, at: number) =>
+      others > 0 && !(first >= 0 && first < at) && !(item?.isInBranch && hasItemsFailed);
+    const rerun = this.#tracked.filter((one, at) =>
+      hasEscaped(one) ||
+      !isBuiltOn(one) && !(this.isStrict && (isFollowed(one) || isReplaced(one, at))) ||
       !(this.isStrict || one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
     ).filter(({ step }) => !(keepsReplayed && step.stored === "replayed"));
     const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
@@ -133,23 +181,38 @@ export class StepErrors {
     if (guess && !unsafe) {
       this.warn(retryAfterReaction(guess.step.use[0], guess.reaction ?? guess.follower!));
     }
+    const mayRetry = unsafe === undefined && !escaped.some(({ step }) => step.isSpent);
+    const besideOthers = mayRetry ? escaped.find(({ inBranch }) => inBranch) : undefined;
     return {
       rerun: [
         ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
         ...new Set(rerun.flatMap(({ sleeps }) => sleeps)),
       ],
-      mayRetry: unsafe === undefined && !escaped.some(({ step }) => step.isSpent),
-      note: unsafe && unsafeNote(unsafe),
+      mayRetry,
+      note: unsafe ? unsafeNote(unsafe) : besideOthers && otherItemNote(besideOthers),
     };
   }
 
-  #received(): Tracked[] {
-    return this.#tracked.filter(({ step }) => step.listeners.count > 0);
+  /** The errors that the handler has got before `use`: those that it may build on, and those of other items. */
+  #received(use: ItemUse | undefined): [own: Tracked[], others: Tracked[]] {
+    const [own, others]: [Tracked[], Tracked[]] = [[], []];
+    for (const one of this.#tracked) {
+      if (one.step.listeners.count === 0) continue;
+      (use && one.item && this.#items!.otherness(one.item, use) ? others : own).push(one);
+    }
+    for (const one of others) one.others++;
+    return [own, others];
+  }
+
+  #noteBranch(errors: readonly Tracked[], name: string, use: ItemUse | undefined): void {
+    for (const one of errors) {
+      if (this.#items!.otherness(one.item!, use!) === "branch") one.inBranch ??= name;
+    }
   }
 }
 
 /** `thrown`, its causes, and the errors that these have gathered. */
-function errorsIn(thrown: unknown): ReadonlySet<unknown> {
+export function errorsIn(thrown: unknown): ReadonlySet<unknown> {
   const errors = new Set([thrown]);
   for (const error of errors) {
     if (errors.size > ERRORS_MAX) break;
@@ -166,6 +229,12 @@ function unsafeNote(one: Tracked): string {
   return `the step ${step} failed, and the handler then ${then}. ` +
     "So the job is not retried, unless you retry it by hand. Give the step the option " +
     "retry, which tries it again before catch and finally run";
+}
+
+function otherItemNote(one: Tracked): string {
+  const [step, other] = [one.step.use[0], one.inBranch].map((name) => JSON.stringify(name));
+  return `the step ${step} failed, and ${other} ran after it. That counts as another item, so the ` +
+    `job is retried. If ${other} undoes an earlier step, use the option undo instead`;
 }
 
 function strayedNote(one: Tracked): string {

@@ -25,6 +25,7 @@ import {
   RESULT_CHARS_MAX,
   type StepEffects,
 } from "../../actors/job/attempt/attempt.ts";
+import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
 import { decideRetry } from "../../actors/job/backoff.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
@@ -48,6 +49,8 @@ import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
 import { resultOfLaterUse, type Warn } from "../guesses/warnings.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
+import type { BegunSteps } from "./begun.ts";
+import { endedBefore, EndedHandler } from "./ended.ts";
 import { copyOf, storedReportOf } from "./error_copies.ts";
 import {
   isOver,
@@ -57,9 +60,14 @@ import {
   type StoredTry,
 } from "./step_history.ts";
 import { rulesOf, StepRefusedError, type StepRetry, type StepRules } from "./options.ts";
-import { countsTimeout, RunningSteps } from "./running.ts";
+import { countsTimeout, type RunningParts, RunningSteps } from "./running.ts";
 import { type SentCall, StepScope } from "./scope.ts";
-import { type RerunDecision, StepErrors, type ThrownStep } from "./step_errors.ts";
+import {
+  type RerunDecision,
+  StepErrors,
+  type StepUnderWay,
+  type ThrownStep,
+} from "./step_errors.ts";
 
 /** Longest name of a step. */
 const NAME_CHARS_MAX = 200;
@@ -77,7 +85,7 @@ export interface Backoff {
 }
 
 /** What steps need of the rest of their attempt. */
-export interface StepHost {
+export interface StepHost extends Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
   readonly checkpoints: {
     readonly submissions: KeptSubmissions;
     readonly maySkip: boolean;
@@ -86,8 +94,10 @@ export interface StepHost {
   readonly warn: Warn;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
-  readonly hasLatestRevision: boolean;
+  readonly hasHoldRevision: boolean;
   readonly guard: ReplayGuard;
+  /** Undefined: a node keeps no times of steps. */
+  readonly begun: BegunSteps | undefined;
   /** Starts a timer, and returns the function that cancels it. */
   readonly after: (ms: number, run: () => void) => () => void;
   /** Ends the attempt, so that its job is held. */
@@ -141,6 +151,13 @@ interface StepCall extends StepRules {
   readonly listeners: Listeners;
   /** A try has failed, a part of which the next one may skip. */
   isHalfDone?: boolean;
+  item?: ThrownStep["item"];
+}
+
+interface Marking {
+  readonly submitted?: readonly SentCall[];
+  readonly result?: string;
+  readonly tries?: number;
 }
 
 /** How a try ended, unless with the step's final error. */
@@ -149,12 +166,16 @@ type TryEnd = { readonly result: string } | { readonly backoffMs: number };
 /** The steps of one attempt. */
 export class Steps {
   readonly deliveries: DeliveryQueue;
+  /** A step has run that may have passed over stored inner steps. */
+  haveResumed = false;
   readonly #parts: StepParts;
   readonly #history: StepHistory;
   #errors: StepErrors | undefined;
   /** Steps outside of others that have thrown, and are not stored. */
   #unstored: { scope: StepScope; thrown: ThrownStep; position: number }[] | undefined;
   #running: RunningSteps | undefined;
+  #ended: EndedHandler | undefined;
+  #hasEnded = false;
   /** Counts the calls of `ctx.submit` outside of steps. */
   #calls = 0;
 
@@ -203,6 +224,29 @@ export class Steps {
     return this.#errors ??= new StepErrors(this.deliveries.isStrict, this.#parts.host.warn);
   }
 
+  /** Tells whether a step outside of others may begin. */
+  get mayBegin(): boolean {
+    return !this.#hasEnded && !this.deliveries.isClosed;
+  }
+
+  /** Tells whether a step's function was called in this attempt, and whether one is running. */
+  get haveRun(): boolean {
+    return this.#running !== undefined;
+  }
+
+  get areRunning(): boolean {
+    return this.#running?.isEmpty === false;
+  }
+
+  /** Tells whether this use is inside a finished step, so that it doesn't come again. */
+  isSkipped({ name, turn }: StepUse): boolean {
+    return this.#history.usesOf(name).skipped.has(turn);
+  }
+
+  lastTryOf({ name, turn }: StepUse): StoredStep | undefined {
+    return this.#history.usesOf(name).kept.get(turn);
+  }
+
   get hasErrorsToStore(): boolean {
     return this.#unstored !== undefined && !this.deliveries.isClosed;
   }
@@ -223,14 +267,47 @@ export class Steps {
       };
       this.#assertRoom();
       this.#history.length++;
-      await this.#parts.keep(scope.name, "null", scope.turn, effects);
+      const times = this.#parts.host.begun?.storing(scope);
+      await this.#parts.keep(scope.name, "null", scope.turn, effects, times);
       this.deliveries.length++;
     }
   }
 
-  /** Resolves when the running steps are stored or have failed: all, or those that can be undone. Undefined: there are none. */
+  /** See {@link RunningSteps.settled}. */
   settled(which: "all" | "undoable"): Promise<unknown> | undefined {
     return this.#running?.settled(which);
+  }
+
+  /** The handler has returned or thrown: the steps that have not begun are rejected. */
+  end(): void {
+    this.#hasEnded = true;
+    this.#ended?.end();
+  }
+
+  /** It has thrown `thrown`. Resolves when the steps that are running are stored. Undefined: there are none. */
+  finish(thrown: unknown): Promise<unknown> | undefined {
+    this.#errors?.close();
+    const isRethrown = this.#errors?.isRethrown(thrown) === true;
+    // Their last errors are noted when they are delivered.
+    return this.#running?.finish({ isRethrown })?.then(() => this.deliveries.delivered());
+  }
+
+  /** The attempt has ended. */
+  close(): void {
+    this.#running?.close();
+  }
+
+  /** The handler gets an error from the step or call of this name. */
+  noteFailure(name: string): void {
+    this.#parts.host.guard.thrown(name);
+    this.#running?.noteFailure();
+  }
+
+  /** Settles like `goesOn`, by default never, unless the handler ends first. */
+  #unlessEnded<Value>(name: string, goesOn?: Promise<Value>): Promise<Value> {
+    const ended = this.#ended ??= new EndedHandler(this.deliveries.nextTurn);
+    if (this.#hasEnded) ended.end();
+    return ended.unlessEnded(name, goesOn);
   }
 
   /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
@@ -277,13 +354,13 @@ export class Steps {
     return sent.accepted;
   }
 
-  /** Stores the step `name` with the result true, before any later one. If that fails, so does the attempt. */
-  mark(name: string, submitted: readonly SentCall[] = []): Promise<void> {
+  /** Stores a step of the library's own, before any later one. If that fails, so does the attempt. */
+  mark(name: string, { submitted = [], result = "true", tries = 1 }: Marking): Promise<void> {
     if (this.deliveries.isHalted) return never();
     this.#assertRoom();
-    const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries: 1 });
+    const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries });
     scope.submitted.push(...submitted);
-    const stored = this.#store(scope, "true", { stored() {} });
+    const stored = this.#store(scope, result, { stored() {} });
     stored.catch(this.#parts.fail);
     return stored;
   }
@@ -298,9 +375,11 @@ export class Steps {
       return Promise.reject(new TypeError("a step needs a function"));
     }
     const { deliveries, scope: outer } = this;
-    if (deliveries.isHalted || deliveries.isClosed && outer === undefined) return never();
+    if (deliveries.isHalted || outer === undefined && !this.mayBegin) {
+      return Watched.of(this.#unlessEnded(name));
+    }
     if (outer === undefined) {
-      deliveries.signals?.used();
+      deliveries.used();
       enterSection(deliveries);
     }
     const listeners = new Listeners(outer === undefined ? deliveries : undefined);
@@ -355,7 +434,7 @@ export class Steps {
 
   async #take(call: StepCall): Promise<unknown> {
     const { name, uses, outer } = call;
-    let ended: ((how: "completed" | "failed") => void) | undefined;
+    let underWay: StepUnderWay | undefined;
     uses.busy = true;
     try {
       const turn = uses.nextTurn();
@@ -371,18 +450,19 @@ export class Steps {
       const kept = this.#keptOf(uses, turn);
       const isStored = kept !== undefined && isOver(kept);
       const isInStep = outer !== undefined;
-      if (!isInStep) ended = this.errors.stepBegins(name);
+      if (!isInStep) underWay = this.errors.stepBegins(name, call.listeners);
+      call.item = underWay?.item;
       const position = kept && (isStored ? kept.position : Infinity);
       const visit = { ...use, position, isInStep, comesAgain: uses.kept.has(turn + 1) };
       const noted = this.#parts.host.checkpoints.before(visit);
       if (noted !== undefined) await noted;
-      if (!isInStep && this.deliveries.isClosed) return await never();
+      if (!isInStep && !this.mayBegin) return await this.#unlessEnded(name);
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
-      ended?.("completed");
+      underWay?.ended("completed");
       return parseOwnJson(text, this.#parts.bigint);
     } catch (error) {
-      if (!call.isHalfDone) ended?.("failed");
-      if (outer === undefined) this.#parts.host.guard.thrown(name);
+      underWay?.ended(call.isHalfDone ? "half done" : "failed");
+      if (outer === undefined) this.noteFailure(name);
       throw error;
     } finally {
       uses.busy = false;
@@ -403,7 +483,7 @@ export class Steps {
   }
 
   async #replay(
-    { uses, listeners, retry }: StepCall,
+    { uses, listeners, retry, item }: StepCall,
     turn: number,
     kept: StoredStep,
   ): Promise<string> {
@@ -417,7 +497,8 @@ export class Steps {
     });
     this.#parts.host.guard.thrownAgain(kept.position);
     const use = [uses.name, turn, kept.tries] as const;
-    this.errors.add({ use, error, listeners, stored: "replayed", isSpent: retry !== undefined });
+    const isSpent = retry !== undefined;
+    this.errors.add({ use, error, listeners, item, stored: "replayed", isSpent });
     throw error;
   }
 
@@ -430,23 +511,24 @@ export class Steps {
       return await never();
     }
     let { tries = 0, failures = 0, backoffMs: delayMs } = kept ?? {};
-    for (let hadEffects = false, isInPlace = false;; failures++) {
+    for (let hadEffects = false;; failures++) {
       if (delayMs !== undefined) {
-        await host.backOff({ name, turn: uses.backoffs, delayMs, isInPlace, listeners });
+        const isInPlace = !hadEffects && host.isShort(delayMs);
+        const backoff = { name, turn: uses.backoffs, delayMs, isInPlace, listeners };
+        await this.#unlessEnded(name, this.mayBegin ? host.backOff(backoff) : undefined);
       }
       // Only a replay forgets what the failed try has submitted, and counts its inner steps anew.
       if (hadEffects) host.restart();
       const fits = outer === undefined ? host.guard.before({ kind: "step", name }) : undefined;
-      if (fits !== undefined) await fits;
+      if (fits !== undefined) await this.#unlessEnded(name, fits);
       if (outer === undefined && this.hasErrorsToStore) await this.#storeErrorsFirst();
-      if (outer === undefined && this.deliveries.isClosed) return await never();
+      if (outer === undefined && !this.mayBegin) return await this.#unlessEnded(name);
       const scope = new StepScope({ owner: this, outer, name, turn, tries: ++tries });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
       if ("result" in end) return end.result;
       delayMs = end.backoffMs;
       hadEffects = scope.submitted.length + scope.inner.length > 0 || scope.hasRepeatedCall;
-      isInPlace = !hadEffects && host.isShort(delayMs);
     }
   }
 
@@ -470,27 +552,41 @@ export class Steps {
     const { deliveries } = this;
     signal().throwIfAborted(); // (handler.C2)
     this.#assertRoom();
-    const { retry, undo, timeoutMs } = call;
-    const running = this.#running ??= new RunningSteps(signal(), this.#parts.lost);
+    const { retry, undo, timeoutMs, listeners, item } = call;
+    const running = this.#running ??= this.#newRunning();
     const ended = running.add(scope, {
+      listeners,
       hasUndo: undo !== undefined,
       storeTimeout: retry && countsTimeout(retry) && !host.behavesAs("0.4")
         ? (error, stored) => this.#storeFailure(scope, error, { retry, failures, stored })
         : undefined,
     });
-    const work = () => this.#resultOf(call, scope);
-    const onTimeout = () => running.toldToStop(scope);
+    let working: Promise<string>;
+    let result: string | undefined;
+    const work = () => working = this.#resultOf(call, scope);
+    const onTimeout = () => {
+      if (undo === undefined) return;
+      running.toldToStop(scope);
+      deliveries.working++;
+      void running.awaitLate(working).then(() => {
+        deliveries.working--;
+        deliveries.schedule();
+      });
+    };
     deliveries.working++;
+    host.begun?.began(scope);
     try {
-      const result = await (timeoutMs === undefined
+      result = await (timeoutMs === undefined
         ? work()
         : scope.within({ ms: timeoutMs, after: host.after, onTimeout }, work));
       await this.#store(scope, result, { stored: ended });
       return { result };
     } catch (error) {
       const { name, turn, tries, outer } = scope;
+      if (deliveries.isOver && result !== undefined) throw endedBefore(name, error);
+      host.begun?.failed(scope, error);
       call.isHalfDone ||= scope.resumes || scope.inner.length > 0;
-      const thrown = { use: [name, turn, tries] as const, error, listeners: call.listeners };
+      const thrown = { use: [name, turn, tries] as const, error, listeners, item };
       if (retry !== undefined && !host.isEnding()) {
         const backoffMs = await this.#storeFailure(scope, error, {
           retry,
@@ -512,14 +608,30 @@ export class Steps {
       throw error;
     } finally {
       ended();
+      this.haveResumed ||= scope.resumes || scope.hasReadCheckpoint || scope.inner.length > 0;
       deliveries.working--;
     }
+  }
+
+  #newRunning(): RunningSteps {
+    const { signal, lost: log, host: { after, graceMs, timeLeftMs, neighbours } } = this.#parts;
+    const running = new RunningSteps({
+      signal: signal(),
+      log,
+      after,
+      graceMs,
+      timeLeftMs,
+      neighbours,
+    });
+    if (this.deliveries.isOver) running.close();
+    return running;
   }
 
   /** Calls the step's function, and stores what undoes it (handler.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
     const { bigint, lost } = this.#parts;
     const value = await outsideOfSection(() => scope.run(fn));
+    this.#parts.host.begun?.returned(scope);
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
     try {
@@ -564,17 +676,19 @@ export class Steps {
   ): Promise<void> {
     const { name, turn, tries, submitted, inner } = scope;
     const { keep, waits, host } = this.#parts;
-    const nested = scope.outer !== undefined && host.hasLatestRevision;
+    const nested = scope.outer !== undefined && host.hasHoldRevision;
     const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
     const effects = isPlain && !nested
       ? undefined
       : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
     this.#history.length++;
     await this.deliveries.append(async (position) => {
+      const times = host.begun?.storing(scope);
       // The outcome of a wait may reach the journal first.
       if ((waits ?? this.deliveries.onQuiet) !== undefined) {
-        await keep(name, result, turn, { submitted: [], inner: [], ...effects, position });
-      } else if (effects !== undefined) await keep(name, result, turn, effects);
+        await keep(name, result, turn, { submitted: [], inner: [], ...effects, position }, times);
+      } else if (times !== undefined) await keep(name, result, turn, effects, times);
+      else if (effects !== undefined) await keep(name, result, turn, effects);
       else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
       if (failure === undefined) await host.stepCompleted(scope);
       stored();

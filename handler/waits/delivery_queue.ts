@@ -37,6 +37,11 @@ export class DeliveryQueue implements Watcher {
   /** The attempt is about to end: running steps go on, but no other step or wait begins. */
   isClosed = false;
   isOver = false;
+  /** The results that the handler has got, and the steps and waits that it has called outside of steps. */
+  given = 0;
+  uses = 0;
+  /** `given` at the last of these calls. */
+  givenAtLastUse = 0;
   readonly isStrict: boolean;
   adopted: Set<object> | undefined;
   /** Set by the attempt's first `waitFor`. */
@@ -49,6 +54,8 @@ export class DeliveryQueue implements Watcher {
   isInStep: (() => boolean) | undefined;
   /** Called before each delivery, likewise. */
   onTurn: (() => void) | undefined;
+  /** Called with the position of each result that the handler gets. */
+  onGiven: ((position: number) => void) | undefined;
   /** Positions below this one are stored, and wait for requests to the node, as they did the first time. */
   readonly #replayedBelow: number;
   /** The delivery from which on the handler's code is new; undefined: it is. */
@@ -57,9 +64,12 @@ export class DeliveryQueue implements Watcher {
   readonly #queue: Delivery[] = [];
   readonly #whenEmpty: (() => void)[] = [];
   readonly #whenReplayed: (() => void)[] = [];
-  readonly #nextTurn: (run: () => void) => void;
+  readonly nextTurn: (run: () => void) => void;
   /** The highest position that was delivered. */
   #reached = -1;
+  /** Likewise, of those that earlier attempts have stored. */
+  #reachedStored = -1;
+  readonly #storedLength: number;
   #requests = 0;
   #isScheduled = false;
   #turnsToSkip = 0;
@@ -74,8 +84,8 @@ export class DeliveryQueue implements Watcher {
     },
   ) {
     this.isStrict = isStrict;
-    this.#nextTurn = nextTurn;
-    this.length = length;
+    this.nextTurn = nextTurn;
+    this.length = this.#storedLength = length;
     this.#resumeAt = resumeAt;
     this.#replayedBelow = resumeAt === undefined ? 0 : length;
   }
@@ -95,6 +105,18 @@ export class DeliveryQueue implements Watcher {
     return this.#reached < position;
   }
 
+  /** Likewise, but new results don't count: a step that runs again may come before that position. */
+  isReplayBefore(position: number): boolean {
+    return this.#reachedStored < position;
+  }
+
+  /** The handler calls a step or wait. */
+  used(): void {
+    this.uses++;
+    this.givenAtLastUse = this.given;
+    this.signals?.used();
+  }
+
   /** Resolves when it is the turn of `position` (handler.DQ1). */
   turnOf(position: number): Promise<void> {
     return new Promise((deliver) => {
@@ -107,6 +129,12 @@ export class DeliveryQueue implements Watcher {
   replayed(): Promise<void> {
     this.schedule();
     return new Promise((resolve) => this.#whenReplayed.push(resolve));
+  }
+
+  /** Resolves in a later turn, when all results so far are delivered. */
+  delivered(): Promise<void> {
+    this.schedule();
+    return new Promise((resolve) => this.#whenEmpty.push(resolve));
   }
 
   /** Gives a step's result the next position. Resolves when `store` has, and it is that position's turn. */
@@ -128,6 +156,8 @@ export class DeliveryQueue implements Watcher {
     this.#queue.pop();
     this.#reached = delivery.position;
     this.#resumeAt = undefined;
+    this.given++;
+    this.onGiven?.(delivery.position);
   }
 
   /** Resolves when it is the turn of a step's error, after all results so far, with the position that it would have. */
@@ -185,7 +215,7 @@ export class DeliveryQueue implements Watcher {
   schedule(): void {
     if (this.#isScheduled || this.isHalted) return;
     this.#isScheduled = true;
-    this.#nextTurn(() => {
+    this.nextTurn(() => {
       this.#isScheduled = false;
       if (this.#turnsToSkip === 0) return this.#deliverNext();
       this.#turnsToSkip--;
@@ -218,7 +248,12 @@ export class DeliveryQueue implements Watcher {
     if (deliver === null || this.#requests > 0 && position < this.#replayedBelow) return;
     this.#queue.shift();
     this.#reached = Math.max(this.#reached, Math.ceil(position));
+    if (position <= this.#storedLength - 1) {
+      this.#reachedStored = Math.max(this.#reachedStored, position);
+    }
     if (position >= (this.#resumeAt ?? 0) - 0.5) this.#resumeAt = undefined;
+    this.given++;
+    this.onGiven?.(position);
     deliver();
     this.schedule();
   }

@@ -6,6 +6,7 @@
  */
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
 import {
+  checkOf,
   FAN_OUT_CONCURRENCY,
   NO_ITEMS,
   SIGNAL_NAME,
@@ -19,7 +20,6 @@ import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
-import { fnv1a } from "../../runtime/ids.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
 import { reportOf } from "../attempt/error_report.ts";
@@ -36,7 +36,6 @@ import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
 import { Watched } from "./watched.ts";
 
 export interface WaitFunctionParts extends WaitParts {
-  readonly log: (...parts: readonly unknown[]) => void;
   readonly warnOfUnit: (path: string, value: unknown) => void;
   /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
   readonly mayUse: (feature: string) => boolean;
@@ -110,10 +109,11 @@ export class WaitFunctions {
         kind: "call",
         name,
         // Without a name, only its payload tells a call from another one that new code has put before it.
-        check: hashOf(isNamed ? handler : payload),
+        check: checkOf(isNamed ? handler : payload),
+        payloadCheck: key === undefined ? () => checkOf(payload) : undefined,
         formerCheck() {
           const text = isNamed ? undefined : formerText(value);
-          return text && hashOf(text);
+          return text && checkOf(text);
         },
         terms: () => ({
           kind: "call",
@@ -124,7 +124,7 @@ export class WaitFunctions {
         }),
         valueOf: (outcome) => {
           if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
-          else this.#parts.guard.thrown(name);
+          else this.#parts.steps.noteFailure(name);
           return this.#valueOf(outcome, "the child's result");
         },
       };
@@ -150,7 +150,7 @@ export class WaitFunctions {
       return {
         kind: "each",
         name,
-        check: hashOf(handler),
+        check: checkOf(handler),
         terms: async (key) => {
           if (deliveries.isBefore(this.#emptyBelow ?? -Infinity)) return null;
           const fits = guard.before(key);
@@ -263,10 +263,6 @@ function timeOf(when: unknown, what: string): WaitTime {
 function requestOf(name: string, options: object, lost: EncodeOptions["lost"]): string {
   const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument", digits: true };
   return encodeJson({ ...withWholeDelay(options), name }, { ...bounds, lost });
-}
-
-function hashOf(text: string): string {
-  return `${text.length.toString(36)}.${(fnv1a(text) >>> 0).toString(36)}`;
 }
 
 function isIterable(value: unknown): value is Iterable<unknown> | AsyncIterable<unknown> {

@@ -13,6 +13,7 @@
  */
 import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
 import {
+  BACKOFF,
   NEW_WAITS_MAX,
   type NewWait,
   REVISION,
@@ -29,7 +30,6 @@ import {
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { Map, Promise } from "../attempt/primordials.ts";
-import { BACKOFF } from "../replay/entries.ts";
 import type { ReplayGuard, Work } from "../replay/guard.ts";
 import type { Visit } from "../guesses/checkpoint_loops.ts";
 import type { Warn } from "../guesses/warnings.ts";
@@ -38,6 +38,9 @@ import type { Checkpoints } from "../steps/checkpoints.ts";
 import type { Backoff, Steps } from "../steps/steps.ts";
 import { enterSection } from "../guesses/combinators.ts";
 import { type SignalWait, TakenSignals } from "../guesses/taken_signals.ts";
+import { CallTurns } from "./call_turns.ts";
+import { StraySignals } from "./stray_signals.ts";
+import { keyOf } from "../../actors/job/attempt/keys.ts";
 import type { DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
@@ -48,7 +51,8 @@ export interface WaitParts {
   /** Ends the attempt, so that its job is held. */
   readonly hold: (error: ReplayMismatchError) => void;
   readonly warn: Warn;
-  readonly checkpoints: Pick<Checkpoints, "before">;
+  readonly checkpoints: Pick<Checkpoints, "before" | "maySkip">;
+  readonly log: (...parts: readonly unknown[]) => void;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
   readonly signal: () => AbortSignal;
@@ -68,6 +72,8 @@ export interface WaitParts {
 export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
   /** What a stored wait must have to be this one. */
   readonly check?: string;
+  /** For a call without a key: the check of its payload. */
+  readonly payloadCheck?: (() => string) | undefined;
   /** Another check that fits. Called only if the stored one differs. */
   readonly formerCheck?: () => string | undefined;
   /** Set for a step's backoff, which goes on whether or not anyone listens to the step. */
@@ -102,6 +108,9 @@ export class Waits {
   readonly #open = new Map<string, string | undefined>();
   readonly #pending = new Map<string, PendingWait>();
   readonly #turns = new Map<string, number>();
+  readonly #stored: StoredWaits | undefined;
+  #callTurns: CallTurns | undefined;
+  #strays: StraySignals | undefined;
   #known: number;
   #signals: number;
   /** The last report that the node had no news for. */
@@ -115,13 +124,16 @@ export class Waits {
 
   constructor(stored: StoredWaits | undefined, parts: WaitParts) {
     this.#parts = parts;
+    this.#stored = stored;
     for (const outcome of stored?.ended ?? []) this.#ended.set(outcome.id, outcome);
     for (const { id, check } of stored?.open ?? []) this.#open.set(id, check);
     this.#known = stored?.ended.length ?? 0;
     this.#signals = stored?.signals ?? 0;
     parts.deliveries.onQuiet = () => this.#decide();
     parts.deliveries.isInStep = () => parts.steps.current !== undefined;
-    if (!parts.deliveries.isStrict) parts.deliveries.onTurn = () => this.#passOnSpareSignal();
+    parts.deliveries.onTurn = parts.deliveries.isStrict
+      ? () => this.#finished ?? this.#strays?.reacted()
+      : () => this.#passOnSpareSignal();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
@@ -129,7 +141,7 @@ export class Waits {
     if (deliveries.isHalted || deliveries.isClosed) return never();
     const { kind, name, check, backoff } = call;
     const key = backoff === undefined
-      ? { kind, name, turn: this.#nextTurn(`${kind}:${name}`) }
+      ? { kind, name, turn: this.#nextTurn(call) }
       : { kind, name: name + BACKOFF, turn: backoff.turn };
     const id = waitId(key);
     const stored = this.#ended.get(id);
@@ -138,14 +150,16 @@ export class Waits {
     const fits = isNew || storedCheck === check || guard.isAccepted(key) ||
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
     const position = isNew ? undefined : stored?.position ?? Infinity;
-    if (backoff === undefined) this.#announce({ ...key, position, hasOtherTerms: !fits });
+    const listeners = backoff?.listeners ?? new Listeners(deliveries);
+    const ended = backoff === undefined
+      ? this.#announce({ ...key, position, hasOtherTerms: !fits }, listeners)
+      : undefined;
     if (kind === "signal") this.#lookForUnseenRace(key, check!);
     if (deliveries.isClosed) return never();
     if (!fits) { // (handler.WT1)
       hold(otherTerms(key));
       return never();
     }
-    const listeners = backoff?.listeners ?? new Listeners(deliveries);
     const section = enterSection(deliveries);
     const signalWait = kind === "signal"
       ? (deliveries.signals ??= new TakenSignals(warn)).begin({
@@ -154,9 +168,20 @@ export class Waits {
         section,
       })
       : undefined;
+    const receiver = signalWait && deliveries.isStrict
+      ? (this.#strays ??= new StraySignals(deliveries, this.#parts.log))
+        .begin({ signal: check!, hasKey: keyOf(name) !== undefined, listeners })
+      : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
-      settle = (outcome) => this.#deliver(outcome, signalWait, resolve);
+      settle = (outcome) =>
+        this.#deliver(outcome, signalWait, () => {
+          ended?.();
+          if (receiver) {
+            this.#strays!.deliver(receiver, { hasSignal: outcome.result !== undefined });
+          }
+          resolve(outcome);
+        });
     }).then(call.valueOf);
     if (stored !== undefined) settle(stored);
     else {
@@ -180,24 +205,43 @@ export class Waits {
 
   /** Tells whether an earlier attempt has begun the next use of this name. */
   hasBegun(kind: WaitKey["kind"], name: string): boolean {
+    if (kind === "call") return this.#calls.hasStored(name);
     const id = waitId({ kind, name, turn: (this.#turns.get(`${kind}:${name}`) ?? 0) + 1 });
     return this.#ended.has(id) || this.#open.has(id);
   }
 
-  #nextTurn(use: string): number {
+  get #calls(): CallTurns {
+    const { ended = [], open = [] } = this.#stored ?? {};
+    return this.#callTurns ??= new CallTurns([...ended, ...open], this.#parts.warn);
+  }
+
+  #nextTurn({ kind, name, check, payloadCheck }: WaitCall<unknown>): number {
+    if (kind === "call") {
+      // What a checkpoint skips is found by the order of calls.
+      return this.#calls.take(
+        name,
+        check!,
+        this.#parts.checkpoints.maySkip && this.#parts.guard.hasResumed ? undefined : payloadCheck,
+      );
+    }
+    const use = `${kind}:${name}`;
     const turn = (this.#turns.get(use) ?? 0) + 1;
     this.#turns.set(use, turn);
     return turn;
   }
 
-  /** Tells the other parts of the attempt that the handler begins a wait. That may close the attempt. */
-  #announce(key: WaitKey & Visit): void {
+  /**
+   * Tells the other parts of the attempt that the handler begins a wait. That may close the attempt.
+   * Returns the function to call at the wait's end.
+   */
+  #announce(key: WaitKey & Visit, listeners: Listeners): (() => void) | undefined {
     const { deliveries, steps, checkpoints, guard, hold, fail } = this.#parts;
     const broken = guard.reach(key);
-    if (broken !== undefined) return hold(broken);
-    deliveries.signals?.used();
-    steps.errors.waitBegins(key);
+    if (broken !== undefined) return void hold(broken);
+    deliveries.used();
+    const ended = steps.errors.waitBegins(key, listeners);
     checkpoints.before(key)?.catch((error) => fail(failureOf(error)));
+    return ended;
   }
 
   #lookForUnseenRace(key: WaitKey, signal: string): void {
@@ -211,7 +255,7 @@ export class Waits {
   #deliver(
     outcome: PlacedOutcome,
     wait: SignalWait | undefined,
-    to: (outcome: WaitOutcome) => void,
+    resolve: () => void,
   ): void {
     const { deliveries } = this.#parts;
     const { result: body, position } = outcome;
@@ -219,7 +263,7 @@ export class Waits {
     void deliveries.turnOf(position).then(() => {
       if (this.#finished !== undefined && wait !== undefined) return;
       if (wait?.taken !== undefined) deliveries.signals?.deliver(wait);
-      to(outcome);
+      resolve();
     });
   }
 

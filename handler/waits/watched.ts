@@ -43,6 +43,8 @@ const nativeThen = Promise.prototype.then;
 const sourceOf = Function.prototype.toString;
 /** Resolving functions that were called. */
 const spent = new WeakSet<object>();
+/** By a rejecting function that was called: the resolving one that came with it. In a race, all promises have that one. */
+const spentWith = new WeakMap<object, object>();
 const listenersByPromise = new WeakMap<object, Listeners>();
 /** True while this module calls the native `then`, which reads `constructor`, too. */
 let isOwnCall = false;
@@ -75,6 +77,14 @@ export class Listeners {
         spent.has(ok) || spent.has(fail) || within?.result?.interest === "lost"
       );
     return isLost ? "lost" : "awaited";
+  }
+
+  /** Like the interest `lost`, but not because a `Promise.all` has failed. */
+  get hasLostRace(): boolean {
+    return this.interest === "lost" && this.derived.every((one) => one.hasLostRace) &&
+      this.races.every(({ ok, fail, within }) =>
+        spent.has(ok) || spentWith.get(fail) === ok || within?.result?.hasLostRace
+      );
   }
 
   /** Tells whether a step may be waiting for the promise. */
@@ -157,6 +167,7 @@ export class Watched<Value> extends Promise<Value> {
       listeners.isSettled = true;
       if (within?.missing) within.missing--;
       spent.add(by);
+      if (by === fail && !spentWith.has(fail)) spentWith.set(fail, ok);
     };
     return ownThen(
       this,

@@ -2,12 +2,16 @@
  * ActionCounts: adds up the answers of a command on many jobs.
  * @module
  */
-import type { ActionPreview, JobActionAnswer } from "./api_types.ts";
+import type { ActionPreview, JobActionAnswer, PurgedDescendants } from "./api_types.ts";
 
 const EXAMPLES_MAX = 5;
+/** The counts that answers have only if they aren't 0. */
+const LEFT_ALONE = ["spared", "alreadyRerun", "withoutStep"] as const;
 
 /** What became of a command on many jobs. */
-export interface ActionCounts extends Pick<JobActionAnswer, "refusals" | "spared" | "preview"> {
+export interface ActionCounts
+  extends
+    Pick<JobActionAnswer, "refusals" | "preview" | "descendants" | typeof LEFT_ALONE[number]> {
   readonly matched: number;
   readonly done: number;
   readonly refused: number;
@@ -17,14 +21,26 @@ export const NO_COUNTS: ActionCounts = { matched: 0, done: 0, refused: 0 };
 
 export function sumOf(earlier: ActionCounts, next: ActionCounts): ActionCounts {
   const refusals = merged(earlier.refusals, next.refusals, ({ reason }) => reason);
-  const spared = (earlier.spared ?? 0) + (next.spared ?? 0);
+  const leftAlone = LEFT_ALONE.map((name) => [name, (earlier[name] ?? 0) + (next[name] ?? 0)]);
   return {
     matched: earlier.matched + next.matched,
     done: earlier.done + next.done,
     refused: earlier.refused + next.refused,
     ...(refusals.length > 0 && { refusals }),
-    ...(spared > 0 && { spared }),
+    ...Object.fromEntries(leftAlone.filter(([, count]) => count !== 0)),
     ...(next.preview && { preview: previewOf(earlier.preview, next.preview) }),
+    ...(next.descendants && { descendants: descendantsOf(earlier.descendants, next.descendants) }),
+  };
+}
+
+function descendantsOf(
+  earlier: PurgedDescendants | undefined,
+  next: PurgedDescendants,
+): PurgedDescendants {
+  return {
+    total: (earlier?.total ?? 0) + next.total,
+    refused: (earlier?.refused ?? 0) + next.refused,
+    unfinished: [...earlier?.unfinished ?? [], ...next.unfinished],
   };
 }
 
@@ -38,6 +54,9 @@ function previewOf(earlier: ActionPreview | undefined, next: ActionPreview): Act
       ...new Map([...earlier?.parents ?? [], ...next.parents].map((one) => [one.id, one])).values(),
     ],
     undos: merged(earlier?.undos, next.undos, ({ name, step }) => `${name} ${step}`),
+    ...(next.rerun && {
+      rerun: merged(earlier?.rerun, next.rerun, ({ effect, name }) => `${effect} ${name}`),
+    }),
   };
 }
 

@@ -296,8 +296,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Run a finished or held job again
-         * @description A payload in the body replaces the job's payload, and the old one is recorded in its log. Completed steps and the checkpoint are kept unless fromStart is true. A completed job can only be rerun with fromStart. A held job is tried at once, and takes only acceptChange.
+         * Run a job again, or a part of it
+         * @description A payload in the body replaces the job's payload, and the old one is recorded in its log. Completed steps and the checkpoint are kept unless fromStart is true. A completed job can only be rerun with fromStart or fromStep, and a waiting one only with fromStep. A held job is tried at once, and takes only acceptChange or fromStep. For a dry run, give the job's id to POST /jobs/retry.
          */
         readonly post: operations["retryJob"];
         readonly delete?: never;
@@ -368,7 +368,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Permanently delete a finished job
-         * @description Deletes the job's record, log and steps, and the copies of its data in its flow and in that flow's dependent jobs. Its id and Idempotency-Key can be used again.
+         * @description Deletes the job's record, log and steps, and the copies of its data in its flow and in that flow's dependent jobs. Its id and Idempotency-Key can be used again. To delete its descendants too, use `POST /jobs/purge` with `ids` and `descendants`.
          */
         readonly post: operations["purgeJob"];
         readonly delete?: never;
@@ -705,7 +705,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Run a schedule now
-         * @description Ignores the rule and the overlap policy, and works while the schedule is paused. It does not count toward the schedule's runs. Each call creates a job.
+         * @description Ignores the rule and the overlap policy, and works while the schedule is paused. It does not count toward the schedule's runs. Each call creates a job. `warnings` says so if it overlaps with another run against the policy.
          */
         readonly post: operations["triggerSchedule"];
         readonly delete?: never;
@@ -1904,6 +1904,10 @@ export interface components {
             readonly queue: string;
             readonly attempt: number;
             readonly progress: number | null;
+            /** @description As in the job; absent if it has none. */
+            readonly status?: unknown;
+            /** @description How many of its steps have failed with this change, and will be tried again. */
+            readonly stepRetries?: number;
             /** @description How late the current attempt started, in ms. */
             readonly lag: number | null;
             /** Format: date-time */
@@ -1925,11 +1929,13 @@ export interface components {
             readonly error: components["schemas"]["ErrorReport"] | null;
             /** @description The failure group of a failed or held job. */
             readonly failure: string | null;
-            /** @description The failure group of a job that waits for a retry. */
+            /** @description The failure group of a job that waits for a retry, its own or a step's. */
             readonly retryingGroup: string | null;
             /** @description Set while the job is held, because its code doesn't fit its history. */
             readonly heldSince: string | null;
             readonly progress: number | null;
+            /** @description What its handler has last given to ctx.status, or null. */
+            readonly status: unknown;
             /** Format: date-time */
             readonly createdAt: string;
             /**
@@ -2636,6 +2642,12 @@ export interface components {
             readonly refusals?: readonly components["schemas"]["RefusalGroup"][];
             /** @description Further jobs, left alone because of `asOf`. */
             readonly spared?: number;
+            /** @description With `fromStep`: further jobs, left alone because they have had this rerun. */
+            readonly alreadyRerun?: number;
+            /** @description With `fromStep`: further jobs, left alone because they have not run that step. */
+            readonly withoutStep?: number;
+            /** @description Of a purge with `descendants`. The numbers leave out those that have matched. */
+            readonly descendants?: components["schemas"]["PurgedDescendants"];
             readonly preview?: components["schemas"]["ActionPreview"];
             /**
              * Format: date-time
@@ -2654,6 +2666,14 @@ export interface components {
                 readonly id: string;
                 readonly reason: string;
             };
+        };
+        readonly PurgedDescendants: {
+            /** @description How many were deleted, or in a dry run, would be. */
+            readonly total: number;
+            /** @description How many stay; `refusals` says why. */
+            readonly refused: number;
+            /** @description The ids of the descendants that stay because they have not finished. */
+            readonly unfinished: readonly string[];
         };
         readonly ActionPreview: {
             /** @description The number of jobs that would be changed. */
@@ -2681,6 +2701,17 @@ export interface components {
                 readonly id: string;
                 readonly undos: number;
             }[];
+            /** @description With `fromStep`: what would become of steps, signals, children and undos. */
+            readonly rerun?: readonly components["schemas"]["RerunEffect"][];
+        };
+        readonly RerunEffect: {
+            /** @enum {string} */
+            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "checkpoint" | "outcome";
+            /** @description Of a step or wait without its key, or of a handler. */
+            readonly name: string;
+            readonly count: number;
+            /** @description The rest of a sentence that begins with the name. */
+            readonly description: string;
         };
         readonly JobRetryAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -2724,6 +2755,12 @@ export interface components {
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
+            /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
+            readonly fromStep?: string;
+            /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
+            readonly fromTurn?: number;
+            /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
+            readonly rerunId?: string;
             /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
             readonly spread?: number | string;
         };
@@ -2808,6 +2845,47 @@ export interface components {
             /** @description Leave jobs alone that were submitted or have ended since this time. */
             readonly asOf?: components["schemas"]["Instant"];
         };
+        readonly JobPurgeAction: {
+            readonly state?: components["schemas"]["JobStateName"];
+            readonly name?: string;
+            readonly queue?: string;
+            readonly tag?: string;
+            readonly concurrencyKey?: string;
+            readonly scheduleId?: components["schemas"]["JobId"];
+            readonly flowId?: components["schemas"]["JobId"];
+            /** @description Only the jobs of this failure group. */
+            readonly failure?: string;
+            /** @description Only scheduled jobs whose handlers wait: for `any` thing, a `signal`, a `child` or a `sleep`, or for one with a name, as in `signal:approval`. `nothing` selects all other jobs. */
+            readonly waitingFor?: string;
+            /** @description Case-insensitive text to find in the id, payload, error, name or tags. */
+            readonly search?: string;
+            /** @description The exact value of a field of the payload, as in `customer.id=17`. All of several must hold. */
+            readonly where?: string | readonly string[];
+            /** @description Only jobs with an attempt on the worker with this id. */
+            readonly worker?: string;
+            /** @description Ended at or after. */
+            readonly finishedFrom?: components["schemas"]["Instant"];
+            /** @description Ended before. */
+            readonly finishedTo?: components["schemas"]["Instant"];
+            /** @description Created at or after. */
+            readonly from?: components["schemas"]["Instant"];
+            /** @description Created before. */
+            readonly to?: components["schemas"]["Instant"];
+            /** @description Only these jobs. */
+            readonly ids?: readonly components["schemas"]["JobId"][];
+            /** @description an empty filter matches every job: confirm with all: true */
+            readonly all?: boolean;
+            /** @description The maximum number of jobs to change in one call. */
+            readonly limit?: number;
+            /** @description The cursor from the previous page. The last page has a null cursor. */
+            readonly cursor?: string;
+            /** @description Change nothing, and return a preview. */
+            readonly dryRun?: boolean;
+            /** @description Leave jobs alone that were submitted or have ended since this time. */
+            readonly asOf?: components["schemas"]["Instant"];
+            /** @description Also delete their children, their undos and the jobs that they have submitted, at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`. */
+            readonly descendants?: boolean;
+        };
         readonly JobRetryRequest: {
             /** @description Any JSON, at most 256 KiB. */
             readonly payload?: unknown;
@@ -2815,6 +2893,12 @@ export interface components {
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
+            /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
+            readonly fromStep?: string;
+            /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
+            readonly fromTurn?: number;
+            /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
+            readonly rerunId?: string;
         };
         readonly JobLog: {
             readonly lines: readonly {
@@ -2859,14 +2943,17 @@ export interface components {
         readonly SignalReceipt: {
             readonly id: components["schemas"]["JobId"];
             readonly signal: string;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly SignalBody: unknown;
         readonly JobTimeline: {
-            /** @description In the order in which the handler got them; then open waits, then undos. */
+            /** @description In the order in which the handler got them; then steps that are running or have only failed, then open waits, then undos. */
             readonly entries: readonly components["schemas"]["TimelineEntry"][];
             /** @description The mailbox: signals that no wait has taken yet, oldest first. */
             readonly signals: readonly {
                 readonly name: string;
+                readonly key?: string;
                 readonly body: unknown;
                 /** Format: date-time */
                 readonly receivedAt: string;
@@ -2875,6 +2962,13 @@ export interface components {
             readonly run: number;
             /** @description When this run began, if the job continued as new. */
             readonly continuedAt: string | null;
+            /** @description The job was last rerun from this step. The entries before it are older. */
+            readonly rerun?: {
+                readonly step: string;
+                readonly turn: number;
+                /** Format: date-time */
+                readonly at: string;
+            };
         };
         readonly TimelineEntry: {
             /** @enum {string} */
@@ -2891,17 +2985,18 @@ export interface components {
             /** @description 2 for the second try of a step or its undo, and so on; otherwise 1. */
             readonly try: number;
             /**
-             * @description An abandoned wait has lost a race, or was open when its job ended. An undo is waiting until its job is created, and then running until that ends.
+             * @description An abandoned wait has lost a race, or was open when its job ended. An abandoned step was running when its attempt ended. An undo is waiting until its job is created, and then running until that ends.
              * @enum {string}
              */
             readonly state: "waiting" | "running" | "abandoned" | "completed" | "timed-out" | "failed";
-            /** @description Null for steps, and for undos without a job. */
+            /** @description Null for steps that a version before 0.6.0 has run, and for undos without a job. */
             readonly startedAt: string | null;
             readonly endedAt: string | null;
             /** @description Of a step or a child, or the body of a signal. */
             readonly result: unknown;
             /** @description The result has more than 4096 characters. */
             readonly resultOmitted: boolean;
+            /** @description For a step's backoff that has not ended: the step's error. */
             readonly error: {
                 readonly name: string;
                 readonly message: string;
@@ -2935,6 +3030,8 @@ export interface components {
                 } | null;
                 /** @description True if the jobs of each key run in order; otherwise absent. */
                 readonly ordered?: boolean;
+                /** @description True if jobs that handlers create get their parent's key; otherwise absent. */
+                readonly inherit?: boolean;
             };
             /** @description Concurrency keys with their own limits; null means that the `perKey` limit applies. */
             readonly keys?: {
@@ -2975,7 +3072,7 @@ export interface components {
                 /** @description How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. If omitted: 10, or `limit` if that is less, and more at high rates. */
                 readonly burst?: number;
             } | null;
-            /** @description Limits that apply to each concurrency key; null: no limits and no order. */
+            /** @description Limits that apply to each concurrency key; null: no limits, no order and no inheriting. */
             readonly perKey?: {
                 /** @description The maximum number of jobs running at once per concurrency key. */
                 readonly concurrency?: number | null;
@@ -2989,6 +3086,8 @@ export interface components {
                 } | null;
                 /** @description The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted. */
                 readonly ordered?: boolean;
+                /** @description Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one. */
+                readonly inherit?: boolean;
             } | null;
             /** @description Limits for individual concurrency keys, which override `perKey`. Omitted keys stay unchanged; null removes all of a key's limits, or one of them. */
             readonly keys?: {
@@ -3339,6 +3438,8 @@ export interface components {
             readonly jobId: components["schemas"]["JobId"] | null;
             /** @description Set if the schedule starts flows. */
             readonly flowId?: string;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly ScheduleBackfilled: {
             /** @description The flow ids, if the schedule starts flows. */
@@ -4054,7 +4155,7 @@ export interface components {
             /** @description Jobs that failed with no retries left. */
             readonly failed: number;
             readonly cancelled: number;
-            /** @description Attempts that failed or were lost, and are retried. */
+            /** @description Attempts and steps that failed or were lost, and are retried. */
             readonly retried: number;
             /** @description Time from due to started; null if nothing started. */
             readonly lag: components["schemas"]["Durations"] | null;
@@ -4080,7 +4181,7 @@ export interface components {
             /** @description Jobs that failed with no retries left. */
             readonly failed: number;
             readonly cancelled: number;
-            /** @description Attempts that failed or were lost, and are retried. */
+            /** @description Attempts and steps that failed or were lost, and are retried. */
             readonly retried: number;
             /** @description Time from due to started; null if nothing started. */
             readonly lag: components["schemas"]["Durations"] | null;
@@ -4341,10 +4442,20 @@ export interface components {
                     /** @constant */
                     readonly again?: true;
                 }[];
+                readonly begun?: readonly {
+                    readonly name: string;
+                    readonly turn: number;
+                }[];
+                readonly stepKeys?: readonly {
+                    readonly name: string;
+                    readonly turn: number;
+                    readonly idempotencyKey: string;
+                }[];
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
                         readonly check?: string;
+                        readonly payloadCheck?: string;
                         /** @description JSON text. */
                         readonly result?: string;
                         readonly error?: components["schemas"]["ErrorReport"];
@@ -4353,6 +4464,7 @@ export interface components {
                     readonly open: readonly {
                         readonly id: string;
                         readonly check?: string;
+                        readonly payloadCheck?: string;
                     }[];
                     readonly resumeAt?: number;
                     readonly emptyBelow?: number;
@@ -4375,6 +4487,7 @@ export interface components {
                 readonly metadata?: {
                     readonly [key: string]: string;
                 };
+                readonly concurrencyKey?: string;
             }[];
             readonly verdicts: readonly {
                 /** @enum {string} */
@@ -4392,6 +4505,7 @@ export interface components {
                 readonly ended?: readonly {
                     readonly id: string;
                     readonly check?: string;
+                    readonly payloadCheck?: string;
                     /** @description JSON text. */
                     readonly result?: string;
                     readonly error?: components["schemas"]["ErrorReport"];
@@ -4467,6 +4581,18 @@ export interface components {
         } | {
             readonly token: string;
             /** @constant */
+            readonly kind: "status";
+            readonly seq?: number;
+            readonly value: string;
+        } | {
+            readonly token: string;
+            /** @constant */
+            readonly kind: "begun";
+            readonly seq?: number;
+            readonly steps: readonly components["schemas"]["WorkerBegunStep"][];
+        } | {
+            readonly token: string;
+            /** @constant */
             readonly kind: "log";
             readonly seq?: number;
             readonly lines: readonly string[];
@@ -4498,6 +4624,8 @@ export interface components {
             readonly error?: components["schemas"]["WorkerError"];
             readonly retryable?: boolean;
             readonly backoffMs?: number;
+            readonly runMs?: number;
+            readonly agoMs?: number;
         } | {
             readonly token: string;
             /** @constant */
@@ -4525,7 +4653,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3;
+            readonly revision?: 2 | 3 | 4;
         } | {
             readonly token: string;
             /** @constant */
@@ -4553,7 +4681,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3;
+            readonly revision?: 2 | 3 | 4;
         } | {
             readonly token: string;
             /** @constant */
@@ -4621,6 +4749,17 @@ export interface components {
             readonly kind: "interrupted";
             readonly seq?: number;
             readonly begun?: boolean;
+        };
+        readonly WorkerBegunStep: {
+            readonly name: string;
+            readonly turn: number;
+            readonly try?: number;
+            readonly runMs: number;
+            readonly agoMs?: number;
+            readonly error?: {
+                readonly name: string;
+                readonly message: string;
+            };
         };
         readonly WorkerCall: {
             readonly request: string;
@@ -4827,10 +4966,20 @@ export interface components {
                     /** @constant */
                     readonly again?: true;
                 }[];
+                readonly begun?: readonly {
+                    readonly name: string;
+                    readonly turn: number;
+                }[];
+                readonly stepKeys?: readonly {
+                    readonly name: string;
+                    readonly turn: number;
+                    readonly idempotencyKey: string;
+                }[];
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
                         readonly check?: string;
+                        readonly payloadCheck?: string;
                         /** @description JSON text. */
                         readonly result?: string;
                         readonly error?: components["schemas"]["ErrorReport"];
@@ -4839,6 +4988,7 @@ export interface components {
                     readonly open: readonly {
                         readonly id: string;
                         readonly check?: string;
+                        readonly payloadCheck?: string;
                     }[];
                     readonly resumeAt?: number;
                     readonly emptyBelow?: number;
@@ -4861,6 +5011,7 @@ export interface components {
                 readonly metadata?: {
                     readonly [key: string]: string;
                 };
+                readonly concurrencyKey?: string;
             }[];
             /** @description Unfinished jobs with a history that can't be replayed safely. */
             readonly skipped: readonly {
@@ -5119,10 +5270,13 @@ export type JobMatches = components['schemas']['JobMatches'];
 export type WaitCount = components['schemas']['WaitCount'];
 export type JobActionAnswer = components['schemas']['JobActionAnswer'];
 export type RefusalGroup = components['schemas']['RefusalGroup'];
+export type PurgedDescendants = components['schemas']['PurgedDescendants'];
 export type ActionPreview = components['schemas']['ActionPreview'];
+export type RerunEffect = components['schemas']['RerunEffect'];
 export type JobRetryAction = components['schemas']['JobRetryAction'];
 export type JobRunAction = components['schemas']['JobRunAction'];
 export type JobAction = components['schemas']['JobAction'];
+export type JobPurgeAction = components['schemas']['JobPurgeAction'];
 export type JobRetryRequest = components['schemas']['JobRetryRequest'];
 export type JobLog = components['schemas']['JobLog'];
 export type JobSteps = components['schemas']['JobSteps'];
@@ -5206,6 +5360,7 @@ export type WorkRequest = components['schemas']['WorkRequest'];
 export type WorkerDeclaration = components['schemas']['WorkerDeclaration'];
 export type KnownWorker = components['schemas']['KnownWorker'];
 export type WorkerReport = components['schemas']['WorkerReport'];
+export type WorkerBegunStep = components['schemas']['WorkerBegunStep'];
 export type WorkerCall = components['schemas']['WorkerCall'];
 export type WorkerError = components['schemas']['WorkerError'];
 export type WorkerWait = components['schemas']['WorkerWait'];
@@ -5664,7 +5819,7 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["JobAction"];
+                readonly "application/json": components["schemas"]["JobPurgeAction"];
             };
         };
         readonly responses: {
@@ -6102,7 +6257,9 @@ export interface operations {
     };
     readonly signalJob: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                readonly key?: string;
+            };
             readonly header?: {
                 /** @description 1 to 255 visible characters; the job takes one signal with this name and key */
                 readonly "Idempotency-Key"?: string;
@@ -8853,6 +9010,7 @@ export interface operations {
                         readonly ended?: readonly {
                             readonly id: string;
                             readonly check?: string;
+                            readonly payloadCheck?: string;
                             /** @description JSON text. */
                             readonly result?: string;
                             readonly error?: components["schemas"]["ErrorReport"];

@@ -14,6 +14,7 @@ import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, RefusedError } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
 import { readJson } from "./json_text.ts";
+import { purgeWithDescendants } from "./matching.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
 import {
@@ -33,7 +34,11 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-type SignalOptions = CallOptions & { readonly idempotencyKey?: string | undefined };
+type SignalOptions = CallOptions & {
+  /** Only the `ctx.waitFor` with this key takes the signal. */
+  readonly key?: string | number | bigint | undefined;
+  readonly idempotencyKey?: string | undefined;
+};
 
 /** What a submission knows of its job. */
 export interface Submission {
@@ -147,9 +152,9 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   async signal(
     name: string | Signal,
     body: unknown = null,
-    { idempotencyKey = newKey(), signal }: SignalOptions = {},
+    { key, idempotencyKey = newKey(), signal }: SignalOptions = {},
   ): Promise<void> {
-    const path = `${this.#path}/signal/${segment(signalName(name))}`;
+    const path = withQuery(`${this.#path}/signal/${segment(signalName(name))}`, { key });
     const headers = { "idempotency-key": idempotencyKey };
     await this.#requester.send({ method: "POST", path, json: body, headers, signal });
   }
@@ -185,19 +190,26 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /**
    * Runs a failed or cancelled job again, under another payload when one is given. `fromStart`: without what it has
    * kept, and also a completed one. A held job is tried now; `acceptChange` lets it go on with its new code.
+   * `fromStep` runs that step again, and what came after it, also in a waiting or completed job.
    */
   async retry(
-    { payload, fromStart, acceptChange, signal }: CallOptions & {
+    { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId, signal }: CallOptions & {
       readonly payload?: Payload;
       readonly fromStart?: boolean;
       readonly acceptChange?: boolean;
+      readonly fromStep?: string;
+      /** Which use of a repeated name is meant; by default the first. */
+      readonly fromTurn?: number;
+      /** The job takes the rerun with this id only once. */
+      readonly rerunId?: string;
     } = {},
   ): Promise<Job<Payload, Result>> {
-    const isPlain = payload === undefined && fromStart === undefined && acceptChange === undefined;
+    const json = { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId };
+    const isPlain = Object.values(json).every((value) => value === undefined);
     return await this.#ask({
       method: "POST",
       path: `${this.#path}/retry`,
-      ...(!isPlain && { json: { payload, fromStart, acceptChange } }),
+      ...(!isPlain && { json }),
       signal,
     });
   }
@@ -211,8 +223,14 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     return await this.#ask({ method: "PATCH", path: this.#path, json, signal });
   }
 
-  /** Deletes a finished job for good, with its log and its steps. */
-  async purge({ signal }: CallOptions = {}): Promise<void> {
+  /**
+   * Deletes a finished job for good, with its log and its steps. `descendants`: first its children, its undos and the
+   * jobs that it has submitted, at any depth; if one of them has to stay, so does the job, and the call rejects.
+   */
+  async purge(
+    { descendants, signal }: CallOptions & { readonly descendants?: boolean } = {},
+  ): Promise<void> {
+    if (descendants) return await purgeWithDescendants(this.#requester, this.id, signal);
     await this.#requester.send({ method: "POST", path: `${this.#path}/purge`, signal });
   }
 

@@ -5,11 +5,34 @@
 import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts";
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
+import { RefusedError } from "./failures.ts";
 import type { Requester } from "./requester.ts";
 import type { JobFilter } from "./requests.ts";
 
 /** What can be done with many jobs. */
 export type JobCommand = "retry" | "run" | "cancel" | "purge" | "dismiss" | "restore";
+
+/** Deletes one job with its descendants. Rejects with a `RefusedError` if it stays, or doesn't exist. */
+export async function purgeWithDescendants(
+  requester: Requester,
+  id: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  let counts = NO_COUNTS;
+  signal?.throwIfAborted();
+  const job = new MatchingJobs(requester, { ids: [id], descendants: true });
+  for await (counts of job.progress("purge")) {
+    if (counts.done > 0) return;
+    signal?.throwIfAborted();
+  }
+  const reasons = counts.refusals?.map(({ example, reason }) =>
+    example ? `${example.id}: ${example.reason}` : reason
+  );
+  const [kind, status, title, detail] = reasons
+    ? ["conflict", 409, "The job was not deleted", reasons.join("; ")]
+    : ["not-found", 404, "Not found", `there is no job ${id}`];
+  throw new RefusedError({ type: `urn:orrery:problem:${kind}`, status, title, detail });
+}
 
 /** The jobs of a filter, however many requests they take. Each call rejects as `Requester.send` does. */
 export class MatchingJobs {
@@ -45,6 +68,10 @@ export class MatchingJobs {
       all: _all,
       fromStart: _fromStart,
       acceptChange: _acceptChange,
+      fromStep: _fromStep,
+      fromTurn: _fromTurn,
+      rerunId: _rerunId,
+      descendants: _descendants,
       spread: _spread,
       dryRun: _dryRun,
       ...filter

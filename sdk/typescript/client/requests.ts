@@ -59,5 +59,8 @@ export type KeyGrant = Input<Omit<api.KeyRequest, "name">>;
 /** The settings of an API key to change. */
 export type KeyChange = Input<api.KeyChange>;
 
-/** Selects jobs for counting or for a command. `fromStart` and `acceptChange` apply to `retry` only. */
-export type JobFilter = Input<api.JobRetryAction>;
+/**
+ * Selects jobs for counting or for a command. `fromStart`, `fromStep` and `acceptChange` apply to `retry` only,
+ * and `descendants` to `purge`.
+ */
+export type JobFilter = Input<api.JobRetryAction & Pick<api.JobPurgeAction, "descendants">>;

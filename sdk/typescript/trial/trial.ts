@@ -41,6 +41,7 @@ interface Replay {
 export class Trial {
   readonly reports: ReportsWithSubmit = {
     progress() {},
+    news() {},
     step: () => Promise.resolve(),
     checkpoint: () => Promise.resolve(),
     log: ({ token }, lines) =>

@@ -15,15 +15,16 @@ import {
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
 import {
-  LATEST_REVISION,
+  HOLD_REVISION,
   type WaitAnswer,
   type WaitRequest,
 } from "../../../actors/job/attempt/waits.ts";
-import type { AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
+import type { AttemptNews, AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
 import { isMark } from "../../../handler/attempt/retry_classes.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
+import type { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";
 import { HandlerCall } from "./handler_call.ts";
@@ -47,8 +48,9 @@ interface HeldAttempt extends Sender {
   forgotten: boolean;
   /** Its handler has ended, or its grace period has. */
   ended: boolean;
-  /** The latest progress, while its report waits to be sent. */
-  percent: number | undefined;
+  /** The latest of these reports, while one waits to be sent. */
+  progress: Report | undefined;
+  status: Report | undefined;
   /** Created with its first call of `ctx.submit`. */
   submissions: Submissions | undefined;
 }
@@ -62,6 +64,7 @@ interface Submissions {
 export interface AttemptsParts {
   readonly settings: Settings;
   readonly outbox: Outbox;
+  readonly begun: BegunLists;
   readonly events: Events;
   /** A handler has ended. */
   readonly onEnded: () => void;
@@ -75,7 +78,8 @@ export class Attempts {
     clock: CLOCK,
     spans: APPLICATION_SPANS,
     reports: {
-      progress: ({ token }, percent) => this.#progress(token, percent),
+      progress: ({ token }, percent) => this.#sendLatest(token, { kind: "progress", percent }),
+      news: ({ token }, news) => this.#news(token, news),
       log: ({ token }, lines) => this.#log(token, lines),
       step: ({ token }, ...step) => this.#storeStep(token, stepOf(step)),
       checkpoint: ({ token }, value, marks) =>
@@ -112,7 +116,8 @@ export class Attempts {
       hasRevision: attempt.revision !== undefined,
       forgotten: false,
       ended: false,
-      percent: undefined,
+      progress: undefined,
+      status: undefined,
       submissions: undefined,
     });
     const handler = settings.handlers.get(name);
@@ -153,16 +158,23 @@ export class Attempts {
     for (const attempt of [...this.#held.values()]) this.#forget(attempt);
   }
 
-  #progress(token: string, percent: number): void {
+  #news(token: string, { status, begun }: AttemptNews): void {
+    if (begun !== undefined && this.#held.has(token)) this.#parts.begun.set(token, begun);
+    if (status !== undefined) this.#sendLatest(token, { kind: "status", value: status });
+  }
+
+  /** Takes the place of a report of this kind that is still waiting. */
+  #sendLatest(token: string, report: Report & { readonly kind: "progress" | "status" }): void {
     const attempt = this.#held.get(token);
     if (attempt === undefined) return;
-    const isWaiting = attempt.percent !== undefined;
-    attempt.percent = percent;
+    const { kind } = report;
+    const isWaiting = attempt[kind] !== undefined;
+    attempt[kind] = report;
     if (isWaiting) return;
     this.#send(attempt, () => {
-      const latest = attempt.percent ?? percent;
-      attempt.percent = undefined;
-      return { kind: "progress", percent: latest };
+      const latest = attempt[kind] ?? report;
+      attempt[kind] = undefined;
+      return latest;
     });
   }
 
@@ -244,9 +256,10 @@ export class Attempts {
       }
       end = { ...end, error: withoutBases(end.error) };
     }
-    if ("runMs" in end && (attempt.call.attempt.revision ?? 1) < LATEST_REVISION) {
+    if ("runMs" in end && (attempt.call.attempt.revision ?? 1) < HOLD_REVISION) {
       end = { ...end, runMs: undefined };
     }
+    this.#parts.begun.sendBefore(attempt);
     this.#parts.outbox.add(attempt, end, (answer) => {
       const { verdict, message = "" } = answer;
       if (verdict !== "refused" || isReplacement) {
@@ -272,6 +285,7 @@ export class Attempts {
     report: Report | (() => Report),
     settle?: (verdict: Verdict) => void,
   ): void {
+    this.#parts.begun.sendBefore(attempt);
     this.#parts.outbox.add(attempt, report, (verdict) => {
       if (verdict.verdict === "stale") this.#lose(attempt);
       settle?.(verdict);
@@ -294,6 +308,7 @@ export class Attempts {
     if (attempt.forgotten) return;
     attempt.forgotten = true;
     this.#held.delete(attempt.token);
+    this.#parts.begun.forget(attempt.token);
     this.#parts.onForgotten(attempt.token);
   }
 }
@@ -302,8 +317,8 @@ function sha256(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-function stepOf([name, result, turn = 1, effects]: KeptStep): Step {
-  return { name, turn, result, ...effects, submitted: effects?.submitted.map(callOf) };
+function stepOf([name, result, turn = 1, effects, times]: KeptStep): Step {
+  return { name, turn, result, ...effects, ...times, submitted: effects?.submitted.map(callOf) };
 }
 
 function callOf({ kind: _, ...call }: JobRequestCall): Call {

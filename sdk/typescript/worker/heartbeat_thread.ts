@@ -6,12 +6,16 @@
  * @module
  */
 import { parentPort } from "node:worker_threads";
+import { aged, type BegunList } from "./begun_list.ts";
 import { Connection } from "./connection.ts";
 import type { FromThread, Start, ToThread } from "./heartbeats.ts";
 import { giveUpPoll, readHoldings } from "./holdings.ts";
 
 /** How much longer than the interval a heartbeat may take, ms. */
 const SLACK_MS = 2_000;
+/** The reports in one heartbeat, which must stay small. The others go with the next ones. */
+const REPORTS_CHARS_MAX = 128 * 1024;
+const REPORTS_MAX = 1_000;
 
 /** Sends the heartbeats of one worker. */
 class Sender {
@@ -20,6 +24,8 @@ class Sender {
   #timer: ReturnType<typeof setTimeout>;
   /** Polls whose answers were lost, and how many of them a node has been told of. */
   readonly #lostPolls = { all: 0, told: 0 };
+  /** By their tokens, until a node has them. */
+  readonly #begun = new Map<string, BegunList>();
   #state: "stopping" | "stopped" | undefined;
   /** The main thread hasn't answered the latest ping. */
   #isPinged = false;
@@ -35,7 +41,9 @@ class Sender {
     this.#post({ kind: "ready" });
   }
 
-  receive({ kind }: Exclude<ToThread, Start>): void {
+  receive(message: Exclude<ToThread, Start>): void {
+    const { kind } = message;
+    if (kind === "begun") return message.lists.forEach((list) => this.#begun.set(list.token, list));
     if (kind === "pong") return void (this.#isPinged = false);
     if (kind === "stopped") return void this.#stop();
     if (kind === "lost") this.#lostPolls.all++;
@@ -73,15 +81,41 @@ class Sender {
     const { all, told } = this.#lostPolls;
     const heartbeat = { ...readHoldings(holdings), state: this.#state };
     const isIdle = !isNeeded && heartbeat.held.length === 0 && told === all;
+    const lists = this.#listsOf(heartbeat.held);
     if (isIdle && endpoint.urls.length === 1) return;
     try {
       const fields = isIdle ? "" : `,"heartbeat":${JSON.stringify(heartbeat)}`;
-      const { stop } = await this.#connection.send(fields, intervalMs + SLACK_MS).answer;
+      const reports = lists.length === 0 ? "" : `,"reports":[${lists.map(({ text }) => text)}]`;
+      const { stop, verdicts } = await this.#connection.send(
+        fields + reports,
+        intervalMs + SLACK_MS,
+      ).answer;
+      lists.forEach(({ list }, at) => {
+        const isTold = verdicts[at]?.verdict !== "retry" && this.#begun.get(list.token) === list;
+        if (isTold) this.#begun.delete(list.token);
+      });
       this.#lostPolls.told = Math.max(this.#lostPolls.told, all);
       if (stop.length > 0) this.#post({ kind: "stop", orders: stop });
     } catch (error) {
       this.#post({ kind: "failed", problem: (error as Error).message });
     }
+  }
+
+  /** The lists for the next heartbeat, with their reports. Those of ended attempts are dropped. */
+  #listsOf(held: readonly string[]): { list: BegunList; text: string }[] {
+    if (this.#begun.size === 0) return [];
+    const tokens = new Set(held);
+    const taken = [];
+    let chars = 0;
+    for (const [token, list] of this.#begun) {
+      if (!tokens.has(token)) this.#begun.delete(token);
+      else if (chars < REPORTS_CHARS_MAX && taken.length < REPORTS_MAX) {
+        const text = JSON.stringify({ token, seq: list.seq, kind: "begun", steps: aged(list) });
+        chars += text.length;
+        taken.push({ list, text });
+      }
+    }
+    return taken;
   }
 
   #post(message: FromThread): void {

@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import { Worker } from "node:worker_threads";
+import type { BegunList } from "./begun_list.ts";
 import type { Endpoint } from "./connection.ts";
 import type { Holdings, SharedHoldings } from "./holdings.ts";
 import type { StopOrder } from "./protocol.ts";
@@ -23,7 +24,9 @@ export interface Start {
 }
 
 /** Messages in both directions travel as `[the worker's id, message]`. `lost`: the answer to a poll. */
-export type ToThread = Start | { readonly kind: "pong" | "lost" | "stopping" | "stopped" };
+export type ToThread = Start | { readonly kind: "begun"; readonly lists: readonly BegunList[] } | {
+  readonly kind: "pong" | "lost" | "stopping" | "stopped";
+};
 
 export type FromThread =
   | { readonly kind: "ready" | "ping" | "done" }
@@ -112,6 +115,11 @@ export class Heartbeats {
   /** Has a node told at once that the latest poll is finished without its attempts. */
   reportLostPoll(): void {
     this.#post({ kind: "lost" });
+  }
+
+  /** These go with the next heartbeat. */
+  carry(lists: readonly BegunList[]): void {
+    this.#post({ kind: "begun", lists });
   }
 
   announceStop(): void {

@@ -8,6 +8,7 @@ import type { Attempt, Step } from "./protocol.ts";
 
 export function orderOf(attempt: Attempt): AttemptOrder {
   const { token, jobId, name, queue, payload, fence, scheduledForMs, parents } = attempt;
+  const { concurrencyKey } = attempt;
   return {
     key: { jobId, attempt: attempt.attempt, token },
     name,
@@ -23,11 +24,14 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     revision: attempt.revision,
     idempotencyKey: attempt.idempotencyKey,
     steps: attempt.steps?.map(keptStepOf) ?? [],
+    begun: attempt.begun,
+    stepKeys: attempt.stepKeys,
     waits: attempt.waits,
     exclusive: false,
     // Also without a parent: the application may trace a job that the node doesn't.
     trace: { parent: attempt.traceparent ?? "", queue },
     ...(parents !== undefined && { parents }),
+    ...(concurrencyKey !== undefined && { concurrencyKey }),
   };
 }
 

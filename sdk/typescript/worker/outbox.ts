@@ -47,8 +47,12 @@ export class Outbox {
     this.#onReport = onReport;
   }
 
+  nextSeq(): number {
+    return ++this.#seq;
+  }
+
   add(sender: Sender, report: Entry["report"], settle: Entry["settle"]): void {
-    this.#waiting.push({ sender, seq: ++this.#seq, report, text: undefined, settle });
+    this.#waiting.push({ sender, seq: this.nextSeq(), report, text: undefined, settle });
     this.#onReport();
   }
 

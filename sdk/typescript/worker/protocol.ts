@@ -9,11 +9,13 @@ import type {
   WaitReport,
   WaitRequest,
 } from "../../../actors/job/attempt/waits.ts";
+import type { BegunReport, StepTimes, StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import type { HandlerRetry } from "../../../handler/define.ts";
 import type {
   CheckpointMarks,
   Rerun,
   StepEffects,
+  StepKey,
   TakenSignal,
 } from "../../../actors/job/attempt/attempt.ts";
 
@@ -41,7 +43,7 @@ export interface Call {
   readonly restored?: true;
 }
 
-export interface Step extends Omit<StepEffects, "submitted" | "inner"> {
+export interface Step extends Omit<StepEffects, "submitted" | "inner">, Partial<StepTimes> {
   readonly name: string;
   readonly turn: number;
   readonly result: string;
@@ -66,6 +68,9 @@ export interface Attempt {
   readonly checkpointNote?: string;
   readonly revision?: number;
   readonly steps?: readonly Step[];
+  readonly begun?: readonly StepUse[];
+  readonly stepKeys?: readonly StepKey[];
+  readonly concurrencyKey?: string;
   readonly waits?: StoredWaits;
   readonly parents?: string;
   readonly traceparent?: string;
@@ -106,6 +111,8 @@ export type Report =
   | End
   | WaitRequest
   | { readonly kind: "progress"; readonly percent: number }
+  | { readonly kind: "status"; readonly value: string }
+  | { readonly kind: "begun"; readonly steps: readonly BegunReport[] }
   | { readonly kind: "log"; readonly lines: readonly string[] }
   | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks
   | { readonly kind: "step" } & Step

@@ -20,6 +20,7 @@ import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
+import { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
 import { Connection, endpointOf, type Exchange } from "./connection.ts";
 import type { Events } from "./events.ts";
@@ -84,6 +85,7 @@ export class Session {
       settings,
       events,
       outbox: this.#outbox,
+      begun: new BegunLists(this.#outbox, (lists) => this.#heartbeats.carry(lists)),
       onEnded: () => this.#schedule(),
       onForgotten: (token) => {
         this.#holdings.release(token);

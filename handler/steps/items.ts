@@ -1,0 +1,66 @@
+/**
+ * Items: tells whether a step or wait that follows an item's error belongs to another item, or reacts to that error.
+ *
+ * Intuition: JavaScript doesn't show which branch calls a step. But a step that ran beside those of other keys was in
+ * one, and a new key that begins as the failed one did is the next round of a loop. A handler that goes back to earlier
+ * keys after a step that ran alone is cleaning up.
+ * @module
+ */
+import { keyOf } from "../../actors/job/attempt/keys.ts";
+import { Map } from "../attempt/primordials.ts";
+import { changeOf, type Use } from "../replay/entries.ts";
+import type { Listeners } from "../waits/watched.ts";
+
+/** A step or wait with a key. */
+export interface ItemUse {
+  readonly key: string;
+  readonly listeners: Listeners;
+  /** Another item was under way at some time during it. */
+  isInBranch: boolean;
+}
+
+/** The error of such a step. */
+export interface ItemError extends Pick<ItemUse, "key" | "isInBranch"> {
+  /** How many keys had been used before. */
+  readonly keysBefore: number;
+}
+
+export class Items {
+  /** By key: its number, and the kinds and names that it has used, in order. */
+  readonly #keys = new Map<string, { readonly number: number; readonly changes: string[] }>();
+  readonly #underWay = new Set<ItemUse>();
+
+  /** Undefined: it has no key. */
+  begin(named: Pick<Use, "kind" | "name">, listeners: Listeners): ItemUse | undefined {
+    const key = keyOf(named.name);
+    if (key === undefined) return undefined;
+    if (!this.#keys.has(key)) this.#keys.set(key, { number: this.#keys.size, changes: [] });
+    this.#keys.get(key)!.changes.push(changeOf(named));
+    const use = { key, listeners, isInBranch: false };
+    // Of several that are under way, all but the first know it already.
+    for (const other of this.#underWay) {
+      if (other.key === key || other.listeners.interest === "lost") continue;
+      use.isInBranch = other.isInBranch = true;
+      break;
+    }
+    this.#underWay.add(use);
+    return use;
+  }
+
+  end(use: ItemUse | undefined): void {
+    if (use !== undefined) this.#underWay.delete(use);
+  }
+
+  errorOf({ key, isInBranch }: ItemUse): ItemError {
+    return { key, isInBranch, keysBefore: this.#keys.size };
+  }
+
+  /** What shows that `later` is another item's; undefined: nothing. */
+  otherness(error: ItemError, later: ItemUse): "round" | "branch" | undefined {
+    if (later.key === error.key) return undefined;
+    const { number, changes: [first] } = this.#keys.get(later.key)!;
+    const isRound = number >= error.keysBefore &&
+      this.#keys.get(error.key)!.changes.includes(first!);
+    return isRound ? "round" : error.isInBranch ? "branch" : undefined;
+  }
+}
