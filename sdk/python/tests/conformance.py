@@ -20,7 +20,7 @@ import orrery
 Action = dict[str, Any]
 AnyContext = orrery.Context | orrery.AsyncContext
 
-is_resumed: ContextVar[bool] = ContextVar("is_resumed")
+is_resumed: ContextVar[bool] = ContextVar("is_resumed", default=False)
 
 
 def write(line: object) -> None:
@@ -92,14 +92,16 @@ def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
         case "current":
             step = ctx.current_step()
             return [{"idempotencyKey": step.idempotency_key, "cursor": step.cursor}]
-        case "patched":
-            return [ctx.patched(action["name"])]
         case "say":
             say(ctx, action["text"])
         case "log":
             ctx.log(action["text"])
         case "progress":
             ctx.progress(action["percent"])
+        case "status":
+            ctx.status(action["value"])
+        case "concurrencyKey":
+            return [ctx.concurrency_key or ""]
         case "compute":
             # Calls through PyDLL keep the interpreter's lock, as one long sorted() does.
             ctypes.PyDLL(None).poll(None, 0, action["ms"])
@@ -179,6 +181,13 @@ def described(error: Exception) -> object:
     return {"name": getattr(error, "name", type(error).__name__), "message": str(error)}
 
 
+def values_of(outcomes: list[Any]) -> list[Any]:
+    for outcome in outcomes:
+        if isinstance(outcome, BaseException):
+            raise outcome
+    return outcomes
+
+
 def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
     values: list[Any] = []
     for action in due(ctx, actions):
@@ -205,6 +214,27 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
                     values.append(perform(ctx, action["do"]))
                 except BaseException:
                     values.append("caught")
+            case "patched":
+                values.append(ctx.patched(action["name"]))
+                perform(ctx, action.get("do" if values[-1] else "else", []))
+            case "rethrow":
+                try:
+                    values.append(perform(ctx, action["do"]))
+                except Exception:
+                    perform(ctx, action["catch"])
+                    raise
+            case "parallel" | "settled":
+                with ThreadPoolExecutor(len(action["branches"])) as threads:
+                    futures = [threads.submit(perform, ctx, one) for one in action["branches"]]
+                values.append([future.result() for future in futures])
+            case "inTurn":
+                outcomes: list[Any] = []
+                for branch in action["branches"]:
+                    try:
+                        outcomes.append(perform(ctx, branch))
+                    except Exception as error:
+                        outcomes.append(error)
+                values.append(values_of(outcomes))
             case "wait":
                 values.append(end_wait(action, start_wait(ctx, action)))
             case "start":
@@ -264,6 +294,27 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
                     values.append(await perform_async(ctx, action["do"]))
                 except BaseException:
                     values.append("caught")
+            case "patched":
+                values.append(ctx.patched(action["name"]))
+                await perform_async(ctx, action.get("do" if values[-1] else "else", []))
+            case "rethrow":
+                try:
+                    values.append(await perform_async(ctx, action["do"]))
+                except Exception:
+                    await perform_async(ctx, action["catch"])
+                    raise
+            case "parallel" | "settled":
+                branches = [perform_async(ctx, one) for one in action["branches"]]
+                settles = action["op"] == "settled"
+                values.append(values_of(await asyncio.gather(*branches, return_exceptions=settles)))
+            case "inTurn":
+                outcomes: list[Any] = []
+                for branch in action["branches"]:
+                    try:
+                        outcomes.append(await perform_async(ctx, branch))
+                    except Exception as error:
+                        outcomes.append(error)
+                values.append(values_of(outcomes))
             case "wait":
                 values.append(await end_wait_async(action, start_wait(ctx, action)))
             case "start":
@@ -367,10 +418,8 @@ async def answer(client: orrery.Client | orrery.AsyncClient, call: Action) -> An
         case "logs":
             return await done(client.job(call["id"]).logs())
         case "signal":
-            key = call.get("idempotencyKey")
-            await done(
-                client.job(call["id"]).signal(call["name"], call["payload"], idempotency_key=key)
-            )
+            keys = {"idempotency_key": call.get("idempotencyKey"), "key": call.get("key")}
+            await done(client.job(call["id"]).signal(call["name"], call["payload"], **keys))
         case "timeline":
             return await done(client.job(call["id"]).timeline())
         case "cancel":

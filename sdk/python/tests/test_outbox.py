@@ -31,6 +31,17 @@ def test_an_outage_keeps_only_the_latest_lines_and_progress() -> None:
     assert progress["percent"] == 99.99
 
 
+def test_the_steps_that_have_begun_only_go_with_other_reports_and_before_the_end() -> None:
+    outbox = Outbox(lambda token: Report(token, {"kind": "begun"}))
+    assert outbox.take(0) == []
+    outbox.add(Report("a", {"kind": "status", "value": "1"}))
+    outbox.put_back(outbox.take(0))
+    outbox.add(Report("a", {"kind": "status", "value": "2"}))
+    outbox.add(Report("a", {"kind": "failed"}, is_end=True))
+    kinds = [(report["seq"], report["kind"]) for report in sent(outbox.take(0))]
+    assert kinds == [(3, "status"), (4, "begun"), (5, "failed")]
+
+
 def test_a_request_stays_under_a_mebibyte() -> None:
     outbox = Outbox()
     for token in "abcde":

@@ -131,6 +131,26 @@ def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
     assert "too large" in end["error"]["message"]
 
 
+@pytest.mark.parametrize("revision", [3, 4])
+def test_steps_in_a_row_cost_no_further_report(node: Node, revision: int) -> None:
+    @orrery.handler
+    def walk(ctx: orrery.Context, payload: None) -> None:
+        ctx.step("a", int)
+        ctx.step("b", int, undo={"name": "unbook", "concurrency_key": orrery.NO_KEY})
+        ctx.status("walked")
+
+    with node.lock:
+        data = {"token": "t", "jobId": "j", "name": "walk", "payload": "null", "attempt": 1}
+        node.due.append(data | {"revision": revision})
+    with orrery.Worker([walk], url=node.url, lease=LEASE):
+        assert eventually(lambda: any(one["kind"] == "completed" for one in node.reports))
+    own = (request for request in node.requests if "heartbeat" not in request)
+    reports = [one for request in own for one in request.get("reports", ())]
+    status = ["status"] * (revision == 4)
+    assert [one["kind"] for one in reports] == ["step", "undo", "step", *status, "completed"]
+    assert ("runMs" in reports[0]) == ("concurrencyKey" in reports[1]["request"]) == bool(status)
+
+
 def test_a_heartbeat_that_overtakes_the_verdict_of_an_end_takes_no_event_away(node: Node) -> None:
     results: list[object] = []
     has_returned = threading.Event()

@@ -53,7 +53,7 @@ from ._handler.middleware import Middleware
 from ._handler.step_options import Undo
 from ._job import Job, JobState
 from ._protocol.metadata import job_metadata
-from ._protocol.options import NewJob, Retry, SubmitOptions
+from ._protocol.options import NO_KEY, NewJob, Retry, SubmitOptions
 from ._protocol.task_settings import configure_tasks
 from ._stored_paths import keep_stored_paths as _keep_stored_paths
 from ._tasks.celery_results import AsyncResult, revoke
@@ -69,6 +69,7 @@ from ._worker.worker import Worker
 _keep_stored_paths()
 
 __all__ = [
+    "NO_KEY",
     "AsyncClient",
     "AsyncContext",
     "AsyncCurrentStep",

@@ -63,8 +63,6 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     "key_file": {"metavar": "FILE", "help": "its key"},
 }
 
-ALL_SKIPPED = "all jobs were skipped, so nothing was checked: see the reasons in the report"
-
 
 def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
     for name, settings in _OPTIONS.items():
@@ -79,6 +77,20 @@ def add_replay_arguments(parser: argparse.ArgumentParser) -> None:
         help="a job whose replay takes longer is skipped (default: 10s)",
     )
     parser.add_argument("--json", action="store_true", help="lists all jobs, as JSON")
+    parser.add_argument(
+        "--fail-on-skipped", action="store_true", help="also fails if any job was skipped"
+    )
+
+
+def why_unchecked(report: ReplayReport, fail_on_skipped: bool) -> str | None:
+    """Why a trial in which no job strays fails all the same."""
+    if report.strayed or not report.skipped:
+        return None
+    if not report.replayed:
+        return "all jobs were skipped, so nothing was checked: see the reasons in the report"
+    if fail_on_skipped:
+        return "some jobs were skipped, and so not checked: see the reasons in the report"
+    return None
 
 
 def report_text(report: ReplayReport, as_json: bool) -> str:
@@ -119,7 +131,8 @@ def replay_main(arguments: Sequence[str] | None = None) -> int:
         "orrery-replay",
         description="Tries the handlers of modules on their waiting jobs, without running a step."
         " Give it the arguments of orrery-worker. The exit code is 1 if a job would stray, 2 if"
-        " the trial couldn't be run, and 3 if all jobs were skipped.",
+        " the trial couldn't be run, and 3 if all jobs were skipped, or any with"
+        " --fail-on-skipped.",
     )
     add_replay_arguments(parser)
     namespace = _parse(parser, arguments)
@@ -134,8 +147,8 @@ def replay_main(arguments: Sequence[str] | None = None) -> int:
         print(f"orrery-replay: {error}", file=sys.stderr)
         return 2
     print(report_text(report, as_json=namespace.json))
-    if report.skipped and not report.replayed:
-        print(f"orrery-replay: {ALL_SKIPPED}", file=sys.stderr)
+    if why := why_unchecked(report, namespace.fail_on_skipped):
+        print(f"orrery-replay: {why}", file=sys.stderr)
         return 3
     return 1 if report.strayed else 0
 

@@ -34,6 +34,17 @@ class Job:
         return self.state in ("completed", "failed", "cancelled")
 
     @property
+    def status(self) -> Any:
+        """What its handler has last given to `ctx.status`, as parsed JSON, or `None`."""
+        return self.raw.get("status")
+
+    @property
+    def retrying_group(self) -> str | None:
+        """The failure group of a job that waits for a retry, its own or a step's."""
+        group: str | None = self.raw.get("retryingGroup")
+        return group
+
+    @property
     def blocked_by(self) -> str | None:
         """The id of the job that blocks this one's ordered key, if it waits for its turn."""
         blocker: str | None = (self.raw.get("waiting") or {}).get("blockedBy")

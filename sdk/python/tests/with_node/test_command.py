@@ -222,6 +222,38 @@ def test_endless_loops_and_crashes_end_alone(start: Start, tmp_path: Path) -> No
     assert len(waiting_at(gate, 2)) == 2
 
 
+@both_modes
+def test_steps_show_while_they_run_and_outlast_a_failure(
+    start: Start, mode: tuple[str, ...], tmp_path: Path
+) -> None:
+    start("with_steps", *mode)
+    client, gate, note = orrery.default_client(), tmp_path / "gate", tmp_path / "note"
+    job = client.submit("block", str(gate))
+    until(lambda: 'the step "block" has gone on after its timeout of 0.001 s' in log_of(job))
+    until(lambda: [one["state"] for one in job.timeline()["entries"]] == ["running"])
+    gate.touch()
+    result_of(job)
+    (step,) = job.timeline()["entries"]
+    assert (step["state"], len(job.logs())) == ("completed", 1)
+    assert step["startedAt"] < step["endedAt"]
+
+    result_of(client.submit("mail", str(note)))
+    assert note.read_text() == "120"
+
+
+def test_a_child_process_enforces_the_timeout_of_a_step(start: Start) -> None:
+    start("with_steps", "--processes", "1")
+    jobs = [orrery.default_client().submit(name) for name in ("overrun", "overrun_in_loop")]
+    assert result_of(jobs[0]) == result_of(jobs[1])
+    tries = [one for one in jobs[0].timeline()["entries"] if one["kind"] == "step"]
+    assert [one["error"]["name"] for one in tries] == ["StepTimeoutError"] * 2
+
+    error = failure_of(orrery.default_client().submit("resist"))[1]
+    assert error.startswith('StepTimeoutError: the step "sleep" ran longer than its timeout')
+    assert error.endswith("so its process was killed")
+    assert result_of(orrery.default_client().submit("overrun")) != result_of(jobs[0])
+
+
 def test_a_process_is_replaced_after_its_jobs_or_its_death(start: Start) -> None:
     worker = start("shop.tasks", *JOURNAL, "--processes", "1", "--max-jobs-per-process", "2")
     jobs = [worker.of(tasks.process_id).delay() for _ in range(5)]

@@ -164,3 +164,22 @@ def test_the_command_fails_if_a_job_would_stray(
     vars(module)["order"] = order.child
     assert replay_main(arguments) == 3
     assert "nothing was checked" in capsys.readouterr().err
+
+
+def test_the_command_can_fail_for_one_skipped_job(
+    order: Order, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    @orrery.handler(uuid.uuid4().hex, queue=order.queue)
+    def other(ctx: orrery.Context, _: None) -> None:
+        ctx.wait_for("go")
+
+    vars(module := ModuleType("orders"))["order"] = order.handler
+    monkeypatch.setitem(sys.modules, "orders", module)
+    arguments = ["orders", "--queues", order.queue, "--timeout=1m"]
+    with orrery.Client() as client:
+        with orrery.Worker([other]):
+            until_waiting(job := client.submit(other, None), "go")
+        codes = replay_main(arguments), replay_main([*arguments, "--fail-on-skipped"])
+        job.cancel()
+    assert codes == (0, 3)
+    assert "some jobs were skipped" in capsys.readouterr().err

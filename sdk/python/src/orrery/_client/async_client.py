@@ -14,6 +14,7 @@ from .._handler.definition import Handler
 from .._job import Job, JobState
 from .._protocol import stand_in
 from .._protocol.http import Response, Transport
+from .._protocol.keys import Key
 from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, payload_for
 from .._protocol.per_process import PerProcess
 from .._protocol.task_results import read_any_result
@@ -212,13 +213,19 @@ class AsyncJobHandle(Generic[R]):
         return await self._client._run(self._calls.logs(self.id))
 
     async def signal(
-        self, name: str, body: object = None, *, idempotency_key: str | None = None
+        self,
+        name: str,
+        body: object = None,
+        *,
+        key: Key | None = None,
+        idempotency_key: str | None = None,
     ) -> None:
         """Sends it a signal for `ctx.wait_for`, and returns when that is durable.
 
-        The job takes one signal with the same name and key. The client's own retries need no key.
+        With `key`, only the wait that has this key takes it. The job takes one signal with the same
+        name and `idempotency_key`, which the client's own retries don't need.
         """
-        await self._client._run(self._calls.signal(self.id, name, body, idempotency_key))
+        await self._client._run(self._calls.signal(self.id, name, body, idempotency_key, key))
 
     async def timeline(self) -> Any:
         """Its steps, waits and children in order, as `GET /job/{id}/timeline` answers."""
@@ -233,16 +240,26 @@ class AsyncJobHandle(Generic[R]):
         return await self._client._run(self._calls.revoke(self.id))
 
     async def retry(
-        self, payload: object = ..., *, from_start: bool = False, accept_change: bool = False
+        self,
+        payload: object = ...,
+        *,
+        from_start: bool = False,
+        accept_change: bool = False,
+        from_step: str | None = None,
+        from_turn: int | None = None,
+        rerun_id: str | None = None,
     ) -> Job:
         """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
 
         With `accept_change`, a held job goes on although its code no longer fits its history.
+        `from_step` runs that step and all after it again, also in a waiting or completed job.
+        `from_turn` picks a use of a repeated name. A job takes each `rerun_id` only once.
         """
+        rerun = {"fromStep": from_step, "fromTurn": from_turn, "rerunId": rerun_id}
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return await self._client._run(
-            self._calls.retry(self.id, payload, from_start, accept_change)
+            self._calls.retry(self.id, payload, from_start, accept_change, rerun)
         )
 
     async def run_now(self) -> Job:
@@ -255,6 +272,6 @@ class AsyncJobHandle(Generic[R]):
             changes["payload"] = payload_for(self._handler, changes["payload"])
         return await self._client._run(self._calls.update(self.id, changes))
 
-    async def purge(self) -> None:
-        """Deletes a finished job for good."""
-        await self._client._run(self._calls.request("POST", f"{job_path(self.id)}/purge"))
+    async def purge(self, *, descendants: bool = False) -> None:
+        """Deletes a finished job for good. With `descendants`, also the jobs that it has led to."""
+        await self._client._run(self._calls.purge(self.id, descendants))

@@ -6,6 +6,7 @@ response. So the synchronous and the asynchronous client share them.
 
 import functools
 import json
+import logging
 import random
 import re
 import secrets
@@ -27,10 +28,13 @@ from .._errors import (
 from .._job import Job, read_job
 from .._protocol.http import Response, check_header
 from .._protocol.ids import ID_PATTERN, new_id
+from .._protocol.keys import Key, key_text
 from .._protocol.options import NewJob, for_api, job_request, with_caller
 from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.json_text import to_bytes, to_text
 from .retry_age import RetryAge, retry_age_header
+
+logger = logging.getLogger("orrery")
 
 T = TypeVar("T")
 
@@ -273,12 +277,37 @@ class Calls:
         return self.job("PATCH", job_id, body=for_api(changes))
 
     def retry(
-        self, job_id: str, payload: object, from_start: bool, accept_change: bool
+        self,
+        job_id: str,
+        payload: object,
+        from_start: bool,
+        accept_change: bool,
+        rerun: Mapping[str, object],
     ) -> Call[Job]:
         body = {"fromStart": from_start} | ({} if payload is ... else {"payload": payload})
         if accept_change:
             body["acceptChange"] = True
+        body |= {name: value for name, value in rerun.items() if value is not None}
         return self.job("POST", job_id, "/retry", body)
+
+    def purge(self, job_id: str, descendants: bool) -> Call[None]:
+        path = job_path(job_id)
+        if not descendants:
+            yield from self.request("POST", f"{path}/purge")
+            return
+        body = {"ids": [job_id], "descendants": True}
+        pages: list[Any] = []
+        while not pages or pages[-1]["cursor"] is not None:
+            place = {name: pages[-1][name] for name in ("cursor", "asOf")} if pages else {}
+            pages.append((yield from self.request("POST", "/jobs/purge", body | place)))
+        if any(page["done"] for page in pages):
+            return
+        if not any(page["matched"] for page in pages):
+            raise RefusedError(404, {"status": 404, "detail": f"there is no job {job_id}"})
+        refusals = (one for page in pages for one in page.get("refusals", ()))
+        examples = (one.get("example", {"id": job_id, **one}) for one in refusals)
+        reasons = "; ".join(f"{one['id']}: {one['reason']}" for one in examples)
+        raise RefusedError(409, {"status": 409, "detail": f"job {job_id} stays: {reasons}"})
 
     def cancel(self, job_id: str) -> Call[Job]:
         try:
@@ -295,13 +324,22 @@ class Calls:
         response, _ = yield from self._send("POST", path, None, repeatable=True)
         return read_job(response.body)
 
-    def signal(self, job_id: str, name: str, body: object, key: str | None) -> Call[None]:
+    def signal(
+        self, job_id: str, name: str, body: object, key: str | None, wait_key: Key | None = None
+    ) -> Call[None]:
         if not isinstance(name, str) or name in ("", ".", ".."):
             raise UnsendableError(f"this call needs a signal's name, but got {name!r}")
         path = f"{job_path(job_id)}/signal/{quote(name, safe='')}"
+        if wait_key is not None:
+            try:
+                path = _with_query(path, {"key": key_text(wait_key)})
+            except ValueError as error:
+                raise UnsendableError(f"the signal's {error}") from None
         key = secrets.token_hex(16) if key is None else check_header(key, "the idempotency key")
         data = to_bytes(body, "the signal's body")
-        yield from self._send("POST", path, data, {"idempotency-key": key}, repeatable=True)
+        response, _ = yield from self._send("POST", path, data, {"idempotency-key": key}, True)
+        for warning in (response.body or {}).get("warnings", ()):
+            logger.warning("The signal for job %s was accepted, but %s", job_id, warning)
 
     def logs(self, job_id: str) -> Call[list[str]]:
         texts: list[str] = []

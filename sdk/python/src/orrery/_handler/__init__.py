@@ -17,15 +17,15 @@ stored steps and waits in `Attempt.data`. That is a replay. For a strict handler
 4. Running a step, reporting a wait, returning and raising are new work. The guard blocks that
    while a required entry is unreached. Items with keys may come in any order, and a checkpoint may
    skip them. `ReplayGuard._blocker` has the exact rule.
-5. Another branch may still reach the entry. So blocked work waits until an `async def` handler has
-   come to rest, or up to two seconds for the threads of a `def` handler. Then `Attempt.mismatch`
-   ends the attempt with a `ReplayMismatchError`, as it does for a broken rule. The handler can't
-   catch that, and the node holds the job.
+5. Another branch may still reach the entry. So blocked work waits as long as `replay.patience`
+   allows. Then `Attempt.mismatch` ends the attempt with a `ReplayMismatchError`, as it does for a
+   broken rule. The handler can't catch that, and the node holds the job.
 6. Past the guard, a step runs, and `Steps.store` has its result stored before the handler gets it.
    When only waits are left, `Waits.advance` suspends the job: the handler is unwound by `Suspended`
    or by the cancellation of its task, and the next attempt replays it.
 7. If the handler raises, `replay.step_errors` decides which failed steps a retry runs again. An
-   error that the handler has dealt with stays, so that the retry takes the same branch.
+   error that the handler has dealt with stays, so that the retry takes the same branch. The
+   attempt ends when the steps in `replay.running_steps` are stored.
 
 A handler that isn't strict takes the same path, but the guard only requires what followed a stored
 error, and warns of the rest. `guesses` infers what its checkpoints have skipped. Both kinds get

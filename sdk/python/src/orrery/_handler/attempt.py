@@ -27,6 +27,7 @@ from .._errors import (
 from .._protocol.failure import failure_report, timeout_error
 from .._protocol.options import payload_for
 from .._protocol.outbox import Report, Verdict, after, pending_verdict
+from .._protocol.step_starts import StepStarts
 from .._values.json_text import to_text
 from .._values.parsing import parse
 from .._values.sets import keep_hash_order
@@ -49,6 +50,10 @@ current_attempt: ContextVar[Attempt | None] = ContextVar("orrery_attempt", defau
 
 SHUTDOWN_GRACE_SECONDS_MAX = 2.5
 _UPGRADE_DELAY_MS = 10_000
+
+
+def _ignore(_: object) -> None:
+    pass
 
 
 class AttemptHost(Protocol):
@@ -90,12 +95,20 @@ class Attempt:
         self.on_stop: Callable[[], object] | None = None
         self.on_give_up: Callable[[], object] | None = None
         """Called when its handler still runs after the grace period."""
+        self.on_timed_steps: Callable[[list[Step]], object] = _ignore
+        """Called with the running steps that have a timeout, when one begins or ends."""
+        self.on_watch: Callable[[], object] | None = None
+        """Takes the place of `watch_steps` while a child process runs the attempt."""
+        self.on_end: Callable[[], object] | None = None
+        self.starts = StepStarts()
         self.end_report: dict[str, Any] = {}
         """Empty until it has ended."""
         self.ctx: object = None
         """What its handler was called with. Read it with `context_of`."""
         self.thread: int | None = None
         """The one that runs a `def` handler."""
+        self.task: asyncio.Task[Any] | None = None
+        """The one that runs an `async def` handler."""
         self.variables: Context | None = None
         """The handler's context variables."""
         self.frames: Callable[[], Iterable[FrameType]] = tuple
@@ -107,19 +120,26 @@ class Attempt:
         """Its handler is being unwound, and nothing that it still does is reported."""
         self.leaving: dict[str, Any] | None = None
         """It is suspended with this end as soon as its running steps have ended."""
-        self.has_failed = False
-        """Its handler has raised."""
-        self.is_revised: bool = data.get("revision", 1) >= REVISION
+        self.is_over = False
+        """Its handler has returned, raised or postponed the job. No outer step begins any more."""
+        self.is_postponed = False
+        """It is leaving for that."""
+        self.revision: int = data.get("revision", 1)
+        self.is_revised = self.revision >= REVISION
         """All nodes know the protocol's second revision."""
-        self.has_revision_3: bool = data.get("revision", 1) >= 3
+        self.has_revision_3 = self.revision >= 3
         """They hold a job at a mismatch, and know cursors and the undo of calls."""
+        self.has_revision_4 = self.revision >= 4
+        """They know the starts and durations of steps, and a job's status."""
         self.is_mismatched = False
         """That is why it is leaving."""
         self.is_spent = False
         """The last error of a step with `retry` has left its handler."""
         self.atomic_blocks: AtomicBlocks | None = None
-        self._reached = -math.inf
+        self.given_position = -math.inf
         """The highest position that the handler has got."""
+        self.replayed_position = -math.inf
+        """Likewise among the results that earlier attempts have stored."""
         self.own_position = -math.inf
         """That of the latest result which the handler has got in its own thread."""
         self._checkpoints: Checkpoints | None = None
@@ -129,13 +149,15 @@ class Attempt:
         self.has_begun = False
         self._called_at = 0.0
         self._ended = False
+        self._ending: dict[str, Any] | None = None
+        """The end that waits for running steps."""
         self._is_judged = False
         self._stop_event: threading.Event | None = None
         self._steps: Steps | None = None
         self._next_payload: str | None = None
         """The job continues as new with it."""
         self._calls: SubmitCalls | None = None
-        self._warnings: set[str] = set()
+        self._explained: set[str] = set()
         self._refusal: Exception | None = None
         """It fails the attempt even if the handler catches it."""
 
@@ -188,9 +210,26 @@ class Attempt:
         return self.is_replaying and current_step.get() is None
 
     @property
-    def is_over(self) -> bool:
-        """Nothing awaits a step that another thread still runs."""
-        return self.has_failed or self._ended
+    def is_catching_up(self) -> bool:
+        """Like `is_repeating`, but also in a retry that has yet to pass what is stored."""
+        if current_step.get() is not None or not ("steps" in self.data or "waits" in self.data):
+            return False
+        with self.lock:
+            return self.is_replaying or self.guard.is_catching_up
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether the calling code should stop. Running steps outlast a postponement."""
+        if (step := current_step.get()) is None:
+            return self.stop_report is not None or self.is_postponed
+        return self.stop_report is not None or step.seconds_left <= 0
+
+    @property
+    def is_in_branch(self) -> bool:
+        """True in a thread or task that the handler has started."""
+        if self.task is None:
+            return self.is_in_other_thread
+        return asyncio.current_task(self.task.get_loop()) is not self.task
 
     @property
     def is_in_other_thread(self) -> bool:
@@ -205,7 +244,7 @@ class Attempt:
     @property
     def goes_on_later(self) -> bool:
         """It has stopped itself to wait, was postponed, or its job will be held."""
-        if self.is_mismatched:
+        if self.is_mismatched or self.is_postponed:
             return True
         return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
 
@@ -217,11 +256,13 @@ class Attempt:
         """Whether the stored waits have this position, and the handler has not yet got there."""
         position: int | None = self.data["waits"].get(mark) if "waits" in self.data else None
         # A step's new error lies half a position before the next result.
-        return position is not None and self._reached < position - 0.5
+        return position is not None and self.given_position < position - 0.5
 
     def note_delivery(self, position: float | None) -> None:
         if position is not None:
-            self._reached = max(self._reached, position)
+            self.given_position = max(self.given_position, position)
+            if position <= self.waits.stored_length - 1:
+                self.replayed_position = max(self.replayed_position, position)
             if not self.is_in_other_thread:
                 self.own_position = max(self.own_position, position)
 
@@ -255,6 +296,16 @@ class Attempt:
         if self.is_trial:
             self.leave({"kind": "waiting"})
 
+    def void_passed_patches(self) -> bool:
+        return self.steps.patches.void_passed_over()
+
+    def note_waiting(self, only_for_backoffs: bool) -> None:
+        """The job is about to be suspended for its waits."""
+        if self.handler.is_async:  # Otherwise a thread may not have come to its step yet.
+            self.warn_of_unreached(is_complete=False)
+        if self._calls is not None and not only_for_backoffs:
+            self._calls.explain_delay()
+
     def returned(self, result: object) -> None:
         self.result = result
         try:
@@ -272,8 +323,12 @@ class Attempt:
             self._add_run_time(report)
         self.warn_of_unreached(is_complete=True)
         if self._waits is None:
+            self.is_over = True
             return self._end_after_calls(report)
         with self.lock:
+            self.is_over = True
+            if self._steps is not None and self._steps.runs.has_begun:
+                self._steps.patches.explain_replaced_steps()
             self._waits.finish(lambda: self._end_after_calls(report))
 
     def raised(self, error: BaseException) -> None:
@@ -286,7 +341,9 @@ class Attempt:
         report = failure_report(error, self.is_revised, listed)
         self._add_run_time(report)
         with self.lock:
-            self.has_failed = True
+            self.is_over = True
+            if self._waits is not None:
+                self._waits.on_change()
             self.warn_of_unreached(is_complete=False)
             if self.stop_report is None and self.leaving is None:
                 self.error = error
@@ -311,7 +368,13 @@ class Attempt:
             self.warn_of_unreached(is_complete=False)
             if self.stop_report is None and self.leaving is None:
                 self._judge(None, report)
-            self.stop(report)
+                own = () if (step := current_step.get()) is None else [*step.outwards()]
+                if self._steps and any(one not in own for one in self._steps.unfinished):
+                    self.is_over = self.is_postponed = True
+                    self.leave(report)
+                    self._limit_wait(lambda: self.stop(report))
+            if not self.is_postponed:
+                self.stop(report)
 
     def leave(self, report: dict[str, Any]) -> None:
         """Like `suspend`, but running steps may finish. No other step or wait goes on."""
@@ -380,6 +443,9 @@ class Attempt:
                 report = self.leaving or report
             if report["kind"] == "interrupted":
                 grace = min(grace, SHUTDOWN_GRACE_SECONDS_MAX)
+            if self._ending is not None and report["kind"] in ("timeout", "interrupted"):
+                report = self._ending
+            elif report["kind"] == "interrupted":
                 report = {**report, "begun": self.has_begun}
             elif report["kind"] == "timeout":
                 self.error = timeout_error(self.data.get("timeoutMs"), self.frames())
@@ -415,6 +481,13 @@ class Attempt:
                 self.on_give_up()
             self._end_now(self.stop_report)
 
+    def watch_steps(self) -> None:
+        """Its host calls this about twice a second, with the lock held."""
+        if self.on_watch is not None:
+            self.on_watch()
+        elif self._steps is not None:
+            self._steps.runs.warn_of_overruns()
+
     def with_rerun(self, report: dict[str, Any]) -> dict[str, Any]:
         """An end, with the steps that the next attempt must run again."""
         if self.is_mismatched:
@@ -427,14 +500,17 @@ class Attempt:
     def end_with(self, report: dict[str, Any]) -> None:
         """Reports exactly this end, unless it has ended. The caller holds the lock."""
         if not self._ended:
-            self._ended = True
+            self._ended = self.is_over = True
             self.deadline = math.inf
             self.end_report = report
+            if self.on_end is not None:
+                self.on_end()
             self._session.end(self, report)
 
     def release(self) -> None:
         """After its events: frees its memory at once, without the collector of cycles."""
-        self.ctx = self.variables = self.error = self.on_stop = None
+        self.ctx = self.task = self.variables = self.error = self.on_stop = self.on_end = None
+        self.on_timed_steps = _ignore
 
     def stop_event(self) -> threading.Event:
         with self.lock:
@@ -452,8 +528,8 @@ class Attempt:
         self.raise_if_suspended()
         if self.stop_report is not None:
             raise Stopped(self.stop_report["kind"])
-        if (step := current_step.get()) is not None and step.seconds_left <= 0:
-            raise Stopped("the step has timed out")
+        if self.is_stopped:
+            raise Stopped("postponed" if current_step.get() is None else "the step has timed out")
 
     def notify(self, fields: dict[str, Any]) -> None:
         """Sends a report whose verdict nobody waits for."""
@@ -467,12 +543,15 @@ class Attempt:
             if not self._ended:
                 self._session.report(Report(self.token, {"kind": "log", "lines": [line]}))
 
+    def explain_once(self, line: str) -> None:
+        with self.lock:
+            if line not in self._explained:
+                self._explained.add(line)
+                self.explain(line)
+
     def warn(self, text: str) -> None:
         """Says in the job's log, once, that a result rests on a guess."""
-        with self.lock:
-            if text not in self._warnings:
-                self._warnings.add(text)
-                self.explain(REPLAY_WARNING + text)
+        self.explain_once(REPLAY_WARNING + text)
 
     def warn_of_unreached(self, is_complete: bool) -> None:
         """The handler ends the attempt. A strict one would have been held."""
@@ -560,16 +639,23 @@ class Attempt:
         return report
 
     def _end(self, report: dict[str, Any]) -> None:
-        """A job that may fail or be cancelled must first know what undoes its running steps."""
+        """Running steps are stored before a retry. After a stop, only their undos matter."""
         with self.lock:
             kind = (self.stop_report or self.leaving or report)["kind"]
             if kind == "failed" and not self.is_mismatched:
                 self._judge(None, report)  # It was bound to fail, whatever its handler did.
-            running = {} if self._steps is None else self._steps.unfinished
-            awaited = [end for step, end in running.items() if step.undo or self.is_mismatched]
-            if not awaited or kind in ("completed", "continued", "stale"):
+            if self._steps is None or kind in ("completed", "continued", "stale"):
                 return self._end_now(report)
-            after(awaited, lambda _: self._end_now(report))
+            running, takes_all = self._steps.unfinished, self.is_mismatched or not self.stop_report
+            awaited = [step for step in running if step.undo or takes_all]
+            if awaited and not (self.stop_report or self.is_mismatched):
+                self._ending = self.leaving or report
+                self._limit_wait(lambda: None)
+            running.after(awaited, lambda: self._end_now(report))
+
+    def _limit_wait(self, then: Callable[[], object]) -> None:
+        running = self.steps.unfinished
+        running.limit_wait(self.step_errors.has_cut_short(running, self.error), then)
 
     def _end_now(self, report: dict[str, Any]) -> None:
         with self.lock:

@@ -18,6 +18,7 @@ from typing import Any
 
 from .._errors import JobError
 from .._protocol.metadata import current_metadata
+from .._protocol.outbox import pending_verdict
 from .atomic_blocks import AtomicBlocks
 from .attempt import Attempt, current_attempt
 from .context.async_context import AsyncContext
@@ -54,6 +55,7 @@ async def run_async(attempt: Attempt) -> None:
     assert task is not None
     current_attempt.set(attempt)
     current_metadata.set(attempt.data.get("metadata"))
+    attempt.task = task
     ctx = attempt.ctx = AsyncContext(attempt)
     attempt.frames = lambda: _frames_of_coroutine(task.get_coro())
 
@@ -88,6 +90,24 @@ async def run_async(attempt: Attempt) -> None:
         attempt.returned(result)
     finally:
         ctx._close()
+    if tasks := ctx._tasks_in_steps():
+        await _until_ended(attempt, tasks)
+
+
+async def _until_ended(attempt: Attempt, tasks: list["asyncio.Task[Any]"]) -> None:
+    """Steps have outlived their handler. A child process's loop runs only as long as this."""
+    ended = pending_verdict()
+    with attempt.lock:
+        if attempt.end_report:
+            return
+        attempt.on_end = lambda: ended.set_result({})
+    waiting = [asyncio.wrap_future(ended)]
+    try:
+        await asyncio.wait(waiting)
+    except asyncio.CancelledError:
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(waiting)
 
 
 def _call(attempt: Attempt, ctx: Context) -> object:

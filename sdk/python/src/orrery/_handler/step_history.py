@@ -5,6 +5,7 @@ The rules are in docs/reference/worker-protocol-workflows.md.
 
 from __future__ import annotations
 
+import asyncio
 import itertools
 import math
 import time
@@ -16,8 +17,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._errors import StepRefusedError
-from .._protocol.keys import BACKOFF_SUFFIX, is_marker, key_of
+from .._protocol.keys import BACKOFF_SUFFIX, change_of, is_marker, key_of
 from .._protocol.outbox import Verdict
+from .._protocol.step_starts import StepTry
 from .step_options import RetryPolicy, UndoCall
 
 current_step: ContextVar[Step | None] = ContextVar("orrery_step", default=None)
@@ -38,6 +40,16 @@ class Wait:
     """Only then does it take a signal or wake the job."""
     is_in_place: bool = False
     """A short backoff, for which the job isn't suspended."""
+    given_before: int = 0
+    """How many stored results the handler had got when it called this."""
+
+    @property
+    def change(self) -> str:
+        """A backoff counts as its step."""
+        kind, name = self.identity["kind"], self.identity["name"]
+        if kind == "sleep" and name.endswith(BACKOFF_SUFFIX):
+            return change_of("step", name.removesuffix(BACKOFF_SUFFIX))
+        return change_of(kind, name)
 
     @property
     def key(self) -> str | None:
@@ -67,11 +79,21 @@ class Step:
     """How many tries have failed in a row, each with a backoff."""
     backoff: Wait | None = None
     """The sleep before its next try."""
+    given_before: int = 0
+    """How many stored results the handler had got when it called this."""
+    task: asyncio.Task[Any] | None = None
+    """The one that awaits it, unless that is the handler's own."""
     retry: RetryPolicy | None = None
     undo: UndoCall | None = None
     timeout_seconds: float = math.inf
     deadline: float = math.inf
     """When its running try is told to stop, by `time.monotonic`."""
+    run: StepTry | None = None
+    """The times of its latest try in this attempt."""
+    is_overrun: bool = False
+    """The log says that this try goes on after its timeout."""
+    is_interrupted: bool = False
+    """A child process has interrupted this try."""
     cursor: str = "null"
     resumes: bool = False
     """It has read its cursor or the checkpoint, so another try may skip a part of it."""
@@ -138,8 +160,8 @@ class StepHistory:
         """How many tries with a backoff are stored for each name."""
         self.tries: list[Mapping[str, Any]] = []
         """All that are stored, in order and with their positions."""
-        self._last_tries = self._read(stored, {outcome["position"] for outcome in outcomes})
-        self._ended = [line for line in self._last_tries.values() if not _is_due(line)]
+        self.last_tries = self._read(stored, {outcome["position"] for outcome in outcomes})
+        self._ended = [line for line in self.last_tries.values() if not _is_due(line)]
         self._skipped = {
             (name, turn) for line in self._ended for name, turn in line.get("inner", ())
         }
@@ -159,16 +181,20 @@ class StepHistory:
     @property
     def again(self) -> list[tuple[str, int, int]]:
         """The stored tries that are to run again."""
-        lines = self._last_tries.items()
+        lines = self.last_tries.items()
         return [(*use, line["try"]) for use, line in lines if line.get("again")]
 
     def has_unused_results(self, name: str) -> bool:
         """Whether an earlier attempt has used the name more often than this one so far."""
         return any(turn > self._turns.get(name, 0) for turn in self._results.get(name, ()))
 
+    def is_behind(self, use: tuple[str, int]) -> bool:
+        """Whether it was called, or lies inside a step that won't run again."""
+        return use[1] <= self._turns.get(use[0], 0) or use in self._skipped
+
     def has_next_use(self, step: Step) -> bool:
         use = step.name, step.turn + 1
-        return use in self._last_tries and use not in self._skipped
+        return use in self.last_tries and use not in self._skipped
 
     def next_turn(self, name: str) -> int:
         turn = self._turns.get(name, 0) + 1
@@ -180,7 +206,7 @@ class StepHistory:
         turn = self._turns[name] = self.next_turn(name)
         for around in () if outer is None else outer.outwards():
             around.inner.append((name, turn))
-        if (last := self._last_tries.get((name, turn))) is not None and _is_due(last):
+        if (last := self.last_tries.get((name, turn))) is not None and _is_due(last):
             return Step(
                 name, turn, outer, last, try_number=last["try"] + 1, failures=last["failures"]
             )

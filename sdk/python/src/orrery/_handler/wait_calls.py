@@ -12,7 +12,7 @@ from .._errors import ChildError, SignalTimeoutError, UnsendableError
 from .._protocol.checks import Check, PayloadCheck, chars, hash_of
 from .._protocol.keys import NAME_MAX
 from .._protocol.metadata import Metadata
-from .._protocol.options import JobSettings, Retention, Sla, job_request, payload_for
+from .._protocol.options import JobSettings, Retention, Sla, child_job_request, payload_for
 from .._protocol.task_results import read_any_result
 from .._protocol.trace_context import untraced
 from .._values.durations import Duration, milliseconds, with_time_zone
@@ -49,6 +49,8 @@ class WaitCall:
     """Turns the outcome into what the handler gets. May raise."""
     refusal: str | None = None
     """Why it can't be begun. One that an older library has begun goes on."""
+    payload: PayloadCheck | None = None
+    """Tells a call without a key from the others of its name."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.name, str) or not 0 < chars(self.name) <= NAME_MAX:
@@ -102,18 +104,17 @@ def call(
     terms = {"request": request, "payload": text, "detached": bool(detached)}
     if undo is not None:
         terms["undo"] = undo
-    if name is None and not has_key:
-        # Only its payload tells it from another call that new code has put before it.
-        return WaitCall("call", handler, PayloadCheck(payload, text), terms, result, refusal)
-    name = handler if name is None else name
-    return WaitCall("call", name, Check(hash_of(handler)), terms, result, refusal)
+    own = None if has_key else PayloadCheck(payload, text)
+    # Without a name, only its payload tells it from another call that new code has put before it.
+    check = own if own is not None and name is None else Check(hash_of(handler))
+    return WaitCall("call", handler if name is None else name, check, terms, result, refusal, own)
 
 
 def child_request(job: Handler[Any, Any] | str, options: ChildOptions) -> tuple[str, str]:
     """The handler's name, and the JSON text of it with the options."""
     if not isinstance(job, Handler | str):
         raise ValueError(f"the child must be a handler or a name, not {job!r}")
-    request = job_request(job, options)
+    request = child_job_request(job, options)
     return request["name"], to_text(untraced(request), "an option")
 
 

@@ -51,28 +51,48 @@ class PayloadCheck(Check):
     """
 
     def __init__(self, payload: object, text: str) -> None:
-        super().__init__(hash_of(text))
+        super().__init__(text)
         self._payload = payload
         self._orders_max = _SEARCH_CHARS_MAX // len(text)
+        self._searched: set[str] = set()
 
     def for_new_wait(self) -> str:
         is_searchable = self._is_searchable(self._shape)
-        return self._text if is_searchable else hash_of(self._shape.sorted_text())
+        return self._hash if is_searchable else hash_of(self._shape.sorted_text())
 
     def accepts(self, stored: str | None) -> bool:
-        if stored == self._text or self._has_text(self._shape, stored):
+        if stored == self._hash or stored in self._searched:
             return True
+        for found in self._search:
+            self._searched.add(found)
+            if found == stored:
+                return True
+        return False
+
+    def _other_texts(self) -> Iterator[str]:
+        yield from self._orders_of(self._shape)
         # Older versions wrote asterisks for pydantic's secrets.
         masked = _shape_of(self._payload, reveals=False)
-        return stored == hash_of(masked.text()) or self._has_text(masked, stored)
+        yield masked.text()
+        if masked != self._shape:
+            yield from self._orders_of(masked)
 
-    def _has_text(self, shape: _Shape, stored: str | None) -> bool:
-        if stored == hash_of(shape.sorted_text()):
-            return True
-        return self._is_searchable(shape) and any(hash_of(one) == stored for one in shape.texts())
+    def _orders_of(self, shape: _Shape) -> Iterator[str]:
+        yield shape.sorted_text()
+        if self._is_searchable(shape):
+            yield from shape.texts()
 
     def _is_searchable(self, shape: _Shape) -> bool:
         return shape.orders() <= self._orders_max
+
+    @cached_property
+    def _hash(self) -> str:
+        return hash_of(self._text)
+
+    @cached_property
+    def _search(self) -> Iterator[str]:
+        """The hashes that aren't in `_searched` yet: one call may be compared with many."""
+        return map(hash_of, self._other_texts())
 
     @cached_property
     def _shape(self) -> _Shape:

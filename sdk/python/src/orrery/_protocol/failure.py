@@ -116,12 +116,16 @@ def attribute(owner: object, name: str) -> object:
         return None
 
 
-def describe(error: BaseException, depth: int = 0) -> dict[str, Any]:
+def name_and_message(error: BaseException) -> dict[str, str]:
     try:
         message = str(error)[:TEXT_MAX]
     except Exception:
         message = "(the exception's __str__ failed)"
-    described: dict[str, Any] = {"name": _name_of(error), "message": message}
+    return {"name": _name_of(error), "message": message}
+
+
+def describe(error: BaseException, depth: int = 0) -> dict[str, Any]:
+    described: dict[str, Any] = name_and_message(error)
     if error.__traceback__ is not None:
         lines = traceback.format_exception(type(error), error, error.__traceback__, chain=False)
         described["stack"] = "".join(lines)[-TEXT_MAX:]

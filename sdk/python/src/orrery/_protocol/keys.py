@@ -19,15 +19,21 @@ SUBMITTED_MARKER = "submitted before checkpoint"
 _WITH_KEY = re.compile(r"(.*?) \[key (.*)\]", re.DOTALL)
 
 
+def key_text(key: object) -> str:
+    """Raises `ValueError` for a wrong key."""
+    if isinstance(key, bool) or not isinstance(key, Key) or key == "":
+        raise ValueError(f"key must be text that isn't empty, an int or a UUID, not {key!r}")
+    # How the member of an enum is formatted depends on Python's version.
+    return (
+        str.__str__(key) if isinstance(key, str) else str(int(key) if isinstance(key, int) else key)
+    )
+
+
 def stored_name(name: str, key: object) -> str:
     """Raises `ValueError` for a wrong key."""
     if key is None:
         return name
-    if isinstance(key, bool) or not isinstance(key, Key) or key == "":
-        raise ValueError(f"key must be text that isn't empty, an int or a UUID, not {key!r}")
-    # How the member of an enum is formatted depends on Python's version.
-    text = key if isinstance(key, str) else str(int(key) if isinstance(key, int) else key)
-    whole = "".join([name, " [key ", text, "]"])
+    whole = "".join([name, " [key ", key_text(key), "]"])
     if (size := chars(whole)) > NAME_MAX:
         raise ValueError(f"its name and key are stored as {size} characters, but {NAME_MAX} fit")
     return whole

@@ -3,11 +3,13 @@
 import re
 from collections.abc import Mapping, Sequence, Set
 from datetime import datetime, timedelta
-from typing import Any, Literal, Protocol, TypedDict
+from enum import Enum
+from typing import Any, Final, Literal, Protocol, TypedDict
 
 from .._errors import UnsendableError
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._values.json_text import to_text
+from .._values.parsing import parse
 from . import stand_in
 from .failure import error_name
 from .metadata import Metadata, metadata_for
@@ -20,6 +22,14 @@ class Named(Protocol):
 
     name: str
     queue: str | None
+
+
+class NoKey(Enum):
+    NO_KEY = "no key"
+
+
+NO_KEY: Final = NoKey.NO_KEY
+"""As the `concurrency_key` of a job that a handler creates: it doesn't inherit its parent's."""
 
 
 class Retry(TypedDict, total=False):
@@ -72,7 +82,7 @@ class JobSettings(TypedDict, total=False):
     timeout: Duration | None
     expires: Duration | datetime | None
     tags: Sequence[str]
-    concurrency_key: str | None
+    concurrency_key: str | NoKey | None
 
 
 class JobChanges(JobSettings, total=False):
@@ -125,6 +135,8 @@ def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
 def _value(name: str, value: Any, within: str) -> object:
     if name in ("payload", "metadata") or value is None or isinstance(value, str):
         return value
+    if value is NO_KEY:
+        return None
     if within == "retry" and name in ("on", "not_on") and isinstance(value, Sequence | Set):
         return [error_name(one) for one in value]
     if name == "schedule" and isinstance(value, Sequence):
@@ -152,7 +164,8 @@ def job_request(
         options = {**options, "payload": payload_for(job, options["payload"], what)}
     if (node := stand_in.active) is not None:
         node._note(job)
-    request = for_api({name: value for name, value in options.items() if value is not None})
+    given = ((name, value) for name, value in options.items() if value is not None)
+    request = for_api({name: value for name, value in given if value is not NO_KEY})
     request["name"] = job if isinstance(job, str) else job.name
     if not isinstance(job, str) and job.queue is not None:
         request.setdefault("queue", job.queue)
@@ -162,6 +175,12 @@ def job_request(
     return request if "schedule" in request else with_caller(request)
 
 
+def child_job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Likewise for a job that a handler creates, which may inherit a key."""
+    has_no_key = options.get("concurrency_key") is NO_KEY
+    return job_request(job, options) | ({"concurrencyKey": None} if has_no_key else {})
+
+
 def with_caller(request: dict[str, Any]) -> dict[str, Any]:
     """Adds the metadata and the trace of the calling code. It may change `request`."""
     if (metadata := metadata_for(request.pop("metadata", None))) is not None:
@@ -169,8 +188,18 @@ def with_caller(request: dict[str, Any]) -> dict[str, Any]:
     return with_trace(request)
 
 
-def child_text(request: Mapping[str, Any], has_revision_3: bool) -> str:
+def child_text(request: Mapping[str, Any], revision: int) -> str:
     """The request of a job that an attempt submits or calls."""
-    if not has_revision_3 and "metadata" in request:
+    if revision < 3 and "metadata" in request:
         raise UnsendableError("a job's metadata needs version 0.5.0 on all nodes")
-    return to_text(request if has_revision_3 else untraced(request), "an option")
+    return for_revision(
+        to_text(request if revision >= 3 else untraced(request), "an option"), revision
+    )
+
+
+def for_revision(request: str, revision: int) -> str:
+    """Nodes before the fourth revision pass no keys on, and refuse the wish for none."""
+    if revision >= 4 or '"concurrencyKey":null' not in request:
+        return request
+    fields = parse(request)
+    return to_text({key: value for key, value in fields.items() if value is not None}, "an option")

@@ -67,16 +67,18 @@ class Report:
 class Outbox:
     """Not thread-safe: the session's lock guards it."""
 
-    def __init__(self) -> None:
+    def __init__(self, begun_of: Callable[[str], Report | None] = lambda _: None) -> None:
+        """`begun_of`: the report `begun` that goes with an attempt's others, if it has news."""
+        self._begun_of = begun_of
         self._waiting: dict[str, list[Report]] = {}
         self._not_before: dict[str, float] = {}
         self._sequence = itertools.count(1)
 
     def add(self, report: Report) -> None:
-        """Keeps only the latest progress and log lines, so that an outage can't fill the memory."""
+        """Keeps the latest progress, status and log lines, so that an outage fills no memory."""
         waiting = self._waiting.setdefault(report.token, [])
         kind = report.fields["kind"]
-        if kind in ("progress", "log"):
+        if kind in ("progress", "status", "log"):
             alike = [one for one in waiting if one.fields["kind"] == kind]
             if kind == "log" and alike:
                 lines = alike[-1].fields["lines"]
@@ -96,9 +98,12 @@ class Outbox:
                 continue
             self._not_before.pop(token, None)
             waiting = self._waiting.pop(token)
+            if (begun := self._begun_of(token)) is not None:
+                waiting = [one for one in waiting if one.fields["kind"] != "begun"]
+                waiting.insert(len(waiting) - any(one.is_end for one in waiting), begun)
             for at, report in enumerate(waiting):
                 if not report.encoded:
-                    head = {"token": token, "seq": next(self._sequence)}
+                    head = {"token": token, "seq": self.next_seq()}
                     report.encoded = to_bytes(head | report.fields)
                 size += len(report.encoded)
                 if batch and (size > _BYTES_MAX or len(batch) >= count_max):
@@ -106,6 +111,9 @@ class Outbox:
                     return batch
                 batch.append(report)
         return batch
+
+    def next_seq(self) -> int:
+        return next(self._sequence)
 
     def put_back(self, reports: list[Report], not_before: float = 0) -> None:
         """They are sent again before the newer reports of their attempts."""

@@ -51,6 +51,8 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
     for key in request.keys() - _FIELDS:
         raise Refusal(400, "there is no such option", key)
     for key, (pattern, rule) in _TEXTS.items():
+        if key == "concurrencyKey" and request.get(key) is None:
+            continue
         for text in request.get(key, ()) if key == "tags" else [request.get(key, "none")]:
             if not (isinstance(text, str) and re.fullmatch(pattern, text, re.ASCII)):
                 raise Refusal(400, rule, key)

@@ -16,6 +16,8 @@ Messages are tuples, whose first item says what they are.
 | `ready`                    | it has started, or has announced an end                     |
 | `begun`                    | it has the attempt                                          |
 | `report`, number, fields   | with a number if it waits for the verdict                   |
+| `starts`, tries            | the tries of steps that have begun and aren't stored        |
+| `timed`, step              | the running step whose timeout comes first, or `None`       |
 | `stopping`, report, stack  | the grace period begins; the stack is that of a time-out    |
 | `end`, fields, has_news    | without news it is ready at once, and expects no `announce` |
 """
@@ -23,12 +25,14 @@ Messages are tuples, whose first item says what they are.
 import asyncio
 import contextlib
 import contextvars
+import functools
 import itertools
 import logging
 import os
 import queue
 import socket
 import threading
+import time
 import traceback
 from collections.abc import Awaitable, Mapping
 from concurrent.futures import Future
@@ -40,12 +44,16 @@ from .._handler.definition import Handler
 from .._handler.events import announce, has_news
 from .._handler.hooks import Hooks
 from .._handler.invoke import run_async, run_def
+from .._handler.step_history import Step
 from .._protocol.outbox import Report, Verdict
 from .forker import flush_output, kill
+from .step_timeouts import TimedStep, accept_interruptions
 
 logger = logging.getLogger("orrery")
 
 Message = tuple[Any, ...]
+
+_WATCH_SECONDS = 0.5
 
 
 class Child:
@@ -74,6 +82,8 @@ class Child:
 
     def serve(self) -> None:
         threading.Thread(target=self._listen, name="orrery-orders", daemon=True).start()
+        threading.Thread(target=self._watch, name="orrery-steps", daemon=True).start()
+        accept_interruptions()
         self._event_loop()
         try:
             for start in self._hooks.on_process_start:
@@ -97,20 +107,41 @@ class Child:
         if report.verdict is not None:
             number = next(self._numbers)
             self._verdicts[number] = report.verdict
+        self._send_starts()
         self._send("report", number, report.fields)
 
     def end(self, attempt: Attempt, fields: dict[str, Any]) -> None:
         flush_output()
+        self._send_starts()
         self._send("end", fields, has_news(attempt, {}))
 
     def set_deadline(self, attempt: Attempt, deadline: float) -> None:
         assert attempt.stop_report is not None
         stack = traceback.format_tb(attempt.error.__traceback__) if attempt.error else []
+        self._send_starts()
         self._send("stopping", attempt.with_rerun(attempt.stop_report), "".join(stack))
 
     def _send(self, *message: object) -> None:
         with self.lock, contextlib.suppress(OSError):  # The listener notices a dead worker.
             self._worker.send(message)
+
+    def _send_starts(self) -> None:
+        if self._attempt is not None and (tries := self._attempt.starts.take_for_reports()):
+            self._send("starts", tries)
+
+    def _send_timed(self, attempt: Attempt, steps: list[Step]) -> None:
+        """At once, because the step may hold the interpreter's lock from now on."""
+        if not attempt.end_report:
+            self._send("timed", TimedStep.first_of(steps))
+
+    def _watch(self) -> None:
+        while True:
+            time.sleep(_WATCH_SECONDS)
+            with self.lock:
+                attempt = self._attempt
+                if attempt is not None and attempt.has_begun and not attempt.end_report:
+                    attempt.watch_steps()
+                    self._send_starts()
 
     def _obey(self) -> None:
         while (order := self._orders.get())[0] != "exit":
@@ -127,6 +158,7 @@ class Child:
 
     def _run(self, attempt: Attempt) -> None:
         self._send("begun")
+        attempt.on_timed_steps = functools.partial(self._send_timed, attempt)
         if attempt.handler.is_async:
             self._wait_for(run_async(attempt))
         else:

@@ -4,8 +4,9 @@ A thread couldn't: one call such as `sorted()` can hold the interpreter's lock f
 lease. This process ends with its parent, and is silent while the parent is stopped.
 
 It reads lines of JSON. The first has the settings. The others have `startedPoll`, `finishedPoll`,
-`turn` (of the addresses) and any of `held` (all tokens), `add`, `drop`, `state` and `now` (send a
-heartbeat at once). It writes stop orders, problems, and the turns whose addresses have failed.
+`turn` (of the addresses) and any of `held` (all tokens), `add`, `drop`, `state`, `begun` (by token:
+a `seq` and the tries of steps) and `now` (send a heartbeat at once). It writes stop orders,
+problems, and the turns whose addresses have failed.
 
 Waking for each line would cost a third as much as the job. So it reads before each heartbeat, now
 and then, and when the parent rings the bell, which is a socket.
@@ -28,11 +29,15 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from .._errors import RefusedError, UnreachableError
+from .._protocol.outbox import REPORTS_MAX
+from .._protocol.step_starts import StepTry, begun_report
 from .._values.json_text import to_bytes
 from .connection import Connection, Endpoint
 
 _READS_PER_SILENCE = 20
 """A line counts from when it is read, so a silence is noticed later by this part of it."""
+_REPORT_BYTES_MAX = 200_000
+"""A heartbeat must stay quick. Further reports go with the next one."""
 
 
 def is_suspended(pid: int) -> bool:
@@ -64,6 +69,7 @@ class _Sender:
         self._heard_at = time.monotonic()
         self._held: set[str] | None = None
         self._ordered: set[str] = set()
+        self._begun: dict[str, tuple[int, list[StepTry]]] = {}
         self._started_poll = 0
         self._finished_poll = 0
         self._state: str | None = None
@@ -85,13 +91,13 @@ class _Sender:
             if heartbeat is not None:
                 if is_suspended(self._settings["parent"]):
                     self._owed = True
-                elif not self._send(b',"heartbeat":' + to_bytes(heartbeat)):
+                elif not self._send(b',"heartbeat":' + to_bytes(heartbeat), self._next_reports()):
                     self._owed = True
                     pause = min(pause, 0.5)
                 if heartbeat.get("state") == "stopped":
                     os._exit(0)
             elif self._connection.has_several and not is_suspended(self._settings["parent"]):
-                self._send(b"")  # An idle worker checks that its node still answers.
+                self._send(b"", {})  # An idle worker checks that its node still answers.
             self._wake.wait(began + pause - time.monotonic())
 
     def _next_heartbeat(self) -> dict[str, Any] | None:
@@ -110,7 +116,20 @@ class _Sender:
             heartbeat = {"held": list(self._held), "finishedPoll": self._finished_poll}
             return heartbeat | ({"state": self._state} if self._state else {})
 
-    def _send(self, fields: bytes) -> bool:
+    def _next_reports(self) -> dict[tuple[str, int], bytes]:
+        """By their tokens and `seq`."""
+        reports, size = {}, 0
+        with self._lock:
+            for token, (seq, tries) in self._begun.items():
+                reports[token, seq] = to_bytes({"token": token, "seq": seq} | begun_report(tries))
+                size += len(reports[token, seq])
+                if size > _REPORT_BYTES_MAX or len(reports) == REPORTS_MAX:
+                    break
+        return reports
+
+    def _send(self, fields: bytes, reports: dict[tuple[str, int], bytes]) -> bool:
+        if reports:
+            fields += b',"reports":[%b]' % b",".join(reports.values())
         try:
             answer = self._connection.send("report", fields, self._interval + 2)
         except (RefusedError, UnreachableError) as error:
@@ -120,6 +139,11 @@ class _Sender:
             return False
         self._failing = False
         self._interval = answer["heartbeatMs"] / 1000
+        with self._lock:
+            for (token, seq), verdict in zip(reports, answer["verdicts"], strict=False):
+                is_latest = token in self._begun and self._begun[token][0] == seq
+                if is_latest and verdict["verdict"] != "retry":
+                    del self._begun[token]
         for order in answer["stop"]:
             if order["token"] not in self._ordered or order["reason"] == "stale":
                 self._ordered.add(order["token"])
@@ -156,7 +180,12 @@ class _Sender:
         if self._held is None:
             return
         self._held.update(message.get("add", ()))
-        self._held.difference_update(message.get("drop", ()))
+        for token in message.get("drop", ()):
+            self._held.discard(token)
+            self._begun.pop(token, None)
+        for token, (seq, tries) in message.get("begun", {}).items():
+            if token in self._held:
+                self._begun[token] = seq, [StepTry(*one) for one in tries]
         self._connection.advance(message["turn"])
         self._started_poll = message["startedPoll"]
         self._finished_poll = max(self._finished_poll, message["finishedPoll"])

@@ -23,6 +23,7 @@ from .._handler.attempt import Attempt, AttemptHost
 from .._handler.runners import LISTENER_SECONDS_AT_STOP, Threads
 from .._protocol.failure import failure_report
 from .._protocol.outbox import Report, Verdict, pending_verdict
+from . import step_timeouts
 from .child import Message
 from .forker import Forker, ForkerGoneError, kill
 
@@ -220,7 +221,7 @@ class Processes:
         is_spent = process.attempts == self._attempts_max
         verdict = None
         with session.lock:
-            attempt.on_stop = attempt.on_give_up = None
+            attempt.on_stop = attempt.on_give_up = attempt.on_watch = None
             if end is not None and not was_killed:
                 _, fields, has_news = end
                 if has_news:
@@ -248,6 +249,11 @@ class Processes:
             with self._session.lock:
                 if message[0] == "report":
                     self._report(process, attempt, *message[1:])
+                elif message[0] == "starts":
+                    attempt.starts.replace(message[1])
+                elif message[0] == "timed":
+                    enforce = step_timeouts.enforce
+                    attempt.on_watch = functools.partial(enforce, attempt, message[1], process.pid)
                 else:
                     _, report, stack = message
                     attempt.stop(report)

@@ -22,6 +22,7 @@ from .._handler.hooks import Hooks
 from .._handler.runners import Runners
 from .._protocol.failure import failure_report
 from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
+from .._protocol.step_starts import begun_report
 from .connection import Connection, Endpoint, OnVerdicts
 from .heartbeat import Heartbeat
 
@@ -36,6 +37,8 @@ _SHARED_WAIT_MS = 5_000
 _RESPONSE_SECONDS = 10
 _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
+_TICK_SECONDS = 0.5
+"""How often the running steps are looked at."""
 _STALE: Verdict = {"verdict": "stale"}
 
 
@@ -67,7 +70,7 @@ class Session:
         self._concurrency: int = worker["concurrency"]
         self._lease_seconds: float = worker["leaseMs"] / 1000
         self._connection = Connection(endpoint, worker)
-        self._outbox = Outbox()
+        self._outbox = Outbox(self._begun_of)
         self._replay_warnings = WorkerWarnings()
         self._held: dict[str, Attempt] = {}
         """The attempts whose leases are renewed: until their ends have a verdict."""
@@ -187,6 +190,10 @@ class Session:
         if deadline < self._next_timer:
             self._next_timer = deadline
             self._timer_changed.notify()
+
+    def _begun_of(self, token: str) -> Report | None:
+        tries = self._held[token].starts.take_for_reports() if token in self._held else None
+        return None if tries is None else Report(token, begun_report(tries))
 
     def _free_slot(self, token: str) -> None:
         self._running.pop(token, None)
@@ -451,13 +458,17 @@ class Session:
     def _time_forever(self) -> None:
         with self.lock:
             while self._state != "stopped":
-                self._tell()
-                now = time.monotonic()
+                now, begun = time.monotonic(), {}
                 for attempt in list(self._running.values()):
                     if attempt.deadline <= now:
                         attempt.reach_deadline()
+                    attempt.watch_steps()
+                    if (tries := attempt.starts.take_for_heartbeat()) is not None:
+                        begun[attempt.token] = [self._outbox.next_seq(), tries]
+                self._tell(begun=begun)
                 deadlines = [attempt.deadline for attempt in self._running.values()]
-                self._next_timer = min([now + min(2, self._lease_seconds / 8), *deadlines])
+                pause = min(_TICK_SECONDS if self._running else 2, self._lease_seconds / 8)
+                self._next_timer = min([now + pause, *deadlines])
                 self._timer_changed.wait(self._next_timer - now)
 
     def _tell_all(self) -> None:

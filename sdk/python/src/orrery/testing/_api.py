@@ -118,12 +118,14 @@ class Api:
                 jobs.run_now(job := self._find(job_id))
             case ["POST", "job", job_id, "retry"]:
                 fields, payload = read_body(body if request.body else "{}")
+                if "fromStep" in fields:
+                    raise not_modelled("retry from a step")
                 flags = fields.get("fromStart", False), fields.get("acceptChange", False)
                 jobs.retry(job := self._find(job_id), payload, *flags)
             case ["POST", "job", job_id, "signal", name]:
                 if len(request.body or b"") > _SIGNAL_BYTES_MAX:
                     raise Refusal(413, f"a signal's body can have {_SIGNAL_BYTES_MAX} bytes")
-                jobs.signal(job := self._find(job_id), name, body, key)
+                jobs.signal(job := self._find(job_id), name, body, key, query.get("key"))
             case _:
                 raise not_modelled(f"{request.method} {request.path}")
         touched[job.agenda] = None

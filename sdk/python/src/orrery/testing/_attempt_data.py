@@ -9,7 +9,7 @@ from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
 from ._stored_job import StoredJob
 
-_REVISION = 3
+_REVISION = 4
 _OUTCOMES_PER_PAGE = 250
 
 
@@ -32,7 +32,11 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         "fence": job.fence,
         "scheduledForMs": job.first_due_ms,
         "revision": _REVISION,
-        **{name: job.request[name] for name in OF_CALLER if name in job.request},
+        **{
+            name: job.request[name]
+            for name in (*OF_CALLER, "concurrencyKey")
+            if name in job.request
+        },
         **job.history.for_attempt(),
     }
     if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):

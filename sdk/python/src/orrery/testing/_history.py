@@ -7,6 +7,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Generic, NamedTuple, TypeVar
 
+from .._protocol.checks import hash_of
+from .._protocol.keys import BACKOFF_SUFFIX, key_of
+
 J = TypeVar("J")
 """A child job."""
 
@@ -15,6 +18,8 @@ class Signal(NamedTuple):
     name: str
     body: str
     at_ms: int
+    key: str | None = None
+    """Only the wait with this key takes it."""
 
 
 @dataclass(eq=False)
@@ -30,9 +35,20 @@ class OpenWait(Generic[J]):
     unfinished: int = 0
     """How many of its children have yet to end."""
 
+    @property
+    def known_by(self) -> dict[str, Any]:
+        """The fields that attempts get."""
+        is_call = self.terms["kind"] == "call"
+        payload = {"payloadCheck": hash_of(self.terms["payload"])} if is_call else {}
+        return {"id": self.id, "check": self.terms.get("check"), **payload}
+
 
 def wait_id(terms: Mapping[str, Any]) -> str:
     return f"{terms['kind']}:{terms['turn']}:{terms['name']}"
+
+
+def _try_of(step: Mapping[str, Any]) -> tuple[str, int, int]:
+    return step["name"], step["turn"], step.get("try", 1)
 
 
 class History(Generic[J]):
@@ -49,6 +65,8 @@ class History(Generic[J]):
         """The fields that attempts get."""
         self.cursors: dict[tuple[str, int], Mapping[str, Any]] = {}
         self.accepted: list[str] = []
+        self.starts: list[dict[str, Any]] = []
+        """The latest list of the tries that had begun and were not stored."""
         self.undos: list[Mapping[str, Any]] = []
         self.is_plain = True
         """It has had no undo and no failed child, which a retry by hand would have to deal with."""
@@ -69,6 +87,14 @@ class History(Generic[J]):
         return min((wait.until_ms for wait in self.awaited), default=math.inf)
 
     @property
+    def backoff_error(self) -> dict[str, Any] | None:
+        """That of the first step which waits for its next try."""
+        failed = (line for line in self._lines if "backoffMs" in line)
+        errors = {line["name"] + BACKOFF_SUFFIX: line["error"] for line in failed}
+        names = (wait.terms["name"] for wait in self.awaited)
+        return next((errors[name] for name in names if name in errors), None)
+
+    @property
     def size(self) -> int:
         """The number of its steps and waits."""
         return len(self._lines) - len(self.outcomes) + self.begun
@@ -76,14 +102,14 @@ class History(Generic[J]):
     def for_attempt(self) -> dict[str, Any]:
         """The fields `checkpoint`, `steps` and `waits` of the next attempt."""
         steps = [
-            line | {"again": (line["name"], line["turn"], line.get("try", 1)) in self._rerun}
+            line | {"again": _try_of(line) in self._rerun}
             for line in self._lines
             if "id" not in line
         ]
         ended = [line | {"position": at} for at, line in enumerate(self._lines) if "id" in line]
         waits: dict[str, Any] = {
             "ended": ended,
-            "open": [{"id": one.id, "check": one.terms.get("check")} for one in self.open.values()],
+            "open": [wait.known_by for wait in self.open.values()],
             "signals": len(self.mailbox),
             "cursors": list(self.cursors.values()),
             "accepted": list(self.accepted),
@@ -92,12 +118,15 @@ class History(Generic[J]):
             is_ahead = self.seen < len(ended)
             waits["resumeAt"] = ended[self.seen]["position"] if is_ahead else len(self._lines)
         fields = self.checkpoint | ({"steps": steps} if steps else {})
+        fields |= {"begun": self.starts} if self.starts else {}
         has_waits = self.begun or self.mailbox or self.cursors or self.accepted
         return fields | ({"waits": waits} if has_waits else {})
 
     def timeline(self) -> list[dict[str, Any]]:
-        """The kind, name and turn of its steps and ended waits, and then of the open ones."""
+        """Its stored steps and ended waits, the steps that have only begun, and the open waits."""
         keys = [line.get("terms", line) for line in self._lines]
+        stored = {_try_of(line) for line in self._lines if "id" not in line}
+        keys += [one | {"kind": "step"} for one in self.starts if _try_of(one) not in stored]
         keys += [wait.terms for wait in self.open.values()]
         return [{key: one[key] for key in ("kind", "name", "turn")} for one in keys]
 
@@ -148,7 +177,7 @@ class History(Generic[J]):
 
     def end(self, wait: OpenWait[J], **outcome: Any) -> None:
         del self.open[wait.id]
-        line = {"id": wait.id, "check": wait.terms.get("check"), "terms": wait.terms, **outcome}
+        line = {**wait.known_by, "terms": wait.terms, **outcome}
         self._lines.append(line)
         self.outcomes.append(line)
         self.has_news = self.has_news or wait.is_awaited
@@ -166,6 +195,7 @@ class History(Generic[J]):
                 for signal in self.mailbox
                 for wait in latest_first
                 if wait.terms.get("signal") == signal.name
+                if signal.key in (None, key_of(wait.terms["name"]))
             )
             is_due = first.until_ms <= now_ms
             if (match := next(matches, None)) and not (is_due and first.until_ms < match[0].at_ms):

@@ -18,6 +18,7 @@ from .._protocol.checks import chars
 from .._protocol.failure import OVERRUN
 from .._protocol.keys import BACKOFF_SUFFIX
 from .._protocol.outbox import Report, Verdict, pending_verdict
+from .._protocol.step_starts import begun_report
 from .._tasks.job_rules import Refusal, check, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._history import wait_id
@@ -59,6 +60,7 @@ class Host:
             self.set_deadline(self.attempt, time.monotonic() + data["timeoutMs"] / 1000)
 
     def report(self, report: Report) -> None:
+        self._take_starts()
         try:
             verdict = {"verdict": "ok", **self._take(report.fields)}
         except Refusal as refusal:
@@ -69,6 +71,7 @@ class Host:
 
     def end(self, attempt: Attempt, fields: dict[str, Any]) -> None:
         job = self.job
+        self._take_starts()
         if self._timer is not None:
             self._timer.cancel()
         self._answers.shutdown(wait=False)
@@ -94,12 +97,18 @@ class Host:
         with self.lock:
             pending.set_result(verdict)
 
+    def _take_starts(self) -> None:
+        if (tries := self.attempt.starts.take_for_reports()) is not None:
+            self.job.history.starts = begun_report(tries)["steps"]
+
     def _take(self, report: dict[str, Any]) -> dict[str, Any]:
         """Applies a report that is no end, and returns the further fields of its verdict."""
         job, history = self.job, self.job.history
         match report["kind"]:
             case "progress":
                 job.progress = report["percent"]
+            case "status":
+                job.status = report["value"]
             case "log":
                 job.log += report["lines"]
                 self._jobs.replay_warnings.note_lines(self.attempt.data, report["lines"])
@@ -186,7 +195,8 @@ class Host:
             jobs.continue_as_new(job, end["payload"], end.get("unread", []))
         elif kind == "waiting":
             job.history.has_news = not self._begin_waits(end) or job.history.has_news
-            job.history.seen, job.error, job.is_suspended = end["known"], None, True
+            job.history.seen, job.is_suspended = end["known"], True
+            job.error = job.history.backoff_error
             jobs.wake(job)
         elif kind == "postponed":
             earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000

@@ -103,9 +103,11 @@ class Jobs:
             job.is_suspended = not job.history.has_news
             job.schedule(job.history.next_ms if job.is_suspended else job.agenda.now_ms)
 
-    def signal(self, job: StoredJob, name: str, body: str, key: str | None) -> None:
+    def signal(
+        self, job: StoredJob, name: str, body: str, key: str | None, wait_key: str | None
+    ) -> None:
         if key is not None and (earlier := job.signal_keys.get((name, key))) is not None:
-            if earlier != body:
+            if earlier != (body, wait_key):
                 raise Refusal(422, "the key was used for another signal")
             return
         if job.is_finished:
@@ -113,8 +115,8 @@ class Jobs:
         if len(job.history.mailbox) >= 1_000:
             raise Refusal(409, "the job's mailbox is full: it holds at most 1000 signals")
         if key is not None:
-            job.signal_keys[name, key] = body
-        job.history.mailbox.append(Signal(name, body, job.agenda.now_ms))
+            job.signal_keys[name, key] = body, wait_key
+        job.history.mailbox.append(Signal(name, body, job.agenda.now_ms, wait_key))
         self.wake(job)
 
     def cancel(self, job: StoredJob) -> None:
@@ -151,7 +153,7 @@ class Jobs:
                 raise Refusal(409, "the job's error names no change that could be accepted")
             job.history.accepted.append(change)
         if from_start:
-            job.run, job.history, job.result = job.run + 1, History(), "null"
+            job.run, job.history, job.result, job.status = job.run + 1, History(), "null", "null"
         job.payload, job.spent_before = payload or job.payload, job.counted
         job.finished_ms = job.error = job.progress = None
         job.is_cancelling, job.expires_ms = False, math.inf

@@ -11,6 +11,7 @@ from ._jobs import Jobs
 from ._running import run_without_events
 from ._stored_job import StoredJob
 
+_OF_OPEN = ("id", "check", "payloadCheck")
 _NOT_WAITING = "it isn't at a wait, so a replay could do new work"
 
 
@@ -35,7 +36,9 @@ def replay_page(jobs: Jobs, name: str) -> dict[str, Any]:
         if job.is_suspended:
             data = attempt_data(job, jobs.handlers[name])
             waits, seen = data["waits"], job.history.seen
-            unseen = [{"id": one["id"], "check": one["check"]} for one in waits["ended"][seen:]]
+            unseen = [
+                {key: one[key] for key in _OF_OPEN if key in one} for one in waits["ended"][seen:]
+            ]
             waits.update(ended=waits["ended"][:seen], open=unseen + waits["open"])
             attempts.append(data | {"token": job.id})
         elif job.history.size or job.history.checkpoint:

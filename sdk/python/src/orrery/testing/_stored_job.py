@@ -50,6 +50,7 @@ class StoredJob:
     result: str = "null"
     error: dict[str, Any] | None = None
     progress: float | None = None
+    status: str = "null"
     log: deque[str] = field(default_factory=lambda: deque(maxlen=1_000))
     submitted: list[str] = field(default_factory=list)
     submitted_by: str | None = None
@@ -59,7 +60,7 @@ class StoredJob:
     """The keys that were given with it, each after its kind."""
     follower: StoredJob | None = None
     """The one further job of `queue-one`."""
-    signal_keys: dict[tuple[str, str], str] = field(default_factory=dict)
+    signal_keys: dict[tuple[str, str], tuple[str, str | None]] = field(default_factory=dict)
 
     @property
     def name(self) -> str:
@@ -106,7 +107,7 @@ class StoredJob:
         }
         checkpoint = self.history.checkpoint.get("checkpoint", "null")
         values = f'"payload":{self.payload},"result":{self.result},"checkpoint":{checkpoint}'
-        return f"{{{values},{json.dumps(fields)[1:]}"
+        return f'{{{values},"status":{self.status},{json.dumps(fields)[1:]}'
 
 
 def time_of(ms: float) -> datetime:

@@ -13,20 +13,23 @@ from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, C
 from concurrent.futures import Future
 from datetime import datetime
 from enum import Enum
+from functools import partial
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 
 from ..._errors import Stopped
 from ..._protocol.keys import Key
-from ..._protocol.options import Named, job_request
+from ..._protocol.options import Named, child_job_request
 from ..._protocol.outbox import Verdict
 from ..._values.durations import Duration
 from .. import wait_calls as calls
 from ..attempt import Attempt
 from ..definition import Handler
 from ..replay.guard import Work
+from ..replay.step_runs import call_function
 from ..step_history import Step, Wait
 from ..step_options import StepOptions, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
+from .asyncio_internals import is_in_task_group
 from .base import BaseContext, HandlerSubmitOptions
 from .current_step import AsyncCurrentStep
 from .delivery_queue import DeliveryQueue
@@ -136,7 +139,7 @@ class AsyncContext(BaseContext):
                     steps.end_backoff(step, backoff)
                 if step.stored is None and step.outer is None:
                     try:
-                        await self._begin_work(Work.of("step", step.name))
+                        await self._begin_work(Work.of("step", step.name, step.given_before))
                     except asyncio.CancelledError as cancellation:
                         steps.fail(step, cancellation)
                         raise
@@ -144,8 +147,9 @@ class AsyncContext(BaseContext):
                     await deliveries.turn_of(step)
                     return steps.result_of(step)
                 try:
-                    one_try = self._try(step, lambda: function(*args, **kwargs))
-                    await (one_try if step.undo is None else self._outlast_stop(one_try))
+                    one_try = self._try(step, partial(call_function, function, args, kwargs))
+                    is_shielded = step.undo is not None or is_in_task_group(step.task)
+                    await (self._outlast_stop(step, one_try) if is_shielded else one_try)
                 except BaseException as error:
                     if steps.outlasts_error(step, error):
                         continue
@@ -183,7 +187,7 @@ class AsyncContext(BaseContext):
     ) -> str:
         """Submits a job, which is created when this one completes. Returns its id."""
         verdict = await self._wait(
-            self._attempt.calls.send(job, job_request(job, options), payload)
+            self._attempt.calls.send(job, child_job_request(job, options), payload)
         )
         return str(verdict["id"])
 
@@ -306,7 +310,7 @@ class AsyncContext(BaseContext):
 
         async def fan_out() -> Any:
             if wait.is_new:
-                await self._begin_work(Work.of("each", call.name))
+                await self._begin_work(Work.of("each", call.name, wait.given_before))
             if wait.is_new and self._attempt.leaving is None:
                 with self._deliveries.request(), Items(self._attempt, wait, call, job) as pages:
                     async for item in _each_of(items):
@@ -333,6 +337,12 @@ class AsyncContext(BaseContext):
         if self._started_deliveries is not None:
             self._started_deliveries.close()
 
+    def _tasks_in_steps(self) -> list[asyncio.Task[Any]]:
+        if self._started_deliveries is None:
+            return []
+        with self._attempt.lock:
+            return [step.task for step in self._attempt.steps.unfinished if step.task is not None]
+
     async def _pass_guard(self, work: Work | None) -> None:
         """Returns when the work may be done, or the attempt is leaving or was told to stop."""
         if work is not None:
@@ -343,7 +353,7 @@ class AsyncContext(BaseContext):
 
     async def _begin_work(self, work: Work) -> None:
         await self._pass_guard(work)
-        if self._attempt.is_trial:
+        if self._attempt.is_trial or self._attempt.steps.patches.passed_over():
             await self._deliveries.last_turn()
         self._attempt.note_work()
 
@@ -352,27 +362,31 @@ class AsyncContext(BaseContext):
         with steps.running(step) as before:
             for verdict in before:
                 await self._wait(verdict)
-            with steps.calling(step):
+            with steps.runs.calling(step):
                 result = function()
                 if inspect.isawaitable(result):
                     result = await (result if step.deadline == math.inf else _in_time(step, result))
             with self._deliveries.storing(step):
                 await self._wait(steps.store(step, result))
 
-    async def _outlast_stop(self, one_try: Coroutine[Any, Any, None]) -> None:
-        """Gives a step the grace period to finish. Cut off, it may have an effect but no undo.
+    async def _outlast_stop(self, step: Step, one_try: Coroutine[Any, Any, None]) -> None:
+        """Gives a step the grace period to finish. Cut off, it may have an effect but no result.
 
-        That is when the attempt stops, and when another error cancels it, as in a `TaskGroup`.
+        That is when another error cancels it, as in a `TaskGroup`. A step with undo also gets it
+        when the attempt stops.
         """
         attempt, task = self._attempt, asyncio.create_task(one_try)
         try:
             await asyncio.wait([task])
         except asyncio.CancelledError:
             try:
-                stop = attempt.stop_report
-                if self._deliveries.has_new_error if stop is None else stop["kind"] != "stale":
+                stop, has_undo = attempt.stop_report, step.undo is not None
+                is_for_error = stop is None and self._deliveries.has_new_error
+                if is_for_error or (has_undo and stop is not None and stop["kind"] != "stale"):
                     left = min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
                     await asyncio.wait([task], timeout=left)
+                    if not (task.done() or has_undo or step.has_returned):
+                        attempt.steps.unfinished.explain_left_behind(step)
             finally:
                 task.cancel()
                 await asyncio.gather(task, return_exceptions=True)

@@ -9,11 +9,13 @@ from datetime import datetime, timezone
 from typing import Any, NoReturn, TypeVar, cast
 
 from ..._errors import Stopped
+from ..._protocol.checks import chars
 from ..._protocol.keys import Key, stored_name
-from ..._protocol.options import JobOptions, child_text
+from ..._protocol.options import JobOptions, child_text, for_revision
 from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import with_trace
 from ..._values.durations import Duration, milliseconds, with_time_zone
+from ..._values.json_text import to_text
 from ..._values.parsing import parse
 from ..attempt import Attempt, current_attempt
 from ..step_history import Wait, current_step
@@ -22,6 +24,7 @@ from ..wait_calls import WaitCall
 R = TypeVar("R")
 
 _LINE_MAX = 4_096
+_STATUS_CHARS_MAX = 1_024
 
 
 class HandlerSubmitOptions(JobOptions, total=False):
@@ -41,6 +44,7 @@ class BaseContext:
     def __init__(self, attempt: Attempt) -> None:
         self._attempt = attempt
         self._data = attempt.data
+        self._has_invalid_status = False
 
     @property
     def job_id(self) -> str:
@@ -79,6 +83,11 @@ class BaseContext:
     def idempotency_key(self) -> str:
         """The same in every attempt, for services that deduplicate."""
         return str(self._data["idempotencyKey"])
+
+    @property
+    def concurrency_key(self) -> str | None:
+        """The job's, if it has one."""
+        return self._data.get("concurrencyKey")
 
     @property
     def fence(self) -> int:
@@ -120,8 +129,7 @@ class BaseContext:
 
         Inside a step, also once the step's `timeout` has passed.
         """
-        step = current_step.get()
-        return self._attempt.stop_report is not None or bool(step and step.seconds_left <= 0)
+        return self._attempt.is_stopped
 
     @property
     def suspended(self) -> bool:
@@ -142,6 +150,25 @@ class BaseContext:
             self._attempt.notify({"kind": "progress", "percent": float(percent)})
         else:
             self.log(f"progress must be a number from 0 to 100, not {percent!r}")
+
+    def status(self, value: object) -> None:
+        """Shows a small JSON value in the job and its events. A replay doesn't set it back.
+
+        One that isn't JSON, or has more than 1,024 characters, is logged and doesn't fail the job.
+        """
+        attempt = self._attempt
+        if attempt.is_catching_up:
+            return
+        try:
+            if (size := chars(text := to_text(value, "it"))) > _STATUS_CHARS_MAX:
+                raise ValueError(f"it has {size} characters, but {_STATUS_CHARS_MAX} fit")
+        except ValueError as error:
+            if not self._has_invalid_status:
+                self._has_invalid_status = True
+                self.log(f"the status is ignored: {error}")
+            return
+        if attempt.has_revision_4 and not attempt.must_halt:
+            attempt.notify({"kind": "status", "value": text})
 
     def postpone(self, when: Duration | datetime) -> NoReturn:
         """Ends the attempt without using it up, and runs the job later."""
@@ -178,11 +205,13 @@ class BaseContext:
             call.name = stored_name(call.name, key)
             if "request" in call.terms:
                 request = with_trace(parse(call.terms["request"]))
-                call.terms["request"] = child_text(request, attempt.has_revision_3)
+                call.terms["request"] = child_text(request, attempt.revision)
+            if "undo" in call.terms:
+                call.terms["undo"] = for_revision(call.terms["undo"], attempt.revision)
         except ValueError as error:
             raise attempt.refuse_wait(f"{title}: {error}") from None
         with attempt.lock:
-            wait = attempt.waits.use(call.kind, call.name, call.check)
+            wait = attempt.waits.use(call)
             if wait.is_new and call.refusal is not None:
                 raise attempt.refuse_wait(f"{title}: {call.refusal}")
             if wait.is_new and "undo" in call.terms and not attempt.has_revision_3:

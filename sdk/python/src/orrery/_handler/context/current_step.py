@@ -32,7 +32,11 @@ class _BaseCurrentStep:
     @property
     def idempotency_key(self) -> str:
         """The same in every try of this step, and another for every other step."""
-        parts = [self._attempt.data["idempotencyKey"], str(self._step.turn), self._step.name]
+        data, name, turn = self._attempt.data, self._step.name, self._step.turn
+        own = (
+            one for one in data.get("stepKeys", ()) if (one["name"], one["turn"]) == (name, turn)
+        )
+        parts = [next(own, data)["idempotencyKey"], str(turn), name]
         return hashlib.sha256("\n".join(parts).encode(errors="surrogatepass")).hexdigest()[:32]
 
     @property

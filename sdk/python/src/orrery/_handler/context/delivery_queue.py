@@ -11,17 +11,22 @@ import contextlib
 import math
 import time
 from collections.abc import Iterator
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from ..._errors import SignalTimeoutError
 from ..attempt import Attempt
 from ..replay.guard import Work
 from ..step_history import Step, Wait
+from .asyncio_internals import has_timeout
 
 T = TypeVar("T")
 
 _ROUNDS_TO_REACT = 64
 """Rounds of a busy event loop. A result takes up to four to pass one `gather` or `TaskGroup`."""
+_LOST_TIMEOUT = (
+    "the job is suspended inside a timeout of asyncio, which ends with this attempt and so never"
+    " fires. Use the timeout of ctx.wait_for, or race the wait with ctx.sleep"
+)
 
 
 class DeliveryQueue:
@@ -35,6 +40,8 @@ class DeliveryQueue:
         self._loop = asyncio.get_running_loop()
         self._asked: dict[asyncio.Future[None], Step | Wait] = {}
         self._guarded: dict[asyncio.Future[None], Work] = {}
+        self._tasks: dict[asyncio.Future[None], asyncio.Task[Any] | None] = {}
+        """The one that awaits each turn."""
         self._stored_length = self._waits.length
         self._requests = 0
         self._storing: set[Step] = set()
@@ -45,7 +52,8 @@ class DeliveryQueue:
 
     async def turn_of(self, result: Step | Wait) -> None:
         """Returns when the handler may have this result."""
-        await self._queue_in(self._asked, result)
+        if not (self._closed and self._goes_on(result)):
+            await self._queue_in(self._asked, result)
 
     async def turn_of_work(self, work: Work) -> None:
         """Returns when the guard no longer blocks it."""
@@ -103,10 +111,13 @@ class DeliveryQueue:
         self._rounds_left = _ROUNDS_TO_REACT
 
     def close(self) -> None:
-        """Cancels the tasks that await results."""
+        """Cancels the tasks that await results, except inside running steps."""
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
+        for turn, result in self._asked.items():
+            if self._goes_on(result) and not turn.done():
+                turn.set_result(None)
         for turn in (*self._asked, *self._guarded):
             turn.cancel()
 
@@ -114,12 +125,12 @@ class DeliveryQueue:
         if self._closed:
             raise asyncio.CancelledError
         turn = self._loop.create_future()
-        queue[turn] = item
+        queue[turn], self._tasks[turn] = item, asyncio.current_task()
         self.schedule()
         try:
             await turn
         finally:
-            del queue[turn]
+            del queue[turn], self._tasks[turn]
             self.schedule()
 
     def _schedule_from_any_thread(self) -> None:
@@ -169,7 +180,20 @@ class DeliveryQueue:
             return self.close()
         now = time.monotonic()
         self._waits.advance(is_blocked=not self._requests)
+        self._explain_lost_timeout()
         self._look_in(self._waits.ask_at - now)
+
+    def _explain_lost_timeout(self) -> None:
+        attempt = self._attempt
+        if attempt.stop_report is not None and attempt.stop_report["kind"] == "waiting":
+            tasks = {task for task in (attempt.task, *self._tasks.values()) if task is not None}
+            if has_timeout(self._loop, tasks):
+                attempt.explain(_LOST_TIMEOUT)
+
+    def _goes_on(self, result: Step | Wait) -> bool:
+        """Whether it is inside a step that outlives its handler."""
+        is_inner = isinstance(result, Step) and result.outer is not None
+        return is_inner and result.position is not None and self._attempt.stop_report is None
 
     def _look_in(self, seconds: float) -> None:
         if self._timer is not None:

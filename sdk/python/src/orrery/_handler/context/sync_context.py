@@ -12,17 +12,19 @@ from concurrent.futures import Future
 from contextlib import nullcontext
 from datetime import datetime
 from enum import Enum
+from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
 
 from ..._errors import Stopped
 from ..._protocol.keys import Key
-from ..._protocol.options import Named, job_request
+from ..._protocol.options import Named, child_job_request
 from ..._protocol.outbox import Verdict
 from ..._values.durations import Duration
 from .. import wait_calls as calls
 from ..attempt import Attempt
 from ..definition import Handler
 from ..replay.guard import Work
+from ..replay.step_runs import call_function
 from ..step_history import Step, Wait, current_step
 from ..step_options import StepOptions, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
@@ -134,14 +136,14 @@ class Context(BaseContext):
                     self._block([backoff])
                     steps.end_backoff(step, backoff)
                 if step.stored is None and step.outer is None:
-                    self._pass_guard(Work.of("step", step.name))
+                    self._pass_guard(Work.of("step", step.name, step.given_before))
                     self._attempt.note_work()
                 if steps.must_leave(step):
                     self._block([])
                 if step.stored is not None:
                     return steps.result_of(step)
                 try:
-                    self._try(step, lambda: function(*args, **kwargs))
+                    self._try(step, partial(call_function, function, args, kwargs))
                 except BaseException as error:
                     if not steps.outlasts_error(step, error):
                         raise
@@ -175,7 +177,9 @@ class Context(BaseContext):
     ) -> str:
         """Submits a job, which is created when this one completes. Returns its id."""
         return str(
-            self._wait(self._attempt.calls.send(job, job_request(job, options), payload))["id"]
+            self._wait(self._attempt.calls.send(job, child_job_request(job, options), payload))[
+                "id"
+            ]
         )
 
     def sleep(
@@ -385,7 +389,7 @@ class Context(BaseContext):
             ),
         )
         if pending._wait.is_new:
-            self._pass_guard(Work.of("each", pending._call.name))
+            self._pass_guard(Work.of("each", pending._call.name, pending._wait.given_before))
             self._attempt.note_work()
             if self._attempt.leaving is not None:
                 self._block([])
@@ -421,7 +425,7 @@ class Context(BaseContext):
             for verdict in before:
                 self._wait(verdict)
             self._report_started_waits()
-            with steps.calling(step):
+            with steps.runs.calling(step):
                 result = function()
             self._wait(steps.store(step, result))
 
@@ -480,6 +484,8 @@ class Context(BaseContext):
             while attempt.leaving is not None or not (
                 ended := {at: p for at, w in enumerate(waits) if (p := w.position) is not None}
             ):
+                if attempt.is_postponed:
+                    raise Stopped("postponed")
                 if attempt.is_over:
                     raise Stopped("the handler has ended")
                 if not is_own_thread and (refusal := attempt.refusal()) is not None:

@@ -7,12 +7,13 @@ The attempt creates these parts, so they don't import it. A part that needs othe
 from __future__ import annotations
 
 import threading
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from typing import Any, NoReturn, Protocol
 
 from ..._compat import Version
 from ..._protocol.outbox import Verdict
+from ..._protocol.step_starts import StepStarts
 from ..definition import Handler
 from ..guesses.checkpoint_loops import Visit
 from ..step_history import Step
@@ -36,12 +37,17 @@ class AttemptState(Protocol):
     began_at: float
     is_strict: bool
     is_trial: bool
+    revision: int
     is_revised: bool
     has_revision_3: bool
+    has_revision_4: bool
+    starts: StepStarts
 
     def behaves_as(self, version: Version) -> bool: ...
 
     # How far the handler has come.
+    given_position: float
+    replayed_position: float
     own_position: float
 
     @property
@@ -53,24 +59,29 @@ class AttemptState(Protocol):
     @property
     def is_in_other_thread(self) -> bool: ...
     @property
+    def is_in_branch(self) -> bool: ...
+    @property
     def seconds_left(self) -> float: ...
     def note_delivery(self, position: float | None) -> None: ...
     def note_work(self) -> None: ...
 
     # Reports to the node.
+    on_timed_steps: Callable[[list[Step]], object]
+
     def ask(self, fields: dict[str, Any]) -> Future[Verdict]: ...
     def send(self, fields: dict[str, Any]) -> Future[Verdict]: ...
     def explain(self, line: str) -> None: ...
+    def explain_once(self, line: str) -> None: ...
     def warn(self, text: str) -> None: ...
-    def warn_of_unreached(self, is_complete: bool) -> None: ...
 
     # Whether it is ending.
     stop_report: dict[str, Any] | None
     leaving: dict[str, Any] | None
     error: BaseException | None
-    has_failed: bool
     is_mismatched: bool
 
+    @property
+    def is_over(self) -> bool: ...
     @property
     def must_halt(self) -> bool: ...
     def refusal(self) -> Exception | None: ...

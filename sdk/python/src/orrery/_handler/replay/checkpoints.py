@@ -52,6 +52,8 @@ class Checkpoints:
         self.submissions = KeptSubmissions(data.get("steps", ()), batches, attempt.warn)
         self.is_read = False
         """Outside of steps: what a step reads skips nothing outside of it."""
+        self._is_used = False
+        """It was read or written, also inside a step."""
         self._has_guesses = False
         """The handler isn't strict, and has read its checkpoint."""
         self._loops: CheckpointLoops | None = None
@@ -76,9 +78,15 @@ class Checkpoints:
         around = () if (step := current_step.get()) is None else step.outwards()
         return self.is_read or any(one.has_read_checkpoint for one in around)
 
+    def lies_ahead_of(self, position: float) -> bool:
+        """Whether a handler that has got results up to there has yet to come to its checkpoint."""
+        is_unused = self._start != "null" and not self._is_used
+        return is_unused and position < (self._note.get("position") or 0)
+
     def read(self) -> str:
         attempt = self._attempt
         with attempt.lock:
+            self._is_used = True
             if (step := current_step.get()) is not None:
                 step.has_read_checkpoint = True
                 step.resumes |= attempt.is_strict
@@ -93,6 +101,7 @@ class Checkpoints:
         attempt, text = self._attempt, to_text(value, "the checkpoint")
         with attempt.lock:
             attempt.raise_if_suspended()
+            self._is_used = True
             step, loops = current_step.get(), None if self._is_final else self._loops
             attempt.enforce(broken_by_checkpoint(attempt, step), step)
             if attempt.must_halt:
@@ -174,11 +183,16 @@ class Checkpoints:
             self._last_batch = [stored]
             waits.require(stored)
         fields = {"value": self._in_force}
-        if self._loops is not None and self._attempt.has_revision_3:
-            batches = self.submissions.batches
-            note = self._loops.note | ({"submitted": batches} if batches else {})
-            fields["note"] = to_text(note, "the checkpoint's note")
+        if (note := self._new_note()) is not None and self._attempt.has_revision_3:
+            batches = {"submitted": self.submissions.batches} if self.submissions.batches else {}
+            fields["note"] = to_text(note | batches, "the checkpoint's note")
         return self._send(fields)
+
+    def _new_note(self) -> dict[str, Any] | None:
+        if self._loops is not None:
+            return self._loops.note
+        length = self._attempt.waits.length if self._attempt.is_strict else 0
+        return {"position": length} if length else None
 
     def _send(self, fields: dict[str, Any]) -> Future[Verdict]:
         report = {"kind": "checkpoint", **fields}

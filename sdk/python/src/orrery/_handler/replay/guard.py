@@ -7,10 +7,10 @@ docs/reference/worker-protocol-workflows.md.
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from ..._compat import compat_hint
@@ -19,9 +19,10 @@ from ..guesses.next_item import is_next_item
 from ..guesses.warnings import never_reached, not_in_history, out_of_order
 from ..step_history import Step
 from .attempt_state import AttemptState
+from .patience import Patience
 
 PATIENCE_SECONDS = 2.0
-"""For branches whose progress can't be seen: other threads, and I/O outside of steps."""
+"""How long it must be quiet before a missing entry is a mismatch."""
 
 _BY_THE_COPY = (
     "Either the code has changed, or except decides by something that the stored copy of the error"
@@ -51,11 +52,14 @@ class Work:
     """Those of its new steps or waits. `None` stands for anything without a key."""
     changes: Collection[str] = ()
     """Their kinds and names."""
+    given_before: int | None = None
+    """How many stored results the handler had got when it asked for it. `None` for its end."""
     thrown: BaseException | None = None
 
     @staticmethod
-    def of(kind: str, name: str) -> Work:
-        return Work(f"run {title_of(kind, name)}", [key_of(name)], [change_of(kind, name)])
+    def of(kind: str, name: str, given_before: int) -> Work:
+        title = f"run {title_of(kind, name)}"
+        return Work(title, [key_of(name)], [change_of(kind, name)], given_before)
 
 
 class ReplayGuard:
@@ -66,6 +70,7 @@ class ReplayGuard:
     ) -> None:
         """`wake` makes blocked work ask again."""
         self._attempt = attempt
+        self._accepted: Sequence[str] = attempt.data.get("waits", {}).get("accepted", ())
         self._tries = tries
         self._wake = wake
         self.has_new_work = False
@@ -76,7 +81,11 @@ class ReplayGuard:
         self._has_warned_of_order = False
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
-        self._deadline: float | None = None
+        self.patience = Patience(attempt)
+        self.given: list[Entry] = []
+        """The entries whose stored results the handler has got, in that order."""
+        self._gone_ahead: set[str] = set()
+        """The changes that have passed a required entry in place of an accepted one."""
         self._has_item_failed = False
         """That may have ended its loop, before items that came earlier in another attempt."""
 
@@ -84,8 +93,39 @@ class ReplayGuard:
     def has_unreached(self) -> bool:
         return bool(self._unreached)
 
+    @property
+    def is_catching_up(self) -> bool:
+        """The handler has yet to get a stored result, so an earlier attempt has run this code."""
+        may_skip = self._attempt.checkpoints.may_skip
+        for entry, is_required in reversed(self._entries.items()):
+            position = self._positions[entry]
+            if is_required and position < math.inf and not (may_skip and key_of(entry.name)):
+                return self._attempt.given_position < position
+        return False
+
     def is_accepted(self, change: str) -> bool:
-        return change in self._attempt.data.get("waits", {}).get("accepted", ())
+        return change in self._accepted
+
+    def requires_any_after(self, position: float) -> bool:
+        """An open wait doesn't count: it may have lost a race long before."""
+        required = (self._positions[one] for one, counts in self._entries.items() if counts)
+        return any(position < one < math.inf for one in required)
+
+    def has_entry_ahead(self, voided_at: float) -> bool:
+        """Whether the handler has yet to come to one. After this position, any entry counts."""
+        at, given_position = self._positions, self._attempt.given_position
+        unreached = [
+            (one, key_of(one.name))
+            for one, is_required in self._entries.items()
+            if one not in self._reached and not self.is_accepted(one.change)
+            if is_required or at[one] > voided_at
+        ]
+        passed_over = {key for one, key in unreached if at[one] < given_position} - {None}
+        loops = {one.change for one in self._reached if key_of(one.name) is not None}
+        may_skip = self._attempt.checkpoints.may_skip
+        return not all(
+            key in passed_over and (may_skip or one.change in loops) for one, key in unreached
+        )
 
     def reach(self, entry: Entry, may_be_new: bool = True) -> None:
         """The handler calls a step or wait, stored or not."""
@@ -102,12 +142,15 @@ class ReplayGuard:
             )
             if next_one == entry or (takes_any_key and next_one.change == entry.change):
                 del self._after_errors[failed]
-        if self._deadline is not None:
-            self._deadline = None
+        if self.patience.renew():
             self._wake()
 
     def reach_step(self, step: Step) -> None:
-        self.reach(_entry_of(step), may_be_new=step.outer is None and step.line is None)
+        self.reach(entry_of(step), may_be_new=step.outer is None and step.line is None)
+
+    def note_given(self, entry: Entry) -> None:
+        if entry in self._positions:
+            self.given.append(entry)
 
     def note_error(self, name: str) -> None:
         """The handler gets an error, new or stored, from this step or call."""
@@ -115,7 +158,7 @@ class ReplayGuard:
 
     def note_stored_error(self, step: Step) -> None:
         """The handler gets it again, and must go on as it did before."""
-        own, key, entries = _entry_of(step), key_of(step.name), list(self._entries)
+        own, key, entries = entry_of(step), key_of(step.name), list(self._entries)
         if own not in self._entries or self._attempt.behaves_as("0.4"):
             return
         later = entries[entries.index(own) + 1 :]
@@ -134,14 +177,9 @@ class ReplayGuard:
         """
         if (blocker := self._blocker(work)) is None:
             return 0
-        attempt, now = self._attempt, time.monotonic()
-        if not (attempt.is_strict and attempt.handler.is_async):
-            # A timeout would use up the job's attempts, and then undo its steps.
-            seconds = min(PATIENCE_SECONDS, attempt.seconds_left / 2)
-            self._deadline = self._deadline or now + seconds
-            if now < self._deadline:
-                return self._deadline - now
-        entry, failed = blocker
+        attempt, (entry, failed) = self._attempt, blocker
+        if seconds := self.patience.seconds_left(entry.change, PATIENCE_SECONDS):
+            return seconds
         hint = "" if failed is None or attempt.is_strict else compat_hint("0.4")
         attempt.mismatch(_mismatch_message(work, entry, failed) + hint, entry.change, work.thrown)
         return 0
@@ -189,8 +227,31 @@ class ReplayGuard:
     def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
         """An unreached entry, and the step whose error requires it."""
         attempt = self._attempt
-        if attempt.stop_report is not None or attempt.leaving is not None:
+        if attempt.stop_report is not None or attempt.leaving is not None or attempt.is_over:
             return None
+        missing = self._first_missing(work)
+        return None if missing is None or self._replaces_accepted(work, missing[0]) else missing
+
+    def _replaces_accepted(self, work: Work, missing: Entry) -> bool:
+        """Each accepted change lets one name go ahead of the entries that follow it."""
+        if work.given_before is None or not self._accepted:
+            return False
+        at = self._positions
+        earlier = takewhile(lambda one: one != missing, self._entries)
+        left = [
+            at[one] for one in earlier if self.is_accepted(one.change) and one not in self._reached
+        ]
+        given = self.given[: work.given_before]
+        if not left or any(left[-1] < at[one] < at[missing] for one in given):
+            return False
+        ahead = {one.change for one in self.given if at[one] > at[missing]}
+        if len(ahead.union(self._gone_ahead, work.changes)) > len(self._accepted):
+            return False
+        self._gone_ahead.update(work.changes)
+        return True
+
+    def _first_missing(self, work: Work) -> tuple[Entry, Step | None] | None:
+        attempt = self._attempt
         may_skip = attempt.checkpoints.may_skip
         if work.thrown is None and not (attempt.is_strict or attempt.is_replaying):
             self._pass_over_items(work)
@@ -213,7 +274,7 @@ class ReplayGuard:
 
     def _pass_over_items(self, work: Work) -> None:
         for failed, entry in list(self._after_errors.items()):
-            at, failed_at = self._positions, self._positions[_entry_of(failed)]
+            at, failed_at = self._positions, self._positions[entry_of(failed)]
             skipped = any(one.kind == "step" and at[one] < failed_at for one in self._unreached)
             is_past = any(at.get(one, -1) > at[entry] for one in self._reached)
             is_replaced = bool(work.changes) and not is_past
@@ -248,7 +309,7 @@ class ReplayGuard:
         }
 
 
-def _entry_of(step: Step) -> Entry:
+def entry_of(step: Step) -> Entry:
     return Entry("step", *step.stored_try[:2])
 
 
@@ -273,6 +334,8 @@ def _detours(lines: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
     detours = []
     later: dict[object, float] = {}
     for line in reversed(lines):
+        if is_marker(line.get("name", "")):
+            continue
         use = line["id"] if "id" in line else (line["name"], line["turn"])
         if use == "" or line.get("again") or (use in later and "backoffMs" not in line):
             detours.append((line["position"], later.get(use, math.inf) - 1))

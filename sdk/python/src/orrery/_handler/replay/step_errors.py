@@ -9,19 +9,30 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..._protocol.failure import grouped_errors
-from ..._protocol.keys import key_of
+from ..._protocol.keys import change_of, key_of
 from ..guesses.warnings import retry_after_reaction
 from ..step_history import Step
+
+
+class Use(NamedTuple):
+    """The handler has called a step or wait."""
+
+    moment: int
+    key: str | None
+    is_in_branch: bool
+    """It did so in a thread or task that it has started."""
 
 
 @dataclass(eq=False)
 class _Failure:
     step: Step
+    use: Use
+    failed_at: int
     error: BaseException | None = None
     """What `ctx.step` has raised, once it has."""
     task: asyncio.Task[Any] | None = None
@@ -30,6 +41,8 @@ class _Failure:
     reaction: str | None = None
     """The first step or child that the handler has run since."""
     waited: bool = False
+    has_other_items: bool = False
+    """They have gone on since, which builds on nothing."""
     superseded: bool = False
     sleeps: list[str] = field(default_factory=list)
     """The ids of the unnamed sleeps since. If the step succeeds, other sleeps get their turns."""
@@ -73,20 +86,28 @@ class StepErrors:
     """Not thread-safe: the host's lock guards it."""
 
     def __init__(self, is_strict: bool) -> None:
-        self.under_way: dict[Step, int] = {}
-        """The steps that have not ended, with the moments of their use."""
+        self.under_way: dict[Step, Use] = {}
+        """The steps that have not ended."""
         self._is_strict = is_strict
         self._failures: dict[Step, _Failure] = {}
         self._clock = itertools.count()
         self._has_work = False
-        self._half_done_at = -1
-        """When the latest step was used that has failed, and of which a retry may skip a part."""
+        self._half_done: list[Use] = []
+        """The steps that have failed, and of which a retry may skip a part."""
+        self._last_error_at = -1
+        self._items: dict[str | None, dict[str, int]] = {}
+        """For each key: the kinds and names that were used with it, and when first."""
 
     def note_failure(self, step: Step) -> None:
         """The step has failed, now or in an earlier attempt. The handler has yet to hear of it."""
-        self._failures[step] = _Failure(step)
+        use = self.under_way.get(step, Use(-1, None, False))
+        self._failures[step] = _Failure(step, use, next(self._clock))
         if step.resumes or step.inner:
-            self._half_done_at = max(self._half_done_at, self.under_way.get(step, -1))
+            self._half_done.append(use)
+
+    def note_error(self) -> None:
+        """The handler gets one from an outer step or a child."""
+        self._last_error_at = next(self._clock)
 
     def note_raised(self, step: Step, error: BaseException) -> None:
         if (failure := self._failures.pop(step, None)) is not None:
@@ -95,23 +116,25 @@ class StepErrors:
             with contextlib.suppress(RuntimeError):  # A `def` handler has no event loop.
                 failure.task = asyncio.current_task()
 
-    def note_use(self) -> int:
-        """The handler uses a step or wait. Returns the moment, for `note_completed`."""
-        now = next(self._clock)
+    def note_use(self, kind: str, name: str, is_in_branch: bool) -> Use:
+        """The handler uses a step or wait."""
+        now, key = next(self._clock), key_of(name) if self._is_strict else None
+        if key is not None:
+            self._items.setdefault(key, {}).setdefault(change_of(kind, name), now)
         for failure in self._failures.values():
             if failure.received_at is None and failure.is_received():
                 failure.received_at = now
-        return now
+        return Use(now, key, is_in_branch)
 
-    def note_completed(self, step: Step, used_at: int) -> None:
+    def note_completed(self, step: Step, use: Use) -> None:
         self._has_work = True
-        for failure in self._received_by(used_at):
+        for failure in self._followed_by(use):
             failure.reaction = failure.reaction or step.name
         for failure in self._failures.values():
             failure.superseded |= failure.step.name == step.name
 
-    def note_wait(self, kind: str, name: str, wait_id: str) -> None:
-        for failure in self._received_by(self.note_use()):
+    def note_wait(self, kind: str, name: str, wait_id: str, is_in_branch: bool) -> None:
+        for failure in self._followed_by(self.note_use(kind, name, is_in_branch)):
             failure.waited = True
             if kind in ("call", "each"):
                 failure.reaction = failure.reaction or name
@@ -125,6 +148,11 @@ class StepErrors:
         """Whether this is the last error of a step with `retry`."""
         return any(failure.step.retry is not None for failure in self._escaped(thrown))
 
+    def has_cut_short(self, running: Iterable[Step], thrown: BaseException | None) -> bool:
+        """Whether a failure took the handler from these steps. Else it may have given them up."""
+        uses = (self.under_way[step] for step in running if step in self.under_way)
+        return bool(self._escaped(thrown)) or any(use.moment < self._last_error_at for use in uses)
+
     def rule(
         self, thrown: BaseException | None, is_behind: Callable[[Step], bool]
     ) -> RerunDecision:
@@ -132,7 +160,8 @@ class StepErrors:
         decision = RerunDecision()
         cause = None if thrown is None else thrown.__cause__
         escaped = self._escaped(thrown)
-        followed = set(self._received_by(max([self._half_done_at, *self.under_way.values()])))
+        unfinished = (*self._half_done, *self.under_way.values())
+        followed = {failure for use in unfinished for failure in self._followed_by(use)}
         if all(failure.step.error is None for failure in escaped):
             # What built on a stored error may come later, or be skipped by a checkpoint.
             followed |= {one for one in self._failures.values() if one.step.error is not None}
@@ -147,6 +176,7 @@ class StepErrors:
                 or is_direct
             )
             is_handled |= self._is_strict and failure in followed
+            is_handled |= failure.has_other_items and not _is_like(failure, escaped)
             # Keys may come in another order.
             may_be_early = failure in escaped and key_of(step.name) is not None
             if step.error is not None and is_behind(step) and not may_be_early:
@@ -172,8 +202,8 @@ class StepErrors:
     def _follower(self, failure: _Failure) -> str | None:
         """A step that has begun since the handler got this error, and is still running."""
         since = failure.received_at
-        later = (step for step, at in self.under_way.items() if since is not None and at >= since)
-        return next((step.name for step in later), None)
+        uses = () if since is None else self.under_way.items()
+        return next((step.name for step, use in uses if use.moment >= (since or 0)), None)
 
     def _escaped(self, thrown: BaseException | None) -> list[_Failure]:
         ids, failures = _ids_in(thrown), self._failures.values()
@@ -190,10 +220,32 @@ class StepErrors:
         elif failure.reaction and failure.had_work and failure.waited:
             decision.forbid_retry(_not_retried(failure))
 
-    def _received_by(self, moment: int) -> Iterator[_Failure]:
+    def _followed_by(self, use: Use) -> list[_Failure]:
+        """The errors on which it may build. Those of other items only take note of it."""
+        followed = []
         for failure in self._failures.values():
-            if failure.received_at is not None and failure.received_at <= moment:
-                yield failure
+            if failure.received_at is None or failure.received_at > use.moment:
+                continue
+            if self._is_other_item(failure, use):
+                failure.has_other_items = True
+            else:
+                followed.append(failure)
+        return followed
+
+    def _is_other_item(self, failure: _Failure, later: Use) -> bool:
+        """One beside the failed item, or in the next round of its loop."""
+        key = failure.use.key
+        if key is None or later.key in (None, key):
+            return False
+        change, first_at = next(iter(self._items[later.key].items()))
+        is_next_round = first_at > failure.failed_at and change in self._items[key]
+        return is_next_round or (failure.use.is_in_branch and later.is_in_branch)
+
+
+def _is_like(failure: _Failure, escaped: list[_Failure]) -> bool:
+    """Whether the handler may have raised another item's error in place of this one."""
+    is_for_items = failure.use.is_in_branch and all(one.use.key is not None for one in escaped)
+    return is_for_items or any(one.failed_at < failure.failed_at for one in escaped)
 
 
 def _ids_in(thrown: BaseException | None) -> set[int]:

@@ -7,7 +7,6 @@ each try of it in `running`.
 from __future__ import annotations
 
 import asyncio
-import logging
 import math
 import time
 from collections.abc import Callable, Iterator
@@ -15,15 +14,10 @@ from concurrent.futures import Future
 from contextlib import contextmanager
 from typing import Any, Protocol
 
-from ..._errors import (
-    ReportRefusedError,
-    StepRefusedError,
-    StepTimeoutError,
-    Stopped,
-    UnsendableError,
-)
+from ..._errors import ReportRefusedError, StepRefusedError, Stopped, UnsendableError
 from ..._protocol.failure import OVERRUN, failure_report
 from ..._protocol.keys import PATCH_MARKER, stored_name
+from ..._protocol.options import for_revision
 from ..._protocol.outbox import Verdict, after, pending_verdict
 from ..._values.json_text import to_text
 from ..._values.parsing import parse
@@ -34,13 +28,14 @@ from ..step_history import Step, StepHistory, Wait, current_step
 from ..step_options import RetryPolicy, UndoCall, take_options, timeout_seconds
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
-from .guard import ReplayGuard
-from .rules import broken_by_patch, broken_by_use
+from .guard import ReplayGuard, entry_of
+from .patches import Patches
+from .rules import broken_by_use
+from .running_steps import RunningSteps
 from .step_errors import StepErrors
+from .step_runs import StepRuns
 from .submit_calls import SubmitCalls
 from .waits import Waits
-
-logger = logging.getLogger("orrery")
 
 _RERUN_MAX = 1000
 _IN_PLACE_MS_MAX = 5_000
@@ -63,15 +58,15 @@ class Steps:
         self.history = StepHistory(data.get("steps", ()), data.get("waits", {}).get("ended", ()))
         self.errors = StepErrors(attempt.is_strict)
         self.guard = ReplayGuard(attempt, self.history.tries, lambda: attempt.waits.on_change())
+        self.runs = StepRuns(attempt, self.guard.patience)
+        self.patches = Patches(attempt, self.history, self.guard, self.runs)
         self.under_way: set[str] = set()
         self.rerun: list[tuple[str, int, int] | str] = [*self.history.again]
         """The stored tries that the next attempt runs again, if this one fails."""
-        self.unfinished: dict[Step, Future[Verdict]] = {}
-        """The running outer steps. Each future ends when its step is stored or has failed."""
+        self.unfinished = RunningSteps(attempt)
         self._attempt = attempt
         self._waits = attempt.waits
         self._has_run_again = False
-        self._patches: dict[str, bool] = {}
         cursors = data.get("waits", {}).get("cursors", ())
         self._cursors = {(one["name"], one["turn"]): one["value"] for one in cursors}
 
@@ -83,25 +78,30 @@ class Steps:
         attempt = self._attempt
         with attempt.lock:
             step = self._begin(name, take_options(function, kwargs))
-            used_at = self.errors.note_use()
+            use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
-                self.errors.under_way[step] = used_at
+                self.errors.under_way[step] = use
+                self._waits.lost_signals.note_use()
+                if use.is_in_branch and attempt.handler.is_async:
+                    step.task = asyncio.current_task()
         try:
             yield step
         except BaseException as error:
             with attempt.lock:
                 if isinstance(error, Exception):
-                    attempt.note_delivery(step.position)
+                    self._note_delivery(step)
                     self.guard.note_error(step.name)
+                    if step.outer is None:
+                        self.errors.note_error()
                     if step.error is not None:
                         self.guard.note_stored_error(step)
                 self.errors.note_raised(step, error)
             raise
         else:
             with attempt.lock:
-                attempt.note_delivery(step.position)
+                self._note_delivery(step)
                 if step.outer is None:
-                    self.errors.note_completed(step, used_at)
+                    self.errors.note_completed(step, use)
                     if step.line is None and not attempt.is_in_other_thread:
                         self.guard.has_new_result = True
         finally:
@@ -126,14 +126,7 @@ class Steps:
         except ValueError as error:
             raise self._refuse(f"ctx.patched: {error}") from None
         with attempt.lock:
-            if name not in self._patches:
-                attempt.enforce(broken_by_patch(attempt, patch_id), None)
-                marker = self.history.use(name, None)
-                is_new = marker.stored is None and not self.guard.has_unreached
-                self._patches[name] = is_new or marker.stored is not None
-                if is_new and attempt.leaving is None:
-                    self._waits.require(self._waits.store_step(marker, marker.report("true")))
-            return self._patches[name]
+            return self.patches.answer(name, patch_id)
 
     def must_leave(self, step: Step) -> bool:
         """Whether the step may not go on, because the attempt ends when the running ones have."""
@@ -162,15 +155,17 @@ class Steps:
         attempt, waits = self._attempt, self._waits
         with attempt.lock:
             attempt.raise_if_stopped()
-            if step.outer is None and attempt.has_failed:
-                raise asyncio.CancelledError if attempt.handler.is_async else Stopped("failed")
+            if step.outer is None and attempt.is_over:
+                why = f'the step "{step.name}" can\'t run, because its handler has ended'
+                raise (asyncio.CancelledError if attempt.handler.is_async else Stopped)(why)
             self._drop_backoff(step)
             self._has_run_again |= bool(step.line and step.line.get("again"))
-            step.has_ended_try = False
+            step.has_ended_try, step.run = False, None
             waits.working += 1
             if step.outer is None:
-                self.unfinished[step] = pending_verdict()
+                self.unfinished.add(step)
             if step.outer is None and attempt.is_revised:
+                self.patches.void_passed_over()
                 waits.store_failures()
             before = waits.unsettled() if step.outer is None else []
         previous = current_step.set(step)
@@ -184,30 +179,14 @@ class Steps:
                 self._end_work(step if step.stored is None else None)
             current_step.reset(previous)
 
-    @contextmanager
-    def calling(self, step: Step) -> Iterator[None]:
-        """Encloses the call of the step's function, which its `timeout` bounds."""
-        step.deadline = time.monotonic() + step.timeout_seconds
-        try:
-            yield
-        except (Stopped, asyncio.CancelledError) as stop:
-            if self._attempt.stop_report is not None:
-                raise
-            self._warn_of_stop(step)
-            if isinstance(stop, Stopped) and time.monotonic() >= step.deadline:
-                limit = f"its timeout of {step.timeout_seconds:g} s"
-                raise StepTimeoutError(f'the step "{step.name}" ran longer than {limit}') from stop
-            raise
-        finally:
-            step.deadline = math.inf
-
     def fail(self, step: Step, error: BaseException) -> None:
         """Its try has ended with this error, or its task was cancelled."""
         if step.has_returned and isinstance(error, UnsendableError | ReportRefusedError):
             vars(error)["retryable"] = False  # A retry would repeat its effect, and fail again.
         if step.retry is not None and isinstance(error, Exception):
-            self._log(f'try {step.try_number} of the step "{step.name}" failed', error)
+            self.runs.log(f'try {step.try_number} of the step "{step.name}" failed', error)
         with self._attempt.lock:
+            self.runs.note_failure(step, error)
             self._note_failure(step, error)
 
     def note_stop(self, timeout: BaseException | None) -> None:
@@ -215,7 +194,7 @@ class Steps:
         if self._attempt.behaves_as("0.4"):
             timeout = None
         for step in [one for one in self.unfinished if not one.has_ended_try]:
-            self._warn_of_stop(step)
+            self.runs.warn_of_stop(step)
             if timeout is not None and step.retry is not None and step.retry.counts_timeout:
                 fields = step.report("null") | {"error": step_error_report(timeout)}
                 delay_ms = step.retry.backoff_ms({"error": OVERRUN}, step.failures + 1)
@@ -324,6 +303,7 @@ class Steps:
         step.retry, step.undo, step.timeout_seconds = retry, undo, seconds
         step.cursor = self._cursors.get((name, step.turn), "null")
         self.guard.reach_step(step)
+        step.given_before = len(self.guard.given)
         self.under_way.add(name)
         if step.line is not None and step.line["turn"] != step.turn:
             attempt.warn(result_of_later_use(name))
@@ -336,7 +316,7 @@ class Steps:
             )
         elif step.line is not None and "backoffMs" in step.line:
             step.backoff = self._waits.begin_backoff(
-                name, step.line["backoffTurn"], step.line["backoffMs"]
+                step, step.line["backoffTurn"], step.line["backoffMs"]
             )
         elif step.error is not None:
             if attempt.is_revised:
@@ -344,6 +324,13 @@ class Steps:
             if is_cancellation(step.error):
                 step.position = None  # It never ended: the handler will cancel it again.
         return step
+
+    def _note_delivery(self, step: Step) -> None:
+        if step.outer is None:
+            self._waits.lost_signals.note_result()
+            if step.line is not None and step.run is None:
+                self.guard.note_given(entry_of(step))
+        self._attempt.note_delivery(step.position)
 
     def _note_failure(self, step: Step, error: BaseException) -> None:
         attempt, waits = self._attempt, self._waits
@@ -356,7 +343,7 @@ class Steps:
             step.outer.calls += step.calls
             step.outer.verdicts += step.verdicts
             return
-        is_over = attempt.stop_report is not None or attempt.has_failed or attempt.refusal()
+        is_over = attempt.stop_report is not None or attempt.is_over or attempt.refusal()
         if is_over or not (is_cancelled or isinstance(error, Exception)):
             return
         failed = failure_report(error, with_bases=True)
@@ -370,12 +357,11 @@ class Steps:
         else:
             waits.store_try(step, fields | {"backoffMs": delay_ms})
             attempt.calls.take_back(step.calls)
+            step.run = None
             step.failures += 1
             step.try_number += 1
             self.history.backoffs[step.name] += 1
-            step.backoff = waits.begin_backoff(
-                step.name, self.history.backoffs[step.name], delay_ms
-            )
+            step.backoff = waits.begin_backoff(step, self.history.backoffs[step.name], delay_ms)
             step.backoff.is_in_place = self._waits_in_place(step, delay_ms)
             return
         if attempt.is_revised:
@@ -402,20 +388,9 @@ class Steps:
         if misfit is not None:
             line = f'undoing the step "{step.name}" would fail, because {misfit}. Set undo.payload'
             self._attempt.explain(line)
-            self._log(line)
-        return {"kind": "undo", "request": step.undo.request, "payload": payload, **step.identity}
-
-    def _warn_of_stop(self, step: Step) -> None:
-        if step.undo is not None:
-            self._attempt.explain(
-                f'the step "{step.name}" was told to stop while it was running. If it still takes'
-                " effect, it is not undone unless this log says so"
-            )
-
-    def _log(self, line: str, error: Exception | None = None) -> None:
-        job_id, name = self._attempt.data["jobId"], self._attempt.handler.name
-        job = {"orrery_job_id": job_id, "orrery_job_name": name}
-        logger.warning("Job %s (%s): %s", job_id, name, line, exc_info=error, extra=job)
+            self.runs.log(line)
+        request = for_revision(step.undo.request, self._attempt.revision)
+        return {"kind": "undo", "request": request, "payload": payload, **step.identity}
 
     def _refuse(self, message: str) -> Exception:
         return self._attempt.refuse(StepRefusedError(message, retryable=False))
@@ -427,7 +402,6 @@ class Steps:
 
     def _end_work(self, finished: Step | None) -> None:
         self._waits.working -= 1
-        if finished in self.unfinished:
-            self.unfinished.pop(finished).set_result({})
+        self.unfinished.remove(finished)
         if self._waits.in_use:
             self._waits.on_change()

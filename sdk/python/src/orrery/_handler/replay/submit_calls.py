@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from concurrent.futures import Future
 from typing import Any, Protocol
@@ -31,6 +32,8 @@ class SubmitCalls:
         self._attempt = attempt
         self._kept = attempt.checkpoints.submissions
         self._calls: list[Call] = []
+        self._new: list[Call] = []
+        """Those of them that no earlier attempt has made."""
         self._outside_steps = 0
 
     def with_restored(self, history: StepHistory) -> list[Call]:
@@ -44,7 +47,7 @@ class SubmitCalls:
             request = untraced(request)
         try:
             call: Call = {
-                "request": child_text(request, attempt.has_revision_3),
+                "request": child_text(request, attempt.revision),
                 "payload": to_text(payload_for(job, payload), "the payload"),
             }
         except ValueError as error:
@@ -59,6 +62,8 @@ class SubmitCalls:
             if may_skip and repeated is None:
                 self._kept.note_sent(call, verdict)
             self._calls.append(call)
+            if repeated is None and not attempt.is_repeating:
+                self._new.append(call)
             self.verdicts.append(verdict)
             if step is not None:
                 step.calls.append(call)
@@ -68,7 +73,18 @@ class SubmitCalls:
     def take_back(self, calls: list[Call]) -> None:
         """Drops those of a step's try that another one follows."""
         self._calls = [call for call in self._calls if call not in calls]
+        self._new = [call for call in self._new if call not in calls]
         self._kept.forget(calls)
+
+    def explain_delay(self) -> None:
+        """The job is suspended, perhaps for something that a submitted job was meant to cause."""
+        if self._new:
+            name = json.loads(self._new[0]["request"])["name"]
+            self._attempt.explain(
+                f'the job waits, but "{name}" from ctx.submit is only created when the job'
+                " completes. To start it now, use ctx.call, with detached if you don't need its"
+                " result"
+            )
 
     def note_refusals(self) -> None:
         for verdict in self.verdicts:

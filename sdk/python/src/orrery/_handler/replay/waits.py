@@ -14,15 +14,18 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from ..._compat import compat_hint
-from ..._protocol.checks import Check, chars
+from ..._protocol.checks import chars
 from ..._protocol.failure import failure_report
-from ..._protocol.keys import BACKOFF_SUFFIX, change_of, title_of
+from ..._protocol.keys import BACKOFF_SUFFIX, key_of, title_of
 from ..._protocol.outbox import Verdict, pending_verdict
+from ..._protocol.step_starts import StepTry
 from ..guesses.checkpoint_loops import Visit
 from ..step_history import Step, Wait
-from ..wait_calls import PAYLOAD_CHARS_MAX
+from ..wait_calls import PAYLOAD_CHARS_MAX, WaitCall
 from .attempt_state import AttemptState
+from .call_turns import CallTurns
 from .guard import Entry, ReplayGuard, Work
+from .lost_signals import LostSignals
 from .rules import broken_by_use
 from .step_errors import StepErrors
 
@@ -35,6 +38,7 @@ REVISION = 2
 class _StepReport:
     step: Step
     fields: dict[str, Any]
+    run: StepTry | None
     failed_at: int | None = None
     """The position of an error that is stored later than it came."""
     verdict: Future[Verdict] = field(default_factory=pending_verdict)
@@ -45,6 +49,8 @@ class _Attempt(AttemptState, Protocol):
     def guard(self) -> ReplayGuard: ...
     @property
     def step_errors(self) -> StepErrors: ...
+    def void_passed_patches(self) -> bool: ...
+    def note_waiting(self, only_for_backoffs: bool) -> None: ...
 
 
 class Waits:
@@ -58,7 +64,8 @@ class Waits:
         stored = attempt.data.get("waits", {})
         ended = stored.get("ended", ())
         self.in_use = bool(stored)
-        self.length = len(attempt.data.get("steps", ())) + len(ended)
+        self.stored_length = len(attempt.data.get("steps", ())) + len(ended)
+        self.length = self.stored_length
         """The position of the next new result."""
         self.working = 0
         """How many steps are running."""
@@ -66,6 +73,7 @@ class Waits:
         """When to ask the node for outcomes again, if the handler has other work."""
         self.on_change: Callable[[], object] = lambda: None
         """Called, in any thread, when `advance` may have more to do."""
+        self.lost_signals = LostSignals(attempt)
         self._attempt = attempt
         self._ended: dict[str, Mapping[str, Any]] = {one["id"]: one for one in ended}
         self._open = {one["id"]: one for one in stored.get("open", ())}
@@ -73,6 +81,7 @@ class Waits:
         self._signals: int = stored.get("signals", 0)
         self._pending: dict[str, Wait] = {}
         self._turns: dict[tuple[str, str], int] = {}
+        self._call_turns: dict[str, CallTurns] = {}
         self._called: set[str] = set()
         self._delivered: set[str] = set()
         self._backoffs: set[Wait] = set()
@@ -109,19 +118,23 @@ class Waits:
         keys = {wait.key for wait in new}
         if self._attempt.is_trial and not keys:  # It looks ahead to what follows these waits.
             keys = {wait.key for wait in self._pending.values()} - {None} or {None}
-        return Work("wait", keys, [change_of(w.identity["kind"], w.identity["name"]) for w in new])
+        given = max((wait.given_before for wait in new or self._pending.values()), default=0)
+        return Work("wait", keys, [wait.change for wait in new], given)
 
-    def use(self, kind: str, name: str, check: Check | None) -> Wait:
+    def use(self, call: WaitCall) -> Wait:
         """The next use of a name. Ends the attempt if it was stored for something else."""
-        attempt = self._attempt
-        turn = self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
+        attempt, kind, name, check = self._attempt, call.kind, call.name, call.check
+        turn = self._next_turn(call)
         wait = self._find(kind, name, turn)
         self._called.add(wait.id)
         if (broken := broken_by_use(attempt, kind, name, turn)) is not None:
             attempt.mismatch(broken)
         guard, entry = attempt.guard, Entry(kind, name, turn)
         guard.reach(entry)
-        attempt.step_errors.note_wait(kind, name, wait.id)
+        wait.given_before = len(guard.given)
+        attempt.step_errors.note_wait(kind, name, wait.id, attempt.is_in_branch)
+        if attempt.handler.is_async:  # `ctx.first` gives up its losers.
+            self.lost_signals.note_use(wait, call.terms.get("signal"))
         stored, fits = wait.outcome or self._open.get(wait.id), True
         if check is not None and stored is None:
             wait.identity["check"] = check.for_new_wait()
@@ -133,9 +146,10 @@ class Waits:
             attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
         return wait
 
-    def begin_backoff(self, step_name: str, turn: int, delay_ms: int) -> Wait:
+    def begin_backoff(self, step: Step, turn: int, delay_ms: int) -> Wait:
         """The sleep before a step's next try. The handler's own waits don't count it."""
-        wait = self._find("sleep", f"{step_name}{BACKOFF_SUFFIX}", turn)
+        wait = self._find("sleep", f"{step.name}{BACKOFF_SUFFIX}", turn)
+        wait.given_before = step.given_before
         if wait.is_new:
             self.prepare(wait, {"delayMs": delay_ms})
         wait.is_awaited = True
@@ -149,8 +163,11 @@ class Waits:
     def note_delivery(self, wait: Wait) -> None:
         """The handler gets its outcome."""
         self._delivered.add(wait.id)
+        self.lost_signals.note_result(wait)
         self._attempt.note_delivery(wait.position)
+        self._attempt.guard.note_given(Entry(*(wait.identity[key] for key in Entry._fields)))
         if "error" in (wait.outcome or {}):
+            self._attempt.step_errors.note_error()
             self._attempt.guard.note_error(wait.identity["name"])
         if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
             self._attempt.step_errors.note_completed_child()
@@ -176,7 +193,7 @@ class Waits:
 
     def store_step(self, step: Step, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a step's report, and gives the step the next position."""
-        return self._hold(_StepReport(step, fields))
+        return self._hold(_StepReport(step, fields, step.run))
 
     def store_try(self, step: Step, fields: dict[str, Any]) -> None:
         """Likewise for the error of a step with `retry`."""
@@ -185,7 +202,7 @@ class Waits:
 
     def note_failure(self, step: Step, fields: dict[str, Any]) -> None:
         """The error is stored if the handler goes on, so that replays take the same way."""
-        self._failed.append(_StepReport(step, fields, self.length))
+        self._failed.append(_StepReport(step, fields, step.run, self.length))
         if self._reporting:
             # That report may take a signal, whose wait must get it before the error cancels it.
             step.position = None
@@ -245,6 +262,8 @@ class Waits:
             attempt.note_work()
         if attempt.is_trial:
             return None if attempt.leaving is None else self._leave(attempt.leaving)
+        if unsent and attempt.void_passed_patches():
+            return
         if self._failed and (is_idle or unsent):
             return self.store_failures()
         begin = _first_report_of(unsent)
@@ -263,8 +282,8 @@ class Waits:
             and any(wait_id.startswith("signal:") for wait_id in awaited)
         )
         if is_idle and len(begin) == len(unsent) and not may_have_signal:
-            if attempt.handler.is_async:  # Otherwise a thread may not have come to its step yet.
-                attempt.warn_of_unreached(is_complete=False)
+            self.lost_signals.note_rest()
+            attempt.note_waiting({wait.id for wait in self._backoffs}.issuperset(awaited))
             attempt.suspend({"kind": "waiting", **report})
         elif is_idle or unsent or (awaited and time.monotonic() >= self.ask_at):
             self._reporting = True
@@ -290,6 +309,18 @@ class Waits:
 
         self.on_change = go_on
         go_on()
+
+    def _next_turn(self, call: WaitCall) -> int:
+        kind, name = call.kind, call.name
+        if call.payload is None or call.check is None or key_of(name) is not None:
+            self._turns[kind, name] = self._turns.get((kind, name), 0) + 1
+            return self._turns[kind, name]
+        if name not in self._call_turns:
+            stored = (*self._open.values(), *self._ended.values())
+            self._call_turns[name] = CallTurns(name, stored, self._attempt.warn)
+        # What a checkpoint has skipped is guessed from the order alone.
+        payload = None if self._attempt.checkpoints.may_skip else call.payload
+        return self._call_turns[name].take(call.check, payload)
 
     def _find(self, kind: str, name: str, turn: int) -> Wait:
         self.in_use = True
@@ -359,7 +390,12 @@ class Waits:
 
         self.length += 1
         self._storing += 1
-        self._attempt.send(report.fields | position).add_done_callback(stored)
+        fields = report.fields | position
+        if report.run is not None and self._attempt.has_revision_4:
+            self._attempt.starts.forget(report.run)
+            times = report.run.times()
+            fields |= times if "error" in fields else {"runMs": times["runMs"]}
+        self._attempt.send(fields).add_done_callback(stored)
 
 
 def _first_report_of(unsent: list[Wait]) -> list[Wait]:

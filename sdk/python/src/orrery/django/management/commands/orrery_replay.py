@@ -4,7 +4,7 @@ from typing import Any
 
 from django.core.management.base import CommandError, CommandParser
 
-from ...._command import ALL_SKIPPED, add_replay_arguments, report_text
+from ...._command import add_replay_arguments, report_text, why_unchecked
 from ...._errors import OrreryError
 from . import orrery_worker
 
@@ -22,7 +22,7 @@ class Command(orrery_worker.Command):
         except (CommandError, OrreryError, ValueError) as error:
             raise CommandError(str(error), returncode=2) from error
         self.stdout.write(report_text(report, as_json=flags["json"]))
-        if report.skipped and not report.replayed:
-            raise CommandError(ALL_SKIPPED, returncode=3)
+        if why := why_unchecked(report, flags["fail_on_skipped"]):
+            raise CommandError(why, returncode=3)
         if report.strayed:
             raise CommandError("This code doesn't fit the jobs above.")

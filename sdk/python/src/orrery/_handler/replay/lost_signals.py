@@ -1,0 +1,54 @@
+"""Notices a signal that goes to a `wait_for` which has lost a race, but was never cancelled."""
+
+from __future__ import annotations
+
+from ..step_history import Wait
+from .attempt_state import AttemptState
+
+
+class LostSignals:
+    """Follows the handler's outer steps and waits. Not thread-safe: the host's lock guards it."""
+
+    def __init__(self, attempt: AttemptState) -> None:
+        self._attempt = attempt
+        self._moves = 0
+        """How often the handler has gone on from a result to another step or wait."""
+        self._has_result = False
+        self._pending: dict[Wait, tuple[str, int]] = {}
+        """The waits for signals, each with its signal and the moves before it."""
+        self._unanswered: tuple[Wait, str] | None = None
+        """A wait that the handler may have left behind, and the signal that it has just got."""
+        self._lost: set[str] = set()
+
+    def note_use(self, wait: Wait | None = None, signal: str | None = None) -> None:
+        self._moves += self._has_result
+        self._has_result, self._unanswered = False, None
+        if wait is not None and signal is not None:
+            self._pending[wait] = signal, self._moves
+            if signal in self._lost:
+                self._explain(signal)
+
+    def note_result(self, wait: Wait | None = None) -> None:
+        self.note_rest()
+        self._has_result = True
+        if wait in self._pending:
+            signal, moves = self._pending.pop(wait)
+            if moves < self._moves and "result" in (wait.outcome or {}):
+                self._unanswered = wait, signal
+
+    def note_rest(self) -> None:
+        """The handler has reacted to its last result as far as it will."""
+        if self._unanswered is not None:
+            (taker, signal), self._unanswered = self._unanswered, None
+            self._lost.add(signal)
+            others = (wait for wait, (its, _) in self._pending.items() if its == signal)
+            if taker.key is None and any(one.is_awaited and one.key is None for one in others):
+                self._explain(signal)
+
+    def _explain(self, signal: str) -> None:
+        self._lost.discard(signal)
+        if not self._attempt.is_replaying:
+            self._attempt.explain_once(
+                f'the signal "{signal}" went to an earlier wait_for, and the handler did nothing'
+                " with it. If that wait has lost a race, cancel its task, or use its timeout"
+            )

@@ -1,0 +1,67 @@
+"""The outer steps that are running, for which the end of their attempt may have to wait."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+
+from ..._protocol.outbox import Verdict, after, pending_verdict
+from ..step_history import Step
+from .attempt_state import AttemptState
+
+_SECONDS_WITHOUT_TIMEOUT = 600
+
+
+class RunningSteps:
+    """Not thread-safe: the host's lock guards it."""
+
+    def __init__(self, attempt: AttemptState) -> None:
+        self._attempt = attempt
+        self._ends: dict[Step, Future[Verdict]] = {}
+        self._timer: threading.Timer | None = None
+
+    def __iter__(self) -> Iterator[Step]:
+        return iter(list(self._ends))
+
+    def add(self, step: Step) -> None:
+        self._ends[step] = pending_verdict()
+
+    def remove(self, step: Step | None) -> None:
+        """It is stored, or has failed."""
+        if step in self._ends:
+            self._ends.pop(step).set_result({})
+        if self._timer is not None and not self._ends:
+            self._timer.cancel()
+
+    def after(self, steps: list[Step], then: Callable[[], object]) -> None:
+        after([self._ends[step] for step in steps], lambda _: then())
+
+    def limit_wait(self, is_cut_short: bool, then: Callable[[], object]) -> None:
+        """Sees to it that nothing waits for good for the steps without undo.
+
+        Unless a failure has cut them short, the handler may have given up on one that hangs.
+        """
+
+        def leave_behind() -> None:
+            with self._attempt.lock:
+                left = [step for step in self if step.undo is None and not step.has_returned]
+                for step in left:
+                    self.explain_left_behind(step)
+                for step in left:
+                    self.remove(step)
+                then()
+
+        if self._timer is None and not (is_cut_short and "timeoutMs" in self._attempt.data):
+            seconds = (
+                _SECONDS_WITHOUT_TIMEOUT if is_cut_short else self._attempt.handler.grace_seconds
+            )
+            self._timer = threading.Timer(seconds, leave_behind)
+            self._timer.daemon = True
+            self._timer.start()
+
+    def explain_left_behind(self, step: Step) -> None:
+        self._attempt.explain(
+            f'the step "{step.name}" was still running when the attempt ended, so a retry runs it'
+            " again"
+        )

@@ -1,0 +1,63 @@
+"""The client's calls, and the options of children, that only a real node has."""
+
+import uuid
+from typing import Any
+
+import pytest
+from rig import Effects, Rig, result_of, until_waiting
+
+import orrery
+
+
+def test_a_retry_from_a_step_keeps_the_earlier_ones(rig: Rig, effects: Effects) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        for name in ("charge", "tax"):
+            await ctx.step(name, effects.do, name)
+
+    result_of(job := rig.start_strict(run))
+    job.retry(from_step="tax", from_turn=1, rerun_id="new rate")
+    result_of(job)
+    assert effects == ["charge", "tax", "tax"]
+
+
+def test_a_purge_can_include_descendants(rig: Rig) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> str:
+        return await ctx.submit("act", "wait")
+
+    child = rig.client.job(result_of(job := rig.start(run)))
+    until_waiting(child, "go")
+    with pytest.raises(orrery.RefusedError, match=f"409 job {job.id} stays: .+"):
+        job.purge(descendants=True)
+    child.cancel()
+    job.purge(descendants=True)
+    for call in (child.get, job.get, lambda: job.purge(descendants=True)):
+        with pytest.raises(orrery.RefusedError, match="404"):
+            call()
+
+
+def test_a_child_inherits_the_key_unless_it_asks_for_none(rig: Rig) -> None:
+    queue = uuid.uuid4().hex
+    rig.client.request("PUT", f"/queue/{queue}", {"perKey": {"inherit": True}})
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> list[str]:
+        await ctx.call("echo", 1, concurrency_key=None)
+        await ctx.call("echo", 2, concurrency_key=orrery.NO_KEY)
+        return [await ctx.submit("echo", concurrency_key=orrery.NO_KEY)]
+
+    job = rig.start(run, queue=queue, concurrency_key="acme")
+    submitted = result_of(job)
+    entries: list[Any] = job.timeline()["entries"]
+    children = [rig.client.job(one) for one in [*(one["childId"] for one in entries), *submitted]]
+    assert [one.wait(60).raw["concurrencyKey"] for one in children] == ["acme", None, None]
+
+
+def test_a_signal_that_may_go_to_another_item_is_logged(
+    shared_rig: Rig, caplog: pytest.LogCaptureFixture
+) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        ctx.first(*(ctx.start_wait_for("ok", key=key) for key in "ab"))
+
+    until_waiting(job := shared_rig.start_def(run), "ok [key b]")
+    job.signal("ok")
+    result_of(job)
+    assert "names no key" in caplog.text
