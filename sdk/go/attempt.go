@@ -29,40 +29,46 @@ type attempt struct {
 	outbox
 	hasSlot bool
 
-	mu          sync.Mutex   // guards what follows, and the assignment's Checkpoint and CheckpointFinal
-	steps       *stepHistory // nil until it is needed, like the next three
-	waits       *waits
-	guard       *replayGuard
-	kept        *keptSubmissions
-	checkpoint  checkpoints
-	stepErrors  stepErrors
-	submissions []*submission
-	callsOwn    int         // how many submissions were made outside of steps
-	doomed      error       // fails the attempt, whatever the handler returns
-	halting     *reportBody // the end that follows when the running steps have finished
-	returned    bool        // the handler has returned
+	mu               sync.Mutex   // guards what follows, and the assignment's Checkpoint and CheckpointFinal
+	steps            *stepHistory // nil until it is needed, like the next three
+	waits            *waits
+	guard            *replayGuard
+	kept             *keptSubmissions
+	checkpoint       checkpoints
+	stepErrors       stepErrors
+	submissions      []*submission
+	callsOwn         int    // how many submissions were made outside of steps
+	newJob           string // the name of the first submitted job that repeats no earlier attempt's
+	hasIgnoredStatus bool
+	doomed           error       // fails the attempt, whatever the handler returns
+	halting          *reportBody // the end that follows when the running steps have finished
+	returned         bool        // the handler has returned
 
 	hasReadCheckpoint bool // outside of steps
 	hasNewWork        bool // the attempt has run a step or reported waits
+	hasRunStep        bool
 	hasReturnedError  bool // its handler has failed
 
-	running        []*runningStep // including those in a backoff
-	hasStepsBeside bool           // a step was used in another goroutine than the handler's
-	newResults     int            // how many steps and waits have ended in this attempt
-	stirredAt      time.Time      // when a step or a wait last began or ended
-	changed        chan struct{}  // closed at the next change; nil while nobody waits for one
+	running         []*runningStep // including those in a backoff
+	hasStepsBeside  bool           // a step was used in another goroutine than the handler's
+	replayed        int            // like delivered, for the results that earlier attempts have stored
+	hasRunOuterStep bool           // one that may have skipped its inner steps
+	newResults      int            // how many steps and waits have ended in this attempt
+	stirredAt       time.Time      // when a step or a wait last began or ended
+	changed         chan struct{}  // closed at the next change; nil while nobody waits for one
 
 	checkpointOrder sync.Mutex // one checkpoint is stored at a time; take it before order
 
 	// order keeps reports of waits apart from those of steps, so that the node and the handler agree
 	// on which result came first. Take it before mu.
-	order        sync.RWMutex
-	haltOnce     sync.Once
-	timeoutOnce  sync.Once
-	isOutOfTries atomic.Bool                     // the handler has returned the last error of a step with Retry
-	delivered    atomic.Int64                    // one more than the highest position whose result the handler has got
-	suspension   atomic.Pointer[reportBody]      // the end for which the handler is being unwound
-	handlerCtx   atomic.Pointer[context.Context] // as the middleware has passed it on
+	order            sync.RWMutex
+	haltOnce         sync.Once
+	timeoutOnce      sync.Once
+	returnsStepError atomic.Bool                     // the handler has returned the error of a step
+	isOutOfTries     atomic.Bool                     // the handler has returned the last error of a step with Retry
+	delivered        atomic.Int64                    // one more than the highest position whose result the handler has got
+	suspension       atomic.Pointer[reportBody]      // the end for which the handler is being unwound
+	handlerCtx       atomic.Pointer[context.Context] // as the middleware has passed it on
 }
 
 // run calls the handler and reports how it ended. If the handler ignores its context, the attempt
@@ -103,7 +109,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		}
 		a.settle(err, isPostponed, continues)
 		end := a.end(result, err)
-		if a.hasLatestRevision() && (end.Kind == "completed" || end.Kind == "failed") {
+		if a.hasHoldRevision() && (end.Kind == "completed" || end.Kind == "failed") {
 			end.RunMs = pointer(ran.Milliseconds())
 		}
 		unwatch()
@@ -122,7 +128,9 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 func (a *attempt) callHandler(ctx context.Context, handler Handler) (string, error) {
 	result, err := handler.run(ctx, a.Payload)
 	if err != nil && asError[*continuation](err) == nil {
-		a.isOutOfTries.Store(slices.ContainsFunc(a.escapedSteps(err), func(f *failedStep) bool { return f.retry != nil }))
+		escaped := a.escapedSteps(err)
+		a.returnsStepError.Store(len(escaped) > 0)
+		a.isOutOfTries.Store(slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.retry != nil }))
 		return "", err
 	}
 	return result, cmp.Or(a.createDetachedChildren(), err)
@@ -139,15 +147,25 @@ func (a *attempt) settle(err error, isPostponed, continues bool) {
 	if !isHalting && a.stopCause() == nil && (isComplete || a.hasNewWork) {
 		a.warnOfUnreached(isComplete)
 	}
-	a.returned = !isHalting
+	if isComplete && !isHalting && a.stopCause() == nil {
+		a.logReplacedSteps()
+	}
+	if a.returned = !isHalting; a.returned {
+		a.stepErrors.noteReturn(a.running)
+	}
 	a.announceChange()
 	a.mu.Unlock()
 	if isHalting {
 		_ = a.halt(caller{})
 	}
+	isUnsuccessful := err != nil && !continues || a.fate() != nil
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.awaitUndoableSteps()
+	if isUnsuccessful {
+		a.finishSteps()
+	} else {
+		a.awaitUndoableSteps()
+	}
 }
 
 // end decides how the attempt ends, now that the handler has returned.

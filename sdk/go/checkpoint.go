@@ -18,6 +18,7 @@ type checkpoints struct {
 	loopsOf04 *loopsOf04       // in its place with ORRERY_COMPAT=0.4; with 0.3, both are nil
 	due       func() error     // stores what must be durable before the next step or wait
 
+	isUsed           bool // the handler has read or written one
 	hasWarnedOfFinal bool
 }
 
@@ -64,7 +65,7 @@ func (a *attempt) writeCheckpoint(step *runningStep, from caller, text string) e
 			return err
 		}
 	}
-	a.Checkpoint = text
+	a.Checkpoint, a.checkpoint.isUsed = text, true
 	return nil
 }
 
@@ -176,7 +177,7 @@ func (a *attempt) readCheckpoint(step *runningStep) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	c := &a.checkpoint
-	c.needsNote = !a.isStrict && !a.behavesAs("0.4")
+	c.isUsed, c.needsNote = true, !a.isStrict && !a.behavesAs("0.4")
 	if step == nil {
 		a.hasReadCheckpoint = true
 	} else if step.hasReadCheckpoint = true; a.isStrict {

@@ -49,9 +49,9 @@ func (a *attempt) unreadSignals() (unread []takenSignal) {
 	if a.waits == nil {
 		return nil
 	}
-	for id, signal := range a.waits.undelivered {
+	for id, w := range a.waits.undelivered {
 		if outcome := a.waits.ended[id]; outcome != nil && outcome.Result != "" {
-			unread = append(unread, takenSignal{Name: signal, Body: outcome.Result, position: outcome.Position})
+			unread = append(unread, takenSignal{Name: w.signal, Body: outcome.Result, position: outcome.Position})
 		}
 	}
 	slices.SortFunc(unread, func(one, other takenSignal) int { return one.position - other.position })

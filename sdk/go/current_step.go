@@ -28,8 +28,19 @@ func CurrentStep(ctx context.Context) (*StepHandle, error) {
 	if err != nil || step == nil {
 		return nil, errors.New("orrery: CurrentStep needs the context that a step's function gets")
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%d\n%s", a.IdempotencyKey, step.turn, step.name))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%d\n%s", a.keyBehind(step.key()), step.turn, step.name))
 	return &StepHandle{IdempotencyKey: hex.EncodeToString(sum[:16]), attempt: a, step: step}, nil
+}
+
+// keyBehind returns the idempotency key from which a step's own is made. After a rerun from a later step,
+// that is the one that the job had before.
+func (a *assignment) keyBehind(key stepKey) string {
+	for _, kept := range a.StepKeys {
+		if kept.Name == key.name && kept.Turn == key.turn {
+			return kept.IdempotencyKey
+		}
+	}
+	return a.IdempotencyKey
 }
 
 // Cursor reads the value that the step has last saved into a pointer, and leaves that as it is if there
@@ -78,8 +89,8 @@ func (h *StepHandle) whyNoCursor() error {
 		return cursorRefused(step, errors.New("the step has ended; use its cursor only while its function runs"))
 	case step.isAbandoned:
 		return ErrSuspended
-	case !a.hasLatestRevision():
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the cursor of the step %q", step.name), latestRelease))
+	case !a.hasHoldRevision():
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the cursor of the step %q", step.name), holdRelease))
 		return a.abandon(step)
 	}
 	return nil

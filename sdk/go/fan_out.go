@@ -48,7 +48,8 @@ func (t JobType[P, R]) CallEach(ctx context.Context, items iter.Seq2[P, error], 
 func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, error], options *CallEachOptions) *Future[*FanOut[R]] {
 	o := cmp.Or(options, &CallEachOptions{})
 	var none P
-	request, invalid := requestText(t.Request(none, &o.Job))
+	a, _ := attemptIn(ctx, "CallEach") // startWait says if there is none
+	request, invalid := a.requestText(t.Request(none, &o.Job))
 	if o.Concurrency < 0 || o.Concurrency > fanOutConcurrencyMax {
 		invalid = fmt.Errorf("the concurrency must be from 1 to %d", fanOutConcurrencyMax)
 	}
@@ -57,7 +58,6 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 		Request: request, Concurrency: cmp.Or(o.Concurrency, fanOutConcurrency),
 	}, o.Key, invalid)
 	if s.err == nil {
-		a, _ := attemptIn(ctx, "CallEach") // startWait has found it
 		s.err = a.obeyHalt(ctx, theHandler, prepareFanOut(a, s.wait, items))
 	}
 	return &Future[*FanOut[R]]{started: s, valueOf: func(outcome *waitOutcome) (*FanOut[R], error) {

@@ -9,9 +9,6 @@ import (
 // This file keeps a replay from new work until it has reached the stored steps and waits that it must,
 // by the rules in docs/reference/worker-protocol-workflows.md. The callers of its functions hold a.mu.
 
-// guardPatience is how long another goroutine, which Orrery can't see, may take to reach its next entry.
-const guardPatience = 2 * time.Second
-
 // waiting stands for a report without new waits.
 var waiting = use{kind: "waiting"}
 
@@ -20,6 +17,10 @@ type replayGuard struct {
 	entries []*entry
 	byID    map[string]*entry
 	sequels []sequel
+
+	given       int             // how many entries' results the handler has got
+	givenAtCall map[use]int     // that number when it came to each use; nil unless a change is accepted
+	goneAhead   map[string]bool // see [attempt.mayGoAhead]
 
 	unreadable       *unreadable // the latest
 	hasWarnedOfOrder bool
@@ -39,6 +40,9 @@ func (a *attempt) openGuard() *replayGuard {
 		for _, e := range a.guard.entries {
 			a.guard.byID[e.id()] = e
 		}
+		if a.Waits != nil && len(a.Waits.Accepted) > 0 {
+			a.guard.givenAtCall, a.guard.goneAhead = map[use]int{}, map[string]bool{}
+		}
 	}
 	return a.guard
 }
@@ -46,6 +50,9 @@ func (a *attempt) openGuard() *replayGuard {
 func (g *replayGuard) noteUse(u use) {
 	if e := g.byID[u.id()]; e != nil {
 		e.isReached = true
+	}
+	if g.givenAtCall != nil {
+		g.givenAtCall[u] = g.given
 	}
 	// A loop with keys may begin with another item this time.
 	g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool {
@@ -82,7 +89,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		isOnlyForItem := maySkip || s.failed.key != "" && s.next.key == ""
-		if s.next.isMissing() && (isSameItem || !isOnlyForItem && s.next.blocks(work)) {
+		if s.next.isMissing() && (isSameItem || !isOnlyForItem && s.next.blocks(work)) && !a.mayGoAhead(work, s.next) {
 			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy+a.compatHint("0.4"))
 		}
 	}
@@ -93,6 +100,9 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		for _, e := range g.entries {
 			mayPass := e.key != "" && (maySkip || a.stepErrors.hasItemFailed && e.key != work.key) || isItem && e.key != work.key
 			if e.isMissing() && e.blocks(work) && !mayPass {
+				if a.mayGoAhead(work, e) {
+					return nil
+				}
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
 					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
 			}
@@ -123,7 +133,7 @@ func (a *attempt) obstacleToWaits(awaited []*wait) *mismatch {
 	}
 	for _, w := range a.waits.pending {
 		if w.unsent != nil {
-			if m := a.obstacleTo(w.use); m != nil {
+			if m := a.obstacleTo(w.work()); m != nil {
 				return m
 			}
 		}
@@ -134,6 +144,7 @@ func (a *attempt) obstacleToWaits(awaited []*wait) *mismatch {
 	if a.isTrial {
 		return a.obstacleAfterWaits()
 	}
+	a.openGuard().noteAwaited(awaited)
 	return a.obstacleTo(waiting)
 }
 
@@ -148,15 +159,17 @@ func (a *attempt) passGuard(obstacle func() *mismatch) error {
 		if a.stirredAt.After(since) {
 			since = a.stirredAt
 		}
-		stop, limit := cmp.Or(a.whyNotGoOn(caller{}), a.stopCause()), since.Add(guardPatience)
+		stop := cmp.Or(a.whyNotGoOn(caller{}), a.stopCause())
 		isWorking := slices.ContainsFunc(a.running, func(step *runningStep) bool { return step.isWorking })
+		var limit time.Time
+		if !isWorking {
+			limit = a.patienceFor(m, since)
+		}
 		switch {
 		case !isWorking && (stop == ErrTimeout || stop == nil && time.Now().After(limit)):
 			return a.beginFailure(m)
 		case stop != nil:
 			return stop
-		case isWorking:
-			limit = time.Time{}
 		}
 		a.awaitChange(a.ctx.Done(), limit)
 		if err := a.whyNotGoOn(caller{}); err != nil {
@@ -177,5 +190,14 @@ func (a *attempt) guardReturn(err error) {
 			m.cause = err
 		}
 		return m
+	})
+}
+
+// isCatchingUp tells whether the replay has yet to reach stored steps or waits, other than those that it has
+// passed over.
+func (a *attempt) isCatchingUp() bool {
+	maySkip, delivered := a.hasResumed(), int(a.delivered.Load())
+	return !a.hasNewWork && slices.ContainsFunc(a.openGuard().entries, func(e *entry) bool {
+		return e.isMissing() && e.position >= delivered && !(maySkip && e.position == positionOfOpen)
 	})
 }

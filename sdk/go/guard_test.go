@@ -58,6 +58,8 @@ type replayCase struct {
 	steps      []storedStep
 	waits      *storedWaits
 	checkpoint string
+	note       string // the checkpoint's
+	begun      []stepUse
 	run        func(context.Context)
 	want       string // the names of new steps, the kinds of other reports, and "held" with the change
 }
@@ -68,8 +70,8 @@ func checkReplays(t *testing.T, cases map[string]replayCase) {
 	var handlers []Handler
 	for name, c := range cases {
 		node.attempts <- &assignment{
-			Token: name, Name: name, Payload: "null", Revision: cmp.Or(c.revision, latestRevision),
-			Steps: c.steps, Waits: c.waits, Checkpoint: c.checkpoint,
+			Token: name, Name: name, Payload: "null", Revision: cmp.Or(c.revision, holdRevision),
+			Steps: c.steps, Waits: c.waits, Checkpoint: c.checkpoint, CheckpointNote: c.note, Begun: c.begun,
 		}
 		job := JobType[any, any]{Name: name, NotStrict: !c.strict}
 		handlers = append(handlers, job.Handle(func(ctx context.Context, _ any) (any, error) { c.run(ctx); return nil, nil }))
@@ -78,7 +80,16 @@ func checkReplays(t *testing.T, cases map[string]replayCase) {
 	got := map[string]string{}
 	for left := len(cases); left > 0; {
 		r := receive(t, node.reports)
+		if r.Kind == "begun" { // whether a report finds a step running is left to chance
+			continue
+		}
 		text := cmp.Or(r.Name, r.Kind)
+		if r.Kind == "cursor" {
+			text = r.Kind
+		}
+		if r.Result == "false" {
+			text = "void " + text
+		}
 		if r.Kind == "log" && strings.HasPrefix(r.Lines[0], warningPrefix) {
 			if text = "warning"; strings.HasSuffix(got[r.Token], "warning, ") {
 				continue // lines in a row may or may not share a report
@@ -175,22 +186,23 @@ func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
 	})
 }
 
-func TestPatchedIsFalseOnlyForJobsThatHavePassedIt(t *testing.T) {
-	run := func(ctx context.Context) {
-		steps("book")(ctx)
-		for _, name := range []string{"pay", "mail"} {
-			if must(Patched(ctx, "v2")) {
-				name += "2"
-			}
-			steps(name)(ctx)
-		}
-	}
+func TestOneAcceptanceCoversOneChange(t *testing.T) {
+	accepting := func(changes ...string) *storedWaits { return &storedWaits{Accepted: changes} }
+	const old = "book pay ship mail"
 	checkReplays(t, map[string]replayCase{
-		"before":  {strict: true, steps: history("book"), run: run, want: "patched [key v2], pay2, mail2, completed"},
-		"passed":  {strict: true, steps: history("book pay"), run: run, want: "mail, completed"},
-		"stored":  {strict: true, steps: history("book patched/v2 pay2"), run: run, want: "mail2, completed"},
-		"resumed": {strict: true, run: resuming(func(ctx context.Context) { must(Patched(ctx, "v2")) }), want: "held by a rule"},
-		"removed": {strict: true, steps: history("book patched/v2 pay2"), run: steps("book pay2"), want: "completed"},
+		"renamed":      {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book pay2 ship mail"), want: "pay2, completed"},
+		"added":        {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book check pay ship mail"), want: "check, completed"},
+		"items":        {strict: true, steps: history("pay/a ship/a pay/b ship/b end"), waits: accepting("step:pay"), run: steps("pay2/a ship/a pay2/b ship/b end"), want: "pay2 [key a], pay2 [key b], completed"},
+		"two in a row": {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book pay2 ship2 mail"), want: "pay2, held step:ship"},
+		"two apart":    {strict: true, steps: history(old), waits: accepting("step:book"), run: steps("book2 pay ship2 mail"), want: "book2, held step:ship"},
+		"in a replay":  {strict: true, steps: history(old + " pay2"), waits: accepting("step:pay"), run: steps("book pay2 ship2 mail"), want: "held step:ship"},
+		"both":         {strict: true, steps: history(old + " pay2"), waits: accepting("step:pay", "step:ship"), run: steps("book pay2 ship2 mail"), want: "ship2, completed"},
+		"elsewhere":    {strict: true, steps: history(old), waits: accepting("step:book"), run: steps("pay check ship mail"), want: "held step:ship"},
+		"return":       {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book"), want: "held step:ship"},
+		"wait": {strict: true, steps: history(old), waits: accepting("step:pay"), want: "waiting", run: func(ctx context.Context) {
+			steps("book")(ctx)
+			_, _ = testJob.Call(ctx, nil, nil)
+		}},
 	})
 }
 

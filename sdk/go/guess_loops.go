@@ -75,10 +75,13 @@ func newCheckpointLoops(note loopNote) *checkpointLoops {
 // noteText returns the note for the checkpoint, or "" if it has none.
 func (a *attempt) noteText() string {
 	c := &a.checkpoint
-	if !c.needsNote || a.CheckpointFinal || !a.hasLatestRevision() {
+	if !(c.needsNote || a.isStrict && a.length() > 0) || a.CheckpointFinal || !a.hasHoldRevision() {
 		return ""
 	}
 	note := checkpointNote{Position: c.position, Submitted: a.openKeptSubmissions().batches}
+	if a.isStrict { // only Patched reads it
+		note.Position = pointer(a.length())
+	}
 	if l := c.loops; l != nil && (len(l.note.Repeated) > 0 || l.note.BesideWait) {
 		note.loopNote = l.note
 	}
@@ -219,7 +222,7 @@ func (l *checkpointLoops) addToNote(v visit, start string) bool {
 }
 
 func (a *attempt) renewNote(u use) {
-	if c := &a.checkpoint; !a.hasLatestRevision() {
+	if c := &a.checkpoint; !a.hasHoldRevision() {
 		a.keepForGood(c.loops.note.Base, u)
 	} else if !c.isMuted || !a.isReplaying() {
 		a.makeCheckpointDue()

@@ -116,7 +116,7 @@ func (k *keptSubmissions) noteStored(stored []*submission) {
 func (a *attempt) keepPassedCalls() error {
 	k := a.openKeptSubmissions()
 	passed := k.passed
-	if len(passed) == 0 || a.CheckpointFinal || !a.hasLatestRevision() {
+	if len(passed) == 0 || a.CheckpointFinal || !a.hasHoldRevision() {
 		return nil
 	}
 	a.mu.Unlock()
@@ -128,7 +128,7 @@ func (a *attempt) keepPassedCalls() error {
 		return err
 	}
 	k.lastBatch++
-	if err := a.storeMarker(batchMarker, strconv.Itoa(k.lastBatch), calls); err != nil {
+	if err := a.storeMarker(batchMarker, strconv.Itoa(k.lastBatch), reportBody{Submitted: calls}); err != nil {
 		return err
 	}
 	k.passed, k.batches = nil, append(k.batches, k.lastBatch)

@@ -8,11 +8,14 @@ import (
 	"time"
 )
 
+const statusCharsMax = 1024
+
 // Attempt describes the attempt that a handler is running.
 type Attempt struct {
 	JobID          string
 	Name           string
 	Queue          string
+	ConcurrencyKey string    // the job's, or ""
 	Number         int       // 1 for the first attempt
 	MaxAttempts    int       // the number of the last attempt that the retry rules allow; Number with nodes of 0.3.0
 	IsLastAttempt  bool      // no retry follows if it fails; an error that isn't retried fails the job earlier
@@ -41,6 +44,7 @@ func AttemptOf(ctx context.Context) Attempt {
 		JobID:          a.JobID,
 		Name:           a.Name,
 		Queue:          a.Queue,
+		ConcurrencyKey: a.ConcurrencyKey,
 		Number:         a.Attempt,
 		MaxAttempts:    max(a.MaxAttempts, a.Attempt),
 		IsLastAttempt:  a.Attempt >= a.MaxAttempts || a.isOutOfTries.Load(),
@@ -63,7 +67,31 @@ func Progress(ctx context.Context, percent float64) {
 	if math.IsNaN(percent) || percent < 0 || percent > 100 {
 		Logf(ctx, "progress must be from 0 to 100, but was %v", percent)
 	} else if a, err := attemptIn(ctx, "Progress"); err == nil && !a.isMuted(ctx) {
-		a.worker.queueProgress(a, percent)
+		a.worker.queueLatest(a, &a.lastProgress, reportBody{Kind: "progress", Percent: &percent})
+	}
+}
+
+// Status reports what the job is doing, without waiting: a value of up to 1,024 characters as JSON, which
+// shows in [Job].Status and the job's events. A replay doesn't set it back. Outside a handler it does nothing.
+func Status(ctx context.Context, value any) {
+	a, err := attemptIn(ctx, "Status")
+	if err != nil || a.isMuted(ctx) {
+		return
+	}
+	text, err := storable("it", value)
+	if size := chars(text); size > statusCharsMax {
+		err = fmt.Errorf("it has %d characters as JSON, but can have %d", size, statusCharsMax)
+	}
+	inStep := callerIn(ctx).inStep
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case !inStep && a.isCatchingUp():
+	case err != nil && !a.hasIgnoredStatus:
+		a.hasIgnoredStatus = true
+		a.worker.queueLogLine(a, "the status is ignored: "+err.Error())
+	case err == nil && a.hasStartsRevision():
+		a.worker.queueLatest(a, &a.lastStatus, reportBody{Kind: "status", Value: text})
 	}
 }
 

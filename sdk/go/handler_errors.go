@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf16"
 )
 
 // Why a handler's context has ended, as [context.Cause] returns it.
@@ -264,4 +265,14 @@ func cut(text string, bytesMax int) string {
 		return text
 	}
 	return strings.ToValidUTF8(text[:bytesMax], "")
+}
+
+// cutChars is like cut, for the UTF-16 units that the node counts.
+func cutChars(text string, charsMax int) string {
+	for i, r := range text {
+		if charsMax -= utf16.RuneLen(r); charsMax < 0 {
+			return text[:i]
+		}
+	}
+	return text
 }

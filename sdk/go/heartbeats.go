@@ -23,7 +23,11 @@ func (w *Worker) heartbeatLoop(ctx context.Context) {
 		timer.Reset(w.heartbeatInterval())
 		var err error
 		if beat, needed := w.nextHeartbeat(); needed {
-			err = w.sendHeartbeat(ctx, beat)
+			var begun []*report
+			if failures == 0 { // nothing may keep a heartbeat from getting through
+				begun = w.takeBegunReports()
+			}
+			err = w.sendHeartbeat(ctx, beat, begun)
 		} else if w.connection.hasSeveral() { // An idle worker checks that its node still answers.
 			_, err = w.exchange(ctx, workRequest{}, w.heartbeatInterval()+heartbeatSlack)
 		}
@@ -52,13 +56,18 @@ func (w *Worker) nextHeartbeat() (beat *heartbeat, needed bool) {
 	return beat, len(beat.Held) > 0 || w.polls.lost > 0 || beat.State != ""
 }
 
-func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat) error {
-	answer, err := w.exchange(ctx, workRequest{Heartbeat: beat}, w.heartbeatInterval()+heartbeatSlack)
+func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*report) error {
+	answer, err := w.exchange(ctx, workRequest{Heartbeat: beat, Reports: textsOf(begun)}, w.heartbeatInterval()+heartbeatSlack)
 	if err != nil {
 		return err
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for i, r := range begun {
+		if v := answer.Verdicts[i]; v.Verdict == verdictOK || v.Verdict == verdictRefused {
+			w.decide(r, v)
+		}
+	}
 	if w.polls.lost <= beat.FinishedPoll {
 		w.polls.lost = 0
 	}
@@ -85,7 +94,7 @@ func (w *Worker) sendLastHeartbeat() {
 	defer cancel()
 	beat, _ := w.nextHeartbeat()
 	beat.State = "stopped"
-	for failures := 1; w.sendHeartbeat(ctx, beat) != nil; failures++ {
+	for failures := 1; w.sendHeartbeat(ctx, beat, nil) != nil; failures++ {
 		if failures == 3 || sleep(ctx, workBackoff(failures)) != nil {
 			return
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -22,11 +21,7 @@ type entry struct {
 	isOptional bool // a right replay may leave it out
 	isDone     bool // it is a step that has completed
 	isReached  bool
-}
-
-func newEntry(kind, name string, turn, position int) *entry {
-	_, key := splitKey(name)
-	return &entry{use: use{kind: kind, name: name, key: key, turn: turn}, position: position}
+	givenAs    int // 1 for the first whose result the handler has got, and so on
 }
 
 func (e *entry) isMissing() bool { return !e.isReached && !e.isOptional }
@@ -63,7 +58,7 @@ func stepEntries(steps []storedStep) (entries []*entry, detours []detour) {
 		}
 		next, hasNext := nextTries[step.key()]
 		if !hasNext {
-			e := newEntry("step", step.Name, step.Turn, step.position)
+			e := &entry{use: storedUse("step", step.Name, step.Turn), position: step.position}
 			e.isDone = step.Error == nil && step.isFinal()
 			entries, next = append(entries, e), positionOfEnd
 		}
@@ -77,10 +72,8 @@ func stepEntries(steps []storedStep) (entries []*entry, detours []detour) {
 
 func waitEntries(waits *storedWaits) (entries []*entry, detours []detour) {
 	add := func(id string, position int) {
-		kind, rest, _ := strings.Cut(id, ":")
-		digits, name, _ := strings.Cut(rest, ":")
-		if turn, _ := strconv.Atoi(digits); kind != "sleep" || !strings.HasSuffix(name, backoffSuffix) {
-			entries = append(entries, newEntry(kind, name, turn, position))
+		if u := useOfID(id); u.kind != "sleep" || !strings.HasSuffix(u.name, backoffSuffix) {
+			entries = append(entries, &entry{use: u, position: position})
 		}
 	}
 	lastOutcomes := map[string]int{"": positionOfEnd}

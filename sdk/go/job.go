@@ -43,6 +43,7 @@ type Job struct {
 	Result      json.RawMessage `json:"result"`
 	Error       *ErrorReport    `json:"error"`
 	Progress    float64         `json:"progress"`
+	Status      json.RawMessage `json:"status"` // what its handler has last given to [Status], or null
 	Attempt     int             `json:"attempt"`
 	MaxAttempts int             `json:"maxAttempts"`
 	Tags        []string        `json:"tags"`
@@ -52,6 +53,9 @@ type Job struct {
 	StartedAt   time.Time       `json:"startedAt"`
 	FinishedAt  time.Time       `json:"finishedAt"`
 	Waiting     *Waiting        `json:"waiting"`
+
+	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
+	RetryingGroup string `json:"retryingGroup"`
 }
 
 // Waiting says why a job that is due hasn't started.
@@ -193,6 +197,14 @@ func (h *JobHandle[R]) Retry(ctx context.Context) (*Job, error) {
 type RetryOptions struct {
 	// AcceptChange lets a held job go on although the code no longer fits the step or wait that its error names.
 	AcceptChange bool `json:"acceptChange,omitempty"`
+
+	// FromStep runs this step and all that followed it again, also in a waiting or completed job. A bare
+	// name means all its keys, and "NAME [key KEY]" one. It excludes AcceptChange.
+	FromStep string `json:"fromStep,omitempty"`
+	// FromTurn says which use of a repeated name FromStep means, from 1 on.
+	FromTurn int `json:"fromTurn,omitempty"`
+	// RerunID lets you repeat the call: the job takes one rerun from that step with the same id.
+	RerunID string `json:"rerunId,omitempty"`
 }
 
 // RetryWith is a [JobHandle.Retry] with options.

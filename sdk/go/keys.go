@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"regexp"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -49,6 +50,9 @@ func keyText(option any) (string, error) {
 
 // splitKey takes a stored name apart. key is "" if it has none.
 func splitKey(stored string) (name, key string) {
+	if !strings.HasSuffix(stored, "]") {
+		return stored, ""
+	}
 	if parts := keyedName.FindStringSubmatch(stored); parts != nil {
 		return parts[1], parts[2]
 	}
@@ -64,6 +68,18 @@ type use struct {
 }
 
 func (u use) id() string { return u.kind + ":" + strconv.Itoa(u.turn) + ":" + u.name }
+
+func storedUse(kind, name string, turn int) use {
+	_, key := splitKey(name)
+	return use{kind: kind, name: name, key: key, turn: turn}
+}
+
+func useOfID(id string) use {
+	kind, rest, _ := strings.Cut(id, ":")
+	digits, name, _ := strings.Cut(rest, ":")
+	turn, _ := strconv.Atoi(digits)
+	return storedUse(kind, name, turn)
+}
 
 // change is what an operator accepts so that replays need not fit the uses of this kind and name.
 func (u use) change() string {

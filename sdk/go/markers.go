@@ -1,13 +1,16 @@
 package orrery
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
-// Markers are the steps that the library stores for itself. Each has a key, and the result true.
+// Markers are the steps that the library stores for itself. Each has a key, and the result true, or false once it is void.
 
 // storeMarker is called like storeStep. If it fails, so does the attempt.
-func (a *attempt) storeMarker(marker, key string, calls []any) error {
+func (a *attempt) storeMarker(marker, key string, body reportBody) error {
 	a.openStepHistory()
-	body := reportBody{Kind: "step", Name: keyed(marker, key), Turn: 1, Result: "true", Submitted: calls}
+	body.Kind, body.Name, body.Turn, body.Result = "step", keyed(marker, key), 1, cmp.Or(body.Result, "true")
 	if err := a.storeStep(body); err != nil {
 		return a.doom(err)
 	}

@@ -1,9 +1,6 @@
 package orrery
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // mismatch says that a handler doesn't fit its job's history, or has broken a rule that replays depend
 // on. The node holds the job.
@@ -37,10 +34,6 @@ func (a *attempt) changedWait(u use) error {
 		"Roll the code back, give each wait its own Name or Key, or compute the payload in a step%s", u.turn, u, other, a.compatHint("0.4"))
 }
 
-func (a *assignment) isAccepted(u use) bool {
-	return a.Waits != nil && slices.Contains(a.Waits.Accepted, u.change())
-}
-
 // mismatchEnd returns the end of an attempt that has met a mismatch, and whether it has.
 func (a *attempt) mismatchEnd() (reportBody, bool) {
 	a.mu.Lock()
@@ -49,8 +42,8 @@ func (a *attempt) mismatchEnd() (reportBody, bool) {
 	if !ok {
 		return reportBody{}, false
 	}
-	if !a.hasLatestRevision() { // an older node would fail the job, and undo its steps
-		return a.postponeForUpgrade(m.message+". Holding the job", latestRelease), true
+	if !a.hasHoldRevision() { // an older node would fail the job, and undo its steps
+		return a.postponeForUpgrade(m.message+". Holding the job", holdRelease), true
 	}
 	end := endOf(Permanent(Named("ReplayMismatchError", m)))
 	if m.change != "" {

@@ -22,6 +22,10 @@ type SubmitOptions struct {
 	Debounce       *Debounce
 	Throttle       *Throttle
 
+	// NoConcurrencyKey keeps a job that a handler creates from getting the key of its parent, in a queue
+	// with perKey.inherit. It has no effect beside a ConcurrencyKey.
+	NoConcurrencyKey bool
+
 	// IdempotencyKey lets you repeat JobType.Submit without getting a second job. The client's own
 	// retries need none.
 	IdempotencyKey string

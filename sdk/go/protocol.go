@@ -7,8 +7,9 @@ import "encoding/json"
 
 // The revisions of the protocol, and the releases whose nodes first had them.
 const (
-	revision, revisedRelease      = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
-	latestRevision, latestRelease = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
+	revision, revisedRelease  = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
+	holdRevision, holdRelease = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
+	startsRevision            = 4          // starts of steps, and the status; likewise
 )
 
 type workRequest struct {
@@ -62,12 +63,43 @@ type assignment struct {
 	Waits           *storedWaits `json:"waits"`
 	Parents         string       `json:"parents"`
 	Traceparent     string       `json:"traceparent"`
+	ConcurrencyKey  string       `json:"concurrencyKey"`
+	Begun           []stepUse    `json:"begun"` // in an earlier attempt; some may be stored since
+	StepKeys        []keptKey    `json:"stepKeys"`
 }
 
 // isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.
 func (a *assignment) isRevised() bool { return a.Revision >= revision }
 
-func (a *assignment) hasLatestRevision() bool { return a.Revision >= latestRevision }
+func (a *assignment) hasHoldRevision() bool { return a.Revision >= holdRevision }
+
+func (a *assignment) hasStartsRevision() bool { return a.Revision >= startsRevision }
+
+type stepUse struct {
+	Name string `json:"name"`
+	Turn int    `json:"turn"`
+}
+
+// keptKey takes the place of the attempt's idempotency key for one step.
+type keptKey struct {
+	stepUse
+	IdempotencyKey string `json:"idempotencyKey"`
+}
+
+// begunStep is a try that isn't stored.
+type begunStep struct {
+	Name  string      `json:"name"`
+	Turn  int         `json:"turn"`
+	Try   int         `json:"try"`
+	RunMs int64       `json:"runMs"`
+	AgoMs *int64      `json:"agoMs,omitempty"`
+	Error *begunError `json:"error,omitempty"`
+}
+
+type begunError struct {
+	Name    string `json:"name"`
+	Message string `json:"message"`
+}
 
 // storedStep is one try of a step.
 type storedStep struct {
@@ -90,7 +122,7 @@ type storedStep struct {
 
 type storedWaits struct {
 	Ended      []*waitOutcome `json:"ended"`
-	Open       []waitOutcome  `json:"open"` // only ID and Check
+	Open       []waitOutcome  `json:"open"` // only ID and the checks
 	ResumeAt   *int           `json:"resumeAt"`
 	EmptyBelow *int           `json:"emptyBelow"`
 	Signals    int            `json:"signals"`
@@ -105,11 +137,12 @@ type storedCursor struct {
 }
 
 type waitOutcome struct {
-	ID       string       `json:"id"`
-	Check    string       `json:"check"`
-	Result   string       `json:"result"`
-	Error    *ErrorReport `json:"error"`
-	Position int          `json:"position"`
+	ID           string       `json:"id"`
+	Check        string       `json:"check"`
+	PayloadCheck string       `json:"payloadCheck"` // of a call, unless an older node has stored it
+	Result       string       `json:"result"`
+	Error        *ErrorReport `json:"error"`
+	Position     int          `json:"position"`
 }
 
 // newWait has the fields of all kinds of waits.
@@ -204,6 +237,8 @@ type reportBody struct {
 	Retryable    *bool         `json:"retryable,omitempty"`
 	RetryAfterMs *int64        `json:"retryAfterMs,omitempty"`
 	RunMs        *int64        `json:"runMs,omitempty"`
+	AgoMs        *int64        `json:"agoMs,omitempty"`
+	Steps        []begunStep   `json:"steps,omitempty"`
 	DelayMs      *int64        `json:"delayMs,omitempty"`
 	UntilMs      *int64        `json:"untilMs,omitempty"`
 	Begun        *bool         `json:"begun,omitempty"`
@@ -225,7 +260,8 @@ type reportBody struct {
 	Payload      string        `json:"payload,omitempty"`
 	Unread       []takenSignal `json:"unread,omitempty"`
 
-	failure error // of an end that fails the attempt
+	failure error   // of an end that fails the attempt
+	run     *tryRun // the one that a step's report stores
 }
 
 // allowsRetry tells whether this is a failed end after which the job may run again.

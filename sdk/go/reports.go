@@ -2,9 +2,11 @@ package orrery
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -30,6 +32,7 @@ type report struct {
 	text     []byte // the body as it was first sent; from then on it doesn't change
 	isEnd    bool
 	logBytes int
+	changes  int           // of a list of begun steps: the outbox's, when it was made
 	decided  chan struct{} // closed when verdict is set; nil if nobody waits for it
 	verdict  verdict
 }
@@ -43,6 +46,10 @@ type outbox struct {
 	retryAt      time.Time // its reports wait until then
 	lastLog      *report
 	lastProgress *report
+	lastStatus   *report
+	unstored     []*tryRun // see step_starts.go
+	changes      int       // how often a try has begun or failed
+	changesKnown int       // how many of these the node has confirmed
 	logBytes     int
 	linesDropped int
 	warnings     []string // the replay warnings among its log lines
@@ -57,6 +64,9 @@ func (w *Worker) queue(a *attempt, body reportBody) *report {
 	if body.Error != nil && !a.isRevised() {
 		body.Error = pointer(*body.Error)
 		body.Error.Bases = nil
+	}
+	if body.run != nil {
+		a.noteTryReported(body.run)
 	}
 	r := &report{attempt: a, body: body}
 	w.reports = append(w.reports, r)
@@ -99,13 +109,15 @@ func (w *Worker) queueEnd(a *attempt, body reportBody) {
 	}
 }
 
-func (w *Worker) queueProgress(a *attempt, percent float64) {
+// queueLatest adds a report of which only the latest counts. It takes the place of *last, unless that was sent.
+func (w *Worker) queueLatest(a *attempt, last **report, body reportBody) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if last := a.lastProgress; last != nil && last.text == nil && !a.ended {
-		last.body.Percent = &percent
+	if r := *last; r != nil && r.text == nil && !a.ended {
+		body.Token = a.Token
+		r.body = body
 	} else {
-		a.lastProgress = w.queue(a, reportBody{Kind: "progress", Percent: &percent})
+		*last = w.queue(a, body)
 	}
 }
 
@@ -190,7 +202,7 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, size, full, ends := time.Now(), len(w.connection.declaration), false, 0
-	queued := w.reports
+	queued, hasList := w.reports, map[*attempt]bool{}
 	w.reports = nil
 	for _, r := range queued {
 		a := r.attempt
@@ -201,14 +213,24 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 			w.reports = append(w.reports, r)
 			continue
 		}
+		var begun *report
+		if lengthMax > 1 && !hasList[a] { // with 1, the request must show whether r alone is too large
+			begun = w.begunReport(a)
+		}
 		if err := w.seal(r); err != nil {
 			w.decide(r, verdict{Verdict: verdictRefused, Message: err.Error()})
 			continue
 		}
-		size += len(r.text) + 1
-		if full = len(batch) == lengthMax || ends == w.batchEndsMax || len(batch) > 0 && size > batchBytesMax; full {
+		length := len(batch) + 1
+		if size += len(r.text) + 1; begun != nil {
+			length, size = length+1, size+len(begun.text)+1
+		}
+		if full = length > lengthMax || ends == w.batchEndsMax || len(batch) > 0 && size > batchBytesMax; full {
 			w.reports = append(w.reports, r)
 			continue
+		}
+		if begun != nil {
+			batch, hasList[a] = append(batch, begun), true
 		}
 		batch = append(batch, r)
 		if r.isEnd && a.hasSlot {
@@ -272,7 +294,7 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	isSettled := false
-	work := workRequest{Poll: p, onVerdicts: func(verdicts []verdict) {
+	work := workRequest{Poll: p, Reports: textsOf(batch), onVerdicts: func(verdicts []verdict) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.settle(batch, &workAnswer{Verdicts: verdicts}, nil)
@@ -282,9 +304,6 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 		}
 		settled <- nil
 	}}
-	for _, r := range batch {
-		work.Reports = append(work.Reports, r.text)
-	}
 	sentAt := time.Now()
 	answer, err := w.exchange(ctx, work, requestTimeout)
 	if isSettled && err != nil {
@@ -302,6 +321,13 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 	}
 }
 
+func textsOf(reports []*report) (texts []json.RawMessage) {
+	for _, r := range reports {
+		texts = append(texts, r.text)
+	}
+	return texts
+}
+
 // settle ends a batch with its answer or its error. The caller holds w.mu.
 func (w *Worker) settle(batch []*report, answer *workAnswer, err error) {
 	for _, r := range batch {
@@ -313,8 +339,14 @@ func (w *Worker) settle(batch []*report, answer *workAnswer, err error) {
 	case statusOf(err) == http.StatusRequestEntityTooLarge && len(batch) == 1:
 		w.decide(batch[0], verdict{Verdict: verdictRefused, Message: tooLarge(batch[0])})
 	default:
-		w.reports = append(batch, w.reports...)
+		w.sendAgain(batch)
 	}
+}
+
+// sendAgain puts reports before all others. A list of begun steps is made anew instead, with the times of then.
+func (w *Worker) sendAgain(reports []*report) {
+	isList := func(r *report) bool { return r.body.Kind == "begun" }
+	w.reports = append(slices.DeleteFunc(reports, isList), w.reports...)
 }
 
 func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
@@ -329,7 +361,7 @@ func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
 		}
 	}
 	if len(again) > 0 {
-		w.reports = append(again, w.reports...)
+		w.sendAgain(again)
 		time.AfterFunc(reportRetryDelay, w.reportsQueued.notify)
 	}
 }
@@ -339,6 +371,7 @@ func (w *Worker) decide(r *report, v verdict) {
 	a := r.attempt
 	a.logBytes -= r.logBytes
 	r.verdict = v
+	a.changesKnown = max(a.changesKnown, r.changes)
 	if r.decided != nil {
 		close(r.decided)
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -14,6 +15,10 @@ type SignalOptions struct {
 	// IdempotencyKey lets you repeat the call: the job takes one signal with the same name and key.
 	// The client's own retries need none.
 	IdempotencyKey string
+
+	// Key is that of the wait which is to take the signal; see [WaitOptions].Key. Without it, any wait
+	// for this signal can.
+	Key any
 }
 
 // Signal sends the job a signal for [WaitFor], and returns once that is durable. options may be nil.
@@ -30,6 +35,13 @@ func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, option
 	if options != nil && options.IdempotencyKey != "" {
 		req.idempotencyKey = options.IdempotencyKey
 	}
+	if options != nil && options.Key != nil {
+		key, err := keyText(options.Key)
+		if err != nil {
+			return fmt.Errorf("orrery: the signal %q can't be sent: %w", name, err)
+		}
+		req.path += "?key=" + url.QueryEscape(key)
+	}
 	if req.body, err = encodeValue(body); err != nil {
 		return fmt.Errorf("orrery: the body of the signal %q can't be sent as JSON: %w", name, err)
 	}
@@ -39,16 +51,17 @@ func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, option
 
 // Timeline is what a job has done and waits for.
 type Timeline struct {
-	Entries []TimelineEntry `json:"entries"` // in the order in which the handler got them; open waits come last
+	Entries []TimelineEntry `json:"entries"` // in the order in which the handler got them; then steps that aren't stored, and open waits
 	Signals []UnreadSignal  `json:"signals"` // oldest first
 }
 
 // TimelineEntry is a step or a wait. Fields that don't apply to its kind are zero.
 type TimelineEntry struct {
-	Kind          string          `json:"kind"` // "step", "sleep", "signal", "call" or "each"
+	Kind          string          `json:"kind"` // "step", "sleep", "signal", "call", "each" or "undo"
 	Name          string          `json:"name"`
 	Turn          int             `json:"turn"`  // 1 for the first use of this kind and name
-	State         string          `json:"state"` // "waiting", "abandoned", "completed", "timed-out" or "failed"
+	Try           int             `json:"try"`   // 2 for the second try of a step, and so on; otherwise 1
+	State         string          `json:"state"` // "waiting", "running", "abandoned", "completed", "timed-out" or "failed"
 	StartedAt     time.Time       `json:"startedAt"`
 	EndedAt       time.Time       `json:"endedAt"`
 	Until         time.Time       `json:"until"` // the end of a sleep, or a signal's time-out
@@ -57,7 +70,7 @@ type TimelineEntry struct {
 	Children      *FanOutProgress `json:"children"`
 	Result        json.RawMessage `json:"result"`
 	ResultOmitted bool            `json:"resultOmitted"` // because it is long
-	Error         *ErrorReport    `json:"error"`
+	Error         *ErrorReport    `json:"error"`         // also the step's, for a backoff that hasn't ended
 }
 
 // FanOutProgress counts the children of a fan-out.
@@ -72,6 +85,7 @@ type FanOutProgress struct {
 // UnreadSignal is a signal that no wait has taken yet.
 type UnreadSignal struct {
 	Name       string          `json:"name"`
+	Key        string          `json:"key"` // of the wait that it is for, or ""
 	Body       json.RawMessage `json:"body"`
 	ReceivedAt time.Time       `json:"receivedAt"`
 }

@@ -92,14 +92,14 @@ type stepPlan struct {
 
 func (p stepPlan) hasRetryOrUndo() bool { return p.retry != nil || p.undo != nil }
 
-func (p stepPlan) check(from caller) error {
+func (p stepPlan) check(a *attempt, from caller) error {
 	if p.hasRetryOrUndo() && from.inStep {
 		return errors.New("a step inside another step can't have Retry or Undo; give them to the outer step")
 	}
 	if p.timeout < 0 {
 		return fmt.Errorf("its Timeout can't be negative, but is %v", p.timeout)
 	}
-	return cmp.Or(p.invalid, p.retry.check(), p.undo.check())
+	return cmp.Or(p.invalid, p.retry.check(), p.undo.check(a))
 }
 
 // runningStep is a use of a step that has no stored end. The attempt's mutex guards it.
@@ -118,11 +118,14 @@ type runningStep struct {
 	cursor      string // JSON text
 	resumesAt   string // "cursor" or "checkpoint", once it has read that
 
+	lastRun *tryRun // of this try, once it has begun; the worker's mutex guards it
+
 	hasReadCheckpoint bool
 	hasSubmitted      bool // also if it has only repeated a kept call
 
 	isWorking   bool // it waits neither at the guard nor in a backoff
 	isInTry     bool // it has Retry, and its function is running, or was at the job's timeout
+	sawFailure  bool // another step or a child has failed while it was running
 	isAbandoned bool // see [attempt.abandon]
 }
 
@@ -166,7 +169,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if name == "" || !utf8.ValidString(name) || utf8.RuneCountInString(name) > stepNameMax {
 		return nil, "", stepRefused(name, "its name must have 1 to 200 characters of UTF-8")
 	}
-	invalid := plan.check(from)
+	invalid := plan.check(a, from)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err := a.whyNotGoOn(from); err != nil {
@@ -183,8 +186,8 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if step.outer != nil && step.outer.isAbandoned {
 		return nil, "", errHalting
 	}
-	if from.inStep && a.isStrict && !a.hasLatestRevision() { // replays would require it before its outer step
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, inside another in a strict handler,", name), latestRelease))
+	if from.inStep && a.isStrict && !a.hasHoldRevision() { // replays would require it before its outer step
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, inside another in a strict handler,", name), holdRelease))
 		return nil, "", errHalting
 	}
 	if err := a.checkIdentity(step.use(), step.outer); err != nil {
@@ -203,7 +206,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	if v := step.visit(stored); from.inStep {
 		a.watchInnerStep(v, step.outer)
 	} else {
-		step.number = a.stepErrors.noteUse(from)
+		step.number = a.stepErrors.noteUse(step.use(), from)
 		a.stir(from)
 		v.comesAgain = uses.lastTries[step.turn+1] != nil
 		if from.onHandler { // a suspension may have come before the step of another goroutine
@@ -238,6 +241,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 // serveStep gives a use the end that an earlier attempt has stored. The caller holds a.mu.
 func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, error) {
 	a.noteDelivery(stored.position)
+	a.guard.noteGiven(step.use())
 	if step.from.onHandler {
 		a.openGuard().noteOwnResult(stored.position)
 	}
@@ -251,6 +255,7 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 		if !a.behavesAs("0.4") {
 			a.guard.noteStoredError(step.use())
 		}
+		a.noteFailure()
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
 	}
 	return "", err
@@ -285,13 +290,16 @@ func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, erro
 		if err := a.storeErrorsOfSteps(); err != nil {
 			return "", err
 		}
+		if err := a.voidMarkersBeforeStep(); err != nil {
+			return "", err
+		}
 	}
 	if step.from.onHandler {
 		if err := a.beginStartedWaits(); err != nil {
 			return "", err
 		}
 	}
-	result, err := a.callInTime(ctx, step)
+	result, err := a.timeTry(step, func() (string, error) { return a.callInTime(ctx, step) })
 	continues := asError[*continuation](err) != nil
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -320,12 +328,14 @@ func (a *attempt) admit(step *runningStep) error {
 	if err == nil {
 		err = a.stopIfTrial()
 	}
-	step.isWorking, a.hasNewWork = err == nil, true
+	step.isWorking, a.hasNewWork, a.hasRunStep = err == nil, true, true
 	return err
 }
 
 // callStep marks the goroutine as inside a step: callerIn looks for it on the stack.
 func callStep(ctx context.Context, run func(context.Context) (string, error)) (string, error) {
+	processSteps.begin()
+	defer processSteps.end()
 	return run(ctx)
 }
 
@@ -335,8 +345,9 @@ func (a *attempt) stepReport(step *runningStep, body reportBody) (_ reportBody, 
 	submissions := step.submissions
 	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, a.reportedTry(step), slices.Clone(step.inner)
 	a.mu.Unlock()
-	body.Nested = step.from.inStep && a.hasLatestRevision()
+	body.Nested = step.from.inStep && a.hasHoldRevision()
 	body.Submitted, err = a.acceptedCalls(submissions)
+	a.addTimes(step, &body)
 	return body, err
 }
 
@@ -391,6 +402,7 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
 	}
 	a.noteDelivery(a.length())
+	a.hasRunOuterStep = a.hasRunOuterStep || step.resumesAt != "" || step.hasReadCheckpoint || len(step.inner) > 0
 	a.running = slices.DeleteFunc(a.running, func(other *runningStep) bool { return other == step })
 	a.stir(step.from)
 }

@@ -20,6 +20,8 @@ type stepErrors struct {
 	handlerUses int  // those on the handler's goroutine
 	hasWorked   bool // a step or a child has completed
 	failed      []*failedStep
+	items       items
+	hasReturned bool // the handler has: what completes later builds on nothing
 	// An item's error may have ended its loop, before items that came earlier in another attempt.
 	hasItemFailed bool
 }
@@ -40,34 +42,42 @@ type failedStep struct {
 	ownReaction       string // the first of those on its goroutine
 	goroutine         string
 	waited            bool
+	isBuiltOn         bool  // a wait or a completed step has followed that isn't another item's
+	mayBeBuiltOn      bool  // likewise a step that was running when the handler returned, or has failed half done
+	hasItemAfter      bool  // any of these has followed that is another item's
 	superseded        bool  // a later use of its name has completed
 	sleeps            []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
 }
 
 // noteUse returns the number of a step or wait that begins.
-func (e *stepErrors) noteUse(from caller) int {
+func (e *stepErrors) noteUse(u use, from caller) int {
 	if from.onHandler {
 		e.handlerUses++
 	}
 	e.uses++
+	e.items.noteUse(u, e.uses)
 	return e.uses
 }
 
 func (e *stepErrors) noteError(f *failedStep) {
 	f.uses, f.handlerUses, f.hadWorked = e.uses, e.handlerUses, e.hasWorked
 	f.goroutine = goroutineName()
+	if f.resumesAt != "" || len(f.inner) > 0 { // a retry may skip a part of it
+		e.noteUnfinished(f.runningStep)
+	}
 	e.failed = append(e.failed, f)
 	e.hasItemFailed = e.hasItemFailed || f.itemKey != ""
 }
 
 func (e *stepErrors) noteCompletion(step *runningStep) {
-	if step.from.inStep {
+	if step.from.inStep || e.hasReturned {
 		return
 	}
 	e.hasWorked = true
 	goroutine := sync.OnceValue(goroutineName)
 	for _, f := range e.failed {
-		if step.number > f.uses { // one that was already running is no reaction
+		if f.isFollowedBy(step) {
+			e.noteSequel(f, step.itemKey, step.from, &f.isBuiltOn)
 			f.noteReaction(step.name, step.from)
 			f.hasOwnReaction = f.hasOwnReaction || step.itemKey == f.itemKey
 			if f.ownReaction == "" && step.itemKey == f.itemKey && f.goroutine == goroutine() {
@@ -78,10 +88,36 @@ func (e *stepErrors) noteCompletion(step *runningStep) {
 	}
 }
 
-// noteWait is called when the handler starts or awaits a wait. child is the name of one that has children.
-func (e *stepErrors) noteWait(child string) {
-	e.noteUse(theHandler)
+// noteReturn takes the steps that are running when the handler returns.
+func (e *stepErrors) noteReturn(running []*runningStep) {
+	e.hasReturned = true
+	for _, step := range running {
+		e.noteUnfinished(step)
+	}
+}
+
+func (e *stepErrors) noteUnfinished(step *runningStep) {
 	for _, f := range e.failed {
+		if f.isFollowedBy(step) {
+			e.noteSequel(f, step.itemKey, step.from, &f.mayBeBuiltOn)
+		}
+	}
+}
+
+// noteSequel sets one of f's marks, unless the work that has followed it is another item's.
+func (e *stepErrors) noteSequel(f *failedStep, key string, from caller, mark *bool) {
+	if e.items.isOtherItem(f, key, from) {
+		f.hasItemAfter = true
+	} else {
+		*mark = true
+	}
+}
+
+// noteWait is called when the handler starts or awaits a wait. child is the name of one that has children.
+func (e *stepErrors) noteWait(u use, child string) {
+	e.noteUse(u, theHandler)
+	for _, f := range e.failed {
+		e.noteSequel(f, u.key, theHandler, &f.isBuiltOn)
 		f.waited = true
 		f.noteReaction(child, theHandler)
 	}
@@ -114,6 +150,7 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 	a.mu.Lock()
 	isOver := a.isOver()
 	if !isOver {
+		a.noteFailure()
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, position: a.length()})
 	}
 	a.mu.Unlock()
@@ -185,6 +222,9 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	defer a.order.Unlock()
 	escaped := a.escapedSteps(err)
 	a.mu.Lock()
+	if !a.stepErrors.hasReturned { // it is being halted
+		a.stepErrors.noteReturn(a.running)
+	}
 	hasUnusedResults := func(f *failedStep) bool {
 		uses := a.steps.usesOf(f.name)
 		return uses.turn < uses.lastStored
@@ -231,21 +271,25 @@ type rerunDecision struct {
 //
 // Nobody sees when the handler gets the error of a step in another goroutine. So what came after one
 // that it returns is only worth a warning, but one that it doesn't return may well have been handled.
-// In a strict handler, all that came after an error counts as built on it, but for other items in goroutines.
+// In a strict handler, all that came after an error counts as built on it, but for other items.
 func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bool) (d rerunDecision) {
 	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
 	// What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
 	keepsStored := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.isCopy })
 	var ofUndo, ofCaught string // warnings
+	hasEarlierEscaped := false
+	areItems := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.itemKey == "" })
 	for _, f := range a.stepErrors.failed {
 		hasEscaped, stays := slices.Contains(escaped, f), false
+		hasEarlierEscaped = hasEarlierEscaped || hasEscaped
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
 		switch {
 		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
-		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || slices.ContainsFunc(a.running, f.isFollowedBy) ||
-			slices.ContainsFunc(a.stepErrors.failed, f.isFollowedByHalfDone)):
+		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || f.mayBeBuiltOn):
 			stays = true
+		case a.isStrict && f.hasItemAfter && !f.isBuiltOn:
+			stays = !hasEarlierEscaped && (f.from.onHandler || !areItems && !slices.ContainsFunc(escaped, f.failedTogetherWith))
 		case isPostponed && f.isCopy && a.behavesAs("0.3"):
 			stays = true
 		case f.isUnanswered():
@@ -283,11 +327,7 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bo
 
 func (f *failedStep) isUnanswered() bool { return f.reaction == "" && !f.waited }
 
-// isFollowedByHalfDone tells whether later began after f had failed, and a retry may skip a part of it.
-func (f *failedStep) isFollowedByHalfDone(later *failedStep) bool {
-	return f.isFollowedBy(later.runningStep) && (later.resumesAt != "" || len(later.inner) > 0)
-}
-
+// isFollowedBy is false for a step that was already running.
 func (f *failedStep) isFollowedBy(step *runningStep) bool { return step.number > f.uses }
 
 // isOnlyBesideOtherItems is true for an item of an errgroup after whose error only its siblings went on.

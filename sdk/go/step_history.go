@@ -8,8 +8,8 @@ type stepHistory struct {
 	valid []*storedStep // the tries whose inner steps and submissions count, in order
 	again []stepTry     // those that the node wants run again, until their next try is stored
 
-	patches    map[string]bool // the answers of Patched, by id
-	backingOff int             // uses that were left in a backoff, and that the handler hasn't come to yet
+	patches    map[string]*patch // by id
+	backingOff int               // uses that were left in a backoff, and that the handler hasn't come to yet
 }
 
 // stepUses has what is known about the uses of one name.
@@ -32,7 +32,7 @@ func (a *attempt) openStepHistory() *stepHistory {
 }
 
 func newStepHistory(stored []storedStep, waits *storedWaits) *stepHistory {
-	h := &stepHistory{names: map[string]*stepUses{}, patches: map[string]bool{}}
+	h := &stepHistory{names: map[string]*stepUses{}, patches: map[string]*patch{}}
 	placeSteps(stored, waits)
 	last := h.findLastTries(stored)
 	for i := range stored {
@@ -50,6 +50,9 @@ func newStepHistory(stored []storedStep, waits *storedWaits) *stepHistory {
 		}
 	}
 	for key, step := range last {
+		if id, isPatch := markerKey(key.name, patchMarker); isPatch {
+			h.patches[id] = &patch{try: step.Try, position: step.position, isSet: step.Result != "false"}
+		}
 		if uses := h.usesOf(key.name); !uses.skipped[key.turn] {
 			uses.lastTries[key.turn] = step
 			uses.lastStored = max(uses.lastStored, key.turn)
@@ -129,6 +132,12 @@ func (h *stepHistory) usesOf(name string) *stepUses {
 
 func (h *stepHistory) noteStored(key stepKey) {
 	h.again = slices.DeleteFunc(h.again, func(try stepTry) bool { return try.stepKey == key })
+}
+
+// isAhead tells whether the handler has yet to come to a use, and may: it isn't inside a finished step.
+func (h *stepHistory) isAhead(key stepKey) bool {
+	uses := h.usesOf(key.name)
+	return uses.turn < key.turn && !uses.skipped[key.turn]
 }
 
 func (u *stepUses) nextTurn() int {

@@ -61,6 +61,7 @@ func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error
 		step.try, step.failures, step.backoff = step.try+1, step.failures+1, step.backoffWait(uses.backoffs, *failed.BackoffMs)
 		step.isWorking = false
 		a.mu.Unlock()
+		a.forgetRun(step)
 	}
 }
 
@@ -105,7 +106,7 @@ func (a *attempt) backOff(ctx context.Context, step *runningStep, isInPlace bool
 	a.mu.Lock()
 	w, _ := a.openWaits().find(step.backoff)
 	w.backoff = pointer(time.Duration(*step.backoff.DelayMs) * time.Millisecond)
-	w.isInPlace = isInPlace
+	w.step, w.isInPlace = step.use(), isInPlace
 	a.waits.open(w)
 	a.mu.Unlock()
 	_, err := a.awaitFirst(ctx, []*wait{w}, step.from)

@@ -9,7 +9,7 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 	for name, attempts := range map[string]int{"last": 1, "first": 2} {
 		t.Run(name, func(t *testing.T) {
 			node := newFakeNode(t)
-			node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null", Revision: latestRevision}
+			node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null", Revision: holdRevision}
 			finish := make(chan struct{})
 			handler := JobType[any, int]{Name: "test", Grace: waitDelayMax}.Handle(func(ctx context.Context, _ any) (int, error) {
 				return StepWith(ctx, "pay", func(ctx context.Context) (int, error) {

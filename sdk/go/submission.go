@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 )
@@ -30,9 +31,12 @@ func (a *attempt) submit(ctx context.Context, job JobRequest) (string, error) {
 	return a.jobIDOf(s)
 }
 
-// requestText returns the name and the options of a job that a handler creates.
-func requestText(job JobRequest) (string, error) {
+// requestText returns the name and the options of a job that a handler creates. a is nil outside a handler.
+func (a *attempt) requestText(job JobRequest) (string, error) {
 	fields := job.Options.fields()
+	if o := job.Options; o.NoConcurrencyKey && o.ConcurrencyKey == "" && a != nil && a.hasStartsRevision() {
+		fields["concurrencyKey"] = nil // older nodes refuse that, and pass on no keys
+	}
 	fields["name"] = job.Name
 	set(fields, "idempotencyKey", job.Options.IdempotencyKey) // for the node to refuse
 	return storable("the options of a submitted job", fields)
@@ -42,7 +46,7 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 	if a.suspension.Load() != nil {
 		return nil, ErrSuspended
 	}
-	request, requestErr := requestText(job)
+	request, requestErr := a.requestText(job)
 	payload, payloadErr := storable("the payload of a submitted job", job.Payload)
 
 	a.mu.Lock()
@@ -55,7 +59,11 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 			"so a retry could lose that job. Submit it in a step with a Key", job.Name))
 	}
 	s := &submission{call: &call{Request: request, Payload: payload}}
+	made := s.call
 	a.placeSubmission(s, step)
+	if s.call == made && (step != nil || !a.isReplaying()) {
+		a.newJob = cmp.Or(a.newJob, job.Name)
+	}
 	s.report = a.worker.queueAwaited(a, reportBody{Kind: "submit", Call: s.call})
 	a.submissions = append(a.submissions, s)
 	return s, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"runtime"
 	"slices"
 	"strings"
@@ -99,6 +100,38 @@ func (ws *waits) mayEndAtOnce(report reportBody) bool {
 	return slices.ContainsFunc(report.Begin, func(w *newWait) bool { return w.Total != nil && *w.Total == 0 }) ||
 		ws.signals > 0 && ws.answered != summaryOf(report) &&
 			slices.ContainsFunc(report.Awaited, func(id string) bool { return strings.HasPrefix(id, "signal:") })
+}
+
+// logTrapsOfWaiting is called before a suspension, with a.mu. It names what may make the job wait in vain.
+func (a *attempt) logTrapsOfWaiting() {
+	awaited := slices.DeleteFunc(slices.Clone(a.waits.pending), func(w *wait) bool { return w.lost || w.backoff != nil })
+	if len(awaited) > 0 && a.newJob != "" {
+		a.worker.queueLogLine(a, fmt.Sprintf("the job waits, but %q from SubmitOnCompletion is only created when the job completes. "+
+			"To start it now, use Call, or StartCall with Detached if you don't need its result", a.newJob))
+	}
+	var logged []string
+	for _, w := range awaited {
+		if w.signal != "" && !slices.Contains(logged, w.signal) && a.waits.isMissingASignal(w) {
+			logged = append(logged, w.signal)
+			a.worker.queueLogLine(a, fmt.Sprintf("the signal %q went to an earlier StartWaitFor, and the handler did nothing with it. "+
+				"If that wait has lost a race, give the same future to the next First, or use WaitFor with a Timeout", w.signal))
+		}
+	}
+}
+
+// isMissingASignal tells whether the handler is blocked on w, while another wait has taken a signal of that name.
+// Waits with keys may well be read in another order than their signals came, unless they have lost a race.
+func (ws *waits) isMissingASignal(w *wait) bool {
+	if !slices.ContainsFunc(ws.awaiters, func(one *awaiter) bool { return slices.Contains(one.waits, w) }) {
+		return false
+	}
+	for id, taker := range ws.undelivered {
+		outcome := ws.ended[id]
+		if taker.signal == w.signal && outcome != nil && outcome.Result != "" && (taker.lost || taker.use.key == "" && w.use.key == "") {
+			return true
+		}
+	}
+	return false
 }
 
 // suspend decides on the attempt's end. No step begins after that. The caller holds a.mu.
@@ -198,6 +231,7 @@ func (a *attempt) halt(from caller) error {
 			a.awaitChange(a.ctx.Done(), limit)
 		}
 		a.awaitUndoableSteps()
+		a.logStepsLeftBehind()
 		end := *a.halting
 		a.mu.Unlock()
 		if err := cmp.Or(a.awaitDueCheckpoint(), a.storeErrorsOfSteps(), a.fate()); err != nil {

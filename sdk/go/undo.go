@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"sync"
-	"time"
 )
 
 // Undo is the job that undoes a step whose result is a T. Make one with [JobType.Undo] or [UndoWith].
@@ -63,7 +61,7 @@ func (u *Undo[T]) of(result func() *T) *undoPlan {
 }
 
 // check says what is wrong with a plan, which may be nil, before the step has done anything.
-func (p *undoPlan) check() error {
+func (p *undoPlan) check(a *attempt) error {
 	if p == nil {
 		return nil
 	}
@@ -73,12 +71,12 @@ func (p *undoPlan) check() error {
 	if o := p.job.Options; o.ID != "" || o.Key != "" || o.IdempotencyKey != "" || o.sharesKey() {
 		return errors.New("the job of its Undo can't have ID, Key, IdempotencyKey, Unique, Debounce or Throttle")
 	}
-	_, err := requestText(p.job)
+	_, err := a.requestText(p.job)
 	return err
 }
 
 // undoOfCall returns the request for the job that undoes a child whose result is an R, or "".
-func undoOfCall[R any](o *CallOptions) (string, error) {
+func undoOfCall[R any](a *attempt, o *CallOptions) (string, error) {
 	undo, fits := o.Undo.(*Undo[R])
 	switch {
 	case o.Undo == nil || fits && undo == nil:
@@ -88,10 +86,10 @@ func undoOfCall[R any](o *CallOptions) (string, error) {
 	case o.Detached:
 		return "", errors.New("a detached child outlives this job, so it can't be undone: set either Detached or Undo")
 	}
-	if err := undo.of(nil).check(); err != nil {
+	if err := undo.of(nil).check(a); err != nil {
 		return "", err
 	}
-	return requestText(undo.job)
+	return a.requestText(undo.job)
 }
 
 // payloadText turns a panic into an error, since a retry of the job would repeat the finished step.
@@ -122,7 +120,7 @@ func (a *attempt) warnAtStop(ctx context.Context, step *runningStep) (done func(
 
 // storeUndo comes before the step's result, so that no stored step lacks its undo job.
 func (a *attempt) storeUndo(step *runningStep, result string) error {
-	request, requestErr := requestText(step.undo.job)
+	request, requestErr := a.requestText(step.undo.job)
 	payload, payloadErr := step.undo.payloadText()
 	if payload == result && asError[*loss](payloadErr) != nil { // the log has what the result has lost
 		payloadErr = nil
@@ -134,16 +132,4 @@ func (a *attempt) storeUndo(step *runningStep, result string) error {
 		Kind: "undo", Name: step.name, Turn: step.turn, Try: a.reportedTry(step), Request: request, Payload: payload,
 	})
 	return err
-}
-
-// awaitUndoableSteps waits for the running steps with an Undo, which would otherwise finish and never
-// be undone. Once the attempt is told to stop, they have the grace period. The caller holds a.mu.
-func (a *attempt) awaitUndoableSteps() {
-	hasUndo := func(step *runningStep) bool { return step.undo != nil }
-	for slices.ContainsFunc(a.running, hasUndo) && a.ctx.Err() == nil {
-		a.awaitChange(a.ctx.Done(), time.Time{})
-	}
-	for limit := time.Now().Add(a.grace); slices.ContainsFunc(a.running, hasUndo) && time.Now().Before(limit); {
-		a.awaitChange(nil, limit)
-	}
 }

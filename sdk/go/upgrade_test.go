@@ -32,7 +32,7 @@ func TestNewFeaturesPostponeTheJobWhileANodeIsOld(t *testing.T) {
 	}
 }
 
-func TestJobIsPostponedWhereItNeedsTheLatestRevision(t *testing.T) {
+func TestJobIsPostponedWhereItNeedsTheHoldRevision(t *testing.T) {
 	for name, use := range map[string]func(context.Context){
 		"mismatch": func(ctx context.Context) {
 			StartSleepWith(ctx, SleepOptions{Key: 1})
@@ -52,8 +52,8 @@ func TestJobIsPostponedWhereItNeedsTheLatestRevision(t *testing.T) {
 	}
 }
 
-func TestOnlyTheLatestRevisionHasNestedSteps(t *testing.T) {
-	for name, number := range map[string]int{"older": revision, "latest": latestRevision} {
+func TestOnlyTheHoldRevisionHasNestedSteps(t *testing.T) {
+	for name, number := range map[string]int{"older": revision, "latest": holdRevision} {
 		t.Run(name, func(t *testing.T) {
 			node := newFakeNode(t)
 			node.run(assignment{Revision: number}, func(ctx context.Context) (any, error) {
@@ -66,7 +66,7 @@ func TestOnlyTheLatestRevisionHasNestedSteps(t *testing.T) {
 	}
 }
 
-func TestNestedStepsOfAStrictHandlerNeedTheLatestRevision(t *testing.T) {
+func TestNestedStepsOfAStrictHandlerNeedTheHoldRevision(t *testing.T) {
 	run := func(ctx context.Context) { within(ctx, nil, steps("inner")) }
 	checkReplays(t, map[string]replayCase{"nested": {revision: revision, strict: true, run: run, want: "log, postponed"}})
 }
@@ -123,4 +123,18 @@ func TestLoopThatAnOldLibraryLeftAtACheckpointStartsAgainWithout(t *testing.T) {
 	kept := node.expect("checkpoint")
 	equal(t, jsonOf([]any{kept.Value, kept.Final}), `["null",true]`)
 	equal(t, *node.expect("postponed").DelayMs, 0)
+}
+
+func TestOnlyANodeThatPassesOnKeysIsToldNotTo(t *testing.T) {
+	for number, want := range map[int]string{holdRevision: `{"name":"test"}`, startsRevision: `{"concurrencyKey":null,"name":"test"}`} {
+		t.Run(want, func(t *testing.T) {
+			node := newFakeNode(t)
+			node.run(assignment{Revision: number}, func(ctx context.Context) (any, error) {
+				without := SubmitOptions{NoConcurrencyKey: true}
+				return testJob.Call(ctx, nil, &CallOptions{Job: without, Undo: testJob.Undo(&without)})
+			})
+			call := node.expect("waiting").Begin[0]
+			equal(t, call.Request+call.Undo, want+want)
+		})
+	}
 }

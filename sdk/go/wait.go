@@ -151,9 +151,10 @@ func (t JobType[P, R]) Call(ctx context.Context, payload P, options *CallOptions
 // StartCall starts a [JobType.Call] without waiting for it.
 func (t JobType[P, R]) StartCall(ctx context.Context, payload P, options *CallOptions) *Future[R] {
 	o := cmp.Or(options, &CallOptions{})
-	request, requestErr := requestText(t.Request(payload, &o.Job))
+	a, _ := attemptIn(ctx, "Call") // startWait says if there is none
+	request, requestErr := a.requestText(t.Request(payload, &o.Job))
 	text, payloadErr := childPayload("the payload", payload)
-	undo, undoErr := undoOfCall[R](o)
+	undo, undoErr := undoOfCall[R](a, o)
 	terms := newWait{
 		Kind: "call", Name: cmp.Or(o.Name, t.Name), Check: checkOf(t.Name), Request: request, Payload: text, Detached: o.Detached, Undo: undo,
 	}

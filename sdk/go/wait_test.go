@@ -114,3 +114,68 @@ func TestLargeItemsAreSentInSeveralPages(t *testing.T) {
 	equal(t, *node.expect("items").Page, 1)
 	equal(t, *node.expect("waiting").Begin[0].Total, 3)
 }
+
+func TestEachCallOfOneNameGetsTheResultOfItsPayload(t *testing.T) {
+	for name, c := range map[string]struct {
+		options          *CallOptions
+		hasPayloadChecks []bool
+		payloads         []int
+		want             string
+		warns            bool
+	}{
+		"named":          {&CallOptions{Name: "test"}, []bool{true, true, true}, []int{3, 1, 2}, "[30,10,20]", false},
+		"unnamed":        {nil, []bool{false, false, false}, []int{3, 1, 2}, "[30,10,20]", false},
+		"other payload":  {&CallOptions{Name: "test"}, []bool{true, true}, []int{2, 7}, "[20,10]", true},
+		"only call":      {&CallOptions{Name: "test"}, []bool{true}, []int{7}, "[10]", false},
+		"older node too": {&CallOptions{Name: "test"}, []bool{false, true}, []int{2, 2}, "[10,20]", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node, stored := newFakeNode(t), &storedWaits{}
+			for i, has := range c.hasPayloadChecks {
+				outcome := &waitOutcome{ID: fmt.Sprintf("call:%d:test", i+1), Check: checkOf("test"), Result: fmt.Sprint(10 * (i + 1)), Position: i}
+				if c.options == nil {
+					outcome.Check = checkOf(fmt.Sprint(i + 1))
+				} else if has {
+					outcome.PayloadCheck = checkOf(fmt.Sprint(i + 1))
+				}
+				stored.Ended = append(stored.Ended, outcome)
+			}
+			node.run(assignment{Revision: startsRevision, Waits: stored}, func(ctx context.Context) (any, error) {
+				var results []any
+				for _, payload := range c.payloads {
+					results = append(results, must(testJob.Call(ctx, payload, c.options)))
+				}
+				return results, nil
+			})
+			if c.warns {
+				contains(t, node.expect("log").Lines[0], `ReplayWarning: the call "test" got the result of a call with another payload`)
+			}
+			equal(t, node.expect("completed").Result, c.want)
+		})
+	}
+}
+
+func TestSignalThatALoserHasTakenIsLogged(t *testing.T) {
+	node := newFakeNode(t)
+	ended := []*waitOutcome{{ID: "sleep:1:sleep"}, {ID: "signal:1:approval", Check: "approval", Result: "true", Position: 1}}
+	node.run(assignment{Waits: &storedWaits{Ended: ended}}, func(ctx context.Context) (any, error) {
+		for {
+			must(First(ctx, StartWaitFor[bool](ctx, "approval", nil), StartSleep(ctx, "", time.Hour)))
+		}
+	})
+	contains(t, node.expect("log").Lines[0], `the signal "approval" went to an earlier StartWaitFor`)
+	node.expect("waiting")
+}
+
+func TestSubmissionBeforeAWaitIsLoggedOnce(t *testing.T) {
+	run := func(ctx context.Context) {
+		must(testJob.SubmitOnCompletion(ctx, nil, nil))
+		for {
+			_ = Sleep(ctx, "", time.Hour)
+		}
+	}
+	checkReplays(t, map[string]replayCase{
+		"first":  {run: run, want: "submit, log, waiting"},
+		"replay": {waits: &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: pointer(0)}, run: run, want: "submit, waiting"},
+	})
+}

@@ -27,24 +27,31 @@ type wait struct {
 	outcome     *waitOutcome
 	lost        bool // it has lost a race, so it takes no signal and doesn't wake the job
 	hasChildren bool
+	signal      string         // its name, if it waits for one
 	backoff     *time.Duration // if it comes between two tries of a step
+	step        use            // whose backoff it is
 	isInPlace   bool           // the job isn't suspended during this backoff
 }
 
+// work is what the guard takes the wait for.
+func (w *wait) work() use { return cmp.Or(w.step, w.use) }
+
 // waits has an attempt's waits. The attempt's mutex guards it.
 type waits struct {
-	ended       map[string]*waitOutcome
-	checks      map[string]string // of the waits that earlier attempts have begun
-	undelivered map[string]string // the signals of the waits whose outcomes the handler hasn't got, by id
-	turns       map[string]int
-	pending     []*wait
-	awaiters    []*awaiter
-	revision    int
-	known       int
-	signals     int
-	reporting   int       // how many goroutines are in reportWaits
-	answered    string    // the last report that the node has answered
-	askAt       time.Time // when to ask for outcomes again, while the job isn't suspended
+	ended         map[string]*waitOutcome
+	checks        map[string]string     // of the waits that earlier attempts have begun
+	payloadChecks map[string]string     // likewise
+	calls         map[string]*callTurns // by name, of those without a key
+	undelivered   map[string]*wait      // the waits for signals whose outcomes the handler hasn't got, by id
+	turns         map[string]int
+	pending       []*wait
+	awaiters      []*awaiter
+	revision      int
+	known         int
+	signals       int
+	reporting     int       // how many goroutines are in reportWaits
+	answered      string    // the last report that the node has answered
+	askAt         time.Time // when to ask for outcomes again, while the job isn't suspended
 }
 
 // useWait takes the next turn of a name, and ends the attempt if that was stored for something else. A
@@ -52,24 +59,22 @@ type waits struct {
 func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	a.mu.Lock()
 	ws := a.openWaits()
-	name := terms.Kind + ":" + terms.Name
-	ws.turns[name]++
-	terms.Turn = ws.turns[name]
+	a.takeTurn(terms)
 	w, fits := ws.find(terms)
 	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty(w.use) {
 		w.unsent, w.outcome = nil, noItems()
 	}
 	a.checkWait(w, fits)
 	if w.hasChildren {
-		a.stepErrors.noteWait(terms.Name)
+		a.stepErrors.noteWait(w.use, terms.Name)
 	} else {
-		a.stepErrors.noteWait("")
+		a.stepErrors.noteWait(w.use, "")
 	}
 	if terms.Kind == "sleep" && terms.Name == "sleep" {
 		a.stepErrors.noteUnnamedSleep(w.id)
 	}
 	if terms.Kind == "signal" {
-		ws.undelivered[w.id] = terms.Signal
+		ws.undelivered[w.id] = w
 	}
 	err := a.whyNotGoOn(theHandler)
 	a.mu.Unlock()
@@ -101,8 +106,8 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 		_ = a.beginFailure(err)
 	case v.hasOtherTerms:
 		_ = a.beginFailure(a.changedWait(w.use))
-	case w.unsent != nil && w.unsent.Undo != "" && !a.hasLatestRevision():
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), latestRelease))
+	case w.unsent != nil && w.unsent.Undo != "" && !a.hasHoldRevision():
+		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), holdRelease))
 	}
 }
 
@@ -111,7 +116,7 @@ func (a *attempt) hasBegun(terms newWait) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	ws := a.openWaits()
-	terms.Turn = ws.turns[terms.Kind+":"+terms.Name] + 1
+	terms.Turn = a.nextTurn(&terms)
 	w, _ := ws.find(&terms)
 	return w.unsent == nil
 }
@@ -119,7 +124,7 @@ func (a *attempt) hasBegun(terms newWait) bool {
 // find returns the wait of these terms, and whether they are those that it was stored with.
 func (ws *waits) find(terms *newWait) (w *wait, fits bool) {
 	u := use{kind: terms.Kind, name: terms.Name, key: terms.key, turn: terms.Turn}
-	w = &wait{id: u.id(), use: u, hasChildren: terms.Request != ""}
+	w = &wait{id: u.id(), use: u, hasChildren: terms.Request != "", signal: terms.Signal}
 	check, isStored := ws.checks[w.id]
 	if !isStored {
 		w.unsent = terms
@@ -150,16 +155,17 @@ func (a *attempt) openWaits() *waits {
 		return a.waits
 	}
 	ws := &waits{
-		ended: map[string]*waitOutcome{}, checks: map[string]string{}, undelivered: map[string]string{}, turns: map[string]int{},
-		revision: min(a.Revision, revision),
+		ended: map[string]*waitOutcome{}, checks: map[string]string{}, undelivered: map[string]*wait{}, turns: map[string]int{},
+		payloadChecks: map[string]string{}, calls: map[string]*callTurns{}, revision: min(a.Revision, revision),
 	}
 	if stored := a.Waits; stored != nil {
 		ws.known, ws.signals = len(stored.Ended), stored.Signals
 		for _, outcome := range stored.Ended {
-			ws.ended[outcome.ID], ws.checks[outcome.ID] = outcome, outcome.Check
+			ws.ended[outcome.ID] = outcome
+			ws.noteStored(outcome)
 		}
 		for _, open := range stored.Open {
-			ws.checks[open.ID] = open.Check
+			ws.noteStored(&open)
 		}
 	}
 	a.waits = ws
@@ -213,13 +219,15 @@ func (a *attempt) awaitOutcome(me *awaiter) (int, error) {
 		}
 		report, isComplete := a.waits.report()
 		calm, isIdle := a.calmNeeded()
-		isReady := isIdle && isComplete && !a.waits.mayEndAtOnce(report) && !a.stepErrors.hasErrorsToStore() && !a.mayBeDoomed()
+		isReady := isIdle && isComplete && !a.waits.mayEndAtOnce(report) && !a.stepErrors.hasErrorsToStore() && !a.mayBeDoomed() &&
+			(len(report.Begin) == 0 || len(a.markersToVoid()) == 0)
 		now, calmAt, askAt := time.Now(), a.stirredAt.Add(calm), a.waits.askAt
 		switch {
 		case a.waits.reporting > 0:
 			a.awaitChange(me.ctx.Done(), time.Time{})
 		case isReady && !now.Before(calmAt):
 			report.Kind = "waiting"
+			a.logTrapsOfWaiting()
 			a.suspend(report)
 		case isReady && (calm < calmUnseen || len(report.Begin) == 0 && calmAt.Before(askAt)):
 			a.awaitChange(me.ctx.Done(), calmAt)
@@ -244,7 +252,11 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	a.noteDelivery(winner.outcome.Position)
 	if winner.backoff == nil {
 		a.openGuard().noteOwnResult(winner.outcome.Position)
-		a.stepErrors.noteWait("")
+		a.guard.noteGiven(winner.use)
+		a.stepErrors.noteWait(winner.use, "")
+	}
+	if winner.outcome.Error != nil {
+		a.noteFailure()
 	}
 	if winner.use.key != "" && winner.outcome.Error != nil {
 		a.stepErrors.hasItemFailed = true
@@ -326,12 +338,16 @@ func (a *attempt) reportWaits() error {
 	report, _ := a.waits.report()
 	returned := a.returned
 	isBlocked := a.halting != nil || a.obstacleToWaits(nil) != nil // since the caller has looked
+	var err error
+	if !returned && !isBlocked && len(report.Begin) > 0 {
+		err = a.voidMarkers()
+	}
 	a.mu.Unlock()
 	if returned {
 		return ErrAttemptEnded
 	}
-	if isBlocked {
-		return nil
+	if isBlocked || err != nil {
+		return err
 	}
 	v, err := a.askForWait(report)
 	if err == nil {
@@ -429,6 +445,9 @@ func (a *attempt) nextPosition() int {
 
 // noteDelivery is called with a.mu.
 func (a *attempt) noteDelivery(position int) {
+	if position < a.length()-a.newResults {
+		a.replayed = max(a.replayed, position+1)
+	}
 	a.delivered.Store(max(a.delivered.Load(), int64(position)+1))
 }
 

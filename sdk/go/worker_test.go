@@ -68,7 +68,7 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	start := time.Now()
 	answer := workAnswer{HeartbeatMs: 10}
 	for _, report := range work.Reports {
-		v := verdict{Verdict: verdictOK}
+		v := verdict{Verdict: verdictOK, Begun: true}
 		if n.judge != nil {
 			v = n.judge(report)
 		}

@@ -18,6 +18,7 @@ type anyJob = orrery.JobType[json.RawMessage, json.RawMessage]
 type call struct {
 	Call, Name, ID, Queue, UniqueKey, IdempotencyKey string
 	Payload                                          json.RawMessage
+	Key                                              any
 	Priority                                         int
 	DelayMs                                          milliseconds
 	Jobs                                             []call
@@ -77,7 +78,7 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		_, err := job.Retry(ctx)
 		return nil, err
 	case "signal":
-		return nil, job.Signal(ctx, c.Name, c.Payload, &orrery.SignalOptions{IdempotencyKey: c.IdempotencyKey})
+		return nil, job.Signal(ctx, c.Name, c.Payload, &orrery.SignalOptions{IdempotencyKey: c.IdempotencyKey, Key: c.Key})
 	case "timeline":
 		return job.Timeline(ctx)
 	case "logs":

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"orrery"
@@ -26,7 +28,8 @@ type action struct {
 	Ms, DelayMs                         milliseconds
 	RetryAfterMs                        *milliseconds
 	Retryable                           *bool
-	Do                                  []action
+	Do, Else, Catch                     []action
+	Branches                            [][]action
 	Undo                                *action
 
 	Kind, As, Signal string
@@ -96,6 +99,10 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		orrery.Logf(ctx, "%s", a.Text)
 	case "progress":
 		orrery.Progress(ctx, a.Percent)
+	case "status":
+		orrery.Status(ctx, a.Value)
+	case "concurrencyKey":
+		return in.attempt.ConcurrencyKey, nil
 	case "checkpoint":
 		return nil, orrery.Checkpoint(ctx, a.Value)
 	case "sleep":
@@ -133,7 +140,16 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 	case "current", "cursor":
 		return useCurrentStep(ctx, a)
 	case "patched":
-		return orrery.Patched(ctx, a.Name)
+		return in.patched(ctx, a)
+	case "rethrow":
+		values, err := in.run(ctx, a.Do)
+		if err != nil {
+			_, own := in.run(ctx, a.Catch)
+			return nil, cmp.Or(own, err)
+		}
+		return values, nil
+	case "parallel", "settled", "inTurn":
+		return in.branches(ctx, a)
 	case "try":
 		if values, err := in.run(ctx, a.Do); err == nil {
 			return values, nil
@@ -160,6 +176,37 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		return nil, fmt.Errorf("unknown op %q", a.Op)
 	}
 	return nil, nil
+}
+
+func (in interpreter) patched(ctx context.Context, a action) (any, error) {
+	answer, err := orrery.Patched(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	way := a.Else
+	if answer {
+		way = a.Do
+	}
+	_, err = in.run(ctx, way)
+	return answer, err
+}
+
+func (in interpreter) branches(ctx context.Context, a action) (any, error) {
+	values, errs := make([]any, len(a.Branches)), make([]error, len(a.Branches))
+	var group sync.WaitGroup
+	for at, branch := range a.Branches {
+		if a.Op == "inTurn" {
+			values[at], errs[at] = in.run(ctx, branch)
+			continue
+		}
+		group.Add(1)
+		go func() {
+			defer group.Done()
+			values[at], errs[at] = in.run(ctx, branch)
+		}()
+	}
+	group.Wait()
+	return values, cmp.Or(errs...)
 }
 
 func (in interpreter) say(text string) {

@@ -139,7 +139,7 @@ func TestFailureInAGroupEndsTheBackoffBesideIt(t *testing.T) {
 		g.start(func() (string, error) { return orrery.StepWith(groupCtx, "slow", s.failing("slow", 1), hourly) })
 		g.start(func() (string, error) {
 			return orrery.Step(groupCtx, "fatal", func(context.Context) (string, error) {
-				s.eventually("the backoff", func() bool { return len(must(s.job.Timeline(ctx)).Entries) == 2 })
+				s.eventually("the backoff", func() bool { return s.entries()["slow (retry)"].State == "waiting" })
 				return "", errDeclined
 			})
 		})

@@ -1,0 +1,82 @@
+package orrery
+
+import "fmt"
+
+// This file gives each call without a key the stored turn of its own payload, in whatever order the calls of a
+// name come. The callers of its functions hold a.mu.
+
+// callTurns has the turns of one name.
+type callTurns struct {
+	stored, lastStored int // how many earlier attempts have begun, and the highest of them
+	taken              map[int]bool
+	lowestFree         int
+	hasMixedUp         bool // a call has taken the turn of another payload
+}
+
+func (ws *waits) turnsOf(name string) *callTurns {
+	if ws.calls[name] == nil {
+		ws.calls[name] = &callTurns{taken: map[int]bool{}, lowestFree: 1}
+	}
+	return ws.calls[name]
+}
+
+// noteStored is called with the waits of earlier attempts.
+func (ws *waits) noteStored(stored *waitOutcome) {
+	if _, isKnown := ws.checks[stored.ID]; !isKnown {
+		if u := useOfID(stored.ID); u.kind == "call" && u.key == "" {
+			turns := ws.turnsOf(u.name)
+			turns.stored, turns.lastStored = turns.stored+1, max(turns.lastStored, u.turn)
+		}
+	}
+	ws.checks[stored.ID], ws.payloadChecks[stored.ID] = stored.Check, stored.PayloadCheck
+}
+
+func (w *newWait) isMatchedByPayload() bool { return w.Kind == "call" && w.key == "" }
+
+// comparesPayloads is false where guess_loops.go decides which round a result belongs to.
+func (a *attempt) comparesPayloads() bool { return a.isStrict || !a.hasResumed() }
+
+// nextTurn returns the turn that a wait with these terms would take.
+func (a *attempt) nextTurn(terms *newWait) int {
+	ws := a.waits
+	if !terms.isMatchedByPayload() {
+		return ws.turns[terms.Kind+":"+terms.Name] + 1
+	}
+	turns := ws.turnsOf(terms.Name)
+	if turns.lowestFree <= turns.lastStored && a.comparesPayloads() {
+		own := checkOf(terms.Payload)
+		for turn := turns.lowestFree; turn <= turns.lastStored; turn++ {
+			id := use{kind: "call", name: terms.Name, turn: turn}.id()
+			if !turns.taken[turn] && ws.checks[id] == terms.Check && !ws.hasOtherPayload(id, own) {
+				return turn
+			}
+		}
+	}
+	return turns.lowestFree
+}
+
+// hasOtherPayload is false for a call that an older node has stored, which kept no payloadCheck.
+func (ws *waits) hasOtherPayload(id, own string) bool {
+	return ws.payloadChecks[id] != "" && ws.payloadChecks[id] != own
+}
+
+// takeTurn sets the turn of a wait.
+func (a *attempt) takeTurn(terms *newWait) {
+	ws := a.waits
+	terms.Turn = a.nextTurn(terms)
+	if !terms.isMatchedByPayload() {
+		ws.turns[terms.Kind+":"+terms.Name] = terms.Turn
+		return
+	}
+	turns := ws.turnsOf(terms.Name)
+	for turns.taken[terms.Turn] = true; turns.taken[turns.lowestFree]; {
+		turns.lowestFree++
+	}
+	u := use{kind: "call", name: terms.Name, turn: terms.Turn}
+	if terms.Turn <= turns.lastStored && a.comparesPayloads() && ws.checks[u.id()] == terms.Check {
+		turns.hasMixedUp = turns.hasMixedUp || ws.hasOtherPayload(u.id(), checkOf(terms.Payload))
+	}
+	if turns.hasMixedUp && max(turns.stored, len(turns.taken)) > 1 {
+		a.warn(fmt.Sprintf("%v got the result of a call with another payload. If these are different items, give each call a Key", u))
+	}
+}

@@ -1,0 +1,55 @@
+package orrery
+
+import "strings"
+
+// items follows the keys of an attempt's waits and outer steps, to tell the items of a loop apart. The attempt's
+// mutex guards it.
+type items struct {
+	firstUses map[string]itemUse          // by key
+	keys      map[useName]map[string]bool // with which each name was used
+}
+
+// useName is the kind of a use, and its name without the key.
+type useName struct{ kind, name string }
+
+type itemUse struct {
+	useName
+	number int // as in stepErrors.uses
+}
+
+func (u use) withoutKey() useName {
+	return useName{u.kind, strings.TrimSuffix(u.name, keyed("", u.key))}
+}
+
+func (i *items) noteUse(u use, number int) {
+	if u.key == "" {
+		return
+	}
+	if i.keys == nil {
+		i.firstUses, i.keys = map[string]itemUse{}, map[useName]map[string]bool{}
+	}
+	name := u.withoutKey()
+	if _, isKnown := i.firstUses[u.key]; !isKnown {
+		i.firstUses[u.key] = itemUse{name, number}
+	}
+	if i.keys[name] == nil {
+		i.keys[name] = map[string]bool{}
+	}
+	i.keys[name][u.key] = true
+}
+
+// hasOtherKey tells whether the kind and name of u were used with another key.
+func (i *items) hasOtherKey(u use) bool {
+	keys := i.keys[u.withoutKey()]
+	return len(keys) > 1 || len(keys) == 1 && !keys[u.key]
+}
+
+// isOtherItem tells whether later work belongs to another item than the failed step, and so doesn't build on its
+// error: both are in goroutines, or its key begins the next round of a loop.
+func (i *items) isOtherItem(f *failedStep, key string, from caller) bool {
+	if f.itemKey == "" || key == "" || key == f.itemKey {
+		return false
+	}
+	first := i.firstUses[key]
+	return !f.from.onHandler && !from.onHandler || first.number > f.uses && i.keys[first.useName][f.itemKey]
+}

@@ -1,0 +1,76 @@
+package orrery
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// This file lets the steps that are running finish before their attempt ends, so that a retry doesn't repeat
+// them. The callers of its functions hold a.mu.
+
+// finishingMax stands in for a job's missing timeout: a step may be waiting for what the failed one should have made.
+const finishingMax = 10 * time.Minute
+
+// noteFailure is called when a step or a child has failed.
+func (a *attempt) noteFailure() {
+	for _, step := range a.running {
+		step.sawFailure = true
+	}
+}
+
+// finishSteps is called when the handler has returned, and the attempt fails or is postponed. Unless a step or a
+// child is to blame for that, the handler may have given up on a step that hangs, and so the steps have only the
+// grace period.
+func (a *attempt) finishSteps() {
+	if cause := a.stopCause(); cause == ErrSuspended || cause == ErrAttemptEnded {
+		a.awaitUndoableSteps()
+		return
+	}
+	isPatient := a.returnsStepError.Load() || slices.ContainsFunc(a.running, func(step *runningStep) bool { return step.sawFailure })
+	limit := a.finishingLimit(time.Now(), isPatient)
+	a.awaitSteps(func(step *runningStep) bool { return !step.from.inStep && step.undo == nil }, limit)
+	a.awaitUndoableSteps()
+	a.logStepsLeftBehind()
+}
+
+// finishingLimit ends the wait before the job's timeout, which would replace the handler's error.
+func (a *attempt) finishingLimit(now time.Time, isPatient bool) time.Time {
+	patience := finishingMax
+	if deadline, ok := a.ctx.Deadline(); ok && deadline.After(now) {
+		patience = deadline.Sub(now) / 10 * 9
+	}
+	if !isPatient {
+		patience = min(patience, a.grace)
+	}
+	return now.Add(patience)
+}
+
+// awaitUndoableSteps waits for the steps with an Undo, which would otherwise finish and never be undone.
+func (a *attempt) awaitUndoableSteps() {
+	a.awaitSteps(func(step *runningStep) bool { return step.undo != nil }, time.Time{})
+}
+
+// awaitSteps waits until the limit, if any. Once the attempt is told to stop, the steps have at most the grace period.
+func (a *attempt) awaitSteps(matters func(*runningStep) bool, limit time.Time) {
+	isDue := func() bool {
+		return slices.ContainsFunc(a.running, matters) && (limit.IsZero() || time.Now().Before(limit))
+	}
+	for isDue() && a.ctx.Err() == nil {
+		a.awaitChange(a.ctx.Done(), limit)
+	}
+	if end := time.Now().Add(a.grace); limit.IsZero() || end.Before(limit) {
+		limit = end
+	}
+	for isDue() {
+		a.awaitChange(nil, limit)
+	}
+}
+
+func (a *attempt) logStepsLeftBehind() {
+	for _, step := range a.running {
+		if step.isWorking {
+			a.worker.queueLogLine(a, fmt.Sprintf("%v was still running when the attempt ended, so a retry runs it again", step.use()))
+		}
+	}
+}
