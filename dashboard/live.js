@@ -23,6 +23,10 @@ const LINGER_MS = 3_000;
 const HIDDEN_MS = 20_000;
 /** Lags that are kept of one second. */
 const LAGS_MAX = 2_000;
+/** Jobs that are remembered as running. The end of some may have been missed. */
+const RUNNING_MAX = 100_000;
+/** @type {Set<string>} */
+const running = new Set();
 /** @type {Set<(events: api.JobEvent[]) => void>} */
 const listeners = new Set();
 /** @type {Set<(state: StreamState) => void>} */
@@ -164,10 +168,14 @@ function sumUp(second) {
 }
 
 /** @param {Second} second @param {api.JobEvent} event */
-function add(second, { state, version, progress, lag }) {
+function add(second, { state, version, progress, lag, jobId, stepRetries = 0 }) {
   if (version === 1) second.submitted++;
-  // Progress and checkpoints of an attempt are told as running, too.
-  if (state === "running" && progress === null) {
+  second.retrying += stepRetries;
+  // An attempt's progress, status and checkpoints are told as running, too.
+  const wasRunning = running.delete(jobId);
+  if (running.size > RUNNING_MAX) running.clear();
+  if (state === "running") running.add(jobId);
+  if (state === "running" && progress === null && !wasRunning) {
     second.started++;
     if (lag !== null && second.lags.length < LAGS_MAX) second.lags.push(lag);
   } else if (state === "completed" || state === "failed" || state === "retrying") second[state]++;

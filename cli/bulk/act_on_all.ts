@@ -7,7 +7,7 @@
 import { behavesAs, COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import { RefusedError } from "../../sdk/typescript/client.ts";
 import { NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
-import type { ActionPreview, JobActionAnswer } from "../../sdk/typescript/client/api_types.ts";
+import type { JobActionAnswer } from "../../sdk/typescript/client/api_types.ts";
 import { wasNotSent } from "../../sdk/typescript/client/retry_age.ts";
 import type { JobCommand } from "../../sdk/typescript/client/matching.ts";
 import type { JobFilter } from "../../sdk/typescript/client/requests.ts";
@@ -69,8 +69,10 @@ async function agreedDryRun(
   while (true) {
     const answer = await run({ dryRun: true, ...(agreed && { asOf: agreed.asOf }) });
     if (answer === null) return null;
-    const question = questionOf(command, answer.preview!);
-    if (question === null || answer.preview!.total <= (agreed?.preview?.total ?? 0)) return answer;
+    const question = questionOf(command, answer);
+    if (question === null || agreed && answer.preview!.total <= agreed.preview!.total) {
+      return answer;
+    }
     if (agreed) world.complain("More jobs match now.");
     world.complain(textOf(command, answer));
     if (!world.confirm!(question)) {
@@ -93,9 +95,13 @@ function textOf(command: JobCommand, dryRun: JobActionAnswer): string {
 }
 
 /** Null: nothing is deleted, undone or repeated. */
-function questionOf(command: JobCommand, preview: ActionPreview): string | null {
+function questionOf(command: JobCommand, dryRun: JobActionAnswer): string | null {
+  const preview = dryRun.preview!;
   const { total, states, undos, parents } = preview;
   const jobs = many(total, "job");
+  if (preview.rerun?.length) return `Rerun ${jobs} from that step?`;
+  const below = dryRun.descendants?.total;
+  if (below) return `Permanently delete ${jobs} and ${many(below, "descendant")}?`;
   if (command === "purge" && total > 0) return `Permanently delete ${jobs}?`;
   if (undos.length > 0) return `Cancel ${jobs} and run ${many(undoCount(preview), "undo")}?`;
   if (parents.length > 0) {
@@ -106,9 +112,13 @@ function questionOf(command: JobCommand, preview: ActionPreview): string | null 
   return repeated.length === 0 ? null : `Run ${jobs} again, including ${repeated.join(" and ")}?`;
 }
 
-function isSuccess(answer: JobActionAnswer, { body: { ids }, expectsAll }: BulkAction): boolean {
-  if (ids) return answer.done === new Set(ids).size;
-  return expectsAll ? answer.refused === 0 : !answer.refusals?.some(({ unanswered }) => unanswered);
+function isSuccess(answer: JobActionAnswer, { body, expectsAll }: BulkAction): boolean {
+  const { done, refused, alreadyRerun = 0, withoutStep = 0 } = answer;
+  if (body.descendants && refused > 0) return false;
+  if (body.ids) return done + alreadyRerun === new Set(body.ids).size;
+  // If no job has the step, its name is probably wrong.
+  if (body.fromStep) return refused === 0 && (done + alreadyRerun > 0 || withoutStep === 0);
+  return expectsAll ? refused === 0 : !answer.refusals?.some(({ unanswered }) => unanswered);
 }
 
 interface RunParts {
@@ -166,7 +176,9 @@ class Run {
       // The action itself may follow a dry run.
       if (this.#isInterrupted && (!isLast || body.dryRun)) return "stopped";
       if (isLast) break;
-      const note = body.dryRun ? `counting: ${sum.matched} so far` : countsLine(sum);
+      const note = body.dryRun
+        ? `counting: ${sum.matched + (sum.descendants?.total ?? 0)} so far`
+        : countsLine(sum);
       progress.show({ done: sum.matched, total, note });
     }
     return "complete";
@@ -177,13 +189,16 @@ class Run {
     if (this.action.body.dryRun) return complain("Stopped while counting. Nothing was changed.");
     complain(`Stopped before the end: ${countsText(this.#sum ?? NO_COUNTS)}`);
     if (isInDoubt) {
-      complain(`The last request got no answer, and may have changed up to ${PAGE_MAX} more.`);
+      const more = this.action.body.descendants ? "more" : `up to ${PAGE_MAX} more`;
+      complain(`The last request got no answer, and may have changed ${more}.`);
     }
     this.#sayHowToGoOn();
   }
 
   #sayHowToGoOn(): void {
-    const once = ` with --as-of ${this.#asOf}, so that no job is retried twice`;
+    const once = this.action.body.fromStep
+      ? ": it leaves alone the jobs that have had this rerun"
+      : ` with --as-of ${this.#asOf}, so that no job is retried twice`;
     this.parts.world.complain(
       `For the rest, run the command again${
         ["retry", "run"].includes(this.action.command) ? once : ""

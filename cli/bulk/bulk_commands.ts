@@ -23,10 +23,19 @@ import type { OptionName } from "../options.ts";
 import { actOnAll, type BulkAction } from "./act_on_all.ts";
 import { countsLine } from "./report.ts";
 
+/** The options of a rerun from a step. */
+export const RERUN = ["from-step", "from-turn", "rerun-id"] as const;
+
 export const BULK_COMMANDS: Commands = {
   "cancel-all": onMany("cancel", "cancel all jobs that match a filter"),
-  "retry-all": onMany("retry", "retry all failed, cancelled or held jobs that match a filter"),
-  "run-all": onMany("run", "start all retrying jobs that match a filter, without their backoff"),
+  "retry-all": onMany(
+    "retry",
+    "retry all failed, cancelled or held jobs of a filter, or rerun from a step",
+  ),
+  "run-all": onMany(
+    "run",
+    "start all jobs of a filter that wait for a retry, their own or a step's",
+  ),
   "dismiss-all": onMany("dismiss", "dismiss all failed jobs that match a filter"),
   "purge-all": onMany("purge", "permanently delete all finished jobs that match a filter"),
 };
@@ -35,7 +44,8 @@ function optionsOf(command: JobCommand): OptionName[] {
   return [
     ...["dry-run", "yes", "as-of"] as const,
     ...(command === "retry" || command === "run" ? ["spread"] as const : []),
-    ...(command === "retry" ? ["accept-change"] as const : []),
+    ...(command === "purge" ? ["descendants"] as const : []),
+    ...(command === "retry" ? ["accept-change", ...RERUN] as const : []),
   ];
 }
 
@@ -43,7 +53,15 @@ function termsOf(values: Values): JobFilter {
   const { "dry-run": dryRun, "as-of": asOf, spread, "accept-change": acceptChange } = values;
   // The API would take it for milliseconds.
   if (/^[\d.]+$/.test(spread ?? "")) throw new Error(`--spread needs a unit, as in ${spread}s`);
-  return given({ dryRun, asOf, spread, acceptChange });
+  return {
+    ...given({ dryRun, asOf, spread, acceptChange, descendants: values.descendants }),
+    ...rerunOf(values),
+  };
+}
+
+export function rerunOf(values: Values): Pick<JobFilter, "fromStep" | "fromTurn" | "rerunId"> {
+  const { "from-step": fromStep, "from-turn": turn, "rerun-id": rerunId } = values;
+  return given({ fromStep, fromTurn: optionalNumber("from-turn", turn), rerunId });
 }
 
 function onMany(own: JobCommand, summary: string): RequestCommand {
@@ -64,6 +82,8 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
     examples: [
       `${own}-all --queue mail --tag batch-7`,
       `${own}-all --queue mail --where customer.id=17 --dry-run`,
+      ...(own === "purge" ? ["purge-all --where customer.id=17 --descendants"] : []),
+      ...(own === "retry" ? ["retry-all --name order --from-step tax"] : []),
     ],
     request: (_, values) => {
       const { all, "from-start": fromStart, cursor, state, tag, yes } = values;

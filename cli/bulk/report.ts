@@ -7,20 +7,39 @@ import type { ActionPreview, RefusalGroup } from "../../sdk/typescript/client/ap
 import { paragraph, table } from "../table.ts";
 
 const UNDOS_SHOWN_MAX = 20;
+/** As many as one command takes. */
+const IDS_SHOWN_MAX = 500;
 
 export function many(count: number, word: string): string {
   return `${count} ${word}${count === 1 ? "" : "s"}`;
 }
 
-export function countsLine({ matched, done, refused }: ActionCounts): string {
-  return `${matched} matched  ${done} done  ${refused} refused`;
+export function countsLine({ matched, done, refused, descendants, preview }: ActionCounts): string {
+  const own = `${matched} matched  ${done} done  ${refused} refused`;
+  if (descendants === undefined) return own;
+  const { total, refused: staying } = descendants;
+  return `${own}  descendants: ${total} ${preview ? "to delete" : "deleted"}  ${staying} refused`;
 }
 
 /** The counts, and below them why jobs were not changed. */
 export function countsText(counts: ActionCounts): string {
-  const { refusals = [], spared } = counts;
-  const left = spared ? [`${spared} left alone: submitted or ended since the command began`] : [];
-  return [countsLine(counts), ...refusals.map(refusalText), ...left].join("\n");
+  const { refusals = [], spared, alreadyRerun, withoutStep } = counts;
+  return [
+    countsLine(counts),
+    ...refusals.map(refusalText),
+    unfinishedText(counts.descendants?.unfinished ?? []),
+    spared && `${spared} left alone: submitted or ended since the command began`,
+    alreadyRerun &&
+    `${alreadyRerun} left alone: already rerun from that step (to repeat it, give a new --rerun-id)`,
+    withoutStep && `${withoutStep} left alone: they have not run that step`,
+  ].filter(Boolean).join("\n");
+}
+
+function unfinishedText(ids: readonly string[]): string {
+  if (ids.length === 0) return "";
+  const which = ids.length > IDS_SHOWN_MAX ? `first ${IDS_SHOWN_MAX} ` : "";
+  return `To cancel the ${which}unfinished descendants, before you repeat the purge:\n` +
+    `  orrery cancel-all --ids ${ids.slice(0, IDS_SHOWN_MAX).join(",")}`;
 }
 
 function refusalText({ count, reason, example, unanswered }: RefusalGroup): string {
@@ -34,13 +53,17 @@ function refusalText({ count, reason, example, unanswered }: RefusalGroup): stri
 }
 
 export function previewText(verb: string, preview: ActionPreview): string {
-  const { total, states, examples, children, undos, parents } = preview;
+  const { total, states, examples, children, undos, parents, rerun = [] } = preview;
   const byState = states.map(({ state, count }) => `${count} ${state}`).join(", ");
   return [
     paragraph(`This would ${verb} ${many(total, "job")}${byState && `: ${byState}`}.`),
     table(
       examples.map(({ id, state, name, payloadStart }) => [id, state, name, payloadStart]),
       ["EXAMPLE", "STATE", "NAME", "PAYLOAD"],
+    ),
+    table(
+      rerun.map(({ count, name, description }) => [String(count), name, description]),
+      ["COUNT", "NAME", "WHAT HAPPENS"],
     ),
     children > 0 && `It would also cancel ${many(children, "child job")}.`,
     undos.length > 0 && `It would run ${many(undoCount(preview), "undo")}:`,

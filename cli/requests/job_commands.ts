@@ -6,8 +6,7 @@ import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
 import {
   type Answer,
   type Commands,
-  givenAny,
-  jsonBody,
+  given,
   lastCounts,
   queryText,
   readJson,
@@ -15,12 +14,13 @@ import {
   type RequestCommand,
   type Values,
 } from "../command.ts";
-import { BULK_COMMANDS } from "../bulk/bulk_commands.ts";
+import { BULK_COMMANDS, bulkRequest } from "../bulk/bulk_commands.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
 import { follow as followJob } from "../runs/watch.ts";
 import { addedColumns, card, pageText, table } from "../table.ts";
+import { RETRY_COMMAND } from "./job_retry.ts";
 import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
 import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
@@ -118,11 +118,15 @@ export const JOB_COMMANDS: Commands = {
   "signal": {
     takes: "ID NAME [BODY]",
     summary: "send a job a signal; BODY is JSON, @FILE or - (stdin)",
-    options: ["idempotency-key"],
-    examples: [`signal order-7 approval '{"by":"ann"}'`],
+    options: ["for-key", "idempotency-key"],
+    meanings: { "for-key": "only the wait with this key takes the signal" },
+    examples: [
+      `signal order-7 approval '{"by":"ann"}'`,
+      "signal order-7 approval --for-key refund",
+    ],
     request: ([id, name = "", body], values, readText) => ({
       method: "POST",
-      path: `${job(id)}/signal/${encodeURIComponent(name)}`,
+      path: `${job(id)}/signal/${encodeURIComponent(name)}` + queryText({ key: values["for-key"] }),
       body: JSON.stringify(body === undefined ? null : readJson("BODY", body, readText)),
       headers: { "content-type": "application/json", ...idempotent(values) },
       show: ({ id, signal }) => `${id}  signal ${signal} accepted`,
@@ -145,40 +149,20 @@ export const JOB_COMMANDS: Commands = {
     suffix: "/run",
     example: "run order-7",
   }),
-  "retry": {
-    takes: "ID",
-    summary: "run a finished or held job again",
-    options: ["payload", "from-start", "accept-change"],
-    meanings: { payload: "replace the payload; JSON, @FILE or -" },
-    examples: [
-      "retry order-7",
-      "retry order-7 --accept-change",
-      `retry order-7 --from-start --payload '{"customer":"c-18"}'`,
-    ],
-    request: (
-      [id],
-      { payload, "from-start": fromStart, "accept-change": acceptChange },
-      readText,
-    ) => {
-      const asked = givenAny({
-        payload: payload === undefined ? undefined : readJson("--payload", payload, readText),
-        fromStart,
-        acceptChange,
-      });
-      const request = { method: "POST", path: `${job(id)}/retry`, show: jobLine } as const;
-      return { ...request, ...(asked !== undefined && jsonBody(asked)) };
-    },
-  },
+  "retry": RETRY_COMMAND,
   "update": UPDATE_COMMAND,
   "purge": {
     takes: "ID",
     summary: "permanently delete a finished job, its log and its steps",
-    examples: ["purge order-7"],
-    request: ([id]) => ({
-      method: "POST",
-      path: `${job(id)}/purge`,
-      show: ({ id }) => `${id}  deleted`,
-    }),
+    options: ["descendants", "dry-run", "yes"],
+    examples: ["purge order-7", "purge order-7 --descendants --dry-run"],
+    request: ([id = ""], { descendants, "dry-run": dryRun, yes }) => {
+      if (descendants || dryRun) {
+        const body = { ids: [id], ...given({ descendants, dryRun }) };
+        return bulkRequest({ command: "purge", body, yes, expectsAll: true });
+      }
+      return { method: "POST", path: `${job(id)}/purge`, show: ({ id }) => `${id}  deleted` };
+    },
   },
   ...BULK_COMMANDS,
 };

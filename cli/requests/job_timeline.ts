@@ -10,7 +10,7 @@ type Entry = JobTimeline["entries"][number];
 
 /** An entry that is under way has lasted until `nowMs`. */
 export function timelineTable(answer: Answer, nowMs = Date.now()): string {
-  const { entries, signals, run, continuedAt = null } = answer as unknown as JobTimeline;
+  const { entries, signals, run, continuedAt = null, rerun } = answer as unknown as JobTimeline;
   let before = continuedAt;
   const rows = entries.map((entry) => {
     const { kind, name, state, startedAt, endedAt } = entry;
@@ -20,18 +20,25 @@ export function timelineTable(answer: Answer, nowMs = Date.now()): string {
     return [startedAt ?? endedAt ?? "", took, kind, name + tries, state, detailOf(entry)];
   });
   const unread = signals.map((
-    { receivedAt, name, body },
-  ) => [receivedAt, "", "signal", name, "unread", JSON.stringify(body)]);
+    { receivedAt, name, key, body },
+  ) => [
+    receivedAt,
+    "",
+    "signal",
+    key ? `${name} [key ${key}]` : name,
+    "unread",
+    JSON.stringify(body),
+  ]);
   return [
-    run > 1 &&
-    `run ${run}${
-      continuedAt ? `, since ${continuedAt}` : ""
-    }; the steps of earlier runs are not kept`,
+    rerun ? `run ${run}: rerun from the step "${rerun.step}" at ${rerun.at}` : run > 1 &&
+      `run ${run}${
+        continuedAt ? `, since ${continuedAt}` : ""
+      }; the steps of earlier runs are not kept`,
     table([...rows, ...unread], ["TIME", "TOOK", "KIND", "NAME", "STATE", "DETAIL"]),
   ].filter(Boolean).join("\n");
 }
 
-/** Steps have no start time: theirs is the time since the end of the entry `before`, after a plus sign. */
+/** Steps from before 0.6.0 have no start time: theirs is the time since the end of the entry `before`, after a plus sign. */
 function tookText(
   { state, startedAt, endedAt }: Entry,
   { before, nowMs }: { readonly before: string | null; readonly nowMs: number },
@@ -78,7 +85,7 @@ function detailOf(
 ): string {
   const why = error && `${error.name}: ${error.message}`;
   if (kind === "undo") return [childId, why].filter(Boolean).join("  ");
-  if (why !== null) return why;
+  if (why !== null) return state === "waiting" ? `until ${until}, after ${why}` : why;
   if (children !== null) {
     return `${children.completed} of ${children.total} completed, ${children.failed} failed`;
   }

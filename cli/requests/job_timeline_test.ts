@@ -27,7 +27,7 @@ Deno.test("a timeline has the present run, with durations and each try of a step
   await node.pass("7d");
   const lines = shown("timeline a", await job.timeline());
   assert.match(lines[0]!, /^run 2, since 20\S+Z; /);
-  assert.deepEqual(lines.slice(2, -1).map((line) => line.replace(/^20\S+Z (\+\d+ms)?/, "")), [
+  assert.deepEqual(lines.slice(2, -1).map((line) => line.replace(/^20\S+Z (\d+ms)?/, "")), [
     "3d sleep sleep completed",
     " step pay failed Error: down",
     "1.5m sleep pay (retry) completed",

@@ -43,6 +43,7 @@ export const QUEUE_COMMAND: RequestCommand = {
     "queue mail --rate 10/second --burst 1",
     "queue mail --rate none",
     "queue mail --for-key acme --concurrency 2",
+    "queue mail --key-concurrency 2 --inherit true",
     "queue accounts --ordered true",
   ],
   meanings: {
@@ -60,6 +61,7 @@ export const QUEUE_COMMAND: RequestCommand = {
     "key-rate",
     "key-burst",
     "ordered",
+    "inherit",
     "for-key",
   ],
   request: ([name = ""], values) => {
@@ -79,21 +81,15 @@ export const QUEUE_COMMAND: RequestCommand = {
 /** The body of the request. Throws when an option cannot be read. */
 function settingsOf(values: Values): Record<string, unknown> {
   const paused = pausedOf(values);
-  const { ordered } = values;
-  if (ordered !== undefined && ordered !== "true" && ordered !== "false") {
-    throw new Error("--ordered takes true or false");
-  }
   const perKey = {
     ...limitsOf(values, "key-"),
-    ...(ordered !== undefined && { ordered: ordered === "true" }),
+    ...switchOf(values, "ordered"),
+    ...switchOf(values, "inherit"),
   };
   const limits = limitsOf(values, "");
   const key = values["for-key"];
   if (key !== undefined && Object.keys(limits).length === 0) {
     throw new Error("--for-key needs --concurrency or --rate");
-  }
-  if (key !== undefined && ordered !== undefined) {
-    throw new Error("--ordered applies to all keys of the queue: remove --for-key");
   }
   if (key !== undefined && paused !== undefined) {
     throw new Error(
@@ -107,6 +103,17 @@ function settingsOf(values: Values): Record<string, unknown> {
     ...(key === undefined ? limits : { keys: { [key]: limits } }),
     ...(Object.keys(perKey).length > 0 && { perKey }),
   };
+}
+
+/** The field of `perKey` that an option switches on or off, if it was given. */
+function switchOf(values: Values, option: "ordered" | "inherit"): Record<string, boolean> {
+  const value = values[option];
+  if (value === undefined) return {};
+  if (value !== "true" && value !== "false") throw new Error(`--${option} takes true or false`);
+  if (values["for-key"] !== undefined) {
+    throw new Error(`--${option} applies to all keys of the queue: remove --for-key`);
+  }
+  return { [option]: value === "true" };
 }
 
 /** Undefined: neither --pause nor --resume was given. */
@@ -176,7 +183,7 @@ function queueText(answer: Answer): string {
     `${name}  ${stateText(queue)}  ${limitsText({ concurrency, rate })}`,
     `each key  ${
       perKey.ordered ? `in order, ${limitsText({ ...perKey, concurrency: 1 })}` : limitsText(perKey)
-    }`,
+    }${perKey.inherit ? ", inherited by child jobs" : ""}`,
     ...Object.entries(keys).map(([key, own]) => {
       const limits = {
         concurrency: own.concurrency ?? perKey.concurrency,
@@ -214,7 +221,7 @@ interface QueueAnswer extends LimitsAnswer {
   readonly name: string;
   readonly paused: boolean;
   readonly pausedBy?: string;
-  readonly perKey: LimitsAnswer & { readonly ordered?: boolean };
+  readonly perKey: LimitsAnswer & { readonly ordered?: boolean; readonly inherit?: boolean };
   readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };
 }

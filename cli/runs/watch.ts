@@ -110,11 +110,19 @@ async function tellWhyItWaits(
   }
 }
 
-function lineOfOne({ at, state, attempt, progress }: JobEvent): string {
-  return `${at}  ${state}  attempt ${attempt}${progress === null ? "" : `  ${progress} %`}`;
+function lineOfOne(event: JobEvent): string {
+  return `${event.at}  ${event.state}  ${attemptText(event)}`;
 }
 
-function lineOfMany({ at, jobId, state, name, queue, attempt, progress }: JobEvent): string {
-  const done = progress === null ? "" : `  ${progress} %`;
-  return `${at}  ${state.padEnd(9)}  ${jobId}  ${name}  ${queue}  attempt ${attempt}${done}`;
+function lineOfMany(event: JobEvent): string {
+  const { at, jobId, state, name, queue } = event;
+  return `${at}  ${state.padEnd(9)}  ${jobId}  ${name}  ${queue}  ${attemptText(event)}`;
+}
+
+function attemptText({ attempt, progress, status }: JobEvent): string {
+  return [
+    `attempt ${attempt}`,
+    progress !== null && `${progress} %`,
+    status !== undefined && JSON.stringify(status),
+  ].filter(Boolean).join("  ");
 }

@@ -87,6 +87,10 @@ export function editLimits(queue, taken = []) {
       checkField("Keep order", "perKey.ordered", {
         hint: "Each tenant's jobs run one at a time, in the order in which they were accepted.",
       }),
+      checkField("Children inherit the tenant", "perKey.inherit", {
+        hint:
+          "Jobs that a tenant's job calls or submits into this queue get its key, and so its limits and its pause.",
+      }),
     ],
     value: queue ?? {},
     confirm: "Set",

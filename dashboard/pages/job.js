@@ -43,7 +43,7 @@ const PLACED = [
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
-  ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup"],
+  ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -51,7 +51,7 @@ export function jobPage(page) {
   const [id] = page.params;
   const body = el("div", { class: "stack" }, loading(8));
   const code = keptCode();
-  const [timeline, log] = [new TimelineCard(page), logCard(id, page.signal)];
+  const [timeline, log] = [new TimelineCard(page, () => load()), logCard(id, page.signal)];
   /** @type {{job: api.Job | null, timer: number | undefined}} */
   const at = { job: null, timer: undefined };
   const load = async () => {
@@ -92,7 +92,7 @@ function draw(page, { job, body, timeline, log, code, load }) {
   head.children[0].after(stateBadge(job));
   head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
   show(page.view, head, body);
-  const { waiting, error, checkpoint, submitted } = job;
+  const { waiting, error, status = null, checkpoint, submitted } = job;
   const groupId = job.failure ?? job.retryingGroup;
   const group = groupId && link(`/failures/${part(groupId)}`, "All jobs with this error");
   const blocker = waiting?.blockedBy === undefined
@@ -105,6 +105,7 @@ function draw(page, { job, body, timeline, log, code, load }) {
     undoNotes(job),
     waitNotes(job),
     error === null ? null : card("Error", { aside: group }, errorOf(error)),
+    status === null ? null : card("Status", {}, code(status, "Status")),
     card("Details", { aside: downloadButton(job.id, job) }, details(job)),
     timeline.node,
     el(

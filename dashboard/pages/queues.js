@@ -145,6 +145,7 @@ function limits(settings) {
     perKey.ordered ? "in order" : null,
     perKey.concurrency === null ? null : `${count(perKey.concurrency)} at once`,
     perKey.rate === null ? null : rateText(perKey.rate),
+    perKey.inherit ? "with its children" : null,
   ].filter((one) => one !== null);
   const all = [
     concurrency !== null && use(inUse.running, concurrency, " at once"),

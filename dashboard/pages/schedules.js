@@ -26,6 +26,7 @@ import {
   select,
   show,
   table,
+  toast,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
 import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
@@ -167,7 +168,11 @@ function lastRun({ last }) {
  * @param {string} [kind]
  */
 function triggerButton({ id }, load, kind = "") {
-  const trigger = () => post(`/schedule/${part(id)}/trigger`);
+  const trigger = async () => {
+    const answer = await post(`/schedule/${part(id)}/trigger`);
+    for (const warning of answer.warnings ?? []) toast(warning, "bad");
+    return answer;
+  };
   /** @param {api.ScheduleTriggered} answer */
   const made = ({ jobId, flowId }) => `Created ${flowId ?? jobId}`;
   return button("Trigger now", () => act(trigger, made, load), { kind, needs: "write" });

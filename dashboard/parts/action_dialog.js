@@ -17,11 +17,24 @@ const SPREADS = [
   ["6h", "Spread over 6 hours"],
 ];
 
+/** @param {HTMLInputElement} box */
+export function descendantsChoice(box) {
+  const hint = " Also delete child jobs, undos and submitted jobs, at any depth.";
+  return el(
+    "label",
+    { class: "choice" },
+    box,
+    el("span", {}, el("b", {}, "With descendants"), hint),
+  );
+}
+
 export class ActionDialog {
   #words;
   #status = el("p", { role: "status" });
   #details = el("div", { class: "action-report" });
   #spread = select(SPREADS, "");
+  /** A change answers the question too, so that the jobs are counted again. */
+  #descendants = el("input", { type: "checkbox", onchange: () => this.#answer(true) });
   #away = button("Close", () => this.dialog.close(), { autofocus: true });
   #go;
   /** @type {(isYes: boolean) => void} */
@@ -29,15 +42,18 @@ export class ActionDialog {
 
   /**
    * @param {{verb: string, done: string, kind: string, means: string, which: string | undefined, takenIn: string,
-   *   maySpread: boolean}} words `takenIn`: the states of the jobs that take the command
+   *   maySpread: boolean, descendants: boolean | undefined}} words `takenIn`: the states of the jobs that take the
+   *   command; `descendants`: whether they are included at first, if they can be
    */
   constructor(words) {
     const { verb, kind, which } = this.#words = words;
     this.#go = button(`${verb} them`, () => this.#answer(true), { kind, disabled: true });
+    this.#descendants.checked = words.descendants === true;
     /** @type {HTMLDialogElement} */
     this.dialog = modal(
       `${verb} jobs?`,
       which && el("p", { dir: "auto" }, which),
+      words.descendants !== undefined && descendantsChoice(this.#descendants),
       this.#status,
       this.#details,
       el("div", { class: "row end" }, this.#away, this.#go),
@@ -50,15 +66,20 @@ export class ActionDialog {
     return this.#spread.value;
   }
 
+  /** Tells whether the jobs' descendants are included. */
+  get descendants() {
+    return this.#descendants.checked;
+  }
+
   /** @param {...Child} status */
   say(...status) {
     show(this.#status, ...status);
   }
 
   /** @param {ActionReport} sum */
-  counting({ changed }) {
+  counting({ changed, descendants }) {
     this.#go.disabled = true;
-    this.say(`Counting… ${count(changed)} so far`);
+    this.say(`Counting… ${count(changed + descendants)} so far`);
   }
 
   /**
@@ -68,9 +89,9 @@ export class ActionDialog {
    */
   ask(foreseen, { isAgain }) {
     const { verb, kind, means, takenIn, maySpread } = this.#words;
-    const total = foreseen.changed;
+    const total = foreseen.changed + foreseen.descendants;
     this.#entitle(
-      total === 0 ? `Nothing to ${verb.toLowerCase()}` : `${verb} ${many(total, "job")}?`,
+      total === 0 ? `Nothing to ${verb.toLowerCase()}` : `${verb} ${foreseen.jobs}?`,
     );
     const none = foreseen.matched === 0 && `None of these jobs is ${takenIn}.`;
     this.say(isAgain && el("b", {}, "More jobs match now. "), total > 0 ? means : none);
@@ -85,14 +106,19 @@ export class ActionDialog {
    * @param {ActionReport} sum
    * @param {ActionReport} foreseen
    */
-  progress({ matched, changed }, foreseen) {
+  progress({ matched, changed, descendants }, foreseen) {
+    this.#descendants.disabled = true;
     this.#go.remove();
     show(this.#details);
     this.#away.textContent = "Stop";
     this.#away.focus();
     this.say(
-      el("progress", { max: foreseen.matched, value: matched, "aria-label": "Done" }),
-      `${count(changed)} of ${count(foreseen.changed)}`,
+      el("progress", {
+        max: foreseen.matched + foreseen.descendants,
+        value: matched + descendants,
+        "aria-label": "Done",
+      }),
+      `${count(changed + descendants)} of ${count(foreseen.changed + foreseen.descendants)}`,
     );
   }
 
@@ -102,7 +128,7 @@ export class ActionDialog {
    * @param {{foreseen: ActionReport, trouble: string}} options
    */
   end(report, { foreseen, trouble }) {
-    const jobs = many(report.changed, "job");
+    const { jobs } = report;
     const done = this.spread
       ? `Spread the starts of ${jobs} over ${this.spread}`
       : `${this.#words.done} ${jobs}`;

@@ -16,6 +16,8 @@ export class ActionReport {
   /** The jobs that were changed, or would be. */
   changed = 0;
   spared = 0;
+  /** The further jobs that a purge has deleted with them, or would. */
+  descendants = 0;
   #children = 0;
   /** @type {api.ActionPreview["examples"]} */
   #examples = [];
@@ -27,7 +29,8 @@ export class ActionReport {
   #parents = new Map();
 
   /** @param {api.JobActionAnswer} answer */
-  add({ matched, done, spared = 0, refusals = [], preview }) {
+  add({ matched, done, spared = 0, refusals = [], preview, descendants }) {
+    this.descendants += descendants?.total ?? 0;
     this.matched += matched;
     this.changed += preview?.total ?? done;
     this.spared += spared;
@@ -35,7 +38,7 @@ export class ActionReport {
       increase(this.#sums.refusals, reason, count);
       if (example && example.reason !== reason) {
         this.#cases.set(reason, ` (such as ${example.id}: ${example.reason})`);
-      }
+      } else if (example && descendants) this.#cases.set(reason, ` (such as ${example.id})`);
     }
     if (preview === undefined) return;
     for (const { id, undos } of preview.parents) this.#parents.set(id, undos);
@@ -45,6 +48,12 @@ export class ActionReport {
     for (const { name, step, count } of preview.undos) {
       increase(this.#sums.undos, `of the step "${step}" in ${name}`, count);
     }
+  }
+
+  /** The jobs that were changed, or would be, in words. */
+  get jobs() {
+    const below = this.descendants > 0 ? ` and ${many(this.descendants, "descendant")}` : "";
+    return many(this.changed, "job") + below;
   }
 
   /** Tells whether cancelled jobs would be changed. */

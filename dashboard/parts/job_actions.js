@@ -94,32 +94,41 @@ export function heldTakes({ error }, command) {
 /**
  * Asks, and applies `command` to the jobs of `filters` that take it.
  * @param {Command} command
- * @param {{filters: Filter[], which?: string, held?: boolean}} jobs `which` says for people what the filters mean;
- *   `held`: all are held jobs
+ * @param {{filters: Filter[], which?: string, held?: boolean, descendants?: boolean}} jobs `which` says for people
+ *   what the filters mean; `held`: all are held jobs; `descendants`: a purge begins with them included
  * @returns {Promise<boolean>} whether anything was tried
  */
-export async function actOn(command, { filters, which, held = filters.every(isOfHeld) }) {
+export async function actOn(
+  command,
+  { filters, which, held = filters.every(isOfHeld), descendants = false },
+) {
   const view = new ActionDialog({
     ...COMMANDS[command],
     which,
     means: held && FOR_HELD[command] || COMMANDS[command].means,
     takenIn: held && command in FOR_HELD ? "held" : COMMANDS[command].states.join(" or "),
     maySpread: command === "retry" || command === "run",
+    descendants: command === "purge" ? descendants : undefined,
   });
   const { dialog } = view;
   /** @type {Pass} */
-  const pass = { command, filters: filters.flatMap((filter) => partsOf(filter, command)), dialog };
+  const pass = { command, filters: [], dialog };
   /** @type {ActionReport | undefined} */
   let agreed;
   try {
     // `asOf` fixes the finished jobs, but unfinished ones may come to match during the question.
     do {
+      const counted = view.descendants;
+      pass.filters = filters.flatMap((filter) =>
+        counted ? [{ ...whole(filter), descendants: true }] : partsOf(filter, command)
+      );
       const foreseen = await goThrough(pass, { dryRun: true }, (sum) => view.counting(sum));
       if (!dialog.open) return false;
+      if (view.descendants !== counted) continue;
       if (agreed && foreseen.changed <= agreed.changed) break;
       if (!await view.ask(foreseen, { isAgain: agreed !== undefined })) return false;
-      agreed = foreseen;
-    } while (command === "cancel" || command === "accept");
+      if (view.descendants === counted) agreed = foreseen;
+    } while (agreed === undefined || command === "cancel" || command === "accept");
   } catch (error) {
     view.say(`They could not be counted: ${error.message}`);
     return false;
@@ -133,7 +142,10 @@ export async function actOn(command, { filters, which, held = filters.every(isOf
   )
     .then(
       () => "",
-      (error) => `The last request may have changed up to 500 more: ${error.message}`,
+      (error) =>
+        `The last request may have changed ${
+          view.descendants ? "" : "up to 500 "
+        }more: ${error.message}`,
     );
   view.end(report, { foreseen, trouble });
   return true;
@@ -145,6 +157,14 @@ function isOfHeld({ failure }) {
 }
 
 /**
+ * @param {Filter} filter
+ * @returns {api.JobAction}
+ */
+function whole(filter) {
+  return Object.keys(filter).length === 0 ? { all: true } : filter;
+}
+
+/**
  * A filter for each state that takes the command, so that the store passes over all other jobs.
  * @param {Filter} filter
  * @param {Command} command
@@ -152,14 +172,15 @@ function isOfHeld({ failure }) {
  */
 function partsOf(filter, command) {
   // Jobs that are not over change their states, and could slip from one part to another.
-  if (filter.ids || isOfHeld(filter) || command === "cancel") {
-    return [Object.keys(filter).length === 0 ? { all: true } : filter];
+  const isAnyRetry = command === "run" && filter.state === undefined;
+  if (filter.ids || isOfHeld(filter) || command === "cancel" || isAnyRetry) {
+    return [whole(filter)];
   }
   return COMMANDS[command].states.filter((state) => (filter.state ?? state) === state)
     .map((state) => ({ ...filter, state }));
 }
 
-/** @typedef {{command: Command, filters: api.JobAction[], dialog: HTMLDialogElement, asOf?: string}} Pass */
+/** @typedef {{command: Command, filters: api.JobPurgeAction[], dialog: HTMLDialogElement, asOf?: string}} Pass */
 
 /**
  * Goes through the jobs while the dialog is open. The first answer sets `asOf` for all later requests.

@@ -8,6 +8,7 @@ import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { payloadField } from "../forms/payload_field.js";
+import { descendantsChoice } from "./action_dialog.js";
 import { ActionReport } from "./action_report.js";
 import { ask } from "./dialogs.js";
 import { act, button, editorLink, el, toast } from "./dom.js";
@@ -167,10 +168,18 @@ async function change(job, load) {
 async function purge({ id, name }, load) {
   const agreed = await ask("Permanently delete this job?", {
     text: `${name} ${id} is deleted with its result, log and steps. This can't be undone.`,
+    fields: [descendantsChoice(el("input", { type: "checkbox", name: "descendants" }))],
     confirm: "Delete permanently",
     kind: "danger",
   });
   if (agreed === null) return;
+  if (agreed.descendants) {
+    await actOn("purge", { filters: [{ ids: [id] }], which: `${name} ${id}`, descendants: true });
+    const { total } = await call("GET", "/jobs/matches", { query: { id } }).catch(() => ({
+      total: 1,
+    }));
+    return void (total === 0 ? location.replace("#/jobs") : await load());
+  }
   let isGone = false;
   const work = async () => {
     await post(`/job/${part(id)}/purge`);

@@ -13,6 +13,8 @@ import { clock, count, LOCAL_ZONE } from "./format.js";
 
 /** Waits and failed undos that get a sentence each; the timeline has all. */
 const NOTES_MAX = 5;
+/** What the name of a step's backoff ends with. */
+const BACKOFF = " (retry)";
 
 /**
  * Tells a job whose handler waits from one that is merely scheduled.
@@ -66,7 +68,8 @@ export function termLabel(term) {
  */
 export function waitSummary(job) {
   if (job.undos.some(({ state }) => state === "failed")) return "An undo has failed";
-  if (!isWaiting(job)) return null;
+  // Lists show the error of a step that waits for its next try, as they do a retrying job's.
+  if (!isWaiting(job) || job.retryingGroup) return null;
   const words = job.waitingFor.map(({ kind, name, signal }) => {
     if (kind === "sleep") return name === "sleep" ? "a sleep" : `sleep ${name}`;
     return `${{ signal: "signal", call: "child", each: "children" }[kind]} ${signal ?? name}`;
@@ -131,12 +134,16 @@ export async function sendSignal({ id, waitingFor }, load) {
     text: "The job keeps the signal until its handler waits for one of this name.",
     fields: [
       textField("Signal", "name", { required: true, suggest: awaited }),
+      textField("Key", "key", { hint: "Only the wait with this key takes the signal." }),
       jsonField("Body", "payload", { hint: "Any JSON. The handler's waitFor returns it." }),
     ],
     value: { name: awaited[0] },
     confirm: "Send",
-    submit: ({ name, payload }) =>
-      call("POST", `/job/${part(id)}/signal/${part(String(name))}`, { body: payload ?? null }),
+    submit: ({ name, key, payload }) =>
+      call("POST", `/job/${part(id)}/signal/${part(String(name))}`, {
+        query: { key: String(key ?? "") },
+        body: payload ?? null,
+      }),
   });
   if (sent === null) return;
   toast("The signal was sent");
@@ -154,6 +161,9 @@ export function waitText({ name, until, signal, childId, children }) {
     return [`Waiting for the child "${name}". `, child];
   }
   const end = until === null ? "" : ` until ${clock(until)} ${LOCAL_ZONE}`;
+  if (signal === null && name.endsWith(BACKOFF)) {
+    return [`The step "${name.slice(0, -BACKOFF.length)}" waits for its next try${end}`];
+  }
   return [signal === null ? `Sleeping${end}` : `Waiting for the signal "${signal}"${end}`];
 }
 

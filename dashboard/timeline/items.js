@@ -4,6 +4,7 @@
  */
 import { get, part } from "../api.js";
 import { code } from "../browse/code.js";
+import { rerunFrom } from "../forms/rerun.js";
 import { button, el, facts, link, show } from "../parts/dom.js";
 import { fullMoment } from "../parts/format.js";
 import { progressText, waitText } from "../parts/job_waits.js";
@@ -43,6 +44,8 @@ const PAUSES = new Map([["Postponed", "postponed"], ["Waiting", "waiting"], [
   "Continued",
   "continued",
 ]]);
+/** The steps that libraries store for themselves. */
+const MARKER = /^(patched|submitted before checkpoint) \[key /;
 const BRIEF_CHARS = 120;
 const ERROR_CHARS = 1_000;
 
@@ -50,13 +53,13 @@ const ERROR_CHARS = 1_000;
  * The entries in their order, with each attempt before the first one that ended after it.
  * @param {api.Job} job
  * @param {api.JobTimeline} timeline
- * @param {AbortSignal} signal
+ * @param {Pick<Context, "signal" | "reload">} page
  * @returns {Item[]}
  */
-export function itemsOf(job, { entries, signals }, signal) {
+export function itemsOf(job, { entries, signals }, page) {
   const attempts = attemptItems(job, entries.some(({ kind }) => !["step", "undo"].includes(kind)));
   const items = entries.flatMap((entry) => {
-    const item = entryItem(entry, { job, entries, signal });
+    const item = entryItem(entry, { job, entries, ...page });
     // Open waits come before the attempt under way, and undos after the last one.
     const byMs = item.toMs ?? (entry.kind === "undo" ? Infinity : item.fromMs ?? -Infinity);
     const earlier = attempts.filter(({ toMs }) => (toMs ?? Infinity) < byMs).length;
@@ -102,7 +105,10 @@ function attemptItems({ attempts, state, attempt, node, worker, startedAt }, has
   }).filter(({ state }) => !(hasWaits && state === "waiting"));
 }
 
-/** @typedef {{job: api.Job, entries: readonly api.TimelineEntry[], signal: AbortSignal}} Context */
+/**
+ * @typedef {{job: api.Job, entries: readonly api.TimelineEntry[], signal: AbortSignal,
+ *   reload: () => unknown}} Context
+ */
 
 /**
  * @param {api.TimelineEntry} entry
@@ -133,14 +139,27 @@ function entryItem(entry, context) {
         const first = `/jobs/${part(`${children.idPrefix}0`)}`;
         return [progressText(children), children.total > 0 && link(first, "Open the first child")];
       }
-      return kind === "undo" ? opener() : isOpen && waitText(entry);
+      return kind === "undo" ? opener() : isOpen && kind !== "step" && waitText(entry);
     },
     more: () => [
       times(startedAt, endedAt),
       hasResult && resultOf(entry, context),
       kind === "call" && !isFailed && !isOpen && el("p", {}, opener()),
+      kind === "step" && !isOpen && !MARKER.test(name) && rerunButton(entry, context),
     ],
   };
+}
+
+/**
+ * @param {api.TimelineEntry} step
+ * @param {Context} context
+ */
+function rerunButton(step, { job: { id }, reload }) {
+  return el(
+    "p",
+    {},
+    button("Rerun from this step…", () => rerunFrom(id, step, reload), { needs: "write" }),
+  );
 }
 
 /**
@@ -149,7 +168,8 @@ function entryItem(entry, context) {
  * @returns {Item}
  */
 function unreadItem(unread, at) {
-  const { name, body, receivedAt } = unread;
+  const { key, body, receivedAt } = unread;
+  const name = key === undefined ? unread.name : `${unread.name} [key ${key}]`;
   return {
     id: `unread ${at}`,
     source: unread,

@@ -46,9 +46,13 @@ export class TimelineCard {
   #showsAll = false;
   #readings = 0;
 
-  /** @param {import("../app.js").Page} page */
-  constructor(page) {
+  /**
+   * @param {import("../app.js").Page} page
+   * @param {() => unknown} reload reads the job again, after a row's command
+   */
+  constructor(page, reload) {
     this.signal = page.signal;
+    this.reload = reload;
     this.#list.addEventListener("keydown", (event) => this.#move(event));
     this.#list.addEventListener("focusin", ({ target }) => this.#enterAt(target));
     page.every(GROW_MS, () => this.#items.some(({ isOpen }) => isOpen) && this.#place());
@@ -59,17 +63,18 @@ export class TimelineCard {
     const reading = ++this.#readings;
     const timeline = await get(`/job/${part(job.id)}/timeline`, {}, this.signal);
     if (reading !== this.#readings) return;
-    const { entries, run, continuedAt } = timeline;
-    this.#items = itemsOf(job, timeline, this.signal);
+    const { entries, run, continuedAt, rerun } = timeline;
+    this.#items = itemsOf(job, timeline, { signal: this.signal, reload: this.reload });
     this.#scale.hidden = entries.length === 0;
     // Otherwise the axis begins with the first row.
     const start = continuedAt ?? (run === 1 && entries.length > 0 ? job.createdAt : null);
     this.#startMs = start === null ? undefined : Date.parse(start);
     show(
       this.#foot,
-      run > 1 && `This is run ${count(run)} of the job; the steps of earlier runs are not kept. `,
-      entries.some(({ kind }) => kind === "step") &&
-        "Steps have only an end time: + is the time since the end of the row before.",
+      rerun ? `The job was rerun from the step "${rerun.step}" at ${clock(rerun.at)}. ` : run > 1 &&
+        `This is run ${count(run)} of the job; the steps of earlier runs are not kept. `,
+      entries.some(({ kind, startedAt }) => kind === "step" && startedAt === null) &&
+        "Steps that an older version has run have only an end time: + is the time since the end of the row before.",
     );
     if (this.#items.length === 0) {
       return void show(this.#body, empty("No attempt yet", `Due ${clock(job.runAt)}`), this.#foot);
