@@ -36,6 +36,7 @@ const executor = createExecutor(
   },
   {
     progress() {},
+    news() {},
     log() {},
     step: () => Promise.resolve(),
     checkpoint: () => Promise.resolve(),

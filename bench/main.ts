@@ -6,7 +6,7 @@
  * describes the method. `--only` takes the cases of that page and the names below. `--side` takes `folder`, `worker`
  * and the names of peers. Each run is also printed to standard error, with the processor time of a job in each part.
  *
- * `--against` adds the package of that commit as a further side to the cases, the fleets, `throttled`, `lag` and
+ * `--against` adds the package of that commit as a further side to the cases, the fleets, `throttled`, `workflows`, `lag` and
  * `recovery`. The fleets and `throttled` run on the first store, and `--shape` changes their fields, which are those of
  * `FLEET` in application/program/fleet.ts. `--profile` records a fleet's first node with `perf` in each timed round, which
  * slows it down; the file keeps the last.

@@ -11,7 +11,7 @@ import { residentMiB, startNodeProcess } from "../orrery/node_process.ts";
 import { describe, short, table } from "../report.ts";
 import { quantile, ratios, summarize } from "../stats.ts";
 import type { WorkflowRequests } from "./program/workflow_main.ts";
-import { PROJECT } from "./project.ts";
+import { type Build, buildsOf, CHECKOUT } from "./project.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
 const WORKFLOWS = 5_000;
@@ -21,6 +21,7 @@ const SIGNALS = 1_000;
 const WARM_UP = 2_000;
 
 type Program = "folder" | "worker" | "dbos";
+type Side = readonly [program: Program, store: StoreName, build?: Build];
 
 /** Jobs a second, and the processor time of one in all processes. */
 interface Run {
@@ -29,15 +30,15 @@ interface Run {
 }
 
 /** Starts a program on a new store. */
-async function start(program: Program, storeName: StoreName) {
+async function start(program: Program, storeName: StoreName, build = CHECKOUT) {
   const store = await STORES[storeName]();
   const folder = program === "folder" ? "workflow-handlers" : "no-handlers";
-  await Deno.mkdir(`${PROJECT}/${folder}`, { recursive: true });
+  await Deno.mkdir(`${build.project}/${folder}`, { recursive: true });
   const node = program === "dbos"
     ? undefined
-    : await startNodeProcess(store.url, { more: ["--handlers", folder] });
+    : await startNodeProcess(store.url, { more: ["--handlers", folder], build });
   const args = node === undefined ? ["dbos", store.url] : ["orrery", node.url.origin];
-  const application = new ChildProcess([`${PROJECT}/workflows.js`, ...args], {}, "node");
+  const application = new ChildProcess([`${build.project}/workflows.js`, ...args], {}, "node");
   const ask = <Name extends keyof WorkflowRequests>(name: Name, count = 0) =>
     application.ask([name, count]) as ReturnType<WorkflowRequests[Name]>;
   const pids = [application.pid, ...store.pids, ...node === undefined ? [] : [node.pid]];
@@ -52,7 +53,9 @@ async function start(program: Program, storeName: StoreName) {
       const rate = count / (performance.now() - startMs) * 1_000;
       const us = (usedMs() - beforeMs) / count * 1_000;
       console.error(
-        `${name} ${count}, ${program} on ${storeName}: ${short(rate)}/s, ${short(us)} µs`,
+        `${name} ${count}, ${program}${build.suffix} on ${storeName}: ${short(rate)}/s, ${
+          short(us)
+        } µs`,
       );
       return { rate, us };
     },
@@ -65,10 +68,10 @@ async function start(program: Program, storeName: StoreName) {
 }
 
 async function runOnce(
-  [program, store]: readonly [Program, StoreName],
+  side: Side,
   { name, count }: { readonly name: "workflows" | "fanOut"; readonly count: number },
 ): Promise<Run> {
-  await using running = await start(program, store);
+  await using running = await start(...side);
   await running.ask(name, Math.min(count, WARM_UP));
   return await running.measure(name, count);
 }
@@ -88,20 +91,24 @@ function ratio(ours: readonly Run[], theirs: readonly Run[], name: keyof Run): s
 
 /** Workflows of three steps, each from its start to its result. In every round, DBOS runs first. */
 export async function measureWorkflows(options: BenchOptions): Promise<string[]> {
-  const ours = sidesOf(options).filter(([, store]) => store !== "redis");
-  const sides = [["dbos", "postgres"] as const, ...ours];
+  const ours = sidesOf(options).filter(([, store]) => store !== "redis")
+    .flatMap((side) => buildsOf(options).map((build): Side => [...side, build]));
+  const sides: Side[] = [["dbos", "postgres"], ...ours];
   const runs = sides.map((): Run[] => []);
   const what = { name: "workflows", count: Math.min(WORKFLOWS, options.jobs) } as const;
   for (let pair = 0; pair < options.pairs; pair++) {
     for (const [at, side] of sides.entries()) runs[at]!.push(await runOnce(side, what));
   }
+  const against = options.against === undefined ? [] : [`÷ ${options.against}`];
   return table(
-    ["three steps", "store", "workflows a second", "÷ DBOS", "µs a workflow"],
-    runs.map((own, at) => [
-      ...sides[at]!,
-      figure(own, "rate"),
-      ratio(own, runs[0]!, "rate"),
-      figure(own, "us"),
+    ["three steps", "store", "workflows a second", "÷ DBOS", "µs a workflow", ...against],
+    sides.map(([program, store, build], at) => [
+      program + (build?.suffix ?? ""),
+      store,
+      figure(runs[at]!, "rate"),
+      ratio(runs[at]!, runs[0]!, "rate"),
+      figure(runs[at]!, "us"),
+      ...against.map(() => build === CHECKOUT ? ratio(runs[at]!, runs[at + 1]!, "rate") : ""),
     ]),
   );
 }

@@ -3,7 +3,9 @@ import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
 import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
 import { placeholdersFit } from "./dashboard/placeholders.ts";
+import { INVOICE, rerunsFromStep } from "./dashboard/rerun.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
+import { FAMILY, TENANT_STEPS } from "./dashboard/tenants.ts";
 import { UNSERVED } from "./dashboard/unserved.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
@@ -24,6 +26,16 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
   });
 });
 
+browserTest(
+  "a tenant's children are limited and deleted from the dashboard",
+  async (test, browser) => {
+    await using workspace = await Workspace.create();
+    await workspace.writeHandler("family", FAMILY);
+    const { node: { url }, client } = await workspace.serve();
+    await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, TENANT_STEPS);
+  },
+);
+
 browserTest("a new node with keys is run from the dashboard", async (test, browser) => {
   await using workspace = await Workspace.create({
     config: { queues: { mail: {} }, webhooks: { allowPrivate: true }, security: { keys: KEYS } },
@@ -41,5 +53,14 @@ browserTest("a new node with keys is run from the dashboard", async (test, brows
       await node.end("SIGKILL");
       await missesNode(visit);
     },
+  });
+});
+
+browserTest("a workflow is repaired from the dashboard", async (test, browser) => {
+  await using workspace = await Workspace.create();
+  await workspace.writeHandler("invoice", INVOICE);
+  const { node: { url }, client } = await workspace.serve();
+  await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
+    "a step's row says what a rerun does, or why there can be none": rerunsFromStep,
   });
 });

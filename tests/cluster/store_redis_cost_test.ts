@@ -7,6 +7,7 @@ import { RedisStore } from "../../runtime/store/redis/driver.ts";
 import { countedEpochs } from "../../runtime/store/testing/counted_epochs.ts";
 import { ALIVE_MS, insert, ME, move, own, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { hasRedis } from "../../tools/redis.ts";
+import { eventually } from "../support/eventually.ts";
 import { jobWrites } from "../support/job_writes.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 
@@ -67,15 +68,23 @@ Deno.test("redis: a commit may change more lanes, labels and tallies than one co
   await own(store);
   const flows = Array.from({ length: 42 }, (_, at) => `f${at}`);
   await store.apply(flows.map((id) => insert(id)));
-  await store.apply(flows.map((id) => {
+  const batch = flows.map((id) => {
     const inserts = Array.from({ length: 100 }, (_, at) => {
       const name = `${id}-${at}`;
       return insert(`${id}/${at}`, { wakeAtMs: 1, lane: name, tally: name, labels: [`#${name}`] })
         .draft;
     });
     return move(id, 1, { carries: { inserts } });
-  }));
-  assert.equal((await store.tallies("job")).size, 4_201);
+  });
+  // On a busy machine the answer to such a commit can come too late. Redis applies it all the same.
+  await store.apply(batch).catch((error) =>
+    assert.match(error.message, /timed out|Socket timeout/)
+  );
+  const tallies = await eventually(async () => {
+    const found = await store.tallies("job").catch(() => undefined);
+    return found !== undefined && found.size > 1 ? found : undefined;
+  }, { what: "the commit" });
+  assert.equal(tallies.size, 4_201);
   assert.equal(await redis.send("HLEN {o0}lanes"), ":4200");
   assert.equal(await redis.send("ZCARD {o0}l"), ":4200");
   assert.equal((await store.dueInLane({ lane: "f41-99", untilMs: 1, limit: 5 })).length, 1);

@@ -77,10 +77,10 @@ Deno.test("a trial replay on a real node", async (test) => {
     }
   });
 
-  const command = async (folder: string) => {
+  const command = async (...args: string[]) => {
     const run = manifest.tasks.replay.split(" ").slice(1, -1);
     const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: [...run, `${ROOT}node/replay/main.ts`, folder, "--url", url, "--timeout", "5m"],
+      args: [...run, `${ROOT}node/replay/main.ts`, ...args, "--url", url, "--timeout", "5m"],
       cwd: workspace.dir,
       env: { ORRERY_KEY: "shop" },
     }).output();
@@ -96,6 +96,14 @@ Deno.test("a trial replay on a real node", async (test) => {
     assert.match(printed, /Skipped: 1 job of order\n +its keys.*\n +moves\n/);
     assert.match(printed, /^1 .*Replayed: 4\. Would stray: 3\. Warnings: 0\. Skipped: 1\.\n$/s);
     assert.match(await command("missing"), /^2 orrery replay: the handlers can't be loaded/);
+  });
+
+  await test.step("with --fail-on-skipped, one job that it couldn't judge fails it", async () => {
+    assert.match(await command("next", "--fail-on-skipped"), /^1 /);
+    const onlyMoves = NEW_CODE.replaceAll(/^ +if \(ctx.jobId.*$/gm, "");
+    await Deno.writeTextFile(workspace.path("next/order.js"), onlyMoves);
+    assert.match(await command("next"), /^0 .*Would stray: 0\. Warnings: 0\. Skipped: 1\.\n$/s);
+    assert.match(await command("next", "--fail-on-skipped"), /^3 .*moves.*not all jobs could be/s);
   });
 
   await test.step("the command fails if it has skipped all jobs", async () => {

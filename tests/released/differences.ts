@@ -13,6 +13,8 @@ export interface Difference {
   /** How it fails. Any other failure of that test counts. */
   readonly failure: RegExp;
   readonly reason: `${"wrong" | "lifted"}: ${string}`;
+  /** It depends on a race in the test, so it needn't occur. */
+  readonly isOccasional?: true;
 }
 
 export const DIFFERENCES: readonly Difference[] = [
@@ -25,7 +27,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.4.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 3\n- +revision: 2/,
+    failure: /\+ +revision: 4\n- +revision: 2/,
     reason:
       "lifted: nodes take cursors and the undo of calls, and say so by the protocol's revision",
   },
@@ -47,5 +49,41 @@ export const DIFFERENCES: readonly Difference[] = [
     failure:
       /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed, \d+ passed in /s,
     reason: "lifted: a wait may roll back a transaction in which no step has written",
+  },
+  {
+    releases: ["0.5.0"],
+    test: "a job waits for a worker, says so, blocks nobody",
+    failure: /\+ +revision: 4\n- +revision: 3/,
+    reason:
+      "lifted: nodes take the starts of steps and a status, and say so by the protocol's revision",
+  },
+  {
+    releases: ["0.5.0"],
+    test: "workflows in Go do what their code says",
+    failure: /panic: context canceled.*TestFailureInAGroupEndsTheBackoffBesideIt/s,
+    reason:
+      "wrong: the timeline left out a running step, which now adds to the entries that it counts",
+    isOccasional: true,
+  },
+  {
+    releases: ["0.4.0", "0.5.0"],
+    test: "reports count once although they are refused or their answers dropped",
+    failure: /\[\n\+ +'begun',\n +'completed',\n +'log',\n +'step',\n +'submit'\n/,
+    reason:
+      "wrong: a step that was running was unknown to the node, and its start is a further kind of report",
+    isOccasional: true,
+  },
+  {
+    releases: ["0.4.0", "0.5.0"],
+    test: "is one small file without anything of a platform's own",
+    failure: /AssertionError: 10\d{4} characters/,
+    reason:
+      "lifted: the client takes reruns, keys of signals and descendants, which adds 2 % to it",
+  },
+  {
+    releases: ["0.5.0"],
+    test: "a timeline has the present run, with durations and each try of a step",
+    failure: /\+ +'\d+ms step pay failed Error: down',\n- +' step pay failed Error: down'/,
+    reason: "wrong: a step was shown with the time since the row before, in place of its duration",
   },
 ];

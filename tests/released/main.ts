@@ -67,7 +67,7 @@ if (list) {
 console.log(`skipped: ${leftOut.length} files that import private modules (--list names them)`);
 
 const allowed = DIFFERENCES.filter(({ releases }) => releases.includes(release));
-const unseen = new Set(allowed);
+const unseen = new Set(allowed.filter(({ isOccasional }) => !isOccasional));
 
 async function judge(run: Run): Promise<TestTotals> {
   const beganMs = performance.now();

@@ -111,14 +111,14 @@ async function schedules({ from, to, team, id }: Crossing): Promise<void> {
 async function uniqueKeys({ from, to, id }: Crossing): Promise<void> {
   const unique = { ...ECHO, delay: "1h", unique: { key: id } };
   await ask(from, "POST /job", unique);
-  assert.equal((await to.post(unique)).status, 409);
+  assert.equal((await untilAvailable(() => to.post(unique))).status, 409);
   const debounced = { ...ECHO, debounce: { key: `${id}-2`, wait: "1h" } };
   await ask(from, "POST /job", { ...debounced, payload: 1 });
   const last = await ask(to, "POST /job", { ...debounced, payload: 2 });
   assert.equal((await from.job(String(last["id"]))).payload, 2);
   const headers = { "idempotency-key": id };
   const first = await from.submit(FAILING, headers);
-  const again = await to.post(FAILING, headers);
+  const again = await untilAvailable(() => to.post(FAILING, headers));
   assert.deepEqual([again.status, again.body.id], [200, first.id]);
 }
 

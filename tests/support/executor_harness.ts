@@ -73,6 +73,7 @@ export async function withExecutor(
     strays: [] as string[],
   };
   const reports: AttemptReports = {
+    news: () => {},
     progress: (_key, percent) => seen.progress.push(percent),
     log(key, lines) {
       seen.logs.push(...lines);

@@ -173,6 +173,7 @@ testPage("context.md", async (page) => {
     { name: "submits", run: await page.run("ask-for-review", { charge: () => "receipt-2" }) },
     { name: "later", run: await page.run("ctx.postpone", { order, isOpen: () => open.shift() }) },
     { name: "logs", run: await page.run("ctx.progress") },
+    { name: "status", run: await page.run("ctx.status", { charge() {}, order }) },
   ]);
   await ended("steps");
   assert.deepEqual([charge.calls.length, notify.calls], [1, [["receipt-1"], ["receipt-1"]]]);
@@ -189,6 +190,7 @@ testPage("context.md", async (page) => {
   const { id, state } = await ended("logs");
   assert.equal(state, "completed");
   assert.match((await client.job(id).logs()).lines[0]!.text, / imported {"rows":120}$/);
+  assert.deepEqual((await ended("status")).status, { stage: "paid" });
   // This one is for the compiler only.
   page.block("interface Register");
 });
@@ -303,6 +305,8 @@ testPage("steps.md", async (page) => {
   await job.cancel();
   await pass("1m");
   assert.deepEqual(undone, [["refund", { id: "charge-1" }], ["cancel-booking", "booking-1"]]);
+  // manual_failures_test.ts runs this one.
+  page.block("limit(");
 });
 
 testPage("flows.md", async (page) => {

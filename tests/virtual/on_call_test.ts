@@ -24,6 +24,11 @@ function setup(page: ManualExamples) {
     }),
     defineJob({ name: "refund", run: () => {} }),
     defineJob({
+      name: "newsletter",
+      run: async (ctx) =>
+        void await ctx.callEach("send-invoice", Array(400).fill(0), { concurrency: 5 }),
+    }),
+    defineJob({
       name: "order",
       async run(ctx) {
         await ctx.step("charge", () => "charge-1", { undo: "refund" });
@@ -123,6 +128,15 @@ const DRILLS: Record<string, (node: ReturnType<typeof setup>) => Promise<void>> 
       2,
     ]);
   },
+  async "stop a flood of children"({ submit, drill, ask, pass, count }) {
+    await ask("PUT /queue/mail", { rate: { limit: 1, per: "second" } });
+    await submit(1, { name: "newsletter", queue: "mail", concurrencyKey: "acme" });
+    await ask("POST /tenants/pause", { name: "acme" });
+    await drill("--inherit");
+    await pass("10m");
+    assert.ok(await count({ state: "completed" }) < 30);
+    assert.equal(await count({ name: "send-invoice", concurrencyKey: "acme" }), 5);
+  },
   async "stop a sick worker"({ drill, ask }) {
     const { submit, run } = twoWorkers(ask);
     await submit([..."abcdefgh"], 1);
@@ -143,12 +157,14 @@ const DRILLS: Record<string, (node: ReturnType<typeof setup>) => Promise<void>> 
         await submit(1, { name, payload: { customer: { id } } });
       }
     }
-    assert.match(await drill("purge-all"), /4 matched {2}4 done {2}0 refused\n0\n$/);
+    assert.match(
+      await drill("purge-all"),
+      /4 matched {2}4 done {2}0 refused {2}descendants: 2 deleted {2}0 refused\n0\n$/,
+    );
     const { jobs } = await client.jobs({ order: "oldest" });
     assert.deepEqual(jobs.map(({ name, state, payload }) => [name, state, payload]), [
       ["send-invoice", "completed", { customer: { id: 170 } }],
       ["order", "scheduled", { customer: { id: 170 } }],
-      ...Array(2).fill(["refund", "completed", "charge-1"]),
     ]);
   },
 };

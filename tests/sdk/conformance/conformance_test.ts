@@ -11,12 +11,17 @@ import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
+import { RULE_CASES } from "./rules/rule_cases.ts";
 import { KEYS, Scene, type Stage } from "./scene.ts";
+import { STEP_CASES } from "./step_cases.ts";
 import { UNDO_CASES } from "./undo_cases.ts";
 import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
 
 /** How many cases with workers of their own run at once for each language. They mostly wait. */
 const FAULT_LANES = 2;
+
+/** Only the cases whose title has this text run. */
+const WANTED = Deno.env.get("ORRERY_CASES") ?? "";
 
 const keys = [
   { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
@@ -49,12 +54,12 @@ async function checkLanguage(
     const { url, seen } = await scene.balancer();
     const worker = await scene.worker({ url });
     // A worker logs only the first warnings of a handler.
-    for (const cases of [GUESS_CASES, HANDLER_CASES, WAIT_CASES, REPLAY_CASES]) {
+    for (const cases of [GUESS_CASES, HANDLER_CASES, WAIT_CASES, REPLAY_CASES, RULE_CASES]) {
       await Promise.all(
         Object.entries(cases).map(([title, run]) => check(title, () => run(scene, worker))),
       );
     }
-    for (const kind of ["completed", "failed"]) {
+    for (const kind of WANTED === "" ? ["completed", "failed"] : []) {
       const reports = seen.flatMap(({ path, body }) =>
         path === "/work" && JSON.parse(body).reports || []
       );
@@ -70,6 +75,7 @@ async function checkLanguage(
     ...FAULT_CASES,
     ...WAIT_FAULT_CASES,
     ...UNDO_CASES,
+    ...STEP_CASES,
     ...EXCHANGE_CASES,
     ...COMPAT_CASES,
   }).values();
@@ -102,11 +108,16 @@ Deno.test("clients and workers of all languages", { ignore: !await hasRedis() },
     return check("its program builds and starts", async () => {
       // Two on, because both kinds of Python handlers are next to each other.
       const other = stages[(at + (stages.length > 2 ? 2 : 1)) % stages.length]!;
-      await checkLanguage(language, { stage: await stages[at]!, other }, check);
+      const checkWanted: Check = async (title, run) => {
+        if (title.includes(WANTED)) await check(title, run);
+      };
+      await checkLanguage(language, { stage: await stages[at]!, other }, checkWanted);
     });
   }));
   await shown;
-  await test.step("idle and busy workers leave a frozen node with all their requests", async () => {
+  const title = "idle and busy workers leave a frozen node with all their requests";
+  if (!title.includes(WANTED)) return;
+  await test.step(title, async () => {
     await using scenes = new AsyncDisposableStack();
     const moves = await Promise.all(
       LANGUAGES.flatMap(({ name }, at) =>

@@ -162,6 +162,8 @@ export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.equal(await worker.exit(), 0);
     assert.deepEqual([outcomes(job), job.submitted.length, worker.said(id).length], [["ok"], 1, 1]);
     assert.deepEqual(await scene.log(id), ["one line"]);
+    // The step's start goes along with another report, if one leaves while it runs.
+    dropped.delete("begun");
     assert.deepEqual([...dropped].sort(), ["completed", "log", "step", "submit"]);
   },
 

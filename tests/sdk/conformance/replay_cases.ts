@@ -1,5 +1,5 @@
 /**
- * ReplayCases: keys, cursors, strict handlers, and the mismatches that hold a job.
+ * ReplayCases: keys, cursors, a step's options, and the broken rules that hold a job. rules/ has the other rules of replays.
  *
  * A script's second attempt stands for new code.
  * @module
@@ -12,28 +12,22 @@ import {
   caught,
   CHECKPOINT,
   CONTEXT,
+  CURRENT,
+  cursor,
   FAIL,
   FAIL_FIRST,
-  type Job,
   say,
   type Scene,
   step,
   UNTIL_STOPPED,
-  value,
+  work,
 } from "./scene.ts";
 import { call, rescued, signal, sleep } from "./wait_cases.ts";
 
 const RETRY = { attempts: 3, backoff: "fixed", base: "50ms" };
-const CURRENT: Action = { op: "current" };
 
 export const before = (action: Action): Action => ({ ...action, attempt: 1 });
 export const after = (action: Action): Action => ({ ...action, attempt: 2 });
-const cursor = (value: unknown): Action => ({ op: "cursor", value });
-/** A step that says and returns its name and key. */
-const work = (name: string, key?: string): Action => {
-  const text = name + (key ?? "");
-  return { ...step(name, say(text), value(text)), key };
-};
 
 function strict(scene: Scene, actions: readonly Action[]): Promise<string> {
   return scene.submit("strict", { do: actions }, { retry: RETRY });
@@ -60,42 +54,7 @@ export async function isHeld(scene: Scene, id: string, change?: string): Promise
   if (change === undefined) await scene.api("DELETE", `/job/${id}`);
 }
 
-async function accepted(scene: Scene, id: string): Promise<Job> {
-  // That is refused while the job's next try runs.
-  const accept = () =>
-    scene.api("POST", `/job/${id}/retry`, { acceptChange: true })
-      .catch((error) => /: 409 /.test(error.message) ? false : Promise.reject(error));
-  await until(accept, () => "the change to be accepted");
-  return await scene.ends(id);
-}
-
 export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Promise<void>> = {
-  async "a changed payload holds the job until the change is accepted"(scene, worker) {
-    const id = await scene.script([
-      caught(before(call(scene, "echo", "old")), after(call(scene, "echo", "new"))),
-      FAIL_FIRST,
-      work("after"),
-    ]);
-    await isHeld(scene, id, `call:${scene.name("echo")}`);
-    await hasSaid(worker, id, []);
-    assert.deepEqual((await accepted(scene, id)).result, [["old"], ["after"]]);
-  },
-
-  async "another way after a stored error holds the job before its step"(scene, worker) {
-    await Promise.all([undefined, "7"].map(async (key) => {
-      const id = await scene.script([
-        caught({ ...step("pay", FAIL), key }),
-        before(work("ask", key)),
-        after(work("cancel", key)),
-        sleep(1),
-        FAIL_FIRST,
-      ]);
-      await isHeld(scene, id, "step:ask");
-      await hasSaid(worker, id, [`ask${key ?? ""}`]);
-      await accepted(scene, id);
-    }));
-  },
-
   async "with keys, the order of steps and calls doesn't matter"(scene, worker) {
     const item = (key: string) => [work("pay", key), call(scene, "echo", key, { key })];
     const actions = [
@@ -132,61 +91,6 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     }));
   },
 
-  async "a strict replay does nothing new while a stored step is unreached"(scene, worker) {
-    const fatal = { ...FAIL, retryable: false };
-    await Promise.all([work("new"), sleep(1), value(1), fatal].map(async (action) => {
-      const id = await strict(scene, [before(work("old")), FAIL_FIRST, action]);
-      await isHeld(scene, id, "step:old");
-      await hasSaid(worker, id, ["old"]);
-      if (action === fatal) await scene.api("DELETE", `/job/${id}`);
-      else await accepted(scene, id);
-    }));
-  },
-
-  async "a stored step with a key is required before work with that key or with none"(
-    scene,
-    worker,
-  ) {
-    await Promise.all([work("new", "1"), work("new"), value(1)].map(async (action) => {
-      const id = await strict(scene, [before(work("old", "1")), FAIL_FIRST, action]);
-      await isHeld(scene, id, "step:old");
-      await hasSaid(worker, id, ["old1"]);
-      await accepted(scene, id);
-    }));
-  },
-
-  async "an item's error may end a loop before an item that is stored"(scene) {
-    const fatal = { ...FAIL, retryable: false };
-    await Promise.all(
-      [step("pay", fatal), call(scene, "script", { do: [fatal] })].map(async (pay) => {
-        const id = await strict(scene, [before(work("pay", "bob")), FAIL_FIRST, {
-          ...pay,
-          key: "ann",
-        }]);
-        assert.equal((await scene.ends(id, "failed")).error?.name, "Flaky");
-      }),
-    );
-  },
-
-  async "a stored error stays when an item fails before the one that followed it"(scene, worker) {
-    const id = await strict(scene, [
-      caught(step("book", say("book"), FAIL_FIRST)),
-      before(work("ask", "ann")),
-      FAIL_FIRST,
-      { ...step("ask", after(FAIL)), key: "bob" },
-      work("ask", "ann"),
-    ]);
-    await scene.ends(id);
-    await hasSaid(worker, id, ["book", "askann"]);
-  },
-
-  async "a loop after a caught error may begin with another item and another step"(scene) {
-    const [ann, bob] = [work("gift", "ann"), work("bill", "bob")];
-    const actions = [caught(step("ship", FAIL)), before(ann), FAIL_FIRST, bob, ann];
-    await scene.ends(await scene.script(actions));
-    await scene.ends(await strict(scene, actions));
-  },
-
   async "a signal whose wait a checkpoint skips is not unread"(scene) {
     const id = await scene.script([
       signal("go", { key: "1", fresh: true }),
@@ -196,36 +100,6 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await scene.api("POST", `/job/${id}/signal/go`, 1);
     await scene.ends(id);
     assert.doesNotMatch(`${await scene.log(id)}`, /unread/);
-  },
-
-  async "a strict retry runs a step again whose inner step is stored"(scene, worker) {
-    const id = await strict(scene, [step("outer", work("inner"), FAIL_FIRST), work("last")]);
-    await scene.ends(id);
-    await hasSaid(worker, id, ["inner", "last"]);
-  },
-
-  async "a caught error stays when the strict step after it fails half done"(scene, worker) {
-    const fallback = step("fallback", work("part"), FAIL_FIRST);
-    const id = await strict(scene, [
-      caught(step("a", FAIL_FIRST, say("a"))),
-      fallback,
-      work("last"),
-    ]);
-    await scene.ends(id);
-    await hasSaid(worker, id, ["part", "last"]);
-  },
-
-  async "patched is false for a job that has passed it, and keeps its answer"(scene) {
-    const patched = (name: string) => after({ op: "patched", name });
-    const id = await strict(scene, [
-      patched("early"),
-      work("a"),
-      FAIL_FIRST,
-      patched("late"),
-      work("b"),
-      sleep(1),
-    ]);
-    assert.deepEqual((await scene.ends(id)).result, [false, ["a"], true, ["b"], "slept"]);
   },
 
   async "the key of a failed step can come again after a checkpoint has skipped a wait"(scene) {
@@ -238,12 +112,6 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
         work("pay", "k"),
       ]),
     );
-  },
-
-  async "patched may directly follow a caught error"(scene) {
-    const actions = [caught(step("a", FAIL)), { op: "patched", name: "new" }, work("b"), sleep(1)];
-    const { result } = await scene.ends(await strict(scene, actions));
-    assert.deepEqual(result, ["caught", true, ["b"], "slept"]);
   },
 
   async "each step has its own cursor and idempotency key"(scene) {

@@ -22,6 +22,13 @@ export const step = (name: string, ...actions: Action[]): Action => ({
   do: actions,
 });
 export const caught = (...actions: Action[]): Action => ({ op: "try", do: actions });
+export const cursor = (value: unknown): Action => ({ op: "cursor", value });
+/** A step that says and returns its name and key. */
+export function work(name: string, key?: string): Action {
+  const text = name + (key ?? "");
+  return { ...step(name, say(text), value(text)), key };
+}
+export const CURRENT: Action = { op: "current" };
 export const CONTEXT: Action = { op: "context" };
 export const CHECKPOINT: Action = { op: "checkpoint", value: "begun" };
 export const UNTIL_STOPPED: Action = { op: "sleep", ms: 600_000 };

@@ -38,8 +38,8 @@ const typeScript: Dialect = {
 import type { Key } from "${HERE}questions.ts";
 import { main } from "${HERE}typescript/main.ts";
 import {
-  act, close, cursor, Declined, factsOf, hasContinued, isBusy, jobs, joined, reasonOf, saw, shuffled, takesNewWay,
-  turned,
+  act, close, cursor, Declined, factsOf, hasContinued, isBusy, jobs, joined, limited, linger, reasonOf, saw, settled,
+  shuffled, takesNewWay, turned,
 } from "${HERE}typescript/outside.ts";
 
 ${programs.map(printTypeScript).join("\n")}

@@ -28,6 +28,8 @@ export interface Abilities {
   readonly keepsLosers: boolean;
   /** Steps have the options `retry` and `undo`, and a job can continue as new. */
   readonly hasRevision2: boolean;
+  /** There are keys, cursors and `patched`. */
+  readonly hasRevision3: boolean;
   /** What the copy of a stored error is sure to have. */
   readonly keptTraits: readonly Trait[];
 }
@@ -50,6 +52,7 @@ const VERBS = ["book", "pay", "ship", "mail", "print", "sign"];
 const TAGS = ["red", "green", "blue", "new", "sale", "gift"];
 /** More than a page of items, and of outcomes. */
 const LARGE_FAN_OUT = 260;
+const LIMITERS = 6;
 
 export class Drawer {
   #names = 0;
@@ -102,6 +105,8 @@ export class Drawer {
       [3, () => [this.#loop(inner)]],
       [2, () => [this.#each(inner)]],
       [2, () => [this.#all(inner)]],
+      [1, () => [this.#slowAll(inner)]],
+      [this.abilities.hasRevision3 ? 3 : 0, () => [this.#items(inner)]],
       [2, () => [this.#late(inner)]],
       [4, () => [this.#try(inner)]],
       [1, () => [this.#closeRace(inner)]],
@@ -133,6 +138,7 @@ export class Drawer {
       ...(this.abilities.hasRevision2 && random.chance(place.failing / 2) &&
         { attempts: random.int(2, 3) }),
       hasUndo: random.chance(place.undoing),
+      ...(random.chance(0.25) && { slowMs: random.pick([30, 150]) }),
     };
   }
 
@@ -224,6 +230,40 @@ export class Drawer {
     };
     const branches = this.several(2, 3, () => this.block(beside));
     return { op: "all", name: this.name("branch"), branches };
+  }
+
+  /** Its branches come to their steps late: they wait for a limiter, or linger. */
+  #slowAll(place: Place): Statement {
+    const { random } = this;
+    const isLimited = random.chance(0.5);
+    const branches = this.several(2, 4, (): Block => [
+      ...!isLimited && random.chance(0.5) ? [{ op: "linger" } as const] : [],
+      ...this.several(1, 2, () => this.step(place)),
+    ]);
+    return { op: "all", name: this.name("branch"), branches, ...(isLimited && this.#limiter()) };
+  }
+
+  /** The same steps for several items at once, as `Promise.all(items.map(…))` runs them. */
+  #items(outer: Place): Statement {
+    const { random } = this;
+    const place = { ...outer, failing: outer.failing && 0.25 };
+    const titles = this.several(1, 2, () => this.name(random.pick(VERBS)));
+    const branches = this.several(2, 4, () => {
+      const key = { word: this.name("item") };
+      return titles.map((title): Step => ({ ...this.step(place), title, key }));
+    });
+    return {
+      op: "all",
+      name: this.name("branch"),
+      branches,
+      isOverItems: true,
+      settles: random.chance(0.4),
+      ...(random.chance(0.4) && this.#limiter()),
+    };
+  }
+
+  #limiter(): { readonly limiter: number } {
+    return { limiter: this.random.int(1, LIMITERS) };
   }
 
   #late(place: Place): Statement {

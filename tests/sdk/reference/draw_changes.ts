@@ -6,6 +6,7 @@
 import { Drawer, type Place } from "./draw.ts";
 import {
   type Block,
+  type Fault,
   type Flaw,
   has,
   type Statement,
@@ -63,6 +64,14 @@ export abstract class ChangeDrawer extends Drawer {
         this.flaw ??= "patched after a checkpoint";
       }
       parts.splice(at, 0, [this.#edit(place, isPatched)]);
+    } else if (this.abilities.hasRevision3 && random.chance(0.25)) {
+      const readAt = parts.findIndex((part) => has(part, "resume", "stages"));
+      // An error stays only once a step or wait has followed it, and work outside of steps is neither.
+      const mayCheckpoint = !has(parts.flat(), "checkpoint", "stages", "try");
+      const change = random.chance(0.4)
+        ? this.#rollback(place)
+        : this.#deployInStep(place, { mayCheckpoint });
+      parts.splice(random.int(0, readAt === -1 ? parts.length : readAt), 0, change);
     }
     const body = parts.flat();
     // A job that still awaits a wait is suspended in the middle of work outside of steps.
@@ -193,8 +202,54 @@ export abstract class ChangeDrawer extends Drawer {
     ];
   }
 
+  /** The first step of the edited code fails, the team rolls back, and deploys again when the job has gone on. */
+  #rollback(place: Place): Block {
+    const edit = this.#edit(place, true);
+    const failing = { ...this.#plain(place), fault: failingOnce({ then: "roll back" }) };
+    return [
+      ...this.#deploy(place),
+      { ...edit, yes: [failing, ...edit.yes] },
+      ...this.#deploy(place),
+    ];
+  }
+
+  /**
+   * The code changes while the job is in the work that the edit precedes or replaces. That work has only failed, or has
+   * stored an inner step, a cursor or a checkpoint.
+   */
+  #deployInStep(place: Place, { mayCheckpoint }: { readonly mayCheckpoint: boolean }): Block {
+    const { random } = this;
+    const [safe, name] = [{ ...place, failing: 0 }, this.name("import")];
+    const fault = failingOnce({ then: "deploy", round: random.int(0, 2) });
+    const failing = { ...this.bare(safe), fault };
+    const edit = this.#edit(place, true);
+    const checkpoint = { op: "checkpoint", loop: name, isNext: true } as const;
+    if (mayCheckpoint && random.chance(0.25)) {
+      const resume: Statement = {
+        op: "resume",
+        name,
+        rounds: 3,
+        first: [],
+        body: [failing, checkpoint],
+      };
+      return [{ ...edit, no: [] }, resume];
+    }
+    const inner = this.several(0, 1, () => ({ ...this.#plain(safe), key: { word: "k" } }));
+    const work = this.oneOf<Statement>(
+      [1, () => ({ ...this.#plain(safe), fault: failingOnce({ then: "deploy" }) })],
+      [3, () => ({
+        op: "walk",
+        name,
+        by: "cursor",
+        rounds: 3,
+        body: [...inner, failing, { ...checkpoint, by: "cursor" }],
+      })],
+    );
+    return random.chance(0.5) ? [{ ...edit, no: [work] }] : [{ ...edit, no: [] }, work];
+  }
+
   /** Adds, removes or replaces steps and waits. */
-  #edit(place: Place, isPatched: boolean): Statement {
+  #edit(place: Place, isPatched: boolean): Statement & { op: "edit" } {
     const yes = this.several(0, 2, () => this.task(place));
     const no = this.several(yes.length === 0 ? 1 : 0, 1, () => this.task(place));
     return { op: "edit", name: this.name("edit"), isPatched, yes, no };
@@ -218,6 +273,10 @@ export abstract class ChangeDrawer extends Drawer {
   #taker(place: Place): Step {
     return { ...this.#plain(place), takesLast: true };
   }
+}
+
+function failingOnce(more: Pick<Fault, "then" | "round">): Fault {
+  return { times: 1, isPermanent: false, isSelective: false, ...more };
 }
 
 function inSteps(block: Block): Block {

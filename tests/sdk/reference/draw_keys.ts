@@ -55,7 +55,7 @@ export class KeyDrawer {
   #keyOf(one: Statement | Loser, need: Need): Keyed {
     const { random } = this;
     const use = useOf(one);
-    if (use === undefined) return {};
+    if (use === undefined || "key" in one) return {};
     const word = use.sharesName ? `k${++this.#words}` : "k";
     if (need === "none" || need === "repeated steps" && !use.repeatsStep) {
       return random.chance(this.#spareChance) ? { key: { word } } : {};

@@ -1,5 +1,5 @@
 /**
- * Draws a program for a handler that isn't strict. It uses nothing that 0.4.0 lacks.
+ * Draws a program for a handler that isn't strict. Most use nothing that 0.4.0 lacks.
  * @module
  */
 import { Random } from "../../../sim/world/random.ts";
@@ -11,10 +11,13 @@ import { type Block, type Flaw, type Program, type Statement, withParts } from "
 export function drawLooseProgram(seed: number, number: number, abilities: Abilities): Program {
   const name = `p${number}`;
   const random = new Random(seed).fork(name);
-  if (random.chance(0.3)) return { name, body: new Drawer(random, abilities).program() };
-  // Most can also run on 0.3.0.
-  const hasRevision2 = random.chance(0.5);
-  const drawer = new LooseDrawer(random, { ...abilities, hasRevision2 });
+  const hasRevision3 = random.chance(0.3);
+  if (random.chance(0.3)) {
+    return { name, body: new Drawer(random, { ...abilities, hasRevision3 }).program() };
+  }
+  // Many can also run on 0.3.0.
+  const hasRevision2 = hasRevision3 || random.chance(0.4);
+  const drawer = new LooseDrawer(random, { ...abilities, hasRevision2, hasRevision3 });
   const body = drawer.program();
   return { name, body: hasRevision2 ? body : withWholeSleeps(body), flaw: drawer.flaw };
 }
@@ -37,6 +40,7 @@ class LooseDrawer extends ChangeDrawer {
   }
 
   protected patches(): boolean {
+    if (this.abilities.hasRevision3) return true;
     this.flaw ??= "an edit without patched";
     return false;
   }

@@ -2,7 +2,15 @@
  * Flaws: which mistakes in programs a library can't always notice, and where it may have to guess.
  * @module
  */
-import { type Block, has, type Program, type Statement, statementsOf, waitsOf } from "./program.ts";
+import {
+  type Block,
+  has,
+  type Loser,
+  type Program,
+  type Statement,
+  statementsOf,
+  waitsOf,
+} from "./program.ts";
 
 /** Its flaw is one of those that docs/reference/strict.md lists as looking like correct code. */
 export function mayGoUnnoticed({ flaw, body }: Program): boolean {
@@ -22,15 +30,33 @@ export function mayGoUnnoticed({ flaw, body }: Program): boolean {
 
 /** Without such a ground, a job must be right, and may be neither warned nor held. */
 export function hasGroundForDoubt({ isStrict, body }: Program): boolean {
-  if (isStrict) return false;
-  return has(body, "resume", "stages", "walk", "edit", "unordered", "collect") ||
-    statementsOf(body).some((one) =>
-      one.op === "try" && statementsOf(one.body).some((part) => "fault" in part) ||
-      one.op === "race" && one.losers.some((loser) =>
-          (one.isWrapped || "of" in loser) &&
-          waitsOf(loser).some(({ op }) => op === "signal")
-        )
-    );
+  return !isStrict && statementsOf(body).some((one) => groundOf(one) !== undefined);
+}
+
+/** What makes the library of a handler that isn't strict guess. */
+export type Ground = "checkpoint" | "edit" | "changed order" | "caught error" | "lost signal";
+
+export function groundOf(one: Statement): Ground | undefined {
+  switch (one.op) {
+    case "resume":
+    case "stages":
+      return "checkpoint";
+    case "walk":
+      return one.by === "checkpoint" ? "checkpoint" : undefined;
+    case "edit":
+      return one.isPatched ? undefined : "edit";
+    case "unordered":
+      return "changed order";
+    case "try":
+      return statementsOf(one.body).some((part) => "fault" in part) ? "caught error" : undefined;
+    case "collect":
+      return "lost signal";
+    case "race": {
+      const mayTakeSignal = (loser: Loser) =>
+        (one.isWrapped || "of" in loser) && waitsOf(loser).some(({ op }) => op === "signal");
+      return one.losers.some(mayTakeSignal) ? "lost signal" : undefined;
+    }
+  }
 }
 
 function mayHideEdit(body: Block): boolean {

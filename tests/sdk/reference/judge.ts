@@ -8,8 +8,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { AttemptView, JobView } from "../../support/client.ts";
-import { laneBeside, mayKeepChildError } from "./places.ts";
-import { has, type Program, statementsOf } from "./program.ts";
+import { laneBeside, mayKeepChildError, type Place } from "./places.ts";
+import { cleanUpOf, has, type Program, statementsOf } from "./program.ts";
 import type { Payload } from "./questions.ts";
 import { isMismatch, type Job, type Outcome } from "./real_run.ts";
 import {
@@ -54,9 +54,12 @@ export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: bo
   if (isRefused) {
     const stopped = { ...runs, real: { ...runs.real, ending: { heldBy: "its refusal" } } };
     const gaps = omissions({ ...stopped, reference: referenceOf(stopped) });
-    return [...gaps, ...[extras, repetitions, undos, replays].flatMap((check) => check(runs))];
+    const checks = [extras, repetitions, undos, replays, limiters];
+    return [...gaps, ...checks.flatMap((check) => check(runs))];
   }
   const checks = [
+    limiters,
+    patches,
     endings,
     retries,
     omissions,
@@ -66,7 +69,6 @@ export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: bo
     disorders,
     undos,
     replays,
-    patches,
   ];
   return checks.flatMap((check) => check(runs));
 }
@@ -114,16 +116,27 @@ function endings(runs: Runs): string[] {
   return isSame ? [] : [`wrong error: ${ending.error}`];
 }
 
-/** A job that fails with attempts left must have a reason, or say so. */
+/** A job that fails with attempts left must have a reason in its program. If that isn't the error's own, it must say so. */
 function retries(runs: Runs): string[] {
   return runs.real.failures.flatMap(({ error, attempt, maxAttempts }: Job) => {
     const cause = causeOf(error!.message, runs);
-    if (!cause || attempt >= maxAttempts || error!.message.includes("not retried")) return [];
+    if (!cause || attempt >= maxAttempts) return [];
+    if (error!.message.includes("not retried") && mayBeBuiltOn(cause.place)) return [];
     const { statement, child, isInRetriedStep } = cause.place;
     const isFinal = child !== undefined || faultOf(cause)?.isPermanent || "attempts" in statement ||
       isInRetriedStep;
     return isFinal ? [] : [`not retried: ${cause.id} failed the job in attempt ${attempt}`];
   });
+}
+
+/** Work may follow its error that a library must take for a reaction. That of another item is none. */
+function mayBeBuiltOn({ guards, lanes }: Place): boolean {
+  return guards.some((one) => cleanUpOf(one).length > 0) ||
+    lanes.some(({ of }) => of.op !== "all" || !of.isOverItems);
+}
+
+function limiters({ real }: Runs): string[] {
+  return real.hasBlocked ? ["blocked limiter: a branch never gave its permit back"] : [];
 }
 
 function omissions(runs: Runs): string[] {
@@ -159,17 +172,37 @@ function extras(runs: Runs): string[] {
   return real.events
     .filter((event) => !isSleep(event) && !isUndo(event) && !wanted.has(event.id))
     .filter((event) => !isLeftBehind(event, runs) && !isCleanUp(event, runs))
+    .filter((event) => !isReplaced(event, real))
     .map(({ id }) => `extra action: ${id}`);
 }
 
-/** An action that has succeeded may run again only if its result could not be stored. */
+/** It has only failed, on the way from the edit on that the job has left. */
+function isReplaced(event: Event, { ways }: Outcome): boolean {
+  return event.hasFailed && !!event.place.isBeyondEdit &&
+    ways.some(({ isNew, events }) => isNew !== ways.at(-1)!.isNew && events.includes(event));
+}
+
+/** Counts the effects. An action that has succeeded may run again only if it could not be stored. */
 function repetitions(runs: Runs): string[] {
-  const { events } = runs.real;
-  return [...byId(events)].filter(([, tries]) =>
-    tries.slice(0, -1).some((one) =>
-      !isSleep(one) && !one.hasFailed && !mayBeLost(one, runs) && !isInterrupted(one, events)
-    )
-  ).map(([id]) => `repeated action: ${id}`);
+  return [...byId(runs.real.events)].flatMap(([id, tries]) => {
+    const effects = tries.filter((one) => !isSleep(one) && !one.hasFailed);
+    if (!effects.slice(0, -1).some((one) => isSureToBeStored(one, runs))) return [];
+    return `repeated ${
+      isBare(effects[0]!) ? "action" : "step"
+    }: ${id} took effect ${effects.length} times`;
+  });
+}
+
+/** Its attempt was neither lost nor cancelled. If it is no step, nothing beside it has failed before its checkpoint. */
+function isSureToBeStored(event: Event, runs: Runs): boolean {
+  const isCancelled = runs.family.flatMap(({ attempts }) => attempts)
+    .some((one) => one.outcome === "cancelled" && isDuring(event, one));
+  return !isCancelled && !mayBeLost(event, runs) &&
+    !(isBare(event) && isInterrupted(event, runs.real.events));
+}
+
+function isBare({ place: { statement } }: Event): boolean {
+  return statement.op === "step" && statement.isBare === true;
 }
 
 function submissions({ program, real, family, reference }: Runs): string[] {
@@ -246,11 +279,30 @@ function hasUndo({ id, place: { statement, child } }: Event, { program, family }
   return family.some(({ result }) => isDeepStrictEqual(result, [`${program.name}.${id}`]));
 }
 
-/** The answer of `patched` doesn't count if that call has held the job. */
-function patches({ real }: Runs): string[] {
-  const [first] = real.ways;
-  const isWrong = first?.isEdited && !first.isNew && !isCutShort(real);
-  return isWrong ? ["not patched: the old code never came to the edit"] : [];
+/**
+ * `patched` is true if the old code never came to it. Once work beyond it is stored, the job stays on the way that led
+ * there. The answer doesn't count if that call has held the job.
+ */
+function patches(runs: Runs): string[] {
+  const { program, real } = runs;
+  const isAsked = program.body.some((one) => one.op === "edit" && one.isPatched);
+  if (!isAsked || program.flaw === "patched after a checkpoint" && isCutShort(real)) return [];
+  const isProgress = (one: Event) =>
+    one.place.isBeyondEdit && !one.hasFailed && real.events.includes(one) &&
+    isSureToBeStored(one, runs);
+  return real.ways.flatMap(({ isEdited, isNew }, at) => {
+    const earlier = real.ways.slice(0, at);
+    if (!isEdited) return [];
+    if (!isNew && earlier.every((one) => one.isEdited)) {
+      return "not patched: the old code never came to the edit";
+    }
+    const taken = earlier.findLast(({ events }) => events.some(isProgress));
+    if (taken === undefined || taken.isNew === isNew) return [];
+    const what = earlier.some((one) => one.isNew !== taken.isNew) ? " after a rollback" : "";
+    return `patched is ${isNew}${what}: ${
+      taken.events.find(isProgress)!.id
+    } is stored on the other way`;
+  }).slice(0, 1);
 }
 
 function replays({ real }: Runs): string[] {
@@ -284,12 +336,14 @@ function isVoid(event: Event, { events, undone }: Outcome): boolean {
 /** Its worker was killed, or its attempt lost its lease, before anything later was done. */
 function mayBeLost(event: Event, runs: Runs): boolean {
   const { real } = runs;
-  const { id, asker, atMs } = event;
+  const { id, asker } = event;
   const next = real.events.slice(real.events.indexOf(event) + 1).find((one) => one.id === id);
   return asker!.wasKilled && next?.asker !== asker ||
-    lossesOf(runs).some((one) =>
-      Date.parse(one.startedAt) <= atMs && atMs <= Date.parse(one.finishedAt)
-    );
+    lossesOf(runs).some((one) => isDuring(event, one));
+}
+
+function isDuring({ atMs }: Event, { startedAt, finishedAt }: AttemptView): boolean {
+  return Date.parse(startedAt) <= atMs && atMs <= Date.parse(finishedAt);
 }
 
 /** Code beside it has failed for good, in either run: of two such errors, each run may meet another first. */

@@ -35,6 +35,8 @@ interface Surroundings {
   readonly unordered?: Unordered;
   /** A step around it has the option `retry`. */
   readonly isInRetriedStep?: boolean;
+  /** It is on one of the edit's two ways, or after them. */
+  readonly isBeyondEdit?: boolean;
 }
 
 export interface Place extends Surroundings {
@@ -51,6 +53,7 @@ export function placesOf(program: Program): ReadonlyMap<string, Place> {
       const last = statement.op === "every" ? statement.body.at(-1)! : statement;
       if (last.op === "checkpoint") around = { ...around, isAfterCheckpoint: last.isNext };
       for (const [part, inside] of insidesOf(statement, around)) visit(part, inside);
+      if (statement.op === "edit") around = { ...around, isBeyondEdit: true };
     }
   };
   visit(program.body, { lanes: [], guards: [] });
@@ -86,6 +89,8 @@ function insidesOf(of: Statement, around: Surroundings): (readonly [Block, Surro
     case "call":
     case "each":
       return [[of.child, { ...around, child: around.child?.op === "each" ? around.child : of }]];
+    case "edit":
+      return [[partsOf(of), { ...around, isBeyondEdit: true }]];
     case "unordered":
       return [[of.body, { ...around, unordered: of }]];
     case "walk":

@@ -12,6 +12,7 @@ export interface Command {
 export class ProgramProcess implements AsyncDisposable {
   /** Set by the test when it kills the process in the middle of its work. */
   wasKilled = false;
+  hasEnded = false;
   /** Rejects, with its standard error, if it ends without having been told to. */
   readonly ended: Promise<void>;
   readonly #child: Deno.ChildProcess;
@@ -28,6 +29,7 @@ export class ProgramProcess implements AsyncDisposable {
     const errors = new Response(this.#child.stderr).text();
     this.ended = Promise.all([this.#child.status, errors, this.#listen()]).then(
       async ([{ code }, text]) => {
+        this.hasEnded = true;
         await this.#input.close().catch(() => {});
         if (!this.#wasSignalled) throw new Error(`${program} exited with ${code}:\n${text}`);
       },

@@ -46,15 +46,23 @@ export interface Fault {
   readonly isSelective: boolean;
   /** The error has one of three classes, two of which have the same name, and fields. */
   readonly hasTraits?: boolean;
+  /** It fails only in this round of the loop around it. */
+  readonly round?: number;
+  /** What the team does when it has failed. */
+  readonly then?: "deploy" | "roll back";
 }
 
 export interface Step extends Keyed {
   readonly op: "step";
   /** Unique in the program, like all names. */
   readonly name: string;
+  /** The name under which the handler runs it, which steps with other keys share. Absent: `name`. */
+  readonly title?: string;
   /** The items of the loops around it are part of the step's name. */
   readonly isNamedByItem: boolean;
   readonly fault?: Fault;
+  /** Its action has its effect at once, and returns or throws so much later. */
+  readonly slowMs?: number;
   /** Its action makes somebody send the job these signals, at once or after a while. */
   readonly sends?: { readonly signals: readonly string[]; readonly afterMs: number };
   /** The attempts of its option `retry`. */
@@ -186,7 +194,9 @@ export type Statement =
     readonly concurrency: number;
     readonly child: Block;
   }
-  | { readonly op: "all"; readonly name: string; readonly branches: readonly Block[] }
+  | All
+  /** Takes a moment, outside of any step or wait. */
+  | { readonly op: "linger" }
   /** Starts `task`, and awaits it after `body`. */
   | { readonly op: "late"; readonly name: string; readonly task: Task; readonly body: Block }
   /** `isWrapped`: the winner is awaited in an async function. */
@@ -204,6 +214,18 @@ export type Statement =
   /** Only in its second run. */
   | { readonly op: "if-continued"; readonly body: Block }
   | Try;
+
+export interface All {
+  readonly op: "all";
+  readonly name: string;
+  readonly branches: readonly Block[];
+  /** Each branch is an item: all its steps have one key, which no other branch has. */
+  readonly isOverItems?: boolean;
+  /** It throws the first error only when all branches have ended, as it always does in threads. */
+  readonly settles?: boolean;
+  /** Each branch needs a permit of the limiter with this number, which all jobs of a worker share. */
+  readonly limiter?: number;
+}
 
 export interface Unordered {
   readonly op: "unordered";
@@ -295,6 +317,11 @@ export function needsRevision2({ body }: Program): boolean {
   return statementsOf(body).some((one) =>
     one.op === "continue" || "attempts" in one || one.op === "step" && one.hasUndo
   );
+}
+
+/** It can't run on releases before 0.5.0. */
+export function needsRevision3({ body }: Program): boolean {
+  return statementsOf(body).some((one) => "key" in one || one.op === "edit" && one.isPatched);
 }
 
 /** A copy in which neither the order of a loop nor the moment of a cancellation depends on chance. */

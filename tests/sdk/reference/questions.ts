@@ -32,6 +32,9 @@ export type Question =
     readonly isEdited: boolean;
     readonly isNew: boolean;
   }
+  /** A branch has got a permit of a limiter. The answer comes when it is given back, or is lost. */
+  | { readonly op: "hold"; readonly place: string; readonly permit: number }
+  | { readonly op: "free"; readonly place: string; readonly permit: number }
   /** Undoes the action that has returned `place`. */
   | { readonly op: "undo"; readonly place: string }
   // Only the reference asks the following.
@@ -63,3 +66,6 @@ export interface Answer {
 /** Of each worker. Those in Python and Go have the same. */
 export const CONCURRENCY = 50;
 export const LEASE_MS = 3_000;
+/** Of each limiter. */
+export const PERMITS = 2;
+export const LINGER_MS = 40;

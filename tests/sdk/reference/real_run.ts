@@ -51,6 +51,8 @@ export interface Outcome {
   readonly refusal: string | undefined;
   /** It is stuck because it postpones itself at the same place again and again. */
   readonly isEndless: boolean;
+  /** A branch has kept its permit of a limiter. */
+  readonly hasBlocked: boolean;
   readonly hasContinued: boolean;
   readonly log: string;
 }
@@ -128,14 +130,17 @@ export class RealRun {
     };
     // It would be tried again and again.
     if (isHeld(job) || world.isEndless) await this.#cancel();
-    return outcome;
+    return { ...outcome, hasBlocked: await world.permits.isAnyLost() };
   }
 
   async #settledWithRollback(): Promise<Job> {
     const job = await this.#settled(this.#id);
-    const mustRollBack = this.world.ways[0]?.isEdited === false && this.world.ways.at(-1)!.isNew;
+    const isUnguarded = this.#program.flaw === "patched after a checkpoint" ||
+      this.#program.body.some((one) => one.op === "edit" && !one.isPatched);
+    const { ways } = this.world;
+    const mustRollBack = isUnguarded && ways[0]?.isEdited === false && ways.at(-1)!.isNew;
     if (!isHeld(job) || !mustRollBack) return job;
-    this.world.code = "rolled back";
+    this.world.code = "old";
     this.#rolledBackFor = job.error!.message;
     await eventually(async () => {
       if (!this.world.ways.at(-1)!.isEdited) return true;
@@ -175,7 +180,7 @@ export class RealRun {
     const ended = this.#options.waiter.job(id).ended({ signal: over.signal }).catch(() => {});
     let [version, looks] = [-1, 0];
     try {
-      return await eventually(async () => {
+      return await this.#whileItActs(async () => {
         await Promise.race([ended, pause(LOOK_MS)]);
         await this.world.sent;
         const job = await this.#options.client.job(id) as Job;
@@ -183,9 +188,21 @@ export class RealRun {
         version = job.version;
         const isStuck = looks === STUCK_LOOKS || this.world.isEndless;
         return FINAL_STATES.has(job.state) || isHeld(job) || isStuck ? job : undefined;
-      }, { what: `the end of job ${id}` });
+      }, `the end of job ${id}`);
     } finally {
       over.abort();
+    }
+  }
+
+  /** Each wait sends a job to the back of a long queue, so it hangs only if it also does nothing. */
+  async #whileItActs(probe: () => Promise<Job | undefined>, what: string): Promise<Job> {
+    while (true) {
+      const { length } = this.world.events;
+      const found = await eventually(
+        async () => await probe() ?? (this.world.events.length > length ? "acted" : undefined),
+        { what },
+      );
+      if (found !== "acted") return found;
     }
   }
 

@@ -66,10 +66,14 @@ export function textOf(
   const faults = statementsOf(program.body).flatMap((one) => {
     if ("cancelsAfterMs" in one) return `${one.name} cancels the job`;
     if (one.op !== "step" || one.fault === undefined) return [];
-    const { times, isPermanent } = one.fault;
+    const { times, isPermanent, round, then } = one.fault;
     const often = times === Infinity ? "always" : `${times} ×`;
-    return `${one.name} fails ${often}${isPermanent ? ", not retryable" : ""}`;
+    return `${one.name} fails ${often}${round === undefined ? "" : ` in round ${round}`}` +
+      `${isPermanent ? ", not retryable" : ""}${then ? `, and then they ${then}` : ""}`;
   });
+  const slow = statementsOf(program.body).flatMap((one) =>
+    "slowMs" in one ? `${one.name} takes ${one.slowMs} ms` : []
+  );
   const failures = real.failures.map(({ attempt, error }) => `${error?.message} (${attempt})`);
   return [
     `${program.name}: ${
@@ -78,6 +82,7 @@ export function textOf(
     dialect.print(program),
     `flaw:       ${program.flaw ?? ""}`,
     `faults:     ${faults.join("; ")}`,
+    `slow:       ${slow.join("; ")}`,
     `reference:  ${traceOf(reference.events)}\n            ${JSON.stringify(reference.ending)}`,
     `real:       ${traceOf(real.events)}\n            ${JSON.stringify(real.ending)}`,
     `failed as:  ${failures.join("; ")}`,

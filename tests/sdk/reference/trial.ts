@@ -4,6 +4,7 @@
  * @module
  */
 import { createClient } from "../../../sdk/typescript/client.ts";
+import { isOlder } from "../../../runtime/version_order.ts";
 import { Random } from "../../../sim/world/random.ts";
 import type { Client } from "../../support/client.ts";
 import { ROOT } from "../../support/node_process.ts";
@@ -15,7 +16,7 @@ import { drawStrictProgram } from "./draw_strict.ts";
 import type { Runs } from "./judge.ts";
 import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
-import { needsRevision2, type Program, withoutChance } from "./program.ts";
+import { needsRevision2, needsRevision3, type Program, withoutChance } from "./program.ts";
 import type { Answer, Payload, Question } from "./questions.ts";
 import { logOf, RealRun, type RealRunOptions } from "./real_run.ts";
 import { judge, type Judged } from "./verdict.ts";
@@ -43,11 +44,11 @@ const PROGRAMS_AT_ONCE = 100;
 const ACTIONS_PER_WORKER = 150;
 /** One more lost attempt would fail a job. */
 const KILLS_MAX = 3;
-const BEFORE_REVISION_2: readonly Release[] = ["0.1.0", "0.2.0", "0.3.0"];
 
 export function drawPrograms(options: DrawOptions): Program[] {
   const { dialect: { isAsync, keepsLosers, keptTraits }, seed, hasUnnoticeable = false } = options;
-  const abilities = { isAsync, keepsLosers, keptTraits, hasRevision2: true, hasUnnoticeable };
+  const revisions = { hasRevision2: true, hasRevision3: true };
+  const abilities = { isAsync, keepsLosers, keptTraits, ...revisions, hasUnnoticeable };
   const drawn = (length: number, draw: typeof drawStrictProgram) =>
     Array.from({ length }, (_, at) => draw(seed, at + 1, abilities));
   return [
@@ -62,8 +63,10 @@ export async function runTrial(
   options: TrialOptions,
 ): Promise<Judged[]> {
   const { dialect, seed, release, isCalm = false } = options;
+  const isBefore = (version: Release) => release !== undefined && isOlder(release, version);
   const programs = drawn
-    .filter((one) => !(release && BEFORE_REVISION_2.includes(release) && needsRevision2(one)))
+    .filter((one) => !(isBefore("0.4.0") && needsRevision2(one)))
+    .filter((one) => !(isBefore("0.5.0") && needsRevision3(one)))
     .map((one) => isCalm ? { ...one, body: withoutChance(one.body) } : one);
   if (programs.length === 0) return [];
   const source = release && await folderOfRelease(release);

@@ -2,13 +2,14 @@
  * Verdict: whether what became of a program is allowed.
  *
  * A strict program must not differ from the reference, and may be held only if it has a flaw. Any other needs a ground for
- * doubt to be anything but right and unwarned. It may then be held or refused before any wrong effect, differ with a
- * `ReplayWarning`, or differ because the order of a loop has changed.
+ * doubt to be anything but right and unwarned. It may then be held or refused before any wrong effect, differ where a
+ * `ReplayWarning` says so (warnings.ts), or differ because the order of a loop has changed.
  * @module
  */
 import { hasGroundForDoubt } from "./flaws.ts";
 import { differencesOf, mismatchOf, retryAdviceOf, type Runs } from "./judge.ts";
 import { has, type Statement, statementsOf } from "./program.ts";
+import { isWarnedOf } from "./warnings.ts";
 
 export interface Judged extends Runs {
   /** Each begins with its kind and a colon. */
@@ -58,19 +59,26 @@ export function judge(runs: Runs): Judged {
   else if (refusal !== undefined) standing = "refused";
   else if (isChildHeld || "heldBy" in real.ending || real.rolledBackFor) standing = "held";
   const violations = [
+    ...standing === "wrong" ? differences.filter((one) => !hasDoubt || !isWarnedOf(one, runs)) : [],
     ...holds(runs),
-    ...standing === "wrong" ? differences : [],
     ...needlessWarnings(runs).map((text) => `needless warning: ${text}`),
   ];
   return { ...runs, differences, violations, standing, advice: refusal ?? retryAdviceOf(real) };
 }
 
-function needlessWarnings({ program, warnings }: Runs): readonly string[] {
+/** A worker may die between a branch's step and its next wait, after other branches have got further. */
+const LATE_BRANCH = /is new, although the job had passed this place/;
+
+function needlessWarnings({ program, warnings, family }: Runs): readonly string[] {
   if (hasGroundForDoubt(program) || program.flaw?.startsWith("a decision")) return [];
   const failsUnseen = statementsOf(program.body).some((one) =>
     one.op === "late" && "fault" in one.task
   );
-  return warnings.filter((text) => !(failsUnseen && REACTION_IN_GO.test(text)));
+  const hasLostBranch = !program.isStrict && has(program.body, "all") &&
+    family.some(({ attempts }) => attempts.some(({ outcome }) => outcome === "lost"));
+  return warnings.filter((text) =>
+    !(failsUnseen && REACTION_IN_GO.test(text) || hasLostBranch && LATE_BRANCH.test(text))
+  );
 }
 
 function refusalOf({ program, real: { ending } }: Runs): string | undefined {
@@ -90,8 +98,9 @@ function holds(runs: Runs): string[] {
 }
 
 function excuseOf(runs: Runs, differences: readonly string[]): Judged["standing"] {
-  if (runs.warnings.length > 0) return "wrong with a warning";
-  return isOfChangedOrder(runs, differences) ? "wrong by a changed order" : "wrong";
+  const unwarned = differences.filter((one) => !isWarnedOf(one, runs));
+  if (unwarned.length === 0) return "wrong with a warning";
+  return isOfChangedOrder(runs, unwarned) ? "wrong by a changed order" : "wrong";
 }
 
 /** The differences are about the items of a loop whose order changes, and whose rounds share a name. */

@@ -9,6 +9,7 @@
 import { hashText } from "../../../sim/world/random.ts";
 import { pause } from "../../support/eventually.ts";
 import { nameOfSleep, type Place } from "./places.ts";
+import { Permits } from "./permits.ts";
 import type { Fault, Step } from "./program.ts";
 import type { Answer, Key, Payload, Question } from "./questions.ts";
 
@@ -25,6 +26,15 @@ export interface Event {
 
 export interface Asker {
   readonly wasKilled: boolean;
+  readonly hasEnded: boolean;
+}
+
+/** An attempt has come to the edit. */
+export interface Way {
+  readonly isEdited: boolean;
+  readonly isNew: boolean;
+  /** The tries from then on, until the next attempt came there. */
+  readonly events: Event[];
 }
 
 export type Ending = { readonly value: unknown } | { readonly error: string };
@@ -45,6 +55,11 @@ abstract class World {
   /** Does what follows from an action that has succeeded. */
   protected abstract react(id: string, step: Step): Promise<void>;
 
+  /** An action is tried. */
+  protected record(event: Event): void {
+    this.events.push(event);
+  }
+
   /** `name`: of the question's place. */
   async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
     if (question.op === "undo") {
@@ -60,7 +75,7 @@ abstract class World {
     }
     const step = statement.op === "step" ? statement : undefined;
     const hasFailed = step !== undefined && this.fails(id, step);
-    this.events.push({ id, place, hasFailed, atMs: Date.now(), asker });
+    this.record({ id, place, hasFailed, atMs: Date.now(), asker });
     if (hasFailed) {
       const { isPermanent, hasTraits } = step.fault!;
       const status = STATUSES[hashText(id) % STATUSES.length]!;
@@ -98,11 +113,14 @@ export class RealWorld extends World {
   /** For each close race, the winners that the replays have seen. */
   readonly winners = new Map<string, Set<number>>();
   /** Those that the attempts have taken at the edit. */
-  readonly ways: (Question & { op: "way" })[] = [];
-  code: "old" | "edited" | "rolled back" = "old";
+  readonly ways: Way[] = [];
+  readonly permits = new Permits();
+  code: "old" | "edited" = "old";
   /** How often the job was postponed at each place, since its last retry by hand. */
   readonly postponements = new Map<string, number>();
   readonly #notes = new Set<string>();
+  /** The steps that have changed the code. Each does so once. */
+  readonly #deployers = new Set<Step>();
   /** Resolves when all requests so far are acknowledged. */
   sent: Promise<void> = Promise.resolve();
 
@@ -113,21 +131,25 @@ export class RealWorld extends World {
     super(places);
   }
 
-  override answer(question: Question, name: string, asker: Asker): Promise<Answer> {
+  override async answer(question: Question, name: string, asker: Asker): Promise<Answer> {
+    if (question.op === "hold") await this.permits.hold(question.permit, asker);
+    if (question.op === "free") this.permits.free(question.permit, asker);
     if (question.op === "saw") {
       const id = idOf(name, question.key);
       this.winners.set(id, new Set(this.winners.get(id)).add(question.value));
     }
-    if (question.op === "way") this.ways.push(question);
+    if (question.op === "way") this.ways.push({ ...question, events: [] });
     if (question.op === "note") {
       this.#notes.add(question.value);
       this.postponements.set(question.value, (this.postponements.get(question.value) ?? 0) + 1);
     }
     if (question.op === "facts") {
-      const value = [...this.#notes, ...this.code === "edited" ? [EDITED] : []];
-      return Promise.resolve({ value });
+      return { value: [...this.#notes, ...this.code === "edited" ? [EDITED] : []] };
     }
-    return super.answer(question, name, asker);
+    const answer = await super.answer(question, name, asker);
+    const statement = question.op === "act" ? this.places.get(name)!.statement : undefined;
+    if (statement?.op === "step" && statement.slowMs !== undefined) await pause(statement.slowMs);
+    return answer;
   }
 
   get isEndless(): boolean {
@@ -142,13 +164,23 @@ export class RealWorld extends World {
     });
   }
 
+  protected override record(event: Event): void {
+    super.record(event);
+    this.ways.at(-1)?.events.push(event);
+    const { hasFailed, place: { statement: step } } = event;
+    if (step.op !== "step" || this.#deployers.has(step)) return;
+    const change = hasFailed ? step.fault!.then : step.deploys && "deploy";
+    if (!change) return;
+    this.#deployers.add(step);
+    this.code = change === "deploy" ? "edited" : "old";
+  }
+
   protected fails(id: string, { fault }: Step): boolean {
     return this.triesOf(id).length < failuresOf(id, fault);
   }
 
   protected async react(id: string, step: Step): Promise<void> {
-    const { sends, cancelsAfterMs, deploys } = step;
-    if (deploys && this.code === "old") this.code = "edited";
+    const { sends, cancelsAfterMs } = step;
     if (cancelsAfterMs !== undefined) await this.#after(cancelsAfterMs, this.requests.cancel);
     if (sends === undefined) return;
     await this.#after(sends.afterMs, async () => {
@@ -236,7 +268,8 @@ function signalsOf(id: string, { sends }: Step): SentSignal[] {
 }
 
 function failuresOf(id: string, fault: Fault | undefined): number {
-  return fault === undefined || fault.isSelective && hashText(id) % 7 < 3 ? 0 : fault.times;
+  if (fault === undefined || fault.isSelective && hashText(id) % 7 < 3) return 0;
+  return fault.round === undefined || id.endsWith(`/${fault.round}`) ? fault.times : 0;
 }
 
 export function idOf(name: string, key: Key): string {

@@ -43,6 +43,9 @@ interface Action extends Submission {
   readonly retryable?: boolean;
   readonly retryAfterMs?: number;
   readonly do: readonly Action[];
+  readonly else?: readonly Action[];
+  readonly catch: readonly Action[];
+  readonly branches: readonly (readonly Action[])[];
   readonly kind: string;
   readonly as?: string;
   readonly signal: string;
@@ -137,6 +140,13 @@ function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
   }
 }
 
+function valuesOf(outcomes: readonly PromiseSettledResult<unknown>[]): unknown[] {
+  return outcomes.map((one) => {
+    if (one.status === "rejected") throw one.reason;
+    return one.value;
+  });
+}
+
 async function perform(
   ctx: HandlerContext,
   action: Action,
@@ -164,6 +174,11 @@ async function perform(
     case "progress":
       await ctx.progress(action.percent);
       break;
+    case "status":
+      await ctx.status(action.value);
+      break;
+    case "concurrencyKey":
+      return ctx.concurrencyKey ?? "";
     case "checkpoint":
       await ctx.checkpoint(action.value);
       break;
@@ -205,8 +220,29 @@ async function perform(
     case "cursor":
       await ctx.currentStep().saveCursor(action.value);
       break;
-    case "patched":
-      return ctx.patched(action.name);
+    case "patched": {
+      const answer = ctx.patched(action.name);
+      await all((answer ? action.do : action.else) ?? []);
+      return answer;
+    }
+    case "rethrow":
+      try {
+        return await all(action.do);
+      } catch (error) {
+        await all(action.catch);
+        throw error;
+      }
+    case "parallel":
+      return await Promise.all(action.branches.map((branch) => all(branch)));
+    case "settled":
+      return valuesOf(await Promise.allSettled(action.branches.map((branch) => all(branch))));
+    case "inTurn": {
+      const outcomes = [];
+      for (const branch of action.branches) {
+        outcomes.push(...await Promise.allSettled([all(branch)]));
+      }
+      return valuesOf(outcomes);
+    }
     case "try":
       return await all(action.do).catch(() => "caught");
     case "wait":
@@ -298,6 +334,7 @@ async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown>
     case "signal":
       await client.job(call.id).signal(call.name, call.payload, {
         idempotencyKey: call.idempotencyKey,
+        key: call.key,
       });
       return null;
     case "timeline":

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"orrery"
@@ -94,7 +95,7 @@ var (
 	open   = map[int]chan answer{}
 )
 
-func ask(q question) (any, error) {
+func send(q question) <-chan answer {
 	reply := make(chan answer, 1)
 	asking.Lock()
 	asked++
@@ -104,7 +105,11 @@ func ask(q question) (any, error) {
 	if err != nil {
 		panic(err)
 	}
-	switch a := <-reply; {
+	return reply
+}
+
+func ask(q question) (any, error) {
+	switch a := <-send(q); {
 	case a.Error == "":
 		return a.Value, nil
 	case a.Status != 0:
@@ -272,6 +277,31 @@ func inBackground(work func() (any, error)) *background {
 func (b *background) Get(context.Context) (any, error) {
 	<-b.done
 	return b.value, b.err
+}
+
+func linger() { time.Sleep(ms(40)) }
+
+var (
+	limiters sync.Map
+	permits  atomic.Int64
+)
+
+// limited runs branch with one of a limiter's two permits. The world takes a permit back that is lost.
+func limited(place string, number int, branch func(seen *list) error) func(seen *list) error {
+	found, _ := limiters.LoadOrStore(number, make(chan struct{}, 2))
+	limiter := found.(chan struct{})
+	return func(seen *list) error {
+		limiter <- struct{}{}
+		permit, release := permits.Add(1), sync.OnceFunc(func() { <-limiter })
+		held := send(question{"op": "hold", "place": place, "permit": permit})
+		go func() {
+			<-held
+			release()
+		}()
+		defer release()
+		defer send(question{"op": "free", "place": place, "permit": permit})
+		return branch(seen)
+	}
 }
 
 // together runs each branch in a goroutine, and returns when all have ended.

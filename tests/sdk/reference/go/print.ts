@@ -187,15 +187,23 @@ function statement(one: Statement, scope: Scope): Lines {
         ...kept(stepCall(`"${name}", closing(${name}, ${place})`, { Key })),
       ];
     }
-    case "all":
+    case "all": {
+      const [open, close] = one.limiter === undefined
+        ? ["", ""]
+        : [`limited("${scope.program}", ${one.limiter}, `, ")"];
       return [
         "if err := seen.add(together(",
-        one.branches.flatMap((
-          body,
-        ) => ["func(seen *list) error {", functionBody(body, scope), "},"]),
+        one.branches.flatMap((body) => [
+          `${open}func(seen *list) error {`,
+          functionBody(body, scope),
+          `}${close},`,
+        ]),
         ")); err != nil {",
         ...RETURN_ERROR,
       ];
+    }
+    case "linger":
+      return ["linger()"];
     case "late":
       return [
         `${one.name} := ${started(one.task, scope)}`,
@@ -278,8 +286,8 @@ function step(one: Step, scope: Scope): string {
   const { name, isNamedByItem, attempts, hasUndo } = one;
   const { items } = scope;
   const title = isNamedByItem && items.length > 0
-    ? `fmt.Sprintf("${name}${" %v".repeat(items.length)}", ${items.join(", ")})`
-    : `"${name}"`;
+    ? `fmt.Sprintf("${one.title ?? name}${" %v".repeat(items.length)}", ${items.join(", ")})`
+    : `"${one.title ?? name}"`;
   const action = `acting(${placeOf(name, scope)}${one.takesLast ? ", seen.last()" : ""})`;
   if (one.isBare) return `${action}(ctx)`;
   return stepCall(`${title}, ${action}`, {

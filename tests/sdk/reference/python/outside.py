@@ -7,14 +7,18 @@ import os
 import random
 import sys
 import threading
+from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
 from datetime import timedelta
 from typing import Any
 
 import orrery
 
 POOL = ThreadPoolExecutor(200)
+PERMITS = 2
+LINGER_S = 0.04
 
 _ids = itertools.count()
 _open: dict[int, Future[Any]] = {}
@@ -149,6 +153,56 @@ def in_threads(functions: list[Callable[..., object]], *arguments: object) -> li
     with ThreadPoolExecutor() as pool:
         futures = [pool.submit(function, *arguments) for function in functions]
     return [future.result() for future in futures]
+
+
+async def settled(*branches: Awaitable[Any]) -> list[object]:
+    results = await asyncio.gather(*branches, return_exceptions=True)
+    for result in results:
+        if isinstance(result, BaseException):
+            raise result
+    return results
+
+
+_limiters: dict[int, threading.Semaphore] = defaultdict(lambda: threading.Semaphore(PERMITS))
+_async_limiters: dict[object, asyncio.Semaphore] = defaultdict(lambda: asyncio.Semaphore(PERMITS))
+
+
+@contextmanager
+def _holding(place: str, release: Callable[[], object]) -> Iterator[None]:
+    """Gives a permit back at its end. The world takes one back that is lost."""
+    permit, once = next(_ids), threading.Lock()
+    held = ask("hold", place=place, permit=permit)
+    held.add_done_callback(lambda _: once.acquire(blocking=False) and release())
+    try:
+        yield
+    finally:
+        ask("free", place=place, permit=permit)
+        if once.acquire(blocking=False):
+            release()
+
+
+def limited(place: str, number: int, branch: Callable[..., object]) -> Callable[..., object]:
+    with _output:
+        limiter = _limiters[number]
+
+    def run(*arguments: object) -> object:
+        limiter.acquire()
+        with _holding(place, limiter.release):
+            return branch(*arguments)
+
+    return run
+
+
+def async_limited(place: str, number: int, branch: Callable[..., Any]) -> Callable[..., Any]:
+    loop = asyncio.get_running_loop()
+    limiter = _async_limiters[loop, number]
+
+    async def run(*arguments: object) -> object:
+        await limiter.acquire()
+        with _holding(place, lambda: loop.call_soon_threadsafe(limiter.release)):
+            return await branch(*arguments)
+
+    return run
 
 
 async def first_of(tasks: list[asyncio.Future[Any]]) -> asyncio.Future[Any]:

@@ -177,16 +177,23 @@ class Printer {
       case "all": {
         // A branch may outlive its round of a loop, so it gets the items as arguments.
         const heads = one.branches.map((_, at) => `${one.name}_${at}(${keyOf(scope)})`);
-        const names = heads.map((head) => head.split("(")[0]).join(", ");
+        const names = heads.map((head) => head.split("(")[0]).map((name) =>
+          one.limiter === undefined
+            ? name
+            : `${this.#async}limited("${scope.program}", ${one.limiter}, ${name})`
+        );
+        const calls = names.map((name) => `${name}(${keyOf(scope)})`).join(", ");
         return [
           ...one.branches.flatMap((body, at) => this.function(heads[at]!, body, scope)),
           keep(
             this.isAsync
-              ? `await asyncio.gather(${heads.join(", ")})`
-              : `in_threads([${names}], ${keyOf(scope)})`,
+              ? `await ${one.settles ? "settled" : "asyncio.gather"}(${calls})`
+              : `in_threads([${names.join(", ")}], ${keyOf(scope)})`,
           ),
         ];
       }
+      case "linger":
+        return [this.isAsync ? "await asyncio.sleep(LINGER_S)" : "time.sleep(LINGER_S)"];
       case "late":
         return [
           `${one.name} = ${this.#started(one.task, scope)}`,
@@ -274,8 +281,8 @@ class Printer {
   #step(one: Step, scope: Scope): string {
     const { name, isNamedByItem, attempts, hasUndo } = one;
     const title = isNamedByItem && scope.items.length > 0
-      ? `f"${name} ${scope.items.map((item) => `{${item}}`).join(" ")}"`
-      : `"${name}"`;
+      ? `f"${one.title ?? name} ${scope.items.map((item) => `{${item}}`).join(" ")}"`
+      : `"${one.title ?? name}"`;
     const last = one.takesLast ? `, ${this.#list}[-1]` : "";
     const rest = options(one, scope, { retry: retry(attempts), undo: hasUndo && '"undo"' });
     return `${title}, ${this.#async}act, ${placeOf(name, scope)}${last}${rest}`;

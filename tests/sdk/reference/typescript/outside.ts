@@ -4,7 +4,15 @@
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
-import type { Answer, Key, Payload, Question } from "../questions.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import {
+  type Answer,
+  type Key,
+  LINGER_MS,
+  type Payload,
+  PERMITS,
+  type Question,
+} from "../questions.ts";
 
 class BankError extends Error {
   readonly response: unknown;
@@ -78,6 +86,47 @@ export function takesNewWay(
   const isNew = isEdited && patched();
   ask({ op: "way", place, isEdited, isNew });
   return isNew;
+}
+
+/** For each limiter, the branches that have a permit, and after them those that wait for one. */
+const limiters = new Map<number, (() => void)[]>();
+let permits = 0;
+
+/** Runs `branch` with a permit, as p-limit does. The world takes a permit back that is lost. */
+export async function limited<Result>(
+  place: string,
+  limiter: number,
+  branch: () => Promise<Result>,
+): Promise<Result> {
+  const line = limiters.get(limiter) ?? limiters.set(limiter, []).get(limiter)!;
+  let admit!: () => void;
+  const admitted = new Promise<void>((resolve) => admit = resolve);
+  if (line.push(admit) <= PERMITS) admit();
+  await admitted;
+  const permit = ++permits;
+  const release = () => {
+    if (!line.includes(admit)) return;
+    line.splice(line.indexOf(admit), 1);
+    line[PERMITS - 1]?.();
+  };
+  ask({ op: "hold", place, permit }).then(release, release);
+  try {
+    return await branch();
+  } finally {
+    ask({ op: "free", place, permit }).catch(() => {});
+    release();
+  }
+}
+
+export async function settled(branches: readonly Promise<unknown>[]): Promise<unknown[]> {
+  return (await Promise.allSettled(branches)).map((one) => {
+    if (one.status === "rejected") throw one.reason;
+    return one.value;
+  });
+}
+
+export function linger(): Promise<void> {
+  return pause(LINGER_MS);
 }
 
 export function joined(...parts: Key[]): string {

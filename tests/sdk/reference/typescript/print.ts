@@ -160,12 +160,22 @@ function statement(one: Statement, scope: Scope): Lines {
         })${key}));`,
       ];
     }
-    case "all":
+    case "all": {
+      const [open, close] = one.limiter === undefined
+        ? ["(", ")()"]
+        : [`limited("${scope.program}", ${one.limiter}, `, ")"];
       return [
-        "seen.push(await Promise.all([",
-        one.branches.flatMap((body) => ["(async () => {", functionBody(body, scope), "})(),"]),
+        `seen.push(await ${one.settles ? "settled" : "Promise.all"}([`,
+        one.branches.flatMap((body) => [
+          `${open}async () => {`,
+          functionBody(body, scope),
+          `}${close},`,
+        ]),
         "]));",
       ];
+    }
+    case "linger":
+      return ["await linger();"];
     case "late":
       return [
         `const ${one.name} = ${task(one.task, scope)};`,
@@ -267,8 +277,8 @@ function step(one: Step, scope: Scope): string {
   const action = `act(${placeOf(name, scope)}${one.takesLast ? ", seen.at(-1)" : ""})`;
   if (one.isBare) return action;
   const title = isNamedByItem && scope.items.length > 0
-    ? `\`${name} ${scope.items.map((item) => `\${${item}}`).join(" ")}\``
-    : `"${name}"`;
+    ? `\`${one.title ?? name} ${scope.items.map((item) => `\${${item}}`).join(" ")}\``
+    : `"${one.title ?? name}"`;
   const rest = options(one, scope, { retry: retry(attempts), undo: hasUndo && '"undo"' });
   return `ctx.step(${title}, () => ${action}${rest})`;
 }

@@ -1,0 +1,63 @@
+/** A tenant's children inherit its key, and are deleted with it; a trigger warns of an overlap. */
+import assert from "node:assert/strict";
+import { picture } from "../../support/browser.ts";
+import { faults, type Step } from "../../support/dashboard_look.ts";
+import { send } from "../../support/dashboard_node.ts";
+
+export const FAMILY = `export default {
+  name: "family",
+  strict: true,
+  run: async (ctx) => void await ctx.callEach("echo", [1, 2, 3]),
+};`;
+
+export const TENANT_STEPS: Record<string, Step> = {
+  async "the editor lets children inherit their tenant"({ page, url, client }) {
+    await client.queue("default", { concurrency: 5 });
+    await page.goto(`${url}/#/queues`);
+    await page.getByRole("button", { name: "Limits of default" }).click();
+    await page.getByLabel("Children inherit the tenant").check();
+    await page.getByRole("button", { name: "Set" }).click();
+    await page.getByText("Per tenant: with its children", { exact: true }).waitFor();
+    for (const id of ["one", "two"]) {
+      await client.submit({ name: "family", id, concurrencyKey: id });
+      await client.reach(id, "completed");
+    }
+    assert.equal((await client.list("concurrencyKey=one")).length, 4);
+  },
+
+  async "jobs are deleted with their descendants, after a count"(
+    { page, complaints, url, client },
+  ) {
+    const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+    const asked = (name: string) => page.getByRole("heading", { name }).waitFor();
+    await page.goto(`${url}/#/jobs/one`);
+    await click("Delete…");
+    await page.getByLabel("With descendants").check();
+    await click("Delete permanently");
+    await asked("Delete 1 job and 3 descendants?");
+    await click("Delete them");
+    await page.waitForSelector(".pager");
+    assert.equal((await client.counts()).total, 4);
+
+    await page.goto(`${url}/#/jobs?name=family`);
+    await page.getByRole("link", { name: "Clear" }).waitFor();
+    await click("Delete matching…");
+    await asked("Delete 1 job?");
+    await page.getByLabel("With descendants").check();
+    await asked("Delete 1 job and 3 descendants?");
+    await picture(page, "purge-descendants");
+    assert.deepEqual(await faults(page, complaints, { name: "purge-descendants" }), []);
+    await click("Delete them");
+    await page.getByText("Deleted 1 job and 3 descendants").last().waitFor();
+    assert.equal((await client.counts()).total, 0);
+  },
+
+  async "a trigger beside an unfinished run warns"({ page, url, client }) {
+    const job = { name: "absent" };
+    await send(client, "PUT /schedule/yearly", { cron: "0 0 1 1 *", overlap: "skip", job });
+    await send(client, "POST /schedule/yearly/trigger", undefined);
+    await page.goto(`${url}/#/schedules/yearly`);
+    await page.getByRole("button", { name: "Trigger now" }).click();
+    await page.getByText('a trigger ignores overlap "skip"').waitFor();
+  },
+};

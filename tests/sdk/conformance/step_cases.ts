@@ -1,0 +1,224 @@
+/**
+ * StepCases: what a worker tells about its steps and its job's status, and the keys that an attempt brings.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import type { Balancer } from "./balancer.ts";
+import { until } from "./program.ts";
+import {
+  type Action,
+  caught,
+  CURRENT,
+  FAIL,
+  FAIL_FIRST,
+  type Job,
+  say,
+  type Scene,
+  step,
+  UNTIL_STOPPED,
+  work,
+} from "./scene.ts";
+import { signal, sleep } from "./wait_cases.ts";
+
+const BUSY_MS = 300;
+/** Timers and clocks round. */
+const SLACK_MS = 10;
+const BUSY: Action = { op: "ignore", ms: BUSY_MS };
+const status = (value: unknown): Action => ({ op: "status", value });
+
+interface Report {
+  readonly token: string;
+  readonly kind: string;
+  readonly value?: string;
+  readonly runMs?: number;
+  readonly agoMs?: number;
+}
+
+interface Entry {
+  readonly name: string;
+  readonly state: string;
+  readonly startedAt: string;
+  readonly endedAt: string;
+}
+
+/** The requests with reports of a job, each with only those. */
+function requestsOf({ seen }: Balancer, id: string): { reports: Report[]; isHeartbeat: boolean }[] {
+  return seen.filter(({ path }) => path === "/work").map(({ body }) => {
+    const { reports = [], heartbeat } = JSON.parse(body) as {
+      reports?: Report[];
+      heartbeat?: object;
+    };
+    const own = reports.filter(({ token }) => token.split("/")[1] === id);
+    return { reports: own, isHeartbeat: heartbeat !== undefined };
+  }).filter(({ reports }) => reports.length > 0);
+}
+
+function reportsOf(balancer: Balancer, id: string, kind: string): Report[] {
+  return requestsOf(balancer, id).flatMap(({ reports }) => reports).filter((one) =>
+    one.kind === kind
+  );
+}
+
+/** Starts a worker behind a balancer, which gives each attempt these fields. */
+async function watchedWorker(scene: Scene, fields?: object): Promise<Balancer> {
+  const balancer = await scene.balancer();
+  const answer = (text: string) =>
+    text.split("\n").map((line) => {
+      if (!line.includes('"attempts"')) return line;
+      const given = JSON.parse(line);
+      const attempts = given.attempts.map((one: object) => ({ ...one, ...fields }));
+      return JSON.stringify({ ...given, attempts });
+    }).join("\n");
+  if (fields) balancer.edits = (body) => ({ body, answer });
+  await scene.worker({ url: balancer.url });
+  return balancer;
+}
+
+async function timelineOf(scene: Scene, id: string): Promise<Entry[]> {
+  return (await scene.api<{ entries: Entry[] }>("GET", `/job/${id}/timeline`)).entries;
+}
+
+const statusOf = (job: Job) => (job as Job & { status: unknown }).status;
+
+export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "attempt: the timeline has the durations of steps, also of one whose error is stored later"(
+    scene,
+  ) {
+    const balancer = await watchedWorker(scene);
+    const id = await scene.script([caught(step("a", BUSY, FAIL)), BUSY, step("b", BUSY)]);
+    await scene.ends(id);
+    const entries = await timelineOf(scene, id);
+    const isLong = (ms: number) => ms >= BUSY_MS - SLACK_MS;
+    assert.deepEqual(
+      entries.map((one) => [one.name, isLong(Date.parse(one.endedAt) - Date.parse(one.startedAt))]),
+      [["a", true], ["b", true]],
+    );
+    assert.ok(isLong(reportsOf(balancer, id, "step")[0]!.agoMs!), "a ended long before its report");
+  },
+
+  async "attempt: steps that run now are shown side by side, at no request of their own"(scene) {
+    const balancer = await watchedWorker(scene);
+    const branches = ["1", "2"].map((key) => [{ ...step("send", UNTIL_STOPPED), key }]);
+    const id = await scene.script([work("load"), { op: "parallel", branches }]);
+    let shown = "";
+    await until(async () => {
+      const entries = await timelineOf(scene, id);
+      shown = entries.map(({ name, state }) => `${name.split(" ")[0]} ${state}`).join();
+      return shown === "load completed,send running,send running";
+    }, () => `running steps in ${shown}`);
+    await scene.api("DELETE", `/job/${id}`);
+    await scene.ends(id, "cancelled");
+    const isAlone = ({ reports, isHeartbeat }: { reports: Report[]; isHeartbeat: boolean }) =>
+      !isHeartbeat && reports.every(({ kind }) => kind === "begun");
+    assert.deepEqual(requestsOf(balancer, id).filter(isAlone), []);
+  },
+
+  async "attempt: only a heartbeat has the starts of steps that succeed one after another"(scene) {
+    const balancer = await watchedWorker(scene);
+    const id = await scene.script(["a", "b", "c", "d"].map((name) => work(name)));
+    await scene.ends(id);
+    const first = requestsOf(balancer, id).find(({ reports }) =>
+      reports.some(({ kind }) => kind === "begun")
+    );
+    assert.ok(first?.isHeartbeat ?? true, JSON.stringify(first));
+    assert.equal(reportsOf(balancer, id, "step").length, 4);
+  },
+
+  async "attempt: a step that has failed its job is shown, and is reported with the end"(scene) {
+    const balancer = await watchedWorker(scene);
+    const id = await scene.script([step("pay", { ...FAIL, retryable: false })]);
+    await scene.ends(id, "failed");
+    assert.deepEqual((await timelineOf(scene, id)).map(({ name, state }) => [name, state]), [[
+      "pay",
+      "failed",
+    ]]);
+    const last = requestsOf(balancer, id).at(-1)!.reports.map(({ kind }) => kind);
+    const isWithEnd = `${last.slice(-2)}` === "begun,failed";
+    const byHeartbeat = requestsOf(balancer, id).some((one) => one.isHeartbeat);
+    assert.ok(isWithEnd || byHeartbeat, `${last}`);
+  },
+
+  async "attempt: an older node gets no starts, durations or status"(scene) {
+    const balancer = await watchedWorker(scene, { revision: 3 });
+    const id = await scene.script([status(1), caught(step("a", FAIL)), step("b", FAIL_FIRST)]);
+    await scene.ends(id);
+    const isNew = ({ kind, runMs, agoMs }: Report) =>
+      kind === "begun" || kind === "status" || kind === "step" && (runMs ?? agoMs) !== undefined;
+    assert.deepEqual(requestsOf(balancer, id).flatMap(({ reports }) => reports).filter(isNew), []);
+    assert.notDeepEqual(reportsOf(balancer, id, "step"), []);
+  },
+
+  async "attempt: stepKeys keeps the idempotency key of the steps that it names"(scene) {
+    await watchedWorker(scene, {
+      stepKeys: [{ name: "kept [key 7]", turn: 1, idempotencyKey: "earlier" }],
+    });
+    const id = await scene.script([{ ...step("kept", CURRENT), key: "7" }, step("other", CURRENT)]);
+    const of = (key: string, name: string) => [{
+      cursor: null,
+      idempotencyKey: createHash("sha256").update(`${key}\n1\n${name}`).digest("hex").slice(0, 32),
+    }];
+    assert.deepEqual((await scene.ends(id)).result, [
+      of("earlier", "kept [key 7]"),
+      of(id, "other"),
+    ]);
+  },
+
+  async "attempt: neither a replay nor a retry sets the status back"(scene) {
+    const balancer = await watchedWorker(scene);
+    const actions = [
+      ...[status(1), work("a"), status(2), sleep(1), status(3), step("b", status(4))],
+      ...[FAIL_FIRST, signal("go"), status(5)],
+    ];
+    const retry = { attempts: 2, backoff: "fixed", base: "50ms" };
+    await Promise.all(["script", "strict"].map(async (handler) => {
+      const id = await scene.submit(handler, { do: actions }, { retry });
+      const waiting = await scene.reach(
+        id,
+        (job) =>
+          JSON.stringify((job as Job & { waitingFor: unknown }).waitingFor ?? []).includes('"go"'),
+      );
+      assert.equal(statusOf(waiting), 4);
+      await scene.api("POST", `/job/${id}/signal/go`, null);
+      assert.equal(statusOf(await scene.ends(id)), 5);
+      const sent = reportsOf(balancer, id, "status").map(({ value }) => value);
+      assert.deepEqual(sent, sent.toSorted());
+    }));
+  },
+
+  async "attempt: a job that fails keeps its last status, and one that is too long is ignored"(
+    scene,
+  ) {
+    await scene.worker();
+    const last = { stage: "Größe 🔑", rows: [1, null] };
+    const id = await scene.script([status("first"), status(last), status("x".repeat(1_024)), {
+      ...FAIL,
+      retryable: false,
+    }]);
+    assert.deepEqual(statusOf(await scene.ends(id, "failed")), last);
+    assert.match(`${await scene.log(id)}`, /the status is ignored: /);
+  },
+
+  async "attempt: a handler knows its job's concurrency key"(scene) {
+    await scene.worker();
+    for (const concurrencyKey of ["acme", undefined]) {
+      const id = await scene.script([{ op: "concurrencyKey" }], { concurrencyKey });
+      assert.deepEqual((await scene.ends(id)).result, [concurrencyKey ?? ""]);
+    }
+  },
+
+  async "attempt: a signal with a key goes to the wait with that key"(scene) {
+    const [worker, client] = [await scene.worker(), scene.client()];
+    const keys = ["refund", "ü & ?/#"];
+    const id = await scene.script([say("asked"), {
+      op: "all",
+      of: keys.map((key) => signal("approval", { key })),
+    }]);
+    await worker.says(id, "asked");
+    for (const key of keys.toReversed()) {
+      const answer = await client.call({ call: "signal", id, name: "approval", payload: key, key });
+      assert.deepEqual(answer, { ok: null });
+    }
+    assert.deepEqual((await scene.ends(id)).result, [keys.map((body) => ({ body }))]);
+  },
+};

@@ -1,0 +1,119 @@
+/** Runs each workflow of the manual with each of its steps failing once in turn: no other step runs twice. */
+import assert from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
+import pLimit from "p-limit";
+import type { HandlerContext } from "../../mod.ts";
+import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
+import { type Run, start } from "../support/workflow_node.ts";
+
+interface Example {
+  readonly page: string;
+  /** A part of its text. */
+  readonly part: string;
+  readonly payload?: unknown;
+  readonly signals?: Readonly<Record<string, unknown>>;
+}
+
+const users = [1, 2, 3].map((id) => ({ id }));
+const order = { id: 7, cents: 250_000, items: ["desk"] };
+const anything = () => ({ id: 1 });
+const SCOPE = {
+  ...Object.fromEntries(
+    ["charge", "notify", "mail", "importPage", "render"].map((name) => [name, anything]),
+  ),
+  ...{ users, order, trip: {}, pages: 2, documents: ["a"], countWords: "noop", limit: pLimit(2) },
+  hotels: { book: anything },
+  cards: { charge: anything },
+  ledger: { add: anything },
+  bank: { reserve: anything },
+  payments: { charge: anything, refund: anything },
+  invoices: { render: anything },
+  mailer: { send: anything },
+  trace: { getTracer: () => ({ startActiveSpan: anything }) },
+  fetch: () => Response.json({ id: 1 }),
+  packed: "packed",
+  // What the step is to fail with.
+  BankDown: Error,
+};
+
+const EXAMPLES: readonly Example[] = [
+  { page: "changing-workflows.md", part: "ctx.patched" },
+  { page: "context.md", part: '"notify"' },
+  { page: "context.md", part: "users.map" },
+  { page: "context.md", part: "ask-for-review", payload: order },
+  { page: "context.md", part: "step.cursor" },
+  { page: "context.md", part: "ctx.status" },
+  { page: "handlers.md", part: 'name: "charge"' },
+  { page: "nextjs.md", part: '"reserve"', payload: {}, signals: { packed: {} } },
+  { page: "steps.md", part: "undo", signals: { confirmed: true } },
+  { page: "steps.md", part: "limit(" },
+  { page: "strict.md", part: "invite", payload: users },
+  { page: "traces.md", part: '"invoice"' },
+  { page: "waits.md", part: '"sum"' },
+  { page: "waits.md", part: '"book"', payload: { total: 0 }, signals: { payment: { cents: 1 } } },
+  { page: "workers.md", part: '"render"', payload: { id: 1 } },
+  {
+    page: "workflows.md",
+    part: "// order.mjs",
+    payload: order,
+    signals: { approval: { ok: true } },
+  },
+  { page: "workflows.md", part: "// order.mjs", payload: order, signals: { approval: {} } },
+];
+
+/** The block's method `run`, or one with its statements. */
+async function runOf({ page, part }: Example): Promise<Run> {
+  const block = new ManualExamples(page).block(part);
+  const method = /^( *)async run\([^]*?^\1\}/m.exec(block)?.[0] ?? `async run(ctx) {${block}}`;
+  const scope = page === "nextjs.md" ? { ...SCOPE, charge: "noop" } : SCOPE;
+  return (await import(moduleUrl(`export default {${method}};`, { scope }))).default.run;
+}
+
+/** The steps whose functions were called, with their keys. The first call of `failing` throws. */
+async function callsOf(run: Run, { payload, signals = {} }: Example, failing?: string) {
+  const calls: string[] = [];
+  const main = (ctx: HandlerContext) => {
+    const step: HandlerContext["step"] = (name, fn, options) =>
+      ctx.step(name, async () => {
+        const id = `${name} ${(options as { key?: unknown })?.key ?? ""}`;
+        const fails = id === failing && !calls.includes(id);
+        calls.push(id);
+        if (fails) throw new Error("503");
+        // It is still running when a neighbour's error reaches the handler.
+        for (let turn = 0; turn < 20; turn++) await setImmediate();
+        return await fn();
+      }, options as never) as never;
+    return run(Object.create(ctx, { step: { value: step } }), payload as never);
+  };
+  const children = { pack() {}, mail() {}, refund() {}, "cancel-booking"() {} };
+  const { job, node } = await start({ main, ...children }, { strict: true });
+  for (const [name, body] of Object.entries(signals)) await job.signal(name, body);
+  await node.pass("15d");
+  const { state, waitingFor } = await job.get();
+  assert.ok(state === "completed" || waitingFor?.[0]?.name === "payment", state);
+  return calls.sort();
+}
+
+for (const example of EXAMPLES) {
+  Deno.test(`only the step that fails runs again: ${example.page}, ${example.part}`, async () => {
+    const run = await runOf(example);
+    const steps = await callsOf(run, example);
+    assert.ok(steps.length > 0 && new Set(steps).size === steps.length, `${steps}`);
+    for (const failing of steps) {
+      assert.deepEqual(await callsOf(run, example, failing), [...steps, failing].sort());
+    }
+  });
+}
+
+Deno.test("every JavaScript example of the manual with a step is among those that are made to fail", () => {
+  const blocks = EXAMPLES.map(({ page, part }) => new ManualExamples(page).block(part));
+  for (const folder of ["docs", "docs/reference"]) {
+    const url = new URL(`../../${folder}/`, import.meta.url);
+    for (const { name } of Deno.readDirSync(url)) {
+      const text = name.endsWith(".md") ? Deno.readTextFileSync(new URL(name, url)) : "";
+      for (const [, code = ""] of text.matchAll(/^```[jt]s\n([^]*?)^```$/gm)) {
+        assert.ok(!code.includes("ctx.step(") || blocks.includes(code), `${name}: ${code}`);
+      }
+    }
+  }
+});

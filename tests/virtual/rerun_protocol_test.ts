@@ -1,0 +1,66 @@
+/** What a worker gets after a rerun from a step, also if its library reports no times. */
+import assert from "node:assert/strict";
+import { only, protocolNode } from "../support/protocol_node.ts";
+
+const DOWN = { name: "HttpError", message: "503" };
+const step = (name: string, more = {}) => ({ kind: "step", name, turn: 1, result: "1", ...more });
+
+async function setup() {
+  const node = await protocolNode();
+  const worker = node.workerOf("one", { leaseMs: 60_000 });
+  const { id } = await node.submit();
+  return { ...node, worker, id, attempt: only(await worker.poll()) };
+}
+
+Deno.test("an attempt after a rerun has the history before the step, numbered anew", async () => {
+  const { worker, ask, id, attempt } = await setup();
+  const signal = (name: string, known: number) => ({
+    kind: "wait",
+    known,
+    begin: [{ kind: "signal", name, signal: name, turn: 1 }],
+    awaited: [`signal:1:${name}`],
+  });
+  for (const name of ["order", "approval"]) await ask(`POST /job/${id}/signal/${name}`, name);
+  await worker.report(attempt, signal("order", 0));
+  await worker.report(attempt, step("charge", { position: 1 }));
+  await worker.report(attempt, step("tax", { position: 2 }));
+  await worker.report(attempt, signal("approval", 1));
+  await worker.report(attempt, step("ship", { position: 4 }));
+  await worker.report(attempt, { kind: "completed" });
+
+  await ask(`POST /job/${id}/retry`, { fromStep: "tax" });
+  const next = only(await worker.poll());
+  assert.equal(next.idempotencyKey, attempt.idempotencyKey);
+  assert.deepEqual(next.steps?.map(({ name }) => name), ["charge"]);
+  assert.deepEqual(next.waits, {
+    ended: [{ id: "signal:1:order", result: '"order"', position: 0 }],
+    open: [],
+    signals: 1,
+  });
+  assert.deepEqual(
+    next.stepKeys,
+    ["tax", "ship"].map((name) => ({ name, turn: 1, idempotencyKey: `${id}#2` })),
+  );
+  const { ended } = only(await worker.report(next, signal("approval", 1)));
+  assert.deepEqual(ended, [{ id: "signal:1:approval", result: '"approval"' }]);
+});
+
+Deno.test("a step that has failed without being stored keeps its key after an undo", async () => {
+  const { worker, ask, id, attempt } = await setup();
+  const undo = { kind: "undo", name: "book", turn: 1, request: '{"name":"greet"}', payload: "1" };
+  await worker.report(attempt, undo);
+  await worker.report(attempt, step("book"));
+  const steps = [{ name: "pay", turn: 1, runMs: 5, agoMs: 0, error: DOWN }];
+  const failed = { kind: "failed", error: DOWN, retryable: false };
+  await worker.report(attempt, { kind: "begun", steps }, failed);
+  await worker.report(only(await worker.poll()), { kind: "completed" });
+  await worker.poll();
+  await ask(`POST /job/${id}/retry`);
+  const next = only(await worker.poll());
+  assert.notEqual(next.idempotencyKey, attempt.idempotencyKey);
+  assert.deepEqual(next.stepKeys, [{
+    name: "pay",
+    turn: 1,
+    idempotencyKey: attempt.idempotencyKey,
+  }]);
+});
