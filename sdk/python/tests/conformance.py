@@ -21,6 +21,7 @@ Action = dict[str, Any]
 AnyContext = orrery.Context | orrery.AsyncContext
 
 is_resumed: ContextVar[bool] = ContextVar("is_resumed", default=False)
+said: set[tuple[str, str]] = set()
 
 
 def write(line: object) -> None:
@@ -30,6 +31,7 @@ def write(line: object) -> None:
 
 
 def say(ctx: AnyContext, text: str) -> None:
+    said.add((ctx.job_id, text))
     who = {"jobId": ctx.job_id, "attempt": ctx.attempt, "fence": ctx.fence}
     write({"event": "say", "text": text, **who})
 
@@ -202,6 +204,9 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
                 except orrery.Stopped:
                     say(ctx, "stopped")
                     raise
+            case "hear":
+                while (ctx.job_id, action["text"]) not in said:
+                    time.sleep(0.005)
             case "ignore":
                 time.sleep(action["ms"] / 1000)
             case "submit":
@@ -278,6 +283,9 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
                 except asyncio.CancelledError:
                     say(ctx, "stopped")
                     raise
+            case "hear":
+                while (ctx.job_id, action["text"]) not in said:
+                    await asyncio.sleep(0.005)
             case "ignore":
                 until = time.monotonic() + action["ms"] / 1000
                 while time.monotonic() < until:

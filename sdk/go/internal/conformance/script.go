@@ -112,6 +112,10 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 			in.say("stopped")
 			return nil, ctx.Err()
 		}
+	case "hear":
+		for !in.hasSaid(a.Text) {
+			time.Sleep(5 * time.Millisecond)
+		}
 	case "ignore":
 		time.Sleep(a.Ms.duration())
 	case "compute":
@@ -209,7 +213,15 @@ func (in interpreter) branches(ctx context.Context, a action) (any, error) {
 	return values, cmp.Or(errs...)
 }
 
+var said sync.Map
+
+func (in interpreter) hasSaid(text string) bool {
+	_, isSaid := said.Load(in.attempt.JobID + " " + text)
+	return isSaid
+}
+
 func (in interpreter) say(text string) {
+	said.Store(in.attempt.JobID+" "+text, true)
 	printLine(map[string]any{
 		"event": "say", "text": text, "jobId": in.attempt.JobID, "attempt": in.attempt.Number, "fence": in.attempt.Fence,
 	})

@@ -90,8 +90,11 @@ function optionsOf({ id, key, queue, priority, delayMs, uniqueKey }: Submission)
   };
 }
 
+const said = new Set<string>();
+
 /** Unbuffered, because a handler may block the event loop next. */
 function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
+  said.add(`${jobId} ${text}`);
   writeSync(1, `${JSON.stringify({ event: "say", text, jobId, attempt, fence })}\n`);
 }
 
@@ -187,6 +190,9 @@ async function perform(
         say(ctx, "stopped");
         throw error;
       });
+      break;
+    case "hear":
+      while (!said.has(`${ctx.jobId} ${action.text}`)) await sleep(5);
       break;
     case "ignore":
       await sleep(action.ms);
