@@ -146,7 +146,7 @@ const BRANCHES: Rules = {
     ran: "mailA mailB mailB mailC",
   },
   "so are those without keys": {
-    code: [[parallel([slow("a")], [doing("b", _, { ...A_WHILE, ms: 50 }, FAIL_FIRST)])]],
+    code: [[parallel([slow("a")], [doing("b", _, { op: "hear", text: "a" }, FAIL_FIRST)])]],
     handlers: BOTH,
     attempts: 2,
     ran: "a b b",
@@ -195,6 +195,30 @@ const BRANCHES: Rules = {
     ends: "not retried",
     attempts: 2,
     ran: "bookA bookB releaseA bookB",
+  },
+  "so does releasing an item that ran beside the failed one": {
+    code: [[rethrown(parallel([work("book", "A")], [flaky("book", "B")]), work("release", "A"))]],
+    ends: "not retried",
+    attempts: 2,
+    ran: "bookA bookB releaseA bookB",
+  },
+  "so does releasing several after all have ended": {
+    code: [[
+      rethrown(
+        settled([slow("book", "A")], [flaky("book", "B")], [slow("book", "C")]),
+        work("release", "A"),
+        work("release", "C"),
+      ),
+    ]],
+    ends: "not retried",
+    attempts: 2,
+    ran: "bookA bookB bookC releaseA releaseC bookB",
+  },
+  "so does a clean-up with a key of its own": {
+    code: [[rethrown(settled([slow("book", "A")], [flaky("book", "B")]), work("release", "All"))]],
+    ends: "not retried",
+    attempts: 2,
+    ran: "bookA bookB releaseAll bookB",
   },
   "an error stays if the next round has taken its place": {
     code: [[caught(flaky("pay", "Card")), work("pay", "Bank"), flaky("ship")]],
