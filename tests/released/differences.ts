@@ -45,6 +45,12 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     releases: ["0.5.0"],
+    test: "test_the_import_of_django_celery_beat",
+    failure: /won't run: 3\..*-past .*runs now.*\b1 failed, \d+ passed in /s,
+    reason: "wrong: a clocked task whose time had passed was skipped, although beat runs it",
+  },
+  {
+    releases: ["0.5.0"],
     test: "test_in_django",
     failure:
       /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed, \d+ passed in /s,
