@@ -13,6 +13,7 @@ import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./comma
 import { helpText, planCommand } from "./commands.ts";
 import { exchange, readAnswer, URL_DEFAULT } from "./connection.ts";
 import { PROGRAM } from "./help.ts";
+import { proxyNote } from "./proxy_note.ts";
 import type { World } from "./world.ts";
 
 /** Shown with `--version`. */
@@ -81,8 +82,10 @@ async function guarded(
     return await run();
   } catch (error) {
     if (error instanceof RefusedError) {
+      const isOfNode = error.problem.type?.startsWith("urn:orrery:");
+      const note = isOfNode ? "" : proxyNote(url, world);
       if (json) world.print(JSON.stringify(error.problem));
-      else world.complain(refusalText(error.problem) + choiceHint(error.problem, plan));
+      else world.complain(refusalText(error.problem) + choiceHint(error.problem, plan) + note);
       return isTransient(error.status) ? EXIT.unreachable : EXIT.refused;
     }
     if (error instanceof UnreachableError) {
@@ -91,7 +94,9 @@ async function guarded(
       const hint = advice !== undefined
         ? `${advice[0]?.toUpperCase()}${advice.slice(1)}.`
         : "Is a node running there? Use --url or ORRERY_URL to choose another address.";
-      world.complain(withoutPassword(`cannot reach ${url}: ${why}\n${hint}`));
+      world.complain(
+        withoutPassword(`cannot reach ${url}: ${why}\n${hint}`) + proxyNote(url, world),
+      );
       return EXIT.unreachable;
     }
     world.complain(error instanceof Error ? error.message : String(error));

@@ -208,3 +208,20 @@ Deno.test("a list goes on behind empty answers until it is full, and keeps the d
   assert.deepEqual(printed, ['{"jobs":[9007199254740993,1.0],"cursor":"c3","previous":0}']);
   assert.equal(asked.at(-1), "?where=a%3D1&limit=1&cursor=c2");
 });
+
+Deno.test("a failure names the proxy that the request was sent to, without its password", async () => {
+  const through = (more: Record<string, string> = {}) => (name: string) =>
+    ({ HTTP_PROXY: "http://ann:secret@proxy.example:3128", ...more })[name];
+  const note =
+    /proxy http:\/\/proxy.example:3128, which HTTP_PROXY names.*add 127.0.0.1 to NO_PROXY/;
+  const forbidden = answering(() => new Response("Forbidden", { status: 403 }));
+  for (const parts of [{ fetch: forbidden.fetch }, {}]) {
+    const { err } = await run(["get", "a"], { ...parts, env: through() });
+    assert.match(err, note);
+    assert.doesNotMatch(err, /secret/);
+    const direct = await run(["get", "a"], { ...parts, env: through({ no_proxy: "127.0.0.1" }) });
+    assert.doesNotMatch(direct.err, /proxy/i);
+  }
+  const ofNode = await run(["get", "a"], { ...answering(() => problem(404)), env: through() });
+  assert.doesNotMatch(ofNode.err, /proxy/i);
+});
