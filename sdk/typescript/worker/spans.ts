@@ -67,6 +67,8 @@ export function inJobSpan(
   const kind = attempt.traceparent === undefined ? KIND_CONSUMER : KIND_INTERNAL;
   const attributes = {
     "messaging.system": "orrery",
+    "messaging.operation.type": "process",
+    "messaging.operation.name": "process",
     "messaging.destination.name": attempt.queue,
     "messaging.message.id": attempt.jobId,
     "orrery.job.name": attempt.name,

@@ -4,6 +4,7 @@ It is a program of its own, because a process keeps its tracer provider for good
 """
 
 import asyncio
+import contextlib
 import uuid
 from typing import Any
 
@@ -12,12 +13,16 @@ from django.conf import settings
 from django.db import transaction
 from opentelemetry import baggage, context, trace
 from opentelemetry.sdk.trace import TracerProvider
+from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from rig import result_of
 
 import orrery
 from orrery.testing import TestNode
 
-trace.set_tracer_provider(TracerProvider())
+provider, exported = TracerProvider(), InMemorySpanExporter()
+provider.add_span_processor(SimpleSpanProcessor(exported))
+trace.set_tracer_provider(provider)
 tracer = trace.get_tracer("shop")
 
 
@@ -49,6 +54,21 @@ def have_children(ctx: orrery.Context, _: None) -> Any:
         ctx.submit(look, {}),
     ]
     return seen, ids
+
+
+@orrery.handler(retry={"attempts": 1})
+def broken(ctx: orrery.Context, _: None) -> None:
+    raise KeyError("order")
+
+
+def check_failure() -> None:
+    with contextlib.suppress(orrery.JobFailedError):
+        orrery.default_client().submit(broken, None).result(timeout=60)
+    [span] = [one for one in exported.get_finished_spans() if one.name == "run broken"]
+    attributes = dict(span.attributes or {})
+    assert attributes["error.type"] == "KeyError", attributes
+    assert attributes["messaging.operation.type"] == "process", attributes
+    assert attributes["messaging.operation.name"] == "process", attributes
 
 
 def expected(span: trace.Span, **metadata: str) -> dict[str, object]:
@@ -101,9 +121,10 @@ if __name__ == "__main__":
     database = {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
     settings.configure(DATABASES={"default": database})
     django.setup()
-    handlers: list[orrery.Handler[Any, Any]] = [look, look_async, have_children]
+    handlers: list[orrery.Handler[Any, Any]] = [look, look_async, have_children, broken]
     with TestNode(handlers=handlers):
         check(has_flows=False)
+        check_failure()
     for processes in (1, None):
         with orrery.Worker(handlers, processes=processes):
             check(has_flows=True)

@@ -31,6 +31,8 @@ class _OpenTelemetry(Middleware):
             headers["traceparent"], kind = of_node, self._trace.SpanKind.INTERNAL
         attributes = {
             "messaging.system": "orrery",
+            "messaging.operation.type": "process",
+            "messaging.operation.name": "process",
             "messaging.destination.name": ctx.queue,
             "messaging.message.id": ctx.job_id,
             "orrery.job.name": ctx.name,
@@ -45,6 +47,7 @@ class _OpenTelemetry(Middleware):
                     yield
                 finally:
                     if (error := ctx._attempt.error) is not None:  # Such as its time-out.
+                        span.set_attribute("error.type", type(error).__name__)
                         span.set_status(self._trace.StatusCode.ERROR, str(error))
         finally:
             self._context.detach(token)
