@@ -6,6 +6,8 @@
  * @module
  */
 import { JOB_KIND } from "../../../actors/job/codec.ts";
+import { delay } from "../../../runtime/async.ts";
+import type { Clock } from "../../../runtime/clock.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -21,16 +23,19 @@ const PAGES_MAX = 5;
 const TEXT_PAGES_MAX = 25;
 /** Jobs that are read at once to compare their texts: ~1 ms. */
 const COMPARED_MAX = 100;
+/** Characters that are parsed before other work gets a turn: ~10 ms. */
+const SLICE_CHARS = 128 * 1024;
 /** A call ends with the page that brings its jobs to so many bytes. */
 const FOUND_BYTES_MAX = 2 * PAGE_BYTES_MAX;
 
 /**
  * Up to `limit` jobs; fewer, even none, before the end. A filter that needs comparing reads heads and
- * bodies even with `indexOnly`. Rejects with `Fault`.
+ * bodies even with `indexOnly`. With a `clock`, other work goes on between payloads that are parsed. Rejects with `Fault`.
  */
 export async function findJobs(
   system: Pick<ActorSystem, "find" | "tallies" | "labelCounts">,
   { filter, order, limit, cursor, indexOnly, ...whose }: JobListQuery & ReadOptions,
+  clock?: Pick<Clock, "after">,
 ): Promise<FoundPage> {
   const awaited = await labelsFor(system, filter.waitingFor);
   const readsJobs = needsComparing(filter) || awaited.length > 1;
@@ -60,7 +65,9 @@ export async function findJobs(
       limit: compares ? step : room,
       ...(next !== undefined && { cursor: next }),
     });
-    const found = page.snapshots.filter(isAlike);
+    const found = clock && filter.where
+      ? await filterInSlices(page.snapshots, { isAlike, clock })
+      : page.snapshots.filter(isAlike);
     const surplus = found[room];
     // A cursor stands behind a whole page: one that ends in time is read instead.
     if (surplus !== undefined) step = page.snapshots.indexOf(surplus);
@@ -72,6 +79,23 @@ export async function findJobs(
     }
   }
   return { snapshots, cursor: next ?? null };
+}
+
+async function filterInSlices(
+  snapshots: readonly Snapshot[],
+  { isAlike, clock }: { isAlike: (snapshot: Snapshot) => boolean; clock: Pick<Clock, "after"> },
+): Promise<Snapshot[]> {
+  const found: Snapshot[] = [];
+  let chars = 0;
+  for (const snapshot of snapshots) {
+    if (chars >= SLICE_CHARS) {
+      await delay(0, { clock });
+      chars = 0;
+    }
+    chars += snapshot.body.length;
+    if (isAlike(snapshot)) found.push(snapshot);
+  }
+  return found;
 }
 
 /** Tells whether an actor that was read by its id is a job of `filter`. */

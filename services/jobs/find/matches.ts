@@ -14,6 +14,7 @@ import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
+import type { Clock } from "../../../runtime/clock.ts";
 import { findJobs, isOfFilter } from "./find_jobs.ts";
 import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";
 
@@ -52,8 +53,12 @@ export interface MatchCounts {
 
 type System = Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read">;
 
-/** Counts. Rejects with `Fault`. */
-export async function countMatches(system: System, asked: MatchQuery): Promise<MatchCounts> {
+/** Counts; `clock`: as for `findJobs`. Rejects with `Fault`. */
+export async function countMatches(
+  system: System,
+  asked: MatchQuery,
+  clock?: Clock,
+): Promise<MatchCounts> {
   const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
   const sums = new Sums(query);
   const { failure } = query.filter;
@@ -61,7 +66,7 @@ export async function countMatches(system: System, asked: MatchQuery): Promise<M
     const one = isJobId(query.id) ? await system.read(query.id) : undefined;
     if (one !== undefined && isOfFilter(one, query.filter)) sums.addJob(one.index);
   } else if (!isCountedByStore(query)) {
-    return sums.upTo(await addPages(system, query, sums));
+    return sums.upTo(await addPages(system, query, { sums, clock }));
   } else if (failure === undefined) {
     for (const [tally, count] of await system.tallies(JOB_KIND)) sums.add(tally, count);
     if (query.byWait) sums.waits = await countTerms(system);
@@ -85,14 +90,18 @@ function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolea
 }
 
 /** Returns where to go on. */
-async function addPages(system: System, query: MatchQuery, sums: Sums): Promise<string | null> {
+async function addPages(
+  system: System,
+  query: MatchQuery,
+  { sums, clock }: { sums: Sums; clock: Clock | undefined },
+): Promise<string | null> {
   for (let steps = 1, next = query;; steps++) {
     const { snapshots, cursor } = await findJobs(system, {
       ...next,
       order: "newest",
       limit: STEP,
       indexOnly: true,
-    });
+    }, clock);
     for (const { index } of snapshots) sums.addJob(index);
     if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) return cursor;
     next = { ...query, cursor };

@@ -62,6 +62,7 @@ function membersOf(value: unknown, name: string | null): unknown[] {
 function isEqual(found: unknown, { value, isText }: FieldCondition): boolean {
   if (isText || typeof found === "string") return found === value;
   if (typeof found === "boolean" || found === null) return String(found) === value;
+  if (typeof found === "number" && found !== Number(value)) return false;
   return (typeof found === "number" || isWrittenNumber(found)) && NUMBER.test(value) &&
     decimalOf(JSON.stringify(found)) === decimalOf(value);
 }
