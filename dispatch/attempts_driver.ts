@@ -61,6 +61,11 @@ import { HistoryReader } from "./history_reader_driver.ts";
 import type { AttemptDispatch } from "./runner.ts";
 import type { Slots } from "./slots.ts";
 import { encodeStep, stepStream, withoutValues } from "../actors/job/attempt/step_journal.ts";
+import {
+  HISTORY_VALUES_CHARS_MAX,
+  largeChars,
+  largeInputChars,
+} from "../actors/job/value_limit.ts";
 
 /** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
 export const CHECK_EVERY_MS = 1_000;
@@ -111,6 +116,8 @@ export interface AttemptsOptions {
   /** The same for the later revisions. */
   readonly hasHoldRevision?: (() => boolean) | undefined;
   readonly hasLatestRevision?: (() => boolean) | undefined;
+  /** Bounds large payloads and results in memory; absent: nothing does. */
+  readonly histories?: HistoryGate | undefined;
   /** Absent: they are only in the logs of their jobs. */
   readonly replayWarnings?: { note(line: string, source: WarningSource): void };
   readonly log: (
@@ -154,10 +161,14 @@ interface Attempt {
   news: JobNews | undefined;
   failures: StepFailures | undefined;
   neighbours: StepNeighbours | undefined;
+  /** Of the large values in its job's history. */
+  largeChars: number;
+  /** It has ended, and still has room in the memory budget. */
+  holdsRoom: boolean;
 }
 
 /** The addressee of an attempt's messages. */
-type Sender = Pick<Attempt, "id" | "key"> & Partial<Pick<Attempt, "news">> & {
+type Sender = Pick<Attempt, "id" | "key"> & Partial<Pick<Attempt, "news" | "holdsRoom">> & {
   readonly execution: Pick<Execution, "supervisor" | "acknowledged">;
 };
 
@@ -219,12 +230,19 @@ export class Attempts implements AttemptReports {
       news: undefined,
       failures: undefined,
       neighbours: undefined,
+      largeChars: 0,
+      holdsRoom: false,
     };
     execution.slots.began();
     this.#attempts.set(key.token, attempt);
     if (this.#options.isInCluster && execution.supervisor === undefined) this.#checkLater();
+    const inputChars = largeInputChars(order);
+    if (hasHistory || inputChars > 0) {
+      const isCounted = hasHistory && execution.histories !== undefined;
+      this.#options.histories
+        ?.began(key.jobId, { token: key.token, lane, inputChars, hasHistory: isCounted });
+    }
     if (!hasHistory) return execution.run({ ...order, steps: [], revision: this.#revision() });
-    execution.histories?.began(key.jobId, key.token);
     void this.#runWithSteps(attempt, order);
   }
 
@@ -264,6 +282,9 @@ export class Attempts implements AttemptReports {
   async step(key: AttemptKey, ...step: KeptStep): Promise<void> {
     const [name, result, turn, effects, times] = step;
     const attempt = this.#opened(key);
+    const largeSum = attempt.largeChars + largeChars(result);
+    if (largeSum > HISTORY_VALUES_CHARS_MAX) throw new Error(whyTooMuch(largeSum));
+    attempt.largeChars = largeSum;
     const atMs = this.#options.clock.wallMs();
     attempt.failures = withFailureOf(step, attempt.failures);
     await (attempt.neighbours ??= new StepNeighbours()).store(
@@ -297,7 +318,9 @@ export class Attempts implements AttemptReports {
     attempt.state = "ended";
     if (attempt.isAtMostOnce) this.#remember(key, "ended");
     this.#unacknowledged++;
-    execution.histories?.ended(key.token);
+    const resultChars = outcome.kind === "ok" ? largeChars(outcome.result) : 0;
+    attempt.holdsRoom = this.#options.histories?.ended({ token: key.token, lane }, resultChars) ??
+      false;
     execution.ended?.(key);
     execution.slots.ended(lane);
     this.#news.ended(attempt, { isPostponed: isPostponed(outcome) });
@@ -453,6 +476,7 @@ export class Attempts implements AttemptReports {
     const isWanted = () => attempt.state === "reading";
     const lines: NumberedLine[] = [];
     let historyChars = 0;
+    attempt.largeChars = 0;
     try {
       await this.#reader.read(order, {
         isWanted,
@@ -461,11 +485,17 @@ export class Attempts implements AttemptReports {
           historyChars = chars;
           try {
             for (const { n, line } of decodeLines(piece)) {
+              attempt.largeChars += largeChars(
+                "wait" in line ? line.wait.result ?? "" : line.step[1],
+              );
               lines.push({ n, line: supervisor === undefined ? line : withoutValues(line) });
             }
           } catch (error) {
             this.#unreadable(key, error);
           }
+          if (attempt.largeChars <= HISTORY_VALUES_CHARS_MAX) return;
+          const error = { name: "HistoryTooLarge", message: whyTooMuch(attempt.largeChars) };
+          this.ended(key, { kind: "error", error, retryable: false });
         },
       });
     } catch {
@@ -539,9 +569,15 @@ export class Attempts implements AttemptReports {
       if (!("state" in sender)) return;
       this.#attempts.delete(key.token);
       this.#unacknowledged--;
+      if (sender.holdsRoom) this.#options.histories?.release(key.token);
       execution.acknowledged?.(reply);
     });
   }
+}
+
+function whyTooMuch(chars: number): string {
+  return `the results above 256 KiB of a job's steps and calls can have ${HISTORY_VALUES_CHARS_MAX} ` +
+    `characters together, but have ${chars}. Store them elsewhere, or use ctx.continueAsNew`;
 }
 
 function isWarning(line: string): boolean {

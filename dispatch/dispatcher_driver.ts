@@ -107,6 +107,8 @@ export class Dispatcher implements WakeAdmission {
     if (limit !== null) return { kind: limit };
     if (name === undefined) return { kind: "slot" };
     if (!this.here.knows(name)) {
+      const shortage = histories?.shortageOf(lane);
+      if (shortage) return { kind: "shortage", shortage };
       const cause = remoteWorkers?.dispatcher.causeOf(lane, name) ?? { kind: "slot" };
       return hasPausedWorker && cause.kind === "worker" ? { kind: "other-workers" } : cause;
     }

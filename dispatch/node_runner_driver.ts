@@ -1,13 +1,13 @@
 /**
  * NodeRunner: runs jobs on this node's executor: in its sandboxes, inline or built in.
  *
- * A job needs a slot, a sandbox and room for its history. One that lacks one of the last two, or its handler,
+ * A job needs a slot, a sandbox and room for its payload and history. One that lacks one of the last two, or its handler,
  * moves to its handler's lane of its queue, where it stays due and holds up no other job.
  *
  * Invariant: dispatch.HL2. Loading or removing a handler rewrites no waiting job.
  * @module
  */
-import { baseLane, laneWithoutKey } from "../runtime/snapshot.ts";
+import { baseLane, isLargeLane, laneWithoutKey } from "../runtime/snapshot.ts";
 import {
   type Demand,
   type NoRoom,
@@ -93,7 +93,9 @@ export class NodeRunner implements Runner {
     const need = handler === undefined
       ? undefined
       : { name: handler, exclusive: isAtMostOnceLane(lane) };
-    const name = `job/node ${line} ${mayMove}${need ? ` ${need.name} ${need.exclusive}` : ""}`;
+    // Large jobs have their own, because a refusal for lack of memory blocks its key in the whole pool.
+    const own = need ? ` ${need.name} ${need.exclusive} ${isLargeLane(lane)}` : "";
+    const name = `job/node ${line} ${mayMove}${own}`;
     if (!this.#pools.has(name)) this.#pools.set(name, { name, line, need, mayMove });
     return name;
   }

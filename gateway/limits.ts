@@ -74,7 +74,7 @@ export const EVENT_RETRY_MS = 2_000;
 export const WAIT_IDS_MAX = 10_000;
 /** So many awaited jobs count as one event stream: all waits together take some 150 MB at most. */
 export const WAIT_IDS_PER_STREAM = 200;
-/** Jobs that one wait reads at once: 16 MiB if they have the largest payloads and results. */
+/** Jobs that one wait reads at once, if they are small. */
 export const WAIT_READS_MAX = 32;
 /** How many of the latest events a wait looks at for each of its jobs, to find those that were just submitted. */
 export const WAIT_EVENTS_PER_ID = 16;

@@ -181,6 +181,8 @@ export const WINDOW_READ_MAX = WINDOW_LANE_READY_MAX;
 /** How often actors that are due without room are told so, ms, and how many at a time. */
 export const OVERDUE_EVERY_MS = 250;
 export const OVERDUE_BATCH_MAX = 250;
+/** Of these, the actors of large lanes: each is read for it. */
+export const OVERDUE_LARGE_MAX = 8;
 /** An actor is overdue when it has waited for room this long, ms. */
 export const OVERDUE_AFTER_MS = 500;
 /** Snapshots of just inserted, soon due actors kept to spare their load; characters in all. */
@@ -327,8 +329,8 @@ export const ROLES_MAX = 16;
 
 // Transport ---------------------------------------------------------------------------------------
 
-/** One packed body. Beyond it nothing is sent. As much as a commit of the store may hold. */
-export const TRANSPORT_BODY_BYTES_MAX = 4 * 1024 * 1024;
+/** One packed body. Beyond it nothing is sent. It holds the end of an attempt with the largest result and submissions. */
+export const TRANSPORT_BODY_BYTES_MAX = 8 * 1024 * 1024;
 /** A batch of envelopes is closed at this size: large enough for few system calls, short enough to share a connection. */
 export const TRANSPORT_BATCH_BYTES = 64 * 1024;
 /** One message on the wire: a header and the largest body, or a batch. Larger ones end the connection. */

@@ -116,6 +116,13 @@ export function subLaneName(lane: string): string | undefined {
   return partsOf(lane).name;
 }
 
+/** In a sub-lane's name, it tells that each of its actors may take megabytes, before any is read. */
+export const LARGE_MARK = "%2Blarge";
+
+export function isLargeLane(lane: string): boolean {
+  return subLaneName(lane)?.includes(LARGE_MARK) === true;
+}
+
 /** The lane that a sub-lane belongs to; any other lane is its own. */
 export function baseLane(lane: string): string {
   return partsOf(lane).base;

@@ -25,6 +25,7 @@ export function draftsOfJob(
   },
 ): readonly Omit<Draft, "shard">[] {
   const deadline = draftOfDeadline(spec, { id, nowMs });
-  const job = draftOfState({ ...newJob(spec, nowMs), waiting }, id);
+  const state = newJob(spec, nowMs);
+  const job = draftOfState(waiting === null ? state : { ...state, waiting }, id);
   return deadline === undefined ? [job] : [deadline, job];
 }

@@ -20,6 +20,7 @@ import { JOB_KIND } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import { isMissing, ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
+import { ReadPace } from "../../runtime/store/read_pace.ts";
 import { flowAsMaker } from "./ids.ts";
 import type {
   ChildQuery,
@@ -29,12 +30,12 @@ import type {
   JobEnding,
   ParentQuery,
 } from "./messages.ts";
-import { type ParentOutcome, parentsText } from "./parents.ts";
+import { type ParentOutcome, parentsText, withinBound } from "./parents.ts";
 import { idTaken, type JobEnd } from "./state.ts";
 
 /** Flows whose jobs are read at once. */
 export const FLOWS_READ_MAX = 8;
-/** Jobs of one read: with the largest results 16 MiB. */
+/** Jobs of one read, if they are small. */
 export const JOBS_READ_MAX = 64;
 /** Characters of outcomes in one answer, except those for its last child. */
 export const GATHERED_CHARS_MAX = 1024 * 1024;
@@ -156,6 +157,7 @@ export class FlowDriver {
 class JobsReader {
   /** Results of open jobs that have ended, for their children. */
   readonly #left = new Map<ActorId, JobRemains>();
+  readonly #pace = new ReadPace(JOBS_READ_MAX);
 
   constructor(
     private readonly load: FlowDriverOptions["read"],
@@ -166,9 +168,9 @@ class JobsReader {
   async endsOf(open: ReadonlyMap<number, ActorId>): Promise<readonly JobEnding[]> {
     const ends: JobEnding[] = [];
     const jobs = [...open];
-    for (let at = 0; at < jobs.length; at += JOBS_READ_MAX) {
+    for (let at = 0; at < jobs.length;) {
       this.#forget();
-      const page = jobs.slice(at, at + JOBS_READ_MAX);
+      const page = jobs.slice(at, at += this.#pace.count);
       const seen = await this.#read(page.map(([, id]) => id));
       page.forEach(([node], place) => {
         const { end, absent } = seen[place]!;
@@ -189,9 +191,10 @@ class JobsReader {
     let chars = 0;
     for (const { node, parents } of children) {
       if (chars >= GATHERED_CHARS_MAX) break;
-      const outcomes: ParentOutcome[] = [];
-      for (let at = 0; at < parents.length; at += JOBS_READ_MAX) {
-        outcomes.push(...await this.#outcomes(parents.slice(at, at + JOBS_READ_MAX)));
+      let outcomes: readonly ParentOutcome[] = [];
+      for (let at = 0; at < parents.length;) {
+        const more = await this.#outcomes(parents.slice(at, at += this.#pace.count));
+        outcomes = withinBound([...outcomes, ...more]);
       }
       if (outcomes.length < parents.length) continue;
       const text = parentsText(outcomes);
@@ -219,11 +222,12 @@ class JobsReader {
 
   /** Children mostly share their parents, so the latest results are kept, within a bound. */
   #forget(): void {
-    if (this.#left.size >= JOBS_READ_MAX) this.#left.clear();
+    if (this.#left.size >= this.#pace.count) this.#left.clear();
   }
 
   async #read(ids: readonly ActorId[]): Promise<readonly JobRemains[]> {
     const snapshots = await this.load(ids);
+    this.#pace.loaded(snapshots);
     return ids.map((id, place) => {
       const left = leftBy(snapshots[place], this.flow);
       this.#left.set(id, left);

@@ -158,11 +158,26 @@ Deno.test("reads and answers are bounded; a parent that many children share is r
   await clock.pass(1);
   look([], [wish(0, wide.map((key) => [key, "c"]))]);
   await clock.pass(1);
-  assert.deepEqual(reads.map(({ length }) => length), [1, JOBS_READ_MAX, JOBS_READ_MAX, 22]);
+  assert.deepEqual(reads.map(({ length }) => length), [1, 8, 16, 32, JOBS_READ_MAX, 30]);
   const [first, second] = sent.map(([, message]) => message);
   assert.ok(first?.kind === "looked" && second?.kind === "looked");
   assert.equal(first.gathered.length, Math.ceil(GATHERED_CHARS_MAX / 200_000));
   assert.equal(Object.keys(JSON.parse(second.gathered[0]!.parents)).length, 150);
+});
+
+Deno.test("large results are read a few at a time, and a child gets those that fit (flow.D4)", async () => {
+  const result = JSON.stringify("x".repeat(2_000_000));
+  const keys = Array.from({ length: 20 }, (_, at) => `n${at}`);
+  const { clock, sent, reads, look } = setup(
+    keys.map((key) => jobOf(key, "completed", { result })),
+  );
+  look([], [wish(0, keys.map((key) => [key, "c"]))]);
+  await clock.pass(1);
+  assert.deepEqual(reads.map(({ length }) => length), [8, 5, 5, 2]);
+  const looked = sent[0]![1];
+  assert.ok(looked.kind === "looked");
+  const told = Object.values<object>(JSON.parse(looked.gathered[0]!.parents));
+  assert.deepEqual(told.map((one) => "omitted" in one), keys.map((_, at) => at > 0));
 });
 
 Deno.test("cancels and retries reach the jobs; a retry's outcome reaches the flow", () => {

@@ -7,6 +7,8 @@
  */
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
 import type { ErrorReport } from "../job/attempt/error.ts";
+import { utf8Bytes } from "../../runtime/json/text.ts";
+import { VALUE_BYTES_MAX } from "../job/value_limit.ts";
 import { NODE_STATES, type NodeEnd } from "./state.ts";
 
 /** How a parent ended, with its result. */
@@ -16,27 +18,32 @@ export interface ParentOutcome {
   /** JSON text; null: there is none. */
   readonly result: string | null;
   readonly error: ErrorReport | null;
+  readonly isOmitted?: true;
 }
 
-/** Characters of all results and errors for one child. */
-export const PARENTS_CHARS_MAX = 256 * 1024;
+/** Bytes of all results and errors for one child: the largest result, and some small ones. */
+export const PARENTS_BYTES_MAX = VALUE_BYTES_MAX + 64 * 1024;
+
+/** The outcomes without the results and errors that don't fit (flow.N2). More outcomes can only displace further ones. */
+export function withinBound(outcomes: readonly ParentOutcome[]): readonly ParentOutcome[] {
+  const details = outcomes.map(detailOf);
+  if (3 * details.reduce((sum, { length }) => sum + length, 0) <= PARENTS_BYTES_MAX) {
+    return outcomes;
+  }
+  const sizes = details.map(utf8Bytes);
+  let bytes = 0;
+  const bySize = sizes.map((_, at) => at).sort((a, b) => sizes[a]! - sizes[b]!);
+  const told = new Set(bySize.filter((at) => (bytes += sizes[at]!) <= PARENTS_BYTES_MAX));
+  return outcomes.map((one, at) =>
+    told.has(at) ? one : { ...one, result: null, error: null, isOmitted: true }
+  );
+}
 
 /** `{[key]: {state, result?, error?, omitted?}}` as JSON text (flow.N2). */
 export function parentsText(outcomes: readonly ParentOutcome[]): string {
-  const details = outcomes.map(detailOf);
-  const told = new Set<number>();
-  let chars = 0;
-  const bySize = details.map((_, at) => at).sort((a, b) => lengthOf(a) - lengthOf(b));
-  for (const at of bySize) {
-    if ((chars += lengthOf(at)) > PARENTS_CHARS_MAX) break;
-    told.add(at);
-  }
-  function lengthOf(at: number): number {
-    return details[at]?.length ?? 0;
-  }
-  const entries = outcomes.map(({ key, end }, at) => {
-    const detail = told.has(at) ? details[at] : ',"omitted":true';
-    return `${JSON.stringify(key)}:{"state":"${NODE_STATES[end]}"${detail}}`;
+  const entries = withinBound(outcomes).map((one) => {
+    const detail = one.isOmitted ? ',"omitted":true' : detailOf(one);
+    return `${JSON.stringify(one.key)}:{"state":"${NODE_STATES[one.end]}"${detail}}`;
   });
   return `{${entries.join(",")}}`;
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PARENTS_CHARS_MAX, parentsText } from "./parents.ts";
+import { PARENTS_BYTES_MAX, parentsText } from "./parents.ts";
 
 const completed = (
   key: string,
@@ -26,8 +26,8 @@ Deno.test("parentsText() includes states, results and errors, but no stacks", ()
 });
 
 Deno.test("parentsText() omits results that are too large, largest first, and marks them (flow.N2)", () => {
-  const large = JSON.stringify("x".repeat(PARENTS_CHARS_MAX));
-  const half = JSON.stringify("y".repeat(PARENTS_CHARS_MAX / 2));
+  const large = JSON.stringify("x".repeat(PARENTS_BYTES_MAX));
+  const half = JSON.stringify("y".repeat(PARENTS_BYTES_MAX / 2));
   const told = JSON.parse(parentsText([
     completed("a", large),
     completed("b", half),
@@ -36,7 +36,7 @@ Deno.test("parentsText() omits results that are too large, largest first, and ma
     { key: "e", end: "s", result: null, error: null },
   ]));
   assert.deepEqual(told.a, { state: "completed", omitted: true });
-  assert.equal(told.b.result.length, PARENTS_CHARS_MAX / 2);
+  assert.equal(told.b.result.length, PARENTS_BYTES_MAX / 2);
   assert.deepEqual(told.c, { state: "completed", omitted: true });
   assert.deepEqual(told.d, { state: "completed", result: 1 });
   assert.deepEqual(told.e, { state: "skipped" });

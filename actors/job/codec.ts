@@ -9,6 +9,7 @@ import { invariant } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded } from "../../runtime/unreadable.ts";
+import { largeInputChars } from "./value_limit.ts";
 import { decodeBody, encodeBody } from "./stored/body.ts";
 import { decodeHead, encodeHead } from "./stored/head.ts";
 import { isDismissed } from "./failure/group.ts";
@@ -85,7 +86,7 @@ export function newJob(spec: JobSpec, nowMs: number): JobState {
     startedAtMs: null,
     finishedAtMs: null,
     running: null,
-    waiting: null,
+    waiting: largeInputChars(spec) > 0 ? "handler" : null,
     progress: null,
     checkpoint: "null",
     result: "null",

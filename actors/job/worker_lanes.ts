@@ -2,11 +2,13 @@
  * WorkerLanes: puts the jobs of remote workers straight into their handlers' lanes.
  *
  * Intuition: in any other lane a job is woken only when its node has a free slot, which a worker's job doesn't need.
- * Neither does the job of a paused handler, so it goes the same way.
+ * Neither does the job of a paused handler, so it goes the same way. So does one with a large payload: its lane then tells
+ * that it needs room in memory.
  * @module
  */
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { largeInputChars } from "./value_limit.ts";
 import { decodeJob, encodeJob, JOB_KIND, label, queueOfLane } from "./codec.ts";
 import type { JobSpec } from "./spec.ts";
 import { isWaiting } from "./start.ts";
@@ -17,9 +19,10 @@ export type IsForWorkers = (job: Pick<JobSpec, "name" | "queue">) => boolean;
 
 const NAME = label.name("");
 
-/** The job in its handler's lane, if it waits for a worker. */
+/** The job in its handler's lane, if it waits for a worker or is large. */
 export function routed(job: JobState, isForWorkers: IsForWorkers | undefined): JobState {
-  const mustMove = job.waiting === null && isWaiting(job.state) && isForWorkers?.(job.spec);
+  const mustMove = job.waiting === null && isWaiting(job.state) &&
+    (isForWorkers?.(job.spec) || largeInputChars(job.spec) > 0);
   return mustMove ? { ...job, waiting: "handler" } : job;
 }
 

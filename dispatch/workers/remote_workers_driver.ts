@@ -57,7 +57,7 @@ export interface RemoteWorkersOptions extends
     LeasesOptions,
     "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls" | "inquire"
   >,
-  Pick<AttemptsOptions, "log"> {
+  Pick<AttemptsOptions, "log" | "histories"> {
   readonly system: Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
     readonly participation: StandbyOptions["participation"];
@@ -143,6 +143,7 @@ export class RemoteWorkers implements Runner {
       self: self.boot,
       peers,
       slots,
+      histories: options.histories,
       pools,
       polls,
       registry,

@@ -10,13 +10,14 @@
  */
 import type { InstanceId } from "../../runtime/ids.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
-import { baseLane, laneWithoutKey } from "../../runtime/snapshot.ts";
+import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { Consumers, NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
 import { type Hold, holdSlots } from "../hold_driver.ts";
 import type { Matching, Reservation } from "../runner.ts";
 import type { Slots } from "../slots.ts";
 import type { WaitCause } from "../wait_causes_driver.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
+import type { HistoryGate } from "../history_gate_driver.ts";
 import type { Leases } from "./leases_driver.ts";
 import { ANSWER_CHARS_MAX, POLL_ATTEMPTS_MAX } from "./limits.ts";
 import { type MatchHost, PollMatch } from "./matching/poll_match_driver.ts";
@@ -46,6 +47,8 @@ const SIZES_MAX = 1_000;
 export interface WorkerDispatcherOptions extends RemotePollsOptions {
   /** With the queues' limits, but without the node's (worker.T1). */
   readonly slots: Slots;
+  /** Absent: jobs never wait for room for their payloads. */
+  readonly histories?: Pick<HistoryGate, "admits" | "withdrawn"> | undefined;
   readonly pools: WorkerPools;
   readonly polls: Polls;
   readonly registry: Pick<WorkerRegistry, "get" | "onChange" | "isPaused">;
@@ -276,16 +279,23 @@ export class WorkerDispatcher {
     run: Run,
     { take, pool, part }: { take: Take; pool: WorkerPool; part: number },
   ): Reservation | NoRoom {
-    const { slots } = this.#options;
+    const { slots, histories } = this.#options;
     const { jobs } = pool;
     const lane = baseLane(run[0].lane);
-    const chars = this.#chars.size === 0 ? 0 : this.#chars.get(laneWithoutKey(run[0].lane)) ?? 0;
+    const isLarge = isLargeLane(run[0].lane);
+    const known = this.#chars.size === 0 ? 0 : this.#chars.get(laneWithoutKey(run[0].lane)) ?? 0;
+    // A large one fills its answer.
+    const chars = isLarge ? ANSWER_CHARS_MAX : known;
     const { name = "", concurrency = Infinity } = slots.tightestOf(lane) ?? {};
     const under = take.wokenUnder?.get(name) ?? 0;
     const share = Math.ceil(Math.max(1, concurrency) * part) - under; // (worker.T5)
     const wanted = Math.min(take.roomFor(run, chars), share, jobs.level ? 1 : Infinity);
+    if (isLarge && wanted > 0 && histories?.admits(run[0]) === false) return "no-key";
     const hold = wanted > 0 ? holdSlots(slots, { lane, wanted }) : slots.check(lane) ?? "pass";
-    if (typeof hold === "string") return hold;
+    if (typeof hold === "string") {
+      if (isLarge) histories?.withdrawn(run[0].id);
+      return hold;
+    }
     if (concurrency < Infinity) (take.wokenUnder ??= new Map()).set(name, under + hold.count);
     take.expect(run, { count: hold.count, chars });
     this.#suspects.delete(pool);
@@ -296,8 +306,9 @@ export class WorkerDispatcher {
     dueIn: string,
     { take, jobs, hold }: { take: Take; jobs: DueJobs; hold: Hold },
   ): Reservation {
-    const { slots, trials, leases } = this.#options;
+    const { slots, trials, leases, histories } = this.#options;
     const lane = baseLane(dueIn);
+    const isLarge = isLargeLane(dueIn);
     const { worker: { id, leaseMs }, request } = take;
     const worker = { id, leaseMs, poll: request.poll, isLimited: slots.countsAttempts(lane) };
     const ready = (attempt?: HandedAttempt) => {
@@ -328,9 +339,11 @@ export class WorkerDispatcher {
         over();
         trial?.begin(effect.trialMs ?? 0);
         leases.start(effect, terms);
+        if (isLarge) histories?.withdrawn(effect.order.key.jobId);
       },
-      release: () => {
+      release: ({ id }) => {
         over();
+        if (isLarge) histories?.withdrawn(id);
         trial?.end();
         take.settled();
         hold.release();

@@ -8,7 +8,7 @@
  */
 import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
 import { fnv1a } from "../../runtime/ids.ts";
-import { laneWithoutKey } from "../../runtime/snapshot.ts";
+import { isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
 import { type DueJobs, takes, type WorkerInfo } from "./protocol.ts";
 
@@ -111,7 +111,9 @@ export class WorkerPools {
     if (fleets.length === 0) return undefined;
     const level = levelOfLane(lane);
     const needsNewPoll = level > 0 || isAtMostOnceLane(lane);
-    const name = `job/workers ${fleets.map(({ number }) => number)} ${needsNewPoll ? level : ""}`;
+    // A refusal for lack of memory blocks its key in the whole pool.
+    const own = `${needsNewPoll ? level : ""}${isLargeLane(lane) ? " large" : ""}`;
+    const name = `job/workers ${fleets.map(({ number }) => number)} ${own}`;
     const jobs = needsNewPoll ? { ...kind, level, needsNewPoll } : kind;
     if (!this.#pools.has(name)) this.#pools.set(name, { name, jobs, fleets: new Set(fleets) });
     return this.#pools.get(name);

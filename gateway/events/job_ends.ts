@@ -18,6 +18,7 @@ import type { Problem } from "../http/problem.ts";
 import { failureProblem, missing, type Unexpected } from "../http/refusals.ts";
 import { jobText } from "../jobs/job_view.ts";
 import { EVENT_GAP_MS, EVENT_REREAD_MS, WAIT_EVENTS_PER_ID, WAIT_READS_MAX } from "../limits.ts";
+import { ReadPace } from "../../runtime/store/read_pace.ts";
 import { message } from "./event_streams.ts";
 
 /** What a wait needs. */
@@ -37,11 +38,14 @@ export class JobEnds {
   readonly #toRead = new Set<string>();
   /** Reads that have begun and that `next` has not taken yet. */
   readonly #reads = new Map<string, Promise<string>>();
+  readonly #pace = new ReadPace(WAIT_READS_MAX);
   #putOff: string[] | undefined = [];
   readonly #deadline: Timer;
   #gap: Timer | undefined;
   /** Set while `next` has nothing to do. */
   #wake: (() => void) | undefined;
+  /** Of the payloads and results of the latest reads, also of jobs that have not ended. */
+  #readChars = 0;
   #isOver = false;
   #lastEvent = "";
 
@@ -91,13 +95,15 @@ export class JobEnds {
       if (this.#toRead.size === 0) await new Promise<void>((wake) => this.#wake = wake);
       this.#wake = undefined;
       for (const id of this.#toRead) {
-        if (this.#reads.size >= WAIT_READS_MAX) break;
+        if (this.#reads.size >= this.#pace.count) break;
         this.#toRead.delete(id);
         if (this.#waiting.has(id) && !this.#reads.has(id)) this.#reads.set(id, this.#read(id));
       }
       const reads = [...this.#reads.values()];
       this.#reads.clear();
       const text = (await Promise.all(reads)).join("");
+      this.#pace.measured(reads.length, this.#readChars);
+      this.#readChars = 0;
       const isAllowed = this.#isAllowed();
       if (this.#waiting.size === 0 || !isAllowed) this.close();
       if (text !== "" && isAllowed) return text;
@@ -146,6 +152,7 @@ export class JobEnds {
     let event: string;
     try {
       const record = await caller.jobs.get(id);
+      this.#readChars += record ? record.job.spec.payload.length + record.job.result.length : 0;
       if (record !== undefined && !isFinal(record.job.state)) return "";
       event = record === undefined
         ? problemEvent(id, missing("job", id))

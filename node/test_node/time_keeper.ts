@@ -11,6 +11,7 @@ import { handlerOfLane } from "../../actors/job/codec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
+import { isLargeLane } from "../../runtime/snapshot.ts";
 import type { TestWorld } from "./test_node.ts";
 
 /** Tests may replace the timers later. */
@@ -199,7 +200,9 @@ export class TimeKeeper {
         untilMs: Infinity,
         limit,
       });
-      const next = entries.find(({ lane }) => handlerOfLane(lane) === undefined);
+      const next = entries.find(({ lane, wakeAtMs }) =>
+        handlerOfLane(lane) === undefined || isLargeLane(lane) && wakeAtMs > this.nowMs
+      );
       if (next !== undefined || entries.length < limit) return next?.wakeAtMs ?? Infinity;
     }
   }

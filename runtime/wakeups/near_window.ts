@@ -20,10 +20,16 @@
  * @module
  */
 import { ChurnMap } from "../memory/churn_map.ts";
-import { ARM_AHEAD_MS, OVERDUE_EVERY_MS, WINDOW_AHEAD_MS, WINDOW_RECENT_MS } from "../limits.ts";
+import {
+  ARM_AHEAD_MS,
+  OVERDUE_EVERY_MS,
+  OVERDUE_LARGE_MAX,
+  WINDOW_AHEAD_MS,
+  WINDOW_RECENT_MS,
+} from "../limits.ts";
 import { invariant, unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, kindOfLane } from "../snapshot.ts";
+import { type DueEntry, isLargeLane, kindOfLane } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
 import type { DueActors } from "./wake_admission.ts";
@@ -247,10 +253,12 @@ export class NearWindow {
    */
   overdue(options: { dueBeforeMs: number; limit: number }): DueEntry[] {
     const found: DueEntry[] = [];
+    let large = 0;
     for (const held of this.#held.values()) {
       if (found.length === options.limit) break;
       if (held.waitsSinceMs >= options.dueBeforeMs) continue;
       if (this.#pace.of(held.lane) > options.limit) continue;
+      if (isLargeLane(held.lane) && ++large > OVERDUE_LARGE_MAX) continue;
       held.waitsSinceMs = Infinity;
       found.push(held);
     }

@@ -5,8 +5,9 @@
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ReadPace } from "../../runtime/store/read_pace.ts";
 
-/** Jobs of one read: 16 MiB if they have the largest payloads and results. */
+/** Jobs of one read, if they are small. */
 const READ_IDS_MAX = 32;
 
 /** Those of `ids` that exist, in their order. Rejects with `Fault`. */
@@ -14,8 +15,10 @@ export async function* readEach(
   system: Pick<ActorSystem, "readAll">,
   ids: readonly ActorId[],
 ): AsyncGenerator<Snapshot> {
-  for (let at = 0; at < ids.length; at += READ_IDS_MAX) {
-    const read = await system.readAll(ids.slice(at, at + READ_IDS_MAX));
+  const pace = new ReadPace(READ_IDS_MAX);
+  for (let at = 0; at < ids.length;) {
+    const read = await system.readAll(ids.slice(at, at += pace.count));
+    pace.loaded(read);
     yield* read.filter((one) => one !== undefined);
   }
 }

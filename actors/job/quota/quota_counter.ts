@@ -16,6 +16,7 @@ import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { covers } from "../../queue/namespaces.ts";
 import { parseTally } from "../codec.ts";
 import type { JobSpec } from "../spec.ts";
+import { bytesOfCaller } from "../stored/indexing.ts";
 
 /** The storage quota of a namespace's jobs. */
 export interface StorageQuota {
@@ -24,7 +25,7 @@ export interface StorageQuota {
 }
 
 /** The fields of a job that decide about its quotas. */
-export type RequestedJob = Pick<JobSpec, "queue" | "payload" | "namespaces" | "limits">;
+export type RequestedJob = SizedJob & Pick<JobSpec, "namespaces" | "limits">;
 
 /** An exceeded quota. */
 export interface QuotaExceeded {
@@ -52,7 +53,7 @@ export interface FanOutQuotas extends QuotaCheck {
 }
 
 /** A stored job, as far as its size counts. */
-export type SizedJob = Pick<JobSpec, "queue" | "payload">;
+export type SizedJob = Pick<JobSpec, "queue" | "payload" | "metadata" | "traceContext">;
 
 /** Checks quotas for requests that may turn out to add no job, or to change one. */
 export interface QuotaAccount extends QuotaCheck {
@@ -70,7 +71,7 @@ interface QueueLoad {
 }
 
 const MIB = 2 ** 20;
-/** What a job takes besides its payload. */
+/** What a job takes besides these. */
 const BYTES_BESIDE = 512;
 const WAITING: ReadonlySet<string> = new Set(["scheduled", "pending", "retrying"]);
 
@@ -213,8 +214,8 @@ export class QuotaCounter {
   }
 }
 
-function bytesOf({ payload }: SizedJob): number {
-  return utf8Bytes(payload) + BYTES_BESIDE;
+function bytesOf(job: SizedJob): number {
+  return utf8Bytes(job.payload) + bytesOfCaller(job) + BYTES_BESIDE;
 }
 
 function bytesIn(namespace: string, jobs: readonly SizedJob[]): number {

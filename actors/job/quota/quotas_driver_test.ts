@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
+import { SPEC_DEFAULTS } from "../spec.ts";
+import { newJob } from "../codec.ts";
+import { indexingOf, parseTally } from "../stored/indexing.ts";
 import type { RequestedJob } from "./quota_counter.ts";
 import { Quotas } from "./quotas_driver.ts";
 
@@ -24,6 +27,17 @@ function setup({ mib = 1 }: { readonly mib?: number } = {}) {
   });
   return { clock, store, quotas };
 }
+
+Deno.test("metadata and trace context count for a namespace's storage, before and after the store's count", async () => {
+  const { quotas } = setup();
+  await quotas.count();
+  const texts = { metadata: { a: "x".repeat(8_000) }, traceContext: { b: "y".repeat(8_000) } };
+  let taken = 0;
+  while (quotas.take([{ ...job("billing"), ...texts }]) === null) taken++;
+  assert.ok(taken > 55 && taken < 66, `${taken} jobs of 16 kB in 1 MiB`);
+  const spec = { ...SPEC_DEFAULTS, name: "a", runAtMs: 0, ...texts };
+  assert.equal(parseTally(indexingOf(newJob(spec, 0)).tally)?.bytesEach, 0.75 * 16_384);
+});
 
 Deno.test("a namespace's use is the size counted by the store, plus the jobs accepted since", async () => {
   const { store, quotas, clock } = setup();

@@ -7,12 +7,15 @@ import {
   baseLane,
   type Indexing,
   laneWithoutKey,
+  LARGE_MARK,
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
+import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
+import { largeInputChars } from "../value_limit.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
 
 /** The prefix of jobs' lanes. */
@@ -94,8 +97,9 @@ export function laneOfJob({ spec, waiting, suspicion }: JobState): string {
   const { name, delivery } = spec;
   const base = laneOf(spec.queue, spec.concurrencyKey);
   if (waiting !== "handler") return base;
-  if (delivery === "at-most-once") return subLane(base, escaped(name) + AT_MOST_ONCE);
-  return subLane(base, escaped(name) + (suspicion ? SUSPECTS + suspicion.level : ""));
+  const own = escaped(name) + (largeInputChars(spec) > 0 ? LARGE_MARK : "");
+  if (delivery === "at-most-once") return subLane(base, own + AT_MOST_ONCE);
+  return subLane(base, own + (suspicion ? SUSPECTS + suspicion.level : ""));
 }
 
 /** The handler whose jobs wait in `lane`; undefined: it is a lane for jobs of any name. */
@@ -145,7 +149,7 @@ export function indexingOf(job: JobState): Indexing {
   const exponent = sizeExponentOf(job);
   const waits = isAwaiting(job);
   const isCommon = spec.concurrencyKey === null && spec.delivery === "at-least-once" &&
-    job.suspicion === undefined;
+    job.suspicion === undefined && largeInputChars(spec) === 0;
   return {
     wakeAtMs: wakeAtMs(job),
     lane: isCommon ? lane : laneOfJob(job),
@@ -198,17 +202,28 @@ export function tallyOf(queue: string, state: string): string {
 const SMALL_EXPONENT = 10;
 
 /**
- * A job's size, rounded up to a power of two. Of running jobs only the journals count, which may grow for hours: the rest
- * is little, and changes soon.
+ * A job's size, rounded up to a power of two. Of running jobs only a large payload counts, and the journals, which may
+ * grow for hours: the rest is little, and changes soon.
  */
 function sizeExponentOf({ state, spec, result, checkpoint, waits }: JobState): number {
   const journals = waits?.journalBytes ?? 0;
-  if (state === "running") return exponentOf(journals);
+  if (state === "running") return exponentOf(journals + largeInputChars(spec));
   const { payload, parents = "" } = spec;
   const signals = waits?.mailbox.reduce((sum, { body }) => sum + utf8Bytes(body), 0) ?? 0;
   const bytes = signals + utf8Bytes(payload) + utf8Bytes(parents) + utf8Bytes(result) +
-    utf8Bytes(checkpoint);
+    utf8Bytes(checkpoint) + bytesOfCaller(spec);
   return exponentOf(bytes + journals);
+}
+
+/** What a job's metadata and trace context take. */
+export function bytesOfCaller(spec: Pick<JobSpec, "metadata" | "traceContext">): number {
+  return bytesOfTexts(spec.metadata) + bytesOfTexts(spec.traceContext);
+}
+
+function bytesOfTexts(texts: NamedTexts | undefined): number {
+  let bytes = 0;
+  for (const name in texts) bytes += utf8Bytes(name) + utf8Bytes(texts[name]!);
+  return bytes;
 }
 
 function exponentOf(bytes: number): number {

@@ -64,7 +64,7 @@ export interface BulkDeps {
     ActorSystem,
     "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal"
   >;
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Pick<Clock, "wallMs" | "after">;
   /** Does the command. Returns for each job why it was not done, if so. */
   readonly act: (jobs: readonly ChosenJob[]) => Promise<readonly (Unmet | undefined)[]>;
 }
@@ -88,7 +88,7 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
         order: "oldest",
         limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
         ...(cursor !== undefined && { cursor }),
-      });
+      }, clock);
       await call.take(page.snapshots);
       const isEnough = call.used >= request.limit || pages === PAGES_MAX ||
         clock.wallMs() >= endMs;
@@ -111,6 +111,9 @@ async function* named(
   }
 }
 
+/** Jobs that are acted on together end with the one that brings them to this size. */
+const GROUP_CHARS = 16 * 1024 * 1024;
+
 /** One call, and its counts. */
 class BulkCall {
   /** Of the limit. Jobs that have ended since a dry run count too, or others would take their place. */
@@ -132,6 +135,9 @@ class BulkCall {
   async take(page: Iterable<Snapshot> | AsyncIterable<Snapshot>): Promise<void> {
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const versions = new Map<ActorId, number>();
+    /** Those that are acted on together: each is read for it. */
+    const groups: ActorId[][] = [[]];
+    let chars = 0;
     /** Their times of creation. */
     const spared: number[] = [];
     for await (const snapshot of page) {
@@ -145,9 +151,13 @@ class BulkCall {
       else if (job.purged || isPassedOver(job, this.request)) continue;
       else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
       else outcomes.set(id, await this.#refusalOf(id, job));
+      if (!outcomes.has(id) || outcomes.get(id) !== undefined || this.#dryRun) continue;
+      groups.at(-1)!.push(id);
+      if ((chars += snapshot.head.length + snapshot.body.length) < GROUP_CHARS) continue;
+      groups.push([]);
+      chars = 0;
     }
-    const ids = [...outcomes.keys()].filter((id) => outcomes.get(id) === undefined);
-    if (ids.length > 0 && this.#dryRun === undefined) {
+    for (const ids of groups.filter(({ length }) => length > 0)) {
       const results = await this.deps.act(ids.map((id) => ({ id, version: versions.get(id)! })))
         .catch((error) => ids.map(() => unknownAfter(error)));
       ids.forEach((id, at) => {

@@ -1,0 +1,48 @@
+/**
+ * ValueLimit: the size of payloads, results and steps' results, which `limits.valueKiB` sets.
+ *
+ * A value is large if versions up to 0.5.0 refused it. Only large values cost anything beyond a look at their length.
+ * Not here: the room that they take in the memory budget (dispatch/history_gate_driver.ts).
+ * @module
+ */
+import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
+
+/** The setting's default and maximum, bytes of JSON text in UTF-8. A result and a payload must fit into one commit. */
+export const VALUE_BYTES_MAX = 2 * 1024 * 1024;
+/** Its minimum, and the limit where it doesn't apply: in schedules, for jobs from SQL and for brokers' messages. */
+export const SMALL_VALUE_BYTES_MAX = 256 * 1024;
+/** Characters of the large values in one job's history, all of which each of its attempts has in memory. */
+export const HISTORY_VALUES_CHARS_MAX = 64 * 1024 * 1024;
+
+export const VALUE_SETTING = "limits.valueKiB";
+
+/** The length of `text` if it is large, otherwise 0. */
+export function largeChars(text: string): number {
+  return text.length > SMALL_VALUE_BYTES_MAX ? text.length : 0;
+}
+
+/** The size of what a job is given, if that is large; otherwise 0. Parents' results come with their keys and states. */
+export function largeInputChars(
+  { payload, parents = "" }: { readonly payload: string; readonly parents?: string | undefined },
+): number {
+  const isLarge = payload.length > SMALL_VALUE_BYTES_MAX ||
+    parents.length > 2 * SMALL_VALUE_BYTES_MAX;
+  return isLarge ? payload.length + parents.length : 0;
+}
+
+/**
+ * The end of a sentence about a handler's value; undefined: it fits. One that isn't large always does, because earlier
+ * versions counted characters. `bytesMax`: as in an attempt's `valueBytesMax`.
+ */
+export function whyTooLarge(text: string, bytesMax: number | undefined): string | undefined {
+  const fits = largeChars(text) === 0 || bytesMax !== undefined && !exceedsBytes(text, bytesMax);
+  return fits ? undefined : sizeRule(utf8Bytes(text), bytesMax);
+}
+
+/** The same for a value that is known to be too large. */
+export function sizeRule(size: number | string, bytesMax: number | undefined): string {
+  const limit = bytesMax === undefined
+    ? `${SMALL_VALUE_BYTES_MAX} bytes of JSON until every node has version 0.6.0`
+    : `${bytesMax} bytes of JSON (${VALUE_SETTING})`;
+  return `must be at most ${limit}, but has ${size}`;
+}
