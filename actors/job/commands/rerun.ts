@@ -18,6 +18,7 @@ import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, transitionTo, unchanged } from "../step.ts";
 import { unsuspected } from "../suspicion.ts";
+import { newBudget } from "./retry.ts";
 
 /** `rerun`: a new budget of attempts, from now (job.R1). */
 export function rerun(
@@ -33,11 +34,7 @@ export function rerun(
   const step = transitionTo(unsuspected(undismissed(job)), {
     state: atMs > nowMs ? "scheduled" : "pending",
     runAtMs: Math.max(nowMs, atMs),
-    maxAttempts: job.counted + job.spec.retry.attempts,
-    lost: 0,
-    finishedAtMs: null,
-    error: null,
-    progress: null,
+    ...newBudget(job),
     status: undefined,
     result: "null",
     checkpoint: "null",

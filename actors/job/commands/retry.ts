@@ -44,11 +44,7 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
     state: isEarly || atMs > nowMs ? "scheduled" : "pending",
     runAtMs: isEarly ? job.runAtMs : Math.max(nowMs, atMs),
-    maxAttempts: job.counted + job.spec.retry.attempts,
-    lost: 0,
-    finishedAtMs: null,
-    error: null,
-    progress: null,
+    ...newBudget(job),
     ...(fromStart ? freshRun(job) : afterUndo(job, nowMs)),
   }, { nowMs });
   const isOther = payload !== job.spec.payload || parents !== undefined ||
@@ -56,6 +52,12 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   if (!fromStart && !isOther) return step;
   const carried = fromStart ? withTimes(step, context) : withBody(step);
   return withFormerPayload(carried, { job, why: "payload edited for a retry", nowMs });
+}
+
+/** What a job that runs again begins with. */
+export function newBudget(job: JobState): JobPatch {
+  const maxAttempts = job.counted + job.spec.retry.attempts;
+  return { maxAttempts, lost: 0, finishedAtMs: null, error: null, progress: null };
 }
 
 /** Undefined: the job has finished, and can run again. */
