@@ -6,9 +6,9 @@
  */
 import type { AttemptNews } from "../../actors/job/attempt/attempt.ts";
 import {
-  BEGUN_ERROR_CHARS_MAX,
   BEGUN_STEPS_MAX,
   type BegunReport,
+  cutError,
   type StepTimes,
 } from "../../actors/job/attempt/step_starts.ts";
 import { reportOf } from "../attempt/error_report.ts";
@@ -49,8 +49,7 @@ export class BegunSteps {
 
   failed(scope: StepScope, error: unknown): void {
     scope.endedAtMs ??= this.#parts.nowMs();
-    const { name, message } = reportOf(error);
-    this.#note(scope, { name: cut(name), message: cut(message) });
+    this.#note(scope, cutError(reportOf(error)));
   }
 
   /** The try is about to be stored, with these times. The others go with it. Undefined: it is a marker. */
@@ -106,8 +105,4 @@ export class BegunSteps {
 function timesOf({ startedAtMs, endedAtMs }: StepScope, nowMs: number): StepTimes {
   const untilMs = endedAtMs ?? nowMs;
   return { runMs: max(0, round(untilMs - startedAtMs!)), agoMs: max(0, round(nowMs - untilMs)) };
-}
-
-function cut(text: string): string {
-  return text.slice(0, BEGUN_ERROR_CHARS_MAX);
 }

@@ -47,13 +47,17 @@ export function begunStepOf(
     ...use,
     startedAtMs: endedAtMs - runMs,
     ...((agoMs ?? error) !== undefined && { endedAtMs }),
-    ...(error && { error: { name: cut(error.name), message: cut(error.message) } }),
+    ...(error && { error: cutError(error) }),
   };
 }
 
-function cut(text: string): string {
-  return text.slice(0, BEGUN_ERROR_CHARS_MAX).toWellFormed();
+/** What is kept of the error of a try that isn't stored. */
+export function cutError({ name, message }: BegunError): BegunError {
+  const cut = (text: string) => text.slice(0, BEGUN_ERROR_CHARS_MAX).toWellFormed();
+  return { name: cut(name), message: cut(message) };
 }
+
+type BegunError = NonNullable<BegunReport["error"]>;
 
 /** The tries after their attempt has ended at `nowMs`. If that completes the job, only the failed ones are left. */
 export function afterAttempt(
