@@ -22,7 +22,8 @@ import { checkpointGivenUp } from "../guesses/warnings.ts";
 import { ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
 import { WaitRefusedError } from "../waits/errors.ts";
 import { never } from "../waits/watched.ts";
-import type { StepHost, Steps } from "./steps.ts";
+import type { StepHost } from "./parts.ts";
+import type { Steps } from "./steps.ts";
 
 /** What checkpoints need of the rest of their attempt. */
 export interface CheckpointHost

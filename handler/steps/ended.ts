@@ -1,5 +1,5 @@
 /**
- * EndedHandler: rejects the steps that a handler's branches ask for after its end, so that they give back what they hold,
+ * Unwinding: rejects the steps and waits of a handler's branches that can't go on, so that they give back what they hold,
  * such as the permit of a limiter.
  *
  * Invariant: handler.EH1. No such rejection ends the process, even if nobody handles it.
@@ -9,6 +9,8 @@ import { Error, JSON, Promise } from "../attempt/primordials.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { never } from "../waits/watched.ts";
 import { errorsIn } from "./step_errors.ts";
+
+export type Unwind = "end" | "always" | "never";
 
 /** Set by the first of these errors. */
 let isOverlooking = false;
@@ -28,39 +30,76 @@ export function endedBefore(step: string, cause: unknown): Error {
   return new AttemptEndedError(message, { cause });
 }
 
-export class EndedHandler {
-  #hasEnded = false;
+/** The functions that reject promises at an end. */
+type Waiting = Set<() => void>;
+
+export class Unwinding {
+  /** The handler has returned or thrown. */
+  hasEnded = false;
+  #isOver = false;
+  readonly #when: Unwind;
   readonly #nextTurn: (run: () => void) => void;
-  #waiting: Set<() => void> | undefined;
+  #forHandler: Waiting | undefined;
+  #forAttempt: Waiting | undefined;
   /** A loop may catch them for ever. */
   #rejectionsLeft = JOURNAL_LINES_MAX;
 
-  constructor(nextTurn: (run: () => void) => void) {
+  constructor(when: Unwind | undefined, nextTurn: (run: () => void) => void) {
+    this.#when = when ?? "end";
     this.#nextTurn = nextTurn;
   }
 
+  /** The handler has returned or thrown. */
   end(): void {
-    this.#hasEnded = true;
-    this.#waiting?.forEach((reject) => reject());
-    this.#waiting = undefined;
+    this.hasEnded = true;
+    flush(this.#forHandler);
+  }
+
+  /** The attempt is over, whatever its handler is doing. */
+  close(): void {
+    this.#isOver = true;
+    if (this.#when !== "always") return;
+    flush(this.#forAttempt);
+    this.end();
   }
 
   /** Settles like `goesOn`, unless the handler ends first. */
   unlessEnded<Value>(step: string, goesOn: Promise<Value> = never()): Promise<Value> {
+    if (this.#when === "never") return this.hasEnded ? never() : goesOn;
+    const message = `the step ${JSON.stringify(step)} can't run, because its handler has ended`;
+    return this.#raced(goesOn, this.#forHandler ??= new Set(), { message, isDue: this.hasEnded });
+  }
+
+  /** Settles like `goesOn`, unless the attempt of a handler that always unwinds is over first. */
+  unlessOver<Value>(name: string, goesOn: Promise<Value>): Promise<Value> {
+    if (this.#when !== "always") return goesOn;
+    const message = `the attempt is over before ${JSON.stringify(name)} has ended`;
+    return this.#raced(goesOn, this.#forAttempt ??= new Set(), { message, isDue: this.#isOver });
+  }
+
+  #raced<Value>(
+    goesOn: Promise<Value>,
+    waiting: Waiting,
+    { message, isDue }: { readonly message: string; readonly isDue: boolean },
+  ): Promise<Value> {
     return new Promise((resolve, reject) => {
       const refuse = () => {
         if (this.#rejectionsLeft-- <= 0) return;
-        const message = `the step ${JSON.stringify(step)} can't run, because its handler has ended`;
         this.#nextTurn(() => reject(new AttemptEndedError(message)));
       };
-      if (this.#hasEnded) refuse();
-      else (this.#waiting ??= new Set()).add(refuse);
+      if (isDue) refuse();
+      else waiting.add(refuse);
       goesOn.then(
-        (value) => this.#waiting?.delete(refuse) && resolve(value),
-        (error) => this.#waiting?.delete(refuse) && reject(error),
+        (value) => waiting.delete(refuse) && resolve(value),
+        (error) => waiting.delete(refuse) && reject(error),
       );
     });
   }
+}
+
+function flush(waiting: Waiting | undefined): void {
+  waiting?.forEach((refuse) => refuse());
+  waiting?.clear();
 }
 
 /** Tells whether `reason` is, or comes from, an {@link AttemptEndedError}. */

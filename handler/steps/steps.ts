@@ -12,30 +12,20 @@
  * Invariants: handler.C1. A use that succeeded, in this attempt or an earlier one, is not run again unless it was undone,
  * and none gets the result of another. handler.C2. No step begins after the signal aborted. handler.ST1. A step is
  * stored only if all its submissions were accepted, and with them. handler.ST2. What undoes a step is stored before it.
- * Not here: stored results (step_history.ts), which steps a retry runs again (step_errors.ts).
+ * Not here: stored results (step_history.ts), storing new ones (step_writer.ts), which steps a retry runs again
+ * (step_errors.ts).
  * @module
  */
-import type { CompatVersion } from "../../runtime/compat_driver.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
-import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
-import type { RetryWithClasses, StepOptions } from "../define.ts";
-import {
-  type KeptStep,
-  RESULT_CHARS_MAX,
-  type StepEffects,
-} from "../../actors/job/attempt/attempt.ts";
+import type { StepOptions } from "../define.ts";
+import { type KeptStep, RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
-import { decideRetry } from "../../actors/job/backoff.ts";
 import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
-import { read, reportOf } from "../attempt/error_report.ts";
-import { failureOf } from "../attempt/failure.ts";
+import { parseOwnJson } from "../attempt/bigint_json.ts";
+import { reportOf } from "../attempt/error_report.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
-import { marksOf } from "../attempt/retry_classes.ts";
-import type { CodeSpans } from "../attempt/spans.ts";
-import type { ReplayGuard } from "../replay/guard.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
   keyInStep,
@@ -44,14 +34,11 @@ import {
   type ReplayMismatchError,
 } from "../replay/mismatches.ts";
 import { enterSection, outsideOfSection } from "../guesses/combinators.ts";
-import type { Visit } from "../guesses/checkpoint_loops.ts";
-import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
-import { resultOfLaterUse, type Warn } from "../guesses/warnings.ts";
+import { resultOfLaterUse } from "../guesses/warnings.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
-import type { BegunSteps } from "./begun.ts";
-import { endedBefore, EndedHandler } from "./ended.ts";
-import { copyOf, storedReportOf } from "./error_copies.ts";
+import { endedBefore, Unwinding } from "./ended.ts";
+import { copyOf } from "./error_copies.ts";
 import {
   isOver,
   StepHistory,
@@ -59,8 +46,9 @@ import {
   type StoredStep,
   type StoredTry,
 } from "./step_history.ts";
-import { rulesOf, StepRefusedError, type StepRetry, type StepRules } from "./options.ts";
-import { countsTimeout, type RunningParts, RunningSteps } from "./running.ts";
+import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
+import type { StepParts } from "./parts.ts";
+import { countsTimeout, RunningSteps } from "./running.ts";
 import { type SentCall, StepScope } from "./scope.ts";
 import {
   type RerunDecision,
@@ -68,80 +56,12 @@ import {
   type StepUnderWay,
   type ThrownStep,
 } from "./step_errors.ts";
+import { StepWriter } from "./step_writer.ts";
 
 /** Longest name of a step. */
 const NAME_CHARS_MAX = 200;
 const STRICT_NESTING = "a strict handler's step inside another";
 const USE_KEYS = "give each a key, as in { key: item.id }";
-
-/** The sleep between two tries of a step. `listeners` are those of the step's promise. */
-export interface Backoff {
-  readonly name: string;
-  readonly turn: number;
-  readonly delayMs: number;
-  /** The job isn't suspended for it. */
-  readonly isInPlace: boolean;
-  readonly listeners: Listeners;
-}
-
-/** What steps need of the rest of their attempt. */
-export interface StepHost extends Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
-  readonly checkpoints: {
-    readonly submissions: KeptSubmissions;
-    readonly maySkip: boolean;
-    before(use: Visit): Promise<void> | undefined;
-  };
-  readonly warn: Warn;
-  /** False while a node doesn't know the worker protocol's present revision. */
-  readonly hasRevision: boolean;
-  readonly hasHoldRevision: boolean;
-  readonly guard: ReplayGuard;
-  /** Undefined: a node keeps no times of steps. */
-  readonly begun: BegunSteps | undefined;
-  /** Starts a timer, and returns the function that cancels it. */
-  readonly after: (ms: number, run: () => void) => () => void;
-  /** Ends the attempt, so that its job is held. */
-  hold(error: ReplayMismatchError): void;
-  /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
-  mayUse(feature: string): boolean;
-  /** Tells whether `ORRERY_COMPAT` asks for the results of this release. */
-  behavesAs(version: CompatVersion): boolean;
-  /** Tells whether a backoff is so short that the attempt waits for it in place. */
-  isShort(delayMs: number): boolean;
-  /** The step's result is stored. */
-  stepCompleted(scope: StepScope): Promise<unknown> | undefined;
-  /** Tells whether the attempt was told to stop, or is bound to fail or to be postponed. */
-  isEnding(): boolean;
-  backOff(backoff: Backoff): Promise<void>;
-  /** Resolves when that is durable. */
-  keepUndo(undo: WaitRequest & { readonly kind: "undo" }): Promise<void>;
-  /** Ends the attempt, and runs the job again: at once, or when all nodes know `feature`. */
-  restart(feature?: string): void;
-}
-
-export interface StepParts {
-  readonly signal: () => AbortSignal;
-  /** Stores a result; resolves when that is durable. */
-  readonly keep: (...step: KeptStep) => Promise<void>;
-  /** Sends the node a call of `ctx.submit`; resolves with the future job's id. */
-  readonly submit: (call: SubmitCall) => Promise<string>;
-  readonly log: (...parts: readonly unknown[]) => void;
-  /** Logs what a step's result has lost, also during a replay. */
-  readonly lost: (line: string) => void;
-  /** Makes the attempt fail with this error, however its code ends. */
-  readonly fail: (error: Error) => void;
-  readonly host: StepHost;
-  /** Absent: the attempt is not traced. */
-  readonly spans?: CodeSpans | undefined;
-  readonly bigint?: BigIntChoice;
-  readonly strict?: boolean | undefined;
-  /** The handler's rules. */
-  readonly retry?: RetryWithClasses | undefined;
-  /** Absent: the job has had no waits and no signals. */
-  readonly waits?: StoredWaits | undefined;
-  /** See {@link DeliveryQueue}. */
-  readonly nextTurn?: ((run: () => void) => void) | undefined;
-}
 
 /** One call of `ctx.step`. */
 interface StepCall extends StepRules {
@@ -166,16 +86,14 @@ type TryEnd = { readonly result: string } | { readonly backoffMs: number };
 /** The steps of one attempt. */
 export class Steps {
   readonly deliveries: DeliveryQueue;
+  readonly unwinding: Unwinding;
   /** A step has run that may have passed over stored inner steps. */
   haveResumed = false;
   readonly #parts: StepParts;
   readonly #history: StepHistory;
   #errors: StepErrors | undefined;
-  /** Steps outside of others that have thrown, and are not stored. */
-  #unstored: { scope: StepScope; thrown: ThrownStep; position: number }[] | undefined;
+  #writer: StepWriter | undefined;
   #running: RunningSteps | undefined;
-  #ended: EndedHandler | undefined;
-  #hasEnded = false;
   /** Counts the calls of `ctx.submit` outside of steps. */
   #calls = 0;
 
@@ -188,6 +106,7 @@ export class Steps {
       isStrict: parts.strict === true,
       nextTurn: parts.nextTurn,
     });
+    this.unwinding = new Unwinding(parts.unwind, this.deliveries.nextTurn);
   }
 
   /** Submits again what earlier attempts have submitted and stored. */
@@ -217,16 +136,20 @@ export class Steps {
   /** The length of the history. Undefined: a step that has begun has no position yet. */
   get settledLength(): number | undefined {
     const { working, length } = this.deliveries;
-    return working > 0 ? undefined : length + (this.#unstored?.length ?? 0);
+    return working > 0 ? undefined : length + (this.#writer?.unstoredErrors ?? 0);
   }
 
   get errors(): StepErrors {
     return this.#errors ??= new StepErrors(this.deliveries.isStrict, this.#parts.host.warn);
   }
 
+  get writer(): StepWriter {
+    return this.#writer ??= new StepWriter(this.#parts, this.#history, this.deliveries);
+  }
+
   /** Tells whether a step outside of others may begin. */
   get mayBegin(): boolean {
-    return !this.#hasEnded && !this.deliveries.isClosed;
+    return !this.unwinding.hasEnded && !this.deliveries.isClosed;
   }
 
   /** Tells whether a step's function was called in this attempt, and whether one is running. */
@@ -247,41 +170,9 @@ export class Steps {
     return this.#history.usesOf(name).kept.get(turn);
   }
 
-  get hasErrorsToStore(): boolean {
-    return this.#unstored !== undefined && !this.deliveries.isClosed;
-  }
-
-  /** Stores the errors of steps, each at the position at which the handler got it. */
-  async storeErrors(): Promise<void> {
-    const unstored = this.#unstored ?? [];
-    this.#unstored = undefined;
-    // The handler may end before they are.
-    for (const { thrown } of unstored) thrown.stored = "yes";
-    for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
-      const retryable = this.#parts.host.hasRevision && read(thrown.error, "retryable") !== false;
-      const effects = {
-        ...await scope.effects(),
-        ...(retryable && { retryable }),
-        error: storedReportOf(thrown.error, this.#parts.retry),
-        position: position + earlier,
-      };
-      this.#assertRoom();
-      this.#history.length++;
-      const times = this.#parts.host.begun?.storing(scope);
-      await this.#parts.keep(scope.name, "null", scope.turn, effects, times);
-      this.deliveries.length++;
-    }
-  }
-
   /** See {@link RunningSteps.settled}. */
   settled(which: "all" | "undoable"): Promise<unknown> | undefined {
     return this.#running?.settled(which);
-  }
-
-  /** The handler has returned or thrown: the steps that have not begun are rejected. */
-  end(): void {
-    this.#hasEnded = true;
-    this.#ended?.end();
   }
 
   /** It has thrown `thrown`. Resolves when the steps that are running are stored. Undefined: there are none. */
@@ -295,19 +186,13 @@ export class Steps {
   /** The attempt has ended. */
   close(): void {
     this.#running?.close();
+    this.unwinding.close();
   }
 
   /** The handler gets an error from the step or call of this name. */
   noteFailure(name: string): void {
     this.#parts.host.guard.thrown(name);
     this.#running?.noteFailure();
-  }
-
-  /** Settles like `goesOn`, by default never, unless the handler ends first. */
-  #unlessEnded<Value>(name: string, goesOn?: Promise<Value>): Promise<Value> {
-    const ended = this.#ended ??= new EndedHandler(this.deliveries.nextTurn);
-    if (this.#hasEnded) ended.end();
-    return ended.unlessEnded(name, goesOn);
   }
 
   /** The handler has ended with `thrown`. Undefined: that means nothing for its steps. */
@@ -357,10 +242,10 @@ export class Steps {
   /** Stores a step of the library's own, before any later one. If that fails, so does the attempt. */
   mark(name: string, { submitted = [], result = "true", tries = 1 }: Marking): Promise<void> {
     if (this.deliveries.isHalted) return never();
-    this.#assertRoom();
+    this.writer.assertRoom();
     const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries });
     scope.submitted.push(...submitted);
-    const stored = this.#store(scope, result, { stored() {} });
+    const stored = this.writer.store(scope, result, { stored() {} });
     stored.catch(this.#parts.fail);
     return stored;
   }
@@ -374,17 +259,18 @@ export class Steps {
     if (typeof fn !== "function") {
       return Promise.reject(new TypeError("a step needs a function"));
     }
-    const { deliveries, scope: outer } = this;
+    const { deliveries, unwinding, scope: outer } = this;
     if (deliveries.isHalted || outer === undefined && !this.mayBegin) {
-      return Watched.of(this.#unlessEnded(name));
+      return Watched.of(unwinding.unlessEnded(name));
     }
     if (outer === undefined) {
       deliveries.used();
       enterSection(deliveries);
     }
     const listeners = new Listeners(outer === undefined ? deliveries : undefined);
+    const result = this.#checked({ name, fn, outer, listeners }, options);
     // A caller that doesn't wait for a step doesn't fail with it.
-    return Watched.of(this.#checked({ name, fn, outer, listeners }, options), listeners);
+    return Watched.of(unwinding.unlessOver(name, result), listeners);
   }
 
   #checked(asked: Omit<StepCall, "uses">, options?: StepOptions<never>): Promise<unknown> {
@@ -456,7 +342,7 @@ export class Steps {
       const visit = { ...use, position, isInStep, comesAgain: uses.kept.has(turn + 1) };
       const noted = this.#parts.host.checkpoints.before(visit);
       if (noted !== undefined) await noted;
-      if (!isInStep && !this.mayBegin) return await this.#unlessEnded(name);
+      if (!isInStep && !this.mayBegin) return await this.unwinding.unlessEnded(name);
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
       underWay?.ended("completed");
       return parseOwnJson(text, this.#parts.bigint);
@@ -515,14 +401,14 @@ export class Steps {
       if (delayMs !== undefined) {
         const isInPlace = !hadEffects && host.isShort(delayMs);
         const backoff = { name, turn: uses.backoffs, delayMs, isInPlace, listeners };
-        await this.#unlessEnded(name, this.mayBegin ? host.backOff(backoff) : undefined);
+        await this.unwinding.unlessEnded(name, this.mayBegin ? host.backOff(backoff) : undefined);
       }
       // Only a replay forgets what the failed try has submitted, and counts its inner steps anew.
       if (hadEffects) host.restart();
       const fits = outer === undefined ? host.guard.before({ kind: "step", name }) : undefined;
-      if (fits !== undefined) await this.#unlessEnded(name, fits);
-      if (outer === undefined && this.hasErrorsToStore) await this.#storeErrorsFirst();
-      if (outer === undefined && !this.mayBegin) return await this.#unlessEnded(name);
+      if (fits !== undefined) await this.unwinding.unlessEnded(name, fits);
+      if (outer === undefined && this.writer.hasErrorsToStore) await this.#storeErrorsFirst();
+      if (outer === undefined && !this.mayBegin) return await this.unwinding.unlessEnded(name);
       const scope = new StepScope({ owner: this, outer, name, turn, tries: ++tries });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
@@ -540,7 +426,7 @@ export class Steps {
     deliveries.working++;
     try {
       await deliveries.exclusively(async () =>
-        void (this.hasErrorsToStore && !host.isEnding() && await this.storeErrors())
+        void (this.writer.hasErrorsToStore && !host.isEnding() && await this.writer.storeErrors())
       );
     } finally {
       deliveries.working--;
@@ -551,14 +437,14 @@ export class Steps {
     const { signal, host } = this.#parts;
     const { deliveries } = this;
     signal().throwIfAborted(); // (handler.C2)
-    this.#assertRoom();
+    this.writer.assertRoom();
     const { retry, undo, timeoutMs, listeners, item } = call;
     const running = this.#running ??= this.#newRunning();
     const ended = running.add(scope, {
       listeners,
       hasUndo: undo !== undefined,
       storeTimeout: retry && countsTimeout(retry) && !host.behavesAs("0.4")
-        ? (error, stored) => this.#storeFailure(scope, error, { retry, failures, stored })
+        ? (error, stored) => this.writer.storeFailure(scope, error, { retry, failures, stored })
         : undefined,
     });
     let working: Promise<string>;
@@ -579,7 +465,7 @@ export class Steps {
       result = await (timeoutMs === undefined
         ? work()
         : scope.within({ ms: timeoutMs, after: host.after, onTimeout }, work));
-      await this.#store(scope, result, { stored: ended });
+      await this.writer.store(scope, result, { stored: ended });
       return { result };
     } catch (error) {
       const { name, turn, tries, outer } = scope;
@@ -588,7 +474,7 @@ export class Steps {
       call.isHalfDone ||= scope.resumes || scope.inner.length > 0;
       const thrown = { use: [name, turn, tries] as const, error, listeners, item };
       if (retry !== undefined && !host.isEnding()) {
-        const backoffMs = await this.#storeFailure(scope, error, {
+        const backoffMs = await this.writer.storeFailure(scope, error, {
           retry,
           failures,
           stored: ended,
@@ -603,7 +489,7 @@ export class Steps {
       if (outer === undefined) {
         const unstored: ThrownStep = { ...thrown, stored: "no", isSpent: false };
         this.errors.add(unstored);
-        (this.#unstored ??= []).push({ scope, thrown: unstored, position });
+        this.writer.noteError({ scope, thrown: unstored, position });
       }
       throw error;
     } finally {
@@ -666,61 +552,5 @@ export class Steps {
     } catch (error) {
       await this.#refuse(name, `has run, but can't be undone: ${reportOf(error).message}`);
     }
-  }
-
-  /** Resolves when it is the turn of this result. `stored` is called before, as soon as it is durable. */
-  async #store(
-    scope: StepScope,
-    result: string,
-    { failure, stored }: { failure?: Pick<StepEffects, "error" | "backoffMs">; stored: () => void },
-  ): Promise<void> {
-    const { name, turn, tries, submitted, inner } = scope;
-    const { keep, waits, host } = this.#parts;
-    const nested = scope.outer !== undefined && host.hasHoldRevision;
-    const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
-    const effects = isPlain && !nested
-      ? undefined
-      : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
-    this.#history.length++;
-    await this.deliveries.append(async (position) => {
-      const times = host.begun?.storing(scope);
-      // The outcome of a wait may reach the journal first.
-      if ((waits ?? this.deliveries.onQuiet) !== undefined) {
-        await keep(name, result, turn, { submitted: [], inner: [], ...effects, position }, times);
-      } else if (times !== undefined) await keep(name, result, turn, effects, times);
-      else if (effects !== undefined) await keep(name, result, turn, effects);
-      else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
-      if (failure === undefined) await host.stepCompleted(scope);
-      stored();
-    });
-  }
-
-  /** Stores a failed try. Resolves with its backoff, ms; with undefined if no further try follows. */
-  async #storeFailure(
-    scope: StepScope,
-    error: unknown,
-    { retry, failures, stored }: { retry: StepRetry; failures: number; stored: () => void },
-  ): Promise<number | undefined> {
-    const { error: report, ...judged } = failureOf(error, { log: this.#parts.log });
-    const bases = [...report.bases ?? [], ...marksOf(error, retry.rules)];
-    const next = decideRetry(
-      retry.policy,
-      { ...judged, errorName: report.name, bases, failures },
-      Math.random(),
-    );
-    const failure = {
-      error: storedReportOf(error, this.#parts.retry),
-      ...(next.kind === "retry" && { backoffMs: next.delayMs }),
-    };
-    await this.#store(scope, "null", { failure, stored });
-    return failure.backoffMs;
-  }
-
-  #assertRoom(): void {
-    const { ended = [], open = [] } = this.#parts.waits ?? {};
-    if (this.#history.length + ended.length + open.length < JOURNAL_LINES_MAX) return;
-    const rule = `a job can have ${JOURNAL_LINES_MAX} steps at most, waits included: use a ` +
-      "checkpoint to track progress instead, or go on with ctx.continueAsNew";
-    throw new StepRefusedError(rule);
   }
 }

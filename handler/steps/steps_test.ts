@@ -4,7 +4,8 @@ import type { HandlerContext } from "../define.ts";
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
 import { StepRefusedError } from "./options.ts";
-import { type StepHost, Steps } from "./steps.ts";
+import type { StepHost } from "./parts.ts";
+import { Steps } from "./steps.ts";
 
 /** An attempt with the stored steps `kept`; new results are added to them, for the next one. */
 function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {

@@ -28,7 +28,7 @@ import { encodeJson, type EncodeOptions, lostIfRepeated } from "../attempt/json.
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
 import { withKey } from "../../actors/job/attempt/keys.ts";
 import { undoOf } from "../steps/options.ts";
-import type { Backoff } from "../steps/steps.ts";
+import type { Backoff } from "../steps/parts.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, sendItems } from "./fan_out.ts";
 import { formerText } from "./former_text.ts";

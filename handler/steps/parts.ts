@@ -1,0 +1,91 @@
+/**
+ * StepParts: what steps need of their attempt and its node.
+ * @module
+ */
+import type { CompatVersion } from "../../runtime/compat_driver.ts";
+import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
+import type { RetryWithClasses } from "../define.ts";
+import type { BigIntChoice } from "../attempt/bigint_json.ts";
+import type { CodeSpans } from "../attempt/spans.ts";
+import type { ReplayGuard } from "../replay/guard.ts";
+import type { ReplayMismatchError } from "../replay/mismatches.ts";
+import type { Visit } from "../guesses/checkpoint_loops.ts";
+import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
+import type { Warn } from "../guesses/warnings.ts";
+import type { Listeners } from "../waits/watched.ts";
+import type { BegunSteps } from "./begun.ts";
+import type { Unwind } from "./ended.ts";
+import type { RunningParts } from "./running.ts";
+import type { StepScope } from "./scope.ts";
+
+/** The sleep between two tries of a step. `listeners` are those of the step's promise. */
+export interface Backoff {
+  readonly name: string;
+  readonly turn: number;
+  readonly delayMs: number;
+  /** The job isn't suspended for it. */
+  readonly isInPlace: boolean;
+  readonly listeners: Listeners;
+}
+
+/** What steps need of the rest of their attempt. */
+export interface StepHost extends Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
+  readonly checkpoints: {
+    readonly submissions: KeptSubmissions;
+    readonly maySkip: boolean;
+    before(use: Visit): Promise<void> | undefined;
+  };
+  readonly warn: Warn;
+  /** False while a node doesn't know the worker protocol's present revision. */
+  readonly hasRevision: boolean;
+  readonly hasHoldRevision: boolean;
+  readonly guard: ReplayGuard;
+  /** Undefined: a node keeps no times of steps. */
+  readonly begun: BegunSteps | undefined;
+  /** Starts a timer, and returns the function that cancels it. */
+  readonly after: (ms: number, run: () => void) => () => void;
+  /** Ends the attempt, so that its job is held. */
+  hold(error: ReplayMismatchError): void;
+  /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
+  mayUse(feature: string): boolean;
+  /** Tells whether `ORRERY_COMPAT` asks for the results of this release. */
+  behavesAs(version: CompatVersion): boolean;
+  /** Tells whether a backoff is so short that the attempt waits for it in place. */
+  isShort(delayMs: number): boolean;
+  /** The step's result is stored. */
+  stepCompleted(scope: StepScope): Promise<unknown> | undefined;
+  /** Tells whether the attempt was told to stop, or is bound to fail or to be postponed. */
+  isEnding(): boolean;
+  backOff(backoff: Backoff): Promise<void>;
+  /** Resolves when that is durable. */
+  keepUndo(undo: WaitRequest & { readonly kind: "undo" }): Promise<void>;
+  /** Ends the attempt, and runs the job again: at once, or when all nodes know `feature`. */
+  restart(feature?: string): void;
+}
+
+export interface StepParts {
+  readonly signal: () => AbortSignal;
+  /** Stores a result; resolves when that is durable. */
+  readonly keep: (...step: KeptStep) => Promise<void>;
+  /** Sends the node a call of `ctx.submit`; resolves with the future job's id. */
+  readonly submit: (call: SubmitCall) => Promise<string>;
+  readonly log: (...parts: readonly unknown[]) => void;
+  /** Logs what a step's result has lost, also during a replay. */
+  readonly lost: (line: string) => void;
+  /** Makes the attempt fail with this error, however its code ends. */
+  readonly fail: (error: Error) => void;
+  readonly host: StepHost;
+  /** Absent: the attempt is not traced. */
+  readonly spans?: CodeSpans | undefined;
+  readonly bigint?: BigIntChoice;
+  readonly strict?: boolean | undefined;
+  readonly unwind?: Unwind | undefined;
+  /** The handler's rules. */
+  readonly retry?: RetryWithClasses | undefined;
+  /** Absent: the job has had no waits and no signals. */
+  readonly waits?: StoredWaits | undefined;
+  /** See `DeliveryQueue`. */
+  readonly nextTurn?: ((run: () => void) => void) | undefined;
+}

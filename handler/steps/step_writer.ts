@@ -1,0 +1,130 @@
+/**
+ * StepWriter: stores the results and errors of an attempt's steps, each at its position in the job's history.
+ *
+ * Not here: whether a step runs, and what undoes it (steps.ts).
+ * @module
+ */
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import type { StepEffects } from "../../actors/job/attempt/attempt.ts";
+import { decideRetry } from "../../actors/job/backoff.ts";
+import { read } from "../attempt/error_report.ts";
+import { failureOf } from "../attempt/failure.ts";
+import { marksOf } from "../attempt/retry_classes.ts";
+import type { DeliveryQueue } from "../waits/delivery_queue.ts";
+import { storedReportOf } from "./error_copies.ts";
+import { StepRefusedError, type StepRetry } from "./options.ts";
+import type { StepParts } from "./parts.ts";
+import type { StepScope } from "./scope.ts";
+import type { ThrownStep } from "./step_errors.ts";
+import type { StepHistory } from "./step_history.ts";
+
+/** A step outside of others that has thrown, and is not stored. */
+interface UnstoredError {
+  readonly scope: StepScope;
+  readonly thrown: ThrownStep;
+  readonly position: number;
+}
+
+export class StepWriter {
+  readonly #parts: StepParts;
+  readonly #history: StepHistory;
+  readonly #deliveries: DeliveryQueue;
+  #unstored: UnstoredError[] = [];
+
+  constructor(parts: StepParts, history: StepHistory, deliveries: DeliveryQueue) {
+    this.#parts = parts;
+    this.#history = history;
+    this.#deliveries = deliveries;
+  }
+
+  get unstoredErrors(): number {
+    return this.#unstored.length;
+  }
+
+  get hasErrorsToStore(): boolean {
+    return this.#unstored.length > 0 && !this.#deliveries.isClosed;
+  }
+
+  /** It is stored if the handler goes on. */
+  noteError(error: UnstoredError): void {
+    this.#unstored.push(error);
+  }
+
+  /** Stores the errors of steps, each at the position at which the handler got it. */
+  async storeErrors(): Promise<void> {
+    const unstored = this.#unstored;
+    this.#unstored = [];
+    // The handler may end before they are.
+    for (const { thrown } of unstored) thrown.stored = "yes";
+    for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
+      const retryable = this.#parts.host.hasRevision && read(thrown.error, "retryable") !== false;
+      const effects = {
+        ...await scope.effects(),
+        ...(retryable && { retryable }),
+        error: storedReportOf(thrown.error, this.#parts.retry),
+        position: position + earlier,
+      };
+      this.assertRoom();
+      this.#history.length++;
+      const times = this.#parts.host.begun?.storing(scope);
+      await this.#parts.keep(scope.name, "null", scope.turn, effects, times);
+      this.#deliveries.length++;
+    }
+  }
+
+  /** Resolves when it is the turn of this result. `stored` is called before, as soon as it is durable. */
+  async store(
+    scope: StepScope,
+    result: string,
+    { failure, stored }: { failure?: Pick<StepEffects, "error" | "backoffMs">; stored: () => void },
+  ): Promise<void> {
+    const { name, turn, tries, submitted, inner } = scope;
+    const { keep, waits, host } = this.#parts;
+    const nested = scope.outer !== undefined && host.hasHoldRevision;
+    const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
+    const effects = isPlain && !nested
+      ? undefined
+      : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
+    this.#history.length++;
+    await this.#deliveries.append(async (position) => {
+      const times = host.begun?.storing(scope);
+      // The outcome of a wait may reach the journal first.
+      if ((waits ?? this.#deliveries.onQuiet) !== undefined) {
+        await keep(name, result, turn, { submitted: [], inner: [], ...effects, position }, times);
+      } else if (times !== undefined) await keep(name, result, turn, effects, times);
+      else if (effects !== undefined) await keep(name, result, turn, effects);
+      else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
+      if (failure === undefined) await host.stepCompleted(scope);
+      stored();
+    });
+  }
+
+  /** Stores a failed try. Resolves with its backoff, ms; with undefined if no further try follows. */
+  async storeFailure(
+    scope: StepScope,
+    error: unknown,
+    { retry, failures, stored }: { retry: StepRetry; failures: number; stored: () => void },
+  ): Promise<number | undefined> {
+    const { error: report, ...judged } = failureOf(error, { log: this.#parts.log });
+    const bases = [...report.bases ?? [], ...marksOf(error, retry.rules)];
+    const next = decideRetry(
+      retry.policy,
+      { ...judged, errorName: report.name, bases, failures },
+      Math.random(),
+    );
+    const failure = {
+      error: storedReportOf(error, this.#parts.retry),
+      ...(next.kind === "retry" && { backoffMs: next.delayMs }),
+    };
+    await this.store(scope, "null", { failure, stored });
+    return failure.backoffMs;
+  }
+
+  assertRoom(): void {
+    const { ended = [], open = [] } = this.#parts.waits ?? {};
+    if (this.#history.length + ended.length + open.length < JOURNAL_LINES_MAX) return;
+    const rule = `a job can have ${JOURNAL_LINES_MAX} steps at most, waits included: use a ` +
+      "checkpoint to track progress instead, or go on with ctx.continueAsNew";
+    throw new StepRefusedError(rule);
+  }
+}
