@@ -63,6 +63,7 @@ function isNewWait(value: unknown): boolean {
   const wait = fieldsOf(value);
   const { kind, check, delayMs, untilMs, signal } = wait;
   if (!isKey(wait) || check !== undefined && !isText(check, WAIT_NAME_CHARS_MAX)) return false;
+  if (!isWhole(wait.stepsSince ?? 0, 0, JOURNAL_LINES_MAX)) return false;
   if (kind === "call" || kind === "each") {
     return isChildCall(wait) && isText(wait.undo ?? "", SUBMIT_REQUEST_CHARS_MAX) &&
       (kind === "call" ? typeof wait.detached === "boolean" : (

@@ -163,7 +163,11 @@ function isNumberedInOrder(calls: readonly Call[]): boolean {
 }
 
 const waitKey = { name: z.string().min(1).max(REPORTED_NAME_CHARS_MAX), turn: counter(1) };
-const newWait = { ...waitKey, check: z.string().max(WAIT_NAME_CHARS_MAX).optional() };
+const newWait = {
+  ...waitKey,
+  check: z.string().max(WAIT_NAME_CHARS_MAX).optional(),
+  stepsSince: counter(0).optional(),
+};
 const timeShape = {
   delayMs: whole(0, DURATION_MS_MAX).optional(),
   untilMs: whole(0, INSTANT_MS_END - 1).optional(),

@@ -35,7 +35,8 @@ import { BegunSteps } from "../steps/begun.ts";
 import { type CheckpointHost, Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
 import type { StepScope } from "../steps/scope.ts";
-import { type Backoff, type StepHost, Steps } from "../steps/steps.ts";
+import type { Backoff, StepHost } from "../steps/parts.ts";
+import { Steps } from "../steps/steps.ts";
 import { wrapCombinators } from "../guesses/combinators.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
 import { endWatching, never } from "../waits/watched.ts";
@@ -130,8 +131,11 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#facts.graceMs ?? GRACE_MS;
   }
 
-  readonly timeLeftMs = (): number =>
-    this.#begunAtMs + (this.#facts.timeoutMs ?? Infinity) - this.#nowMs();
+  readonly timeLeftMs = (): number => this.#timeoutAtMs - this.#nowMs();
+
+  get #timeoutAtMs(): number {
+    return this.#begunAtMs + (this.#facts.timeoutMs ?? Infinity);
+  }
 
   get neighbours(): Neighbours | undefined {
     return this.#parts.neighbours;
@@ -206,7 +210,7 @@ export class Attempt implements StepHost, CheckpointHost {
   get guard(): ReplayGuard {
     if (this.#guard !== undefined) return this.#guard;
     const { steps: { tries, deliveries }, after, hold, warn } = this;
-    const { waits, name: handler, timeoutMs } = this.#facts;
+    const { waits, name: handler } = this.#facts;
     const { signal, sink, neighbours } = this.#parts;
     const parts: GuardParts = {
       tries,
@@ -220,7 +224,7 @@ export class Attempt implements StepHost, CheckpointHost {
       neighbours,
       hasRunningSteps: () => this.steps.areRunning,
       nowMs: () => this.#nowMs(),
-      timeoutAtMs: this.#begunAtMs + (timeoutMs ?? Infinity),
+      timeoutAtMs: this.#timeoutAtMs,
       patches: !waits?.isTrial && tries.some(isPatchMarker) ? this.patches : undefined,
     };
     return this.#guard = waits?.isTrial ? new TrialGuard(parts, sink.end) : new ReplayGuard(parts);
@@ -241,6 +245,7 @@ export class Attempt implements StepHost, CheckpointHost {
       guard,
       hold,
       hasRevision,
+      hasLatestRevision: this.#hasLatestRevision,
       mayUse: (feature) => this.mayUse(feature),
       signal,
       bigint,
@@ -390,7 +395,7 @@ export class Attempt implements StepHost, CheckpointHost {
     const fits = this.#guardEnd({ kind: "end" });
     if (fits !== undefined) return fits.then(() => this.returned(value, encode));
     const { steps } = this;
-    steps.end();
+    steps.unwinding.end();
     // (handler.AT1)
     const running = this.#fate === undefined ? steps.settled("undoable") : steps.finish(undefined);
     if (running === undefined) return this.#complete(value, encode);
@@ -412,7 +417,7 @@ export class Attempt implements StepHost, CheckpointHost {
     if (fits !== undefined) await fits;
     steps.deliveries.isClosed = true;
     if (!this.signal.aborted) this.#guard?.warnOfUnreached({ isComplete: false });
-    steps.end();
+    steps.unwinding.end();
     const running = steps.finish(error); // (handler.AT1, handler.AT2)
     if (running !== undefined) await running;
     return this.#judged(error, failure);
@@ -420,7 +425,8 @@ export class Attempt implements StepHost, CheckpointHost {
 
   #guardEnd(end: Work): Promise<void> | undefined {
     if (this.#isHeld) return never();
-    return this.#hasHistory && !this.isEnding() ? this.guard.before(end) : undefined;
+    const isGuarded = this.#hasHistory && !this.isEnding() && !this.steps.deliveries.isOver;
+    return isGuarded ? this.guard.before(end) : undefined;
   }
 
   #success(value: unknown, encode: Encode): AttemptOutcome {

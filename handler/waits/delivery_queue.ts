@@ -30,6 +30,8 @@ interface Delivery {
 export class DeliveryQueue implements Watcher {
   /** The next new position. */
   length: number;
+  /** The tries of steps that have taken one. */
+  appended = 0;
   /** Steps whose functions run, and items that are being sent. */
   working = 0;
   /** The attempt has ended while its handler was waiting: none of its code goes on. */
@@ -141,6 +143,7 @@ export class DeliveryQueue implements Watcher {
   async append(store: (position: number) => Promise<void>): Promise<void> {
     while (this.reporting !== undefined) await this.reporting;
     const delivery: Delivery = { position: this.length++, deliver: null };
+    this.appended++;
     this.#enqueue(delivery);
     try {
       await store(delivery.position);

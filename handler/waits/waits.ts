@@ -35,7 +35,8 @@ import type { Visit } from "../guesses/checkpoint_loops.ts";
 import type { Warn } from "../guesses/warnings.ts";
 import { otherTerms, type ReplayMismatchError, unseenRace } from "../replay/mismatches.ts";
 import type { Checkpoints } from "../steps/checkpoints.ts";
-import type { Backoff, Steps } from "../steps/steps.ts";
+import type { Backoff } from "../steps/parts.ts";
+import type { Steps } from "../steps/steps.ts";
 import { enterSection } from "../guesses/combinators.ts";
 import { type SignalWait, TakenSignals } from "../guesses/taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
@@ -55,6 +56,7 @@ export interface WaitParts {
   readonly log: (...parts: readonly unknown[]) => void;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
+  readonly hasLatestRevision: boolean;
   readonly signal: () => AbortSignal;
   /** Rejects when the attempt is over. */
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
@@ -93,6 +95,8 @@ interface PendingWait {
   readonly isInPlace: boolean;
   readonly signalWait: SignalWait | undefined;
   readonly settle: (outcome: PlacedOutcome) => void;
+  /** `DeliveryQueue.appended` when the handler began it. */
+  readonly appended: number;
   /** Set until the node has it. */
   unsent: NewWait | undefined;
   /** Its items are being sent. */
@@ -137,6 +141,14 @@ export class Waits {
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
+    const { deliveries, steps } = this.#parts;
+    const listeners = call.backoff?.listeners ?? new Listeners(deliveries);
+    const value = this.#begin(call, listeners);
+    if (call.backoff !== undefined) return value;
+    return Watched.of(steps.unwinding.unlessOver(call.name, value), listeners);
+  }
+
+  #begin<Value>(call: WaitCall<Value>, listeners: Listeners): Promise<Value> {
     const { deliveries, guard, hold, warn } = this.#parts;
     if (deliveries.isHalted || deliveries.isClosed) return never();
     const { kind, name, check, backoff } = call;
@@ -150,7 +162,6 @@ export class Waits {
     const fits = isNew || storedCheck === check || guard.isAccepted(key) ||
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
     const position = isNew ? undefined : stored?.position ?? Infinity;
-    const listeners = backoff?.listeners ?? new Listeners(deliveries);
     const ended = backoff === undefined
       ? this.#announce({ ...key, position, hasOtherTerms: !fits }, listeners)
       : undefined;
@@ -193,6 +204,7 @@ export class Waits {
         isInPlace: backoff?.isInPlace === true,
         signalWait,
         settle,
+        appended: deliveries.appended,
         unsent: undefined,
         isPreparing: false,
       };
@@ -200,7 +212,7 @@ export class Waits {
       if (isNew) this.#prepare(wait, { ...key, check }, call.terms(key));
     }
     deliveries.schedule();
-    return backoff === undefined ? Watched.of(value, listeners) : value;
+    return value;
   }
 
   /** Tells whether an earlier attempt has begun the next use of this name. */
@@ -353,8 +365,8 @@ export class Waits {
     if (isOver && !waits.some(({ listeners }) => listeners.holdsUpStep)) return;
     if (waits.some(({ work }) => this.#waitsForGuard(work))) return;
     const isIdle = isWaiting && !waits.some(({ isInPlace }) => isInPlace);
-    if (steps.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (handler.WT2)
-      return this.#exclusively(() => steps.storeErrors());
+    if (steps.writer.hasErrorsToStore && (isIdle || unsent.length > 0)) { // (handler.WT2)
+      return this.#exclusively(() => steps.writer.storeErrors());
     }
     const report = this.#reportOf(unsent);
     // A signal in the mailbox, or a fan-out without items, is worth a request, because that saves a replay.
@@ -391,10 +403,17 @@ export class Waits {
     );
     return {
       known: this.#known,
-      begin,
+      begin: begin.map((wait) => this.#withStepsSince(wait)),
       awaited,
       ...(this.#parts.hasRevision && { revision: REVISION }),
     };
+  }
+
+  /** A rerun from one of those steps keeps the wait. */
+  #withStepsSince(wait: NewWait): NewWait {
+    const { deliveries, hasLatestRevision } = this.#parts;
+    const stepsSince = deliveries.appended - this.#pending.get(waitId(wait))!.appended;
+    return hasLatestRevision && stepsSince > 0 ? { ...wait, stepsSince } : wait;
   }
 
   async #report(report: WaitReport): Promise<void> {

@@ -160,6 +160,7 @@ type newWait struct {
 	Total       *int   `json:"total,omitempty"`
 	Concurrency int    `json:"concurrency,omitempty"`
 	Undo        string `json:"undo,omitempty"`
+	StepsSince  int    `json:"stepsSince,omitempty"`
 
 	key string // which Name includes
 }

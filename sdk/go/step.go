@@ -376,6 +376,7 @@ func (a *attempt) storeStep(body reportBody) error {
 	if position := a.nextPosition(); a.Waits != nil || a.waits != nil {
 		body.Position = &position
 	}
+	a.noteStepBesideWaits()
 	report := a.worker.queueAwaited(a, body)
 	a.mu.Unlock()
 	err := a.stored(report)

@@ -149,6 +149,19 @@ func (ws *waits) open(w *wait) {
 	}
 }
 
+// noteStepBesideWaits counts a try for the waits that the node has yet to hear of, so that a rerun from its step
+// keeps them. The caller holds a.order and a.mu.
+func (a *attempt) noteStepBesideWaits() {
+	if a.waits == nil || !a.hasStartsRevision() {
+		return
+	}
+	for _, w := range a.waits.pending {
+		if w.unsent != nil {
+			w.unsent.StepsSince++
+		}
+	}
+}
+
 // openWaits reads the stored waits when they are first needed. The caller holds a.mu.
 func (a *attempt) openWaits() *waits {
 	if a.waits != nil {

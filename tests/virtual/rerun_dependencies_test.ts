@@ -95,10 +95,10 @@ Deno.test("a fan-out that a completed job has left goes on after a rerun", async
 });
 
 Deno.test("a call beside a fast step stays, also in later reruns, unlike one that followed at once", async () => {
-  const { start, rerun } = rerunNode({}, ({ step, after }) => ({
+  const { start, rerun } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       await step(ctx, "check");
-      await Promise.all([ctx.call("charge"), step(ctx, "tax", { work: () => after(20) })]);
+      await Promise.all([ctx.call("charge"), step(ctx, "tax")]);
       await ctx.call("ship");
     },
     charge: async (ctx) => (await ctx.sleep("100ms"), await step(ctx, "card")),

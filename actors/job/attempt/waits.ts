@@ -107,7 +107,11 @@ export type WaitTerms =
   | { readonly kind: "each"; readonly total: number; readonly concurrency: number } & ChildCall;
 
 /** `check` is stored for later attempts, which compare it to find out whether this is the same wait. */
-export type NewWait = WaitKey & WaitTerms & { readonly check?: string | undefined };
+export type NewWait = WaitKey & WaitTerms & {
+  readonly check?: string | undefined;
+  /** How many tries of steps were stored between the handler's call and this report. */
+  readonly stepsSince?: number | undefined;
+};
 
 /** The waits of an attempt. A report with an outdated `known` changes nothing, so it is safe to repeat. */
 export interface WaitReport {

@@ -218,8 +218,9 @@ function newWaitsOf({ waits = NO_WAITS }: JobState, { begin }: WaitReport): read
 }
 
 function opened(wait: NewWait, change: WaitsChange, moment: Moment): OpenWait {
-  const { kind, name, turn, check } = wait;
-  const { nowMs, steps: afterSteps } = moment;
+  const { kind, name, turn, check, stepsSince = 0 } = wait;
+  const { nowMs, steps } = moment;
+  const afterSteps = steps && Math.max(0, steps - stepsSince);
   const open = { kind, name, turn, check, sinceMs: nowMs, afterSteps, round: change.waits.begun };
   if (wait.kind === "each" && wait.total === 0) return open;
   if (wait.kind === "call" || wait.kind === "each") {

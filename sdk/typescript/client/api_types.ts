@@ -4790,6 +4790,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly stepsSince?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
         } | {
@@ -4798,6 +4799,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly stepsSince?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
             readonly signal: string;
@@ -4807,6 +4809,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly stepsSince?: number;
             readonly request: string;
             readonly payload: string;
             readonly detached?: boolean;
@@ -4817,6 +4820,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly stepsSince?: number;
             readonly request: string;
             readonly payload: string;
             readonly total: number;

@@ -114,6 +114,27 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(requestsOf(balancer, id).filter(isAlone), []);
   },
 
+  async "attempt: a rerun keeps the child that was called beside its step, and no later one"(
+    scene,
+  ) {
+    const worker = await scene.worker();
+    const call = (text: string): Action => ({
+      op: "wait",
+      kind: "call",
+      name: scene.name("script"),
+      as: text,
+      payload: { do: [say(text)] },
+    });
+    const beside = { op: "beside", of: [call("charge")], do: [work("tax")] };
+    const id = await scene.script([work("check"), beside, call("ship")]);
+    await scene.ends(id);
+    await scene.api("POST", `/job/${id}/retry`, { fromStep: "tax" });
+    await scene.ends(id);
+    await worker.says(await scene.script([say("last")]), "last");
+    const ran = worker.said(id, { descendants: true }).map(({ text }) => text);
+    assert.deepEqual(ran.sort(), ["charge", "check", "ship", "ship", "tax", "tax"]);
+  },
+
   async "attempt: only a heartbeat has the starts of steps that succeed one after another"(scene) {
     const balancer = await watchedWorker(scene);
     const id = await scene.script(["a", "b", "c", "d"].map((name) => work(name)));

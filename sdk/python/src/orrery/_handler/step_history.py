@@ -42,6 +42,8 @@ class Wait:
     """A short backoff, for which the job isn't suspended."""
     given_before: int = 0
     """How many stored results the handler had got when it called this."""
+    tries_before: int = 0
+    """How many tries of steps this attempt had sent by then."""
 
     @property
     def change(self) -> str:

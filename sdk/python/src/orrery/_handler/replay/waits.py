@@ -89,6 +89,8 @@ class Waits:
         self._held_steps: list[_StepReport] = []
         self._unsettled: list[Future[Verdict]] = []
         self._storing = 0
+        self._tries = 0
+        """Those that were sent as they ended, unlike errors that the handler had got before."""
         self._reporting = False
         self._answered: object = None
 
@@ -272,7 +274,8 @@ class Waits:
             for wait in self._pending.values()
             if wait.is_awaited and (not wait.is_new or wait in begin)
         ]
-        report = {"known": self._known, "begin": [w.unsent for w in begin], "awaited": awaited}
+        terms = [self._terms_of(wait) for wait in begin]
+        report = {"known": self._known, "begin": terms, "awaited": awaited}
         if attempt.is_revised:
             report["revision"] = REVISION
         # A signal in the mailbox is worth a request, because that saves a replay.
@@ -328,9 +331,15 @@ class Waits:
         outcome = self._ended.get(wait_id)
         is_new = outcome is None and wait_id not in self._open
         wait = Wait(wait_id, {"kind": kind, "name": name, "turn": turn}, is_new, outcome)
+        wait.tries_before = self._tries
         if outcome is None:
             self._pending[wait_id] = wait
         return wait
+
+    def _terms_of(self, wait: Wait) -> dict[str, Any] | None:
+        """A rerun from a step that was stored since the handler's call keeps the wait."""
+        since = self._tries - wait.tries_before if self._attempt.has_revision_4 else 0
+        return {**wait.unsent, "stepsSince": since} if wait.unsent and since else wait.unsent
 
     def _leave(self, report: dict[str, Any]) -> None:
         if self.working > 0:
@@ -372,6 +381,7 @@ class Waits:
             report = self._held_steps.pop(0)
             if (position := report.failed_at) is None:
                 position = report.step.position = self.length
+                self._tries += 1
             else:
                 for later in (*self._held_steps, *self._failed):
                     if later.failed_at is not None:
