@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 
@@ -68,8 +69,9 @@ class Request(BaseHTTPRequestHandler):
         length = int(self.headers["content-length"])
         if length > 3 << 20:
             return  # The connection closes while the worker is still sending.
-        body = json.dumps(self.server.answer(json.loads(self.rfile.read(length)))).encode()
-        self.send_response(200)
+        answer = self.server.answer(json.loads(self.rfile.read(length)))
+        body = json.dumps(answer).encode()
+        self.send_response(answer.get("status", 200))
         self.send_header("content-length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -129,6 +131,68 @@ def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
     [end] = node.reports
     assert (end["kind"], end["retryable"]) == ("failed", False)
     assert "too large" in end["error"]["message"]
+
+
+class OlderNode(Node):
+    def answer(self, request: dict[str, Any]) -> dict[str, Any]:
+        errors = [
+            {"path": f"worker.handlers[0].{name}", "message": "unknown field"}
+            for name in request["worker"]["handlers"][0].keys() & {"delivery", "priority"}
+        ]
+        return {"status": 400, "errors": errors} if errors else super().answer(request)
+
+
+def test_an_older_node_is_spared_delivery_but_no_other_option() -> None:
+    def run(ctx: orrery.Context, payload: None) -> None: ...
+
+    with contextlib.contextmanager(serve)(OlderNode()) as node:
+        node.add("run", 1)
+        with orrery.Worker(
+            [orrery.handler(delivery="at-most-once")(run)], url=node.url, lease=LEASE
+        ):
+            assert eventually(lambda: node.reports)
+        urgent = orrery.handler(delivery="at-most-once", priority=9)(run)
+        with pytest.raises(orrery.RefusedError, match=r"too old .* priority: it needs 0\.6\.0"):
+            orrery.Worker([urgent], url=node.url).start()
+
+
+@pytest.mark.parametrize("slots", [0, 1])
+def test_attempts_without_room_go_back(node: Node, slots: int) -> None:
+    """The answer was on its way when the worker paused, or lowered its concurrency."""
+    has_started, may_end = threading.Event(), threading.Event()
+    answer = node.answer
+
+    def late(request: dict[str, Any]) -> dict[str, Any]:
+        if "poll" in request:
+            has_started.wait()
+            worker.set_concurrency(slots) if slots else worker.pause()
+        return answer(request)
+
+    @orrery.handler
+    def hold(ctx: orrery.Context, payload: None) -> None:
+        may_end.wait()
+
+    node.add("hold", 3)
+    worker = orrery.Worker([hold], url=node.url, lease=LEASE)
+    # Nothing can withdraw an answer that has arrived.
+    with (
+        mock.patch.object(node, "answer", late),
+        mock.patch.object(Connection, "withdraw_poll"),
+        worker,
+    ):
+        has_started.set()
+        told = {"held": ["hold-0"][:slots], "finishedPoll": 1}
+        assert eventually(lambda: told in [one.get("heartbeat") for one in node.requests])
+        may_end.set()
+    assert [report["token"] for report in node.reports] == told["held"]
+
+
+def test_a_paused_worker_sends_heartbeats(node: Node) -> None:
+    worker = orrery.Worker([orrery.handler("idle")(lambda ctx, payload: None)], url=node.url)
+    worker.pause()
+    with worker:
+        assert eventually(lambda: any("heartbeat" in one for one in node.requests))
+    assert not any("poll" in one for one in node.requests)
 
 
 @pytest.mark.parametrize("revision", [3, 4])

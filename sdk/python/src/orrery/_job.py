@@ -39,6 +39,12 @@ class Job:
         return self.raw.get("status")
 
     @property
+    def unique_key(self) -> str | None:
+        """The key of its option `unique`."""
+        key: str | None = self.raw.get("uniqueKey")
+        return key
+
+    @property
     def retrying_group(self) -> str | None:
         """The failure group of a job that waits for a retry, its own or a step's."""
         group: str | None = self.raw.get("retryingGroup")

@@ -319,6 +319,24 @@ class Calls:
                     return job
             raise
 
+    def by_unique_key(
+        self, method: Literal["GET", "DELETE"], key: str, queue: str | None
+    ) -> Call[Job | None]:
+        if not isinstance(key, str):
+            raise UnsendableError(f"this call needs a unique key as text, but got {key!r}")
+        path = _with_query("/jobs/unique", {"key": key, "queue": queue})
+        try:
+            # A second cancellation could meet another job of the key.
+            response, _ = yield from self._send(method, path, None, repeatable=method == "GET")
+        except RefusedError as error:
+            if error.status not in (404, 405):
+                raise
+            if "uniqueKey" in error.problem:
+                return None
+            detail = "this node can't find jobs by their unique key: upgrade it to 0.6.0 or later"
+            raise RefusedError(error.status, {**error.problem, "detail": detail}) from None
+        return read_job(response.body)
+
     def revoke(self, job_id: str) -> Call[Job]:
         path = f"{job_path(job_id)}/revoke"
         response, _ = yield from self._send("POST", path, None, repeatable=True)
@@ -377,7 +395,7 @@ class Calls:
         path: str,
         body: bytes | None,
         headers: Mapping[str, str] | None = None,
-        repeatable: bool = False,
+        repeatable: bool | None = None,
         ages: Sequence[RetryAge] = (),
         plain: Callable[[], object] | None = None,
     ) -> Call[tuple[Response, bool]]:
@@ -386,7 +404,8 @@ class Calls:
         `ages` has one for each job or flow that the request submits. `plain` gives the body
         without trace contexts.
         """
-        repeatable = repeatable or method in ("GET", "PUT", "DELETE")
+        if repeatable is None:
+            repeatable = method in ("GET", "PUT", "DELETE")
         doubtful = False
         attempt = 0
         while True:
@@ -437,6 +456,8 @@ class Calls:
         try:
             return Outcome("accepted", (yield from self.submit(request)).id)
         except RefusedError as error:
+            if _is_id_taken(error.problem):
+                return Outcome("exists", request.get("id"), error.problem)
             return Outcome("unknown" if error.doubtful else "refused", None, error.problem)
 
     def _submit_batch(self, items: list[_BulkItem]) -> Call[None]:

@@ -98,6 +98,17 @@ class Client:
         """The handle of an existing job. Sends no request."""
         return JobHandle(self, Submitted(job_id), None)
 
+    def find_unique(self, key: str, *, queue: str | None = None) -> Job | None:
+        """The latest job with this `unique` key, while it is unfinished or holds the key.
+
+        An API key with namespaces must name the job's `queue`.
+        """
+        return self._run(self._calls.by_unique_key("GET", key, queue))
+
+    def cancel_unique(self, key: str, *, queue: str | None = None) -> Job | None:
+        """Cancels the job of `find_unique`, and returns it. `None`: there is none."""
+        return self._run(self._calls.by_unique_key("DELETE", key, queue))
+
     def jobs(
         self,
         *,

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine, Mapping
-from typing import Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
-from .._protocol.options import Retry
+from .._protocol.options import JobDefaults, Retry
 from .._protocol.task_settings import Delivery
 from .._values.durations import Duration
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
-from .definition import Handler, Schedules, declared_of
+from .definition import Handler, Schedules, checked_defaults, declared_of
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -46,6 +49,7 @@ def handler(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    **defaults: Unpack[JobDefaults],
 ) -> _Decorator: ...
 def handler(
     name: str | Callable[..., Any] | None = None,
@@ -57,6 +61,7 @@ def handler(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    **defaults: Unpack[JobDefaults],
 ) -> Handler[Any, Any] | _Decorator:
     """Makes a handler of a function `(ctx, payload)`, with `def` or `async def`.
 
@@ -67,9 +72,11 @@ def handler(
         timeout: the longest that one attempt may run, for jobs without their own.
         grace: the time to clean up after an attempt was told to stop. Default: 5 s.
         schedule: when it runs by itself, such as `{"cron": "0 2 * * *"}`. In a list of
-            several, each has an `id`.
+            several, each has an `id`. It takes the options of jobs too, except `queue`.
         strict: its replays follow fixed rules and never guess. Default: as the worker says.
-        delivery: of the jobs that are submitted with this object, and those of its schedules.
+        delivery: of jobs without their own.
+        defaults: likewise `priority`, `expires`, `sla`, `tags`, `retention`, `concurrency_key` and
+            `metadata`.
     """
     if callable(name):
         return Handler(name, None, {})
@@ -81,5 +88,6 @@ def handler(
         schedule=schedule,
         strict=strict,
         delivery=delivery,
+        **checked_defaults(defaults, "handler"),
     )
     return _Decorator(name, declared)

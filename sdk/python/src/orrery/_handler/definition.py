@@ -8,10 +8,11 @@ import inspect
 import logging
 import typing
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
 from typing import Any, Generic, TypeVar
 
 from .._errors import UnsendableError
-from .._protocol.options import for_api
+from .._protocol.options import JobDefaults, for_api
 from .._protocol.task_results import read_any_result
 from .._protocol.task_settings import checked_choice, task_settings
 from .._values.annotations import shape_in, signature_of
@@ -48,6 +49,8 @@ class Handler(Generic[P, R]):
         self.queue: str | None = declared.get("queue")
         self.is_async = inspect.iscoroutinefunction(function)
         self.grace_seconds = milliseconds(declared.get("grace", "5s"), "grace") / 1000
+        if isinstance(declared.get("expires"), datetime):
+            raise ValueError(f"{self.name}: expires is for all its jobs, so give it a duration")
         self.declaration = for_api({"name": self.name, **declared})
         self.strict: bool | None = self.declaration.pop("strict", None)
         """`None`: as its worker says."""
@@ -96,14 +99,16 @@ class Handler(Generic[P, R]):
 
         def completed(one: Mapping[str, Any]) -> dict[str, Any]:
             zone = timezone if "cron" in one or "rrule" in one else None
-            return {**declared_of(timezone=zone, delivery=self._delivery_for()), **one}
+            delivery = self._delivery_for(one.get("retry"))
+            return {**declared_of(timezone=zone, delivery=delivery), **one}
 
-        schedule = self.declaration.get("schedule")
+        declaration = self.declaration | declared_of(delivery=self._delivery_for())
+        schedule = declaration.get("schedule")
         if isinstance(schedule, Mapping):
-            return {**self.declaration, "schedule": completed(schedule)}
+            return {**declaration, "schedule": completed(schedule)}
         if isinstance(schedule, list):
-            return {**self.declaration, "schedule": [completed(one) for one in schedule]}
-        return self.declaration
+            return {**declaration, "schedule": [completed(one) for one in schedule]}
+        return declaration
 
     def _write_payload(self, payload: object, what: str) -> object:
         """Raises an `UnsendableError` unless `read_payload` would give it back."""
@@ -164,6 +169,12 @@ def allows_retries(retry: object) -> bool:
 def declared_of(**arguments: object) -> dict[str, Any]:
     """The arguments that a decorator was given."""
     return {key: value for key, value in arguments.items() if value is not None}
+
+
+def checked_defaults(defaults: JobDefaults, decorator: str) -> JobDefaults:
+    if unknown := defaults.keys() - JobDefaults.__annotations__.keys():
+        raise TypeError(f"{decorator}() got an unexpected keyword argument {min(unknown)!r}")
+    return defaults
 
 
 def by_name(handlers: Iterable[Handler[Any, Any]]) -> dict[str, Handler[Any, Any]]:

@@ -25,6 +25,9 @@ class Runners(Protocol):
     def conclude(self, attempt: Attempt, verdict: Verdict) -> None:
         """The attempt's end has this verdict. Called once, with the session's lock held."""
 
+    def resize(self, slots: int) -> None:
+        """So many attempts may run from now on. Called with the session's lock held."""
+
     def close(self) -> None: ...
 
 
@@ -53,6 +56,9 @@ class Threads:
         with self._lock, contextlib.suppress(RuntimeError):
             self._announcing += 1
             self._run_in_threads([functools.partial(self._announce, attempt, verdict)])
+
+    def resize(self, slots: int) -> None:
+        """Threads are started as they are needed."""
 
     def close(self) -> None:
         with self._lock:

@@ -105,6 +105,18 @@ class SubmitOptions(JobOptions, total=False):
     throttle: Throttle
 
 
+class JobDefaults(TypedDict, total=False):
+    """With `queue`, `retry`, `timeout` and `delivery`: what a handler declares for its jobs."""
+
+    priority: int
+    expires: Duration
+    sla: Sla
+    tags: Sequence[str]
+    retention: Retention
+    concurrency_key: str
+    metadata: Mapping[str, str]
+
+
 class _HasName(TypedDict):
     name: str | Named
 
@@ -125,6 +137,19 @@ _DURATIONS_WITHIN = frozenset({("retry", "max"), ("schedule", "jitter")})
 
 def camel_case(name: str) -> str:
     return re.sub(r"_([a-z])", lambda match: match[1].upper(), name) if "_" in name else name
+
+
+_DEFAULTED = tuple(map(camel_case, JobDefaults.__annotations__))
+
+
+def with_defaults(request: dict[str, Any], declaration: Mapping[str, Any]) -> dict[str, Any]:
+    """As a node applies a handler's `JobDefaults`: objects are merged field by field."""
+    filled = dict(request)
+    for name in declaration.keys() & _DEFAULTED:
+        default, own = declaration[name], filled.setdefault(name, declaration[name])
+        if isinstance(default, Mapping) and isinstance(own, Mapping):
+            filled[name] = {**default, **own}
+    return filled
 
 
 def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
@@ -159,7 +184,10 @@ def payload_for(job: object, payload: object, what: str = "the payload") -> obje
 def job_request(
     job: str | Named, options: Mapping[str, Any], what: str = "the payload"
 ) -> dict[str, Any]:
-    """The body of a submission. A handler supplies its name, queue and delivery."""
+    """The body of a submission. A handler supplies its name and its defaults.
+
+    A node knows these too, but only once a worker has declared them.
+    """
     if "payload" in options:
         options = {**options, "payload": payload_for(job, options["payload"], what)}
     if (node := stand_in.active) is not None:
@@ -172,7 +200,8 @@ def job_request(
     delivery_for = getattr(job, "_delivery_for", None)
     if delivery_for is not None and (delivery := delivery_for(request.get("retry"))):
         request.setdefault("delivery", delivery)
-    return request if "schedule" in request else with_caller(request)
+    request = request if "schedule" in request else with_caller(request)
+    return with_defaults(request, getattr(job, "declaration", {}))
 
 
 def child_job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:

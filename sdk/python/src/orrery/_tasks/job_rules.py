@@ -28,6 +28,7 @@ _ON_CONFLICT = ("reject", "keep", "replace", "queue-one")
 OF_CALLER = ("metadata", "traceContext")
 """Child jobs inherit these fields, and a repeated request may differ in them."""
 SHARED_KEYS = ("unique", "debounce", "throttle")
+_RIVALS = (SHARED_KEYS, ("id", "debounce", "throttle"), ("delay", "runAt", "debounce", "throttle"))
 PAYLOAD_BYTES_MAX = 256 * 1024
 _TAGS_MAX = 20
 _TIMEOUT_MS_MAX = 7 * 86_400_000
@@ -62,7 +63,7 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
         raise Refusal(400, "must be at-least-once or at-most-once", "delivery")
     if request.get("unique", {}).get("onConflict", "keep") not in _ON_CONFLICT:
         raise Refusal(400, f"must be one of {', '.join(_ON_CONFLICT)}", "unique.onConflict")
-    for rivals in [("id", *SHARED_KEYS), ("delay", "runAt", "debounce", "throttle")]:
+    for rivals in _RIVALS:
         if len(keys := [key for key in rivals if key in request]) > 1:
             raise Refusal(400, f"can't be combined with {keys[1]}", keys[0])
     for kind in request.keys() & SHARED_KEYS:

@@ -20,10 +20,10 @@ from .._client.sync_client import JobHandle
 from .._client.transaction import submit_in, submit_in_async
 from .._errors import JobError
 from .._handler.attempt import current_attempt
-from .._handler.definition import Handler, Schedules, declared_of
+from .._handler.definition import Handler, Schedules, checked_defaults, declared_of
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
-from .._protocol.options import NewJob, Retry, SubmitOptions
+from .._protocol.options import JobDefaults, NewJob, Retry, SubmitOptions
 from .._protocol.task_results import read_any_result, write_task_result
 from .._protocol.task_settings import Delivery, task_settings
 from .._values.durations import Duration
@@ -311,6 +311,7 @@ def task(
     strict: bool | None = None,
     delivery: Delivery | None = None,
     base: type[TaskBase] | None = None,
+    **defaults: Unpack[JobDefaults],
 ) -> _Decorator: ...
 def task(
     name: str | Callable[..., Any] | None = None,
@@ -323,6 +324,7 @@ def task(
     strict: bool | None = None,
     delivery: Delivery | None = None,
     base: type[TaskBase] | None = None,
+    **defaults: Unpack[JobDefaults],
 ) -> Task[..., Any] | _Decorator:
     """Makes a task of a function with any parameters, with `def` or `async def`.
 
@@ -341,5 +343,6 @@ def task(
         strict=strict,
         delivery=delivery,
         base=base,
+        **checked_defaults(defaults, "task"),
     )
     return _Decorator(name, declared)

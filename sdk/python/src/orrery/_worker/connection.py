@@ -4,6 +4,7 @@ It sends the worker's declaration only until it has a digest for it.
 """
 
 import math
+import re
 import secrets
 import threading
 import time
@@ -12,6 +13,7 @@ from typing import Any, Literal, NamedTuple, get_args
 
 from .._errors import RefusedError, UnreachableError
 from .._protocol.http import OnLine, Response, Transport
+from .._protocol.options import JobDefaults, camel_case
 from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
@@ -22,6 +24,8 @@ _EARLY_VERDICTS = {"prefer": "early-verdicts"}
 _REQUEST_BYTES_MAX = 3 << 20
 _CONNECT_SECONDS_OF_SEVERAL = 4
 """A request can't be given up while it connects, so that must not take longer than a heartbeat."""
+_OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.(\w+)")
+_NEW_OPTIONS = frozenset(map(camel_case, JobDefaults.__annotations__))
 
 Kind = Literal["poll", "report"]
 """A worker that stops ends its polls before its reports. A heartbeat counts as a report."""
@@ -53,7 +57,8 @@ class Connection:
         self.digest: str | None = None
         self._urls = urls
         self._id: str = worker["id"]
-        self._declaration = to_bytes(worker, "a handler's declaration")
+        self._worker = worker
+        self._withdrawals = 0
         self._on_failure = on_failure
         self._streaming = [Streaming() for _ in urls]
         self._lock = threading.Lock()
@@ -78,7 +83,7 @@ class Connection:
 
         `on_verdicts` is for requests whose poll may wait.
         """
-        turn = self.turn
+        turn, withdrawals = self.turn, self._withdrawals
         at = turn % len(self._urls)
         transport = self._transports[at][kind]
         try:
@@ -90,12 +95,26 @@ class Connection:
             return answer
         except (RefusedError, UnreachableError) as error:
             # A single address may be a load balancer's, with the other requests at other nodes.
-            if self.has_several and not transport.is_aborted:
+            is_withdrawn = on_verdicts is not None and withdrawals != self._withdrawals
+            if self.has_several and not (transport.is_aborted or is_withdrawn):
                 is_silent = isinstance(error, UnreachableError)
                 self.leave(turn, is_silent)
                 if self._on_failure is not None:
                     self._on_failure(turn, is_silent)
             raise
+
+    def declare_concurrency(self, concurrency: int) -> None:
+        with self._lock:
+            if concurrency != self._worker["concurrency"]:
+                self._worker, self.digest = {**self._worker, "concurrency": concurrency}, None
+
+    def withdraw_poll(self, give_up: Callable[[], None] | None) -> None:
+        """Ends the poll that waits, which is no failure. `give_up` ends one that had reports."""
+        self._withdrawals += 1
+        if give_up is not None:
+            give_up()
+        for transports in self._transports:
+            transports["poll"].give_up()
 
     def advance(self, turn: int) -> None:
         with self._lock:
@@ -121,20 +140,27 @@ class Connection:
     def _exchange(
         self, transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None
     ) -> dict[str, Any]:
-        response = None
+        response, declared = None, self._worker
         if (digest := self.digest) is not None:
             worker = f'{{"id":"{self._id}","declaration":"{digest}"}}'.encode()
             response = _post(transport, worker + fields, timeout, on_line)
         # With 400, the node doesn't know the digest, or is too old to read one. It applied nothing.
         if response is None or response.status == 400:
             self.digest = None
-            response = _post(transport, self._declaration + fields, timeout, on_line)
+            response = _post(transport, _declaration(declared) + fields, timeout, on_line)
+            if "delivery" in _unknown_options(response):
+                older = _declaration(_without_delivery(declared))
+                response = _post(transport, older + fields, timeout, on_line)
+        if unknown := ", ".join(sorted(_unknown_options(response))):
+            detail = f"this node is too old for a handler's or schedule's {unknown}: it needs 0.6.0"
+            raise RefusedError(response.status, {**response.body, "detail": detail})
         if not response.ok:
             raise response.refusal()
         answer = response.body
         if not isinstance(answer, dict) or "verdicts" not in answer:
             raise UnreachableError(f"the response from {transport.url} isn't one of Orrery")
-        self.digest = answer.get("declaration")
+        with self._lock:
+            self.digest = answer.get("declaration") if declared is self._worker else None
         return answer
 
 
@@ -155,6 +181,29 @@ class _FirstLine:
             return
         self.after_ms = (time.monotonic() - self._sent_at) * 1000
         self._on_verdicts(verdicts, give_up)
+
+
+def _declaration(worker: Mapping[str, Any]) -> bytes:
+    return to_bytes(worker, "a handler's declaration")
+
+
+def _without_delivery(worker: Mapping[str, Any]) -> dict[str, Any]:
+    """For nodes before 0.6.0, which learn a handler's `delivery` only from each submission."""
+    handlers = [
+        {name: value for name, value in handler.items() if name != "delivery"}
+        for handler in worker["handlers"]
+    ]
+    return {**worker, "handlers": handlers}
+
+
+def _unknown_options(response: Response) -> set[str]:
+    """The options of jobs that a node before 0.6.0 has refused in a declaration."""
+    unknown = set()
+    for error in response.body.get("errors", ()) if response.status == 400 else ():
+        found = _OF_HANDLER.fullmatch(error.get("path", ""))
+        if found and error.get("message", "").startswith("unknown field"):
+            unknown |= {found[2]} & {*_NEW_OPTIONS, "retry", "timeout", "delivery"}
+    return unknown
 
 
 def _post(transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None) -> Response:

@@ -107,6 +107,7 @@ class Processes:
         self._orphans: dict[Attempt, Future[Verdict]] = {}
         """Those of them whose own children have ended."""
         self._closed = threading.Event()
+        self._count = count
         self._forker = Forker(serve)
         self._slots = [
             threading.Thread(target=self._serve, args=[one], name="orrery-slot", daemon=True)
@@ -124,6 +125,19 @@ class Processes:
             announcer.set_result(verdict)
         else:
             self._threads.conclude(attempt, verdict)
+
+    def resize(self, slots: int) -> None:
+        """The first processes that are idle end. A new slot is closed until it has its process."""
+        self._slots = [slot for slot in self._slots if slot.is_alive()]
+        while self._count > slots:
+            self._waiting.put(None)
+            self._count -= 1
+        while self._count < slots:
+            slot = threading.Thread(target=self._open_slot, name="orrery-slot", daemon=True)
+            slot.start()
+            self._session.close_slots(1)
+            self._slots.append(slot)
+            self._count += 1
 
     def close(self) -> None:
         self._closed.set()
@@ -147,6 +161,11 @@ class Processes:
             self._forker.close()
             raise
         return processes
+
+    def _open_slot(self) -> None:
+        if (process := self._start_another()) is not None:
+            self._session.close_slots(-1)
+            self._serve(process)
 
     def _serve(self, process: _Process | None) -> None:
         while process is not None and (attempt := self._waiting.get()) is not None:

@@ -25,6 +25,7 @@ from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdi
 from .._protocol.step_starts import begun_report
 from .connection import Connection, Endpoint, OnVerdicts
 from .heartbeat import Heartbeat
+from .queue_warnings import QueueWarnings
 
 logger = logging.getLogger("orrery")
 
@@ -57,6 +58,7 @@ class Session:
         hooks: Hooks,
         start_runners: Callable[["Session"], Runners],
         strict: bool,
+        is_paused: bool = False,
     ) -> None:
         self.strict = strict
         """The default of its handlers."""
@@ -68,6 +70,8 @@ class Session:
         self._handlers = handlers
         self._hooks = hooks
         self._concurrency: int = worker["concurrency"]
+        self._is_paused = is_paused
+        self._queue_warnings = QueueWarnings(worker.get("queues"))
         self._lease_seconds: float = worker["leaseMs"] / 1000
         self._connection = Connection(endpoint, worker)
         self._outbox = Outbox(self._begun_of)
@@ -88,6 +92,7 @@ class Session:
         self._reports_max = REPORTS_MAX
         self._last_poll = 0
         self._lost_poll = 0
+        self._withdrawn_poll: _Poll | None = None
         self._next_timer = math.inf
         self._state: str | None = None
         self._warned_at: float | None = None
@@ -160,6 +165,19 @@ class Session:
                 attempt.stop({"kind": "interrupted"})
         for attempt in cut:
             log_interruption(attempt)
+
+    def set_capacity(self, concurrency: int, is_paused: bool) -> None:
+        with self.lock:
+            if self._state or (concurrency, is_paused) == (self._concurrency, self._is_paused):
+                return
+            self._runners.resize(concurrency)
+            self._concurrency, self._is_paused = concurrency, is_paused
+            self._connection.declare_concurrency(concurrency)
+            self._tell(concurrency=concurrency, paused=is_paused, now=True)
+            if self._waiting_poll is not None and self._waiting_poll.free > self._room():
+                self._withdrawn_poll = self._waiting_poll
+                self._connection.withdraw_poll(self._give_up_poll)
+            self._can_poll.notify()
 
     def close_slots(self, count: int) -> None:
         """Takes no jobs for so many slots. A negative count opens them again."""
@@ -259,7 +277,7 @@ class Session:
                 answer = self._request(poll, [])
             except (RefusedError, UnreachableError) as error:
                 self._close_poll(poll, None, sent_at)
-                if self._state is None:
+                if self._state is None and poll is not self._withdrawn_poll:
                     self._warn(error)
                     failures += 1
                     with self.lock:
@@ -268,9 +286,13 @@ class Session:
                 failures = 0
                 self._close_poll(poll, answer, sent_at)
 
+    def _room(self) -> int:
+        """How many more attempts may run."""
+        return 0 if self._is_paused else max(0, self._concurrency - len(self._running))
+
     def _free_slots(self) -> int:
         """Those that neither an attempt nor a poll has."""
-        slots = self._concurrency - self._closed_slots - len(self._running)
+        slots = self._room() - self._closed_slots
         return min(slots, HELD_MAX - len(self._held)) - sum(self._open_polls.values())
 
     def _open_poll(self, wait_ms: int) -> _Poll | None:
@@ -287,7 +309,10 @@ class Session:
         return poll
 
     def _close_poll(self, poll: _Poll, answer: Any, sent_at: float) -> None:
-        """Starts the answer's attempts, unless they may have gone to another worker."""
+        """Starts the answer's attempts, unless they may have gone to another worker.
+
+        Those that there is no longer room for go back, like those of a lost answer.
+        """
         received = answer["attempts"] if answer else []
         tokens = [data["token"] for data in received]
         attempts = []
@@ -297,25 +322,26 @@ class Session:
                 self._waiting_poll = self._give_up_poll = None
             self._tell(add=tokens)
             now = time.monotonic()
-            if (
+            is_lost = (
                 answer is None
                 or self._state is not None
                 or poll.number <= self._heartbeat.given_up_poll
                 or now - sent_at - answer["waitedMs"] / 1000 > self._lease_seconds / 2
-            ):
-                self._dropped += tokens
+            )
+            room = 0 if is_lost else self._room()
+            if is_lost or len(tokens) > room:
+                self._dropped += tokens[room:]
                 self._lost_poll = max(self._lost_poll, poll.number)
                 self._tell()
                 self._forgotten.notify_all()
-            else:
-                for data in received:
-                    attempt = Attempt(
-                        self, self._handlers[data["name"]], data, self._hooks, self.strict
-                    )
-                    self._held[attempt.token] = self._running[attempt.token] = attempt
-                    if "timeoutMs" in data:
-                        self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
-                    attempts.append(attempt)
+            for data in received[:room]:
+                handler = self._handlers[data["name"]]
+                self._queue_warnings.note(handler, data)
+                attempt = Attempt(self, handler, data, self._hooks, self.strict)
+                self._held[attempt.token] = self._running[attempt.token] = attempt
+                if "timeoutMs" in data:
+                    self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
+                attempts.append(attempt)
             if self._free_slots() > 0:
                 self._can_poll.notify()
         if attempts:
@@ -361,6 +387,8 @@ class Session:
                 self._give_up_poll = give_up
                 if self._state is not None:
                     give_up()
+                elif poll is self._withdrawn_poll:
+                    self._connection.withdraw_poll(give_up)
             has_turn = False
             self._report_turn.release()
 
@@ -371,7 +399,7 @@ class Session:
         except (RefusedError, UnreachableError) as error:
             if has_turn:
                 self._batch_failed(reports, error)
-            elif self._state is None:
+            elif self._state is None and poll is not self._withdrawn_poll:
                 self._warn(error)
         if answer and has_turn:
             self._batch_answered(reports, answer["verdicts"])
@@ -473,7 +501,8 @@ class Session:
 
     def _tell_all(self) -> None:
         with self.lock:
-            self._tell(held=list(self._held), now=self._last_poll > 0)
+            capacity = {"concurrency": self._concurrency, "paused": self._is_paused}
+            self._tell(held=list(self._held), now=self._last_poll > 0, **capacity)
 
     def _tell(self, **message: object) -> None:
         """Brings the heartbeat process up to date."""

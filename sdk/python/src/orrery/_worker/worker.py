@@ -12,7 +12,7 @@ import secrets
 import socket
 import ssl
 import threading
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from .._client.default_client import configured
@@ -134,7 +134,6 @@ class Worker:
             "handlers": [one._announced(timezone) for one in self._handlers.values()],
             "queues": self._queues,
             "leaseMs": lease_ms,
-            "concurrency": self._slots,
             "name": name,
             "host": socket.gethostname()[:200],
             "sdk": SDK_NAME,
@@ -152,9 +151,50 @@ class Worker:
         self._endpoint = Endpoint([one.url for one in checked], checked[0].key, tls)
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
         self._lock = threading.Lock()
+        self._capacity_lock = threading.RLock()
+        """Not `_lock`, which a stop holds while handlers run."""
+        self._is_paused = False
+        self._is_child = False
         self._session: Session | None = None
         self._breakdown: OrreryError | None = None
         self._signals: queue.SimpleQueue[None] | None = None
+
+    @property
+    def concurrency(self) -> int:
+        """How many jobs may run at once. With `processes`, that is their number."""
+        return self._slots
+
+    @property
+    def is_paused(self) -> bool:
+        return self._is_paused
+
+    def set_concurrency(self, concurrency: int) -> None:
+        """Running jobs go on. With `processes`, children are started, or end once they are idle."""
+        most = HELD_MAX if self._processes is None else _PROCESSES_MAX
+        _check_count(concurrency or 0, "concurrency", most)
+        with self._changing_capacity():
+            self._slots = concurrency
+
+    def pause(self) -> None:
+        """Takes no more jobs until `resume()`. Running jobs go on, and it doesn't wait for them."""
+        with self._changing_capacity():
+            self._is_paused = True
+
+    def resume(self) -> None:
+        """Ends `pause()`, but not a pause that was set on the node."""
+        with self._changing_capacity():
+            self._is_paused = False
+
+    @contextlib.contextmanager
+    def _changing_capacity(self) -> Iterator[None]:
+        if self._is_child:
+            raise OrreryError(
+                "a child process can't change its worker: do that in the main process"
+            )
+        with self._capacity_lock:
+            yield
+            if (session := self._session) is not None:
+                session.set_capacity(self._slots, self._is_paused)
 
     def start(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
         """Starts taking jobs in the background.
@@ -172,18 +212,32 @@ class Worker:
             if self._session is not None:
                 raise OrreryError("the worker is already running")
             worker_id = f"{secrets.token_hex(8)}_in_{_process_mark()}"
-            worker = {"id": worker_id, "pid": os.getpid(), **self._description}
+            slots = self._slots
+            worker = {
+                "id": worker_id,
+                "pid": os.getpid(),
+                "concurrency": slots,
+                **self._description,
+            }
             hooks = self._hooks()
             # By default, `logging.config` switches off the loggers that it isn't told about.
             logger.disabled = False
 
             def start_runners(session: Session) -> Runners:
-                return self._runners(session, hooks, Threads(loop), self._break_down)
+                return self._runners(session, hooks, Threads(loop), slots, self._break_down)
 
             self._breakdown = None
-            self._session = Session(
-                self._endpoint, worker, self._handlers, hooks, start_runners, self._strict
+            session = Session(
+                self._endpoint,
+                worker,
+                self._handlers,
+                hooks,
+                start_runners,
+                self._strict,
+                self._is_paused,
             )
+            with self._changing_capacity():  # It may have changed during the start.
+                self._session = session
         logger.info(
             "The worker runs %s for %s", ", ".join(self._handlers), ", ".join(self._endpoint.urls)
         )
@@ -231,16 +285,16 @@ class Worker:
             nodes = [
                 stack.enter_context(Client(url, key, ssl_context=context_of(tls))) for url in urls
             ]
-            source = Source(nodes, self._queues)
+            source, slots = Source(nodes, self._queues), self._slots
             trial = Trial(
                 source,
                 self._handlers,
                 hooks,
                 strict=self._strict,
-                slots=self._slots,
+                slots=slots,
                 timeout=timeout,
             )
-            return trial.run(self._runners(trial, hooks, Threads(None), trial.break_down))
+            return trial.run(self._runners(trial, hooks, Threads(None), slots, trial.break_down))
 
     def _hooks(self) -> Hooks:
         return hooks_of([*sentry_middleware(), *opentelemetry_middleware(), *self._middleware])
@@ -258,7 +312,7 @@ class Worker:
 
     def _serve_if_spawned(self, hooks: Hooks) -> None:
         if (link := link_to_worker(self._handlers)) is not None:
-            logger.disabled = False
+            logger.disabled, self._is_child = False, True
             run_and_exit(Child(link, self._handlers, hooks, self._strict).serve)
 
     def _child_main(self, hooks: Hooks) -> Callable[[socket.socket], None]:
@@ -272,6 +326,7 @@ class Worker:
         repair = repairs_after_fork(bool(hooks_of(self._middleware).on_process_start))
 
         def serve(link: socket.socket) -> None:
+            self._is_child = True
             repair()
             Child(link, self._handlers, hooks, self._strict).serve()
 
@@ -282,11 +337,12 @@ class Worker:
         host: SlotHost,
         hooks: Hooks,
         threads: Threads,
+        slots: int,
         on_breakdown: Callable[[OrreryError], None],
     ) -> Runners:
         if self._processes is None:
             return threads
-        counts = (self._processes, self._jobs_per_process)
+        counts = (slots, self._jobs_per_process)
         return Processes(host, self._child_main(hooks), threads, *counts, on_breakdown)
 
     def _break_down(self, error: OrreryError) -> None:

@@ -15,7 +15,7 @@ from django.utils.json import normalize_json
 
 from .._client.default_client import default_client
 from .._errors import RefusedError, UnsendableError
-from .._protocol.options import SubmitOptions
+from .._protocol.options import JobDefaults, SubmitOptions
 from ._results import aware, new_result, payload_of, result_of_job
 from ._task_handlers import find_handler, handler_of
 
@@ -26,7 +26,13 @@ R = TypeVar("R")
 
 _PRIORITY_STEPS = (-49, -9, 0, 1, 2, 5, 10, 50, 100)
 """Django's priorities at which Orrery's 1 to 9 begin. Projects mostly use those near 0."""
-_OPTIONS = ("retry", "timeout", "expires", "retention", "delivery", "sla", "tags")
+_OPTIONS = (
+    "retry",
+    "timeout",
+    "delivery",
+    *sorted(JobDefaults.__annotations__.keys() - {"priority"}),
+)
+"""A task has its own queue and priority."""
 
 
 class OrreryBackend(BaseTaskBackend):

@@ -23,7 +23,7 @@ from ._replays import replay_page, replay_verdict
 from ._requests import not_modelled, parts_of, read_body
 from ._schedules import Schedules
 from ._stored_job import StoredJob
-from ._submissions import submit
+from ._submissions import find_unique, submit
 
 T = TypeVar("T")
 
@@ -89,6 +89,10 @@ class Api:
             case ["GET", "jobs"] if query == {"waitingFor": "any"}:
                 shown = [parse(job.text()) for job in jobs.unfinished if job.awaited]
                 return {"jobs": shown, "cursor": None}
+            case ["GET", "jobs", "unique"]:
+                return parse(find_unique(jobs, query.get("key", ""), query.get("queue")).text())
+            case ["DELETE", "jobs", "unique"]:
+                jobs.cancel(job := find_unique(jobs, query.get("key", ""), query.get("queue")))
             case ["GET", "schedules"]:
                 return deepcopy(self._schedules.page(query))
             case ["POST", "schedule", schedule_id, "trigger"]:

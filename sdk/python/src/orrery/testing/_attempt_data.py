@@ -14,7 +14,8 @@ _OUTCOMES_PER_PAGE = 250
 
 
 def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
-    if job.request.get("delivery") == "at-most-once":
+    delivery = job.request.get("delivery") or handler._delivery_for(job.request.get("retry"))
+    if delivery == "at-most-once":
         return {"attempts": 1}
     return job.request.get("retry") or handler.declaration.get("retry", {})
 
@@ -31,10 +32,11 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         "idempotencyKey": job.id if job.run == 1 else f"{job.id}#{job.run}",
         "fence": job.fence,
         "scheduledForMs": job.first_due_ms,
+        "createdAtMs": job.created_ms,
         "revision": _REVISION,
         **{
             name: job.request[name]
-            for name in (*OF_CALLER, "concurrencyKey")
+            for name in (*OF_CALLER, "concurrencyKey", "tags")
             if name in job.request
         },
         **job.history.for_attempt(),

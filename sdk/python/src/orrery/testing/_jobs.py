@@ -14,6 +14,7 @@ from typing import Any
 from .._handler.definition import Handler
 from .._handler.guesses.warnings import WorkerWarnings
 from .._job import JobState
+from .._protocol.options import with_defaults
 from .._tasks.job_rules import OF_CALLER, Refusal, is_time, moment_ms
 from ._agenda import Agenda
 from ._history import History, OpenWait, Signal
@@ -75,6 +76,7 @@ class Jobs:
         if "runAt" in request or is_time(request.get("expires", "")):
             self.catch_up()
         handler = self.handlers.get(request["name"])
+        request = with_defaults(request, handler.declaration if handler else {})
         job.request, job.payload = request, payload
         job.queue = request.get("queue") or (handler and handler.queue) or job.queue
         due_ms = moment_ms(request.get("runAt") or request.get("delay", "0s"), job.agenda.now_ms)
@@ -190,6 +192,16 @@ class Jobs:
         self._finished.append(job)
         if len(self._finished) > FINISHED_KEPT_MAX:
             self._forget(self._finished.popleft())
+
+    def free_id(self, job_id: str) -> None:
+        """Deletes the job that has it, if that has finished and is past its own `retention`."""
+        if (job := self.by_id.get(job_id)) is None or job.finished_ms is None:
+            return
+        ending = "completed" if job.state == "completed" else "failed"
+        kept = job.request.get("retention", {}).get(ending)
+        if kept is not None and moment_ms(kept, job.finished_ms) <= job.agenda.now_ms:
+            self._finished.remove(job)
+            self._forget(job)
 
     def _revive(self, job: StoredJob) -> None:
         self.unfinished[job] = None

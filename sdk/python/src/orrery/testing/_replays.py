@@ -25,6 +25,9 @@ class InTestThread:
     def conclude(self, attempt: Attempt, verdict: Verdict) -> None:
         attempt.release()
 
+    def resize(self, slots: int) -> None:
+        """A trial keeps its one slot."""
+
     def close(self) -> None:
         """It has no thread of its own."""
 

@@ -22,6 +22,9 @@ class StandIn(Handler[Any, Any]):
     def read_payload(self, value: object) -> Any:
         return value if self._real is None else self._real.read_payload(value)
 
+    def _delivery_for(self, retry: object = None) -> str | None:
+        return None if self._real is None else self._real._delivery_for(retry)
+
     def _write_result(self, result: object) -> object:
         if isinstance(result, NonCallableMock):
             return None  # The test has set no `return_value`.

@@ -93,6 +93,7 @@ class StoredJob:
             "priority": self.request.get("priority", 0),
             "tags": self.request.get("tags", []),
             "metadata": self.request.get("metadata"),
+            "uniqueKey": self.request.get("unique", {}).get("key"),
             "error": self.error,
             "progress": self.progress,
             "attempt": self.counted + (self.state == "running"),

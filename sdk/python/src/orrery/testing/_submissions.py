@@ -34,6 +34,8 @@ def submit(
         return earlier, None
     if earlier is not None and (how := _deduplicate(jobs, earlier, request, payload)):
         return earlier, how
+    if "id" in request:
+        jobs.free_id(request["id"])
     if request.get("id") in jobs.by_id:
         raise Refusal(409, f"a job with the id {request['id']} exists", "id", id=request["id"])
 
@@ -51,6 +53,13 @@ def submit(
     elif kind == "throttle" and earlier is not None and earlier.started_ms is not None:
         job.schedule(max(job.due_ms, moment_ms(request[kind]["every"], earlier.started_ms)))
     return job, None
+
+
+def find_unique(jobs: Jobs, key: str, queue: str | None) -> StoredJob:
+    job = jobs.by_key.get(("unique", key))
+    if job is None or (job.is_finished and not _has_key(job)) or queue not in (None, job.queue):
+        raise Refusal(404, f"the test node has no job with the unique key {key}", uniqueKey=key)
+    return job
 
 
 def _deduplicate(jobs: Jobs, job: StoredJob, request: dict[str, Any], payload: str) -> str | None:

@@ -65,6 +65,17 @@ class BaseContext:
         return str(self._data["queue"])
 
     @property
+    def tags(self) -> list[str]:
+        """The job's. Nodes before 0.6.0 don't tell, and it is empty."""
+        return list(self._data.get("tags", ()))
+
+    @property
+    def created_at(self) -> datetime:
+        """When the job was submitted. Nodes before 0.6.0 don't tell, and it is `scheduled_for`."""
+        created_ms = self._data.get("createdAtMs", self._data["scheduledForMs"])
+        return datetime.fromtimestamp(created_ms / 1000, timezone.utc)
+
+    @property
     def attempt(self) -> int:
         """The number of this attempt, from 1."""
         return int(self._data["attempt"])
