@@ -14,10 +14,10 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 class ProgramHook(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         clone = Path(self.root).parent.parent
-        if version == "editable" or not (clone / "tools/wheel.ts").exists():
+        if not (clone / "tools/wheel.ts").exists():
             raise RuntimeError(
-                "orrery-server can only be built as a wheel, in a whole clone of Orrery:"
-                " run `pip install ./sdk/python-server` there, without --editable"
+                "orrery-server can only be built in a whole clone of Orrery:"
+                " run `pip install ./sdk/python-server` there"
             )
         deno = distribution("deno")
         # Its `find_deno_bin` doesn't look in pip's environment for builds.
@@ -32,6 +32,9 @@ class ProgramHook(BuildHookInterface):
         )
         packages = os.path.join(self._folder.name, "node_modules")
         build_data["force_include"][packages] = "orrery_server/node_modules"
+        if version == "editable":
+            # uv asks for this. The code finds the program beside itself, so it is copied too.
+            build_data["force_include"][f"{self.root}/src/orrery_server"] = "orrery_server"
         # Like Deno, libzmq and esbuild are for one kind of machine, and for any Python.
         build_data["tag"] = message_from_string(deno.read_text("WHEEL") or "")["Tag"]
         build_data["pure_python"] = False

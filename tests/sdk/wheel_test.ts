@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { globSync } from "node:fs";
+import { cpSync, globSync } from "node:fs";
 import { dirname } from "node:path";
 import { isInstalled } from "../../tools/programs.ts";
 import { ROOT } from "../support/node_process.ts";
@@ -110,6 +110,16 @@ Deno.test("pip alone installs a node", { ignore: !isInstalled("python3") }, asyn
       env,
     });
   });
+  await test.step("it starts from another environment, as under `uv run --with`", async () => {
+    const other = workspace.path("other");
+    await run([python, "-m", "venv", "--without-pip", other]);
+    const [own, installed] = [other, `${cwd}/venv`].map((venv) =>
+      `${venv}/${globSync("lib/*/site-packages", { cwd: venv })[0]}`
+    );
+    await Deno.symlink(installed!, workspace.path("packages"));
+    await Deno.writeTextFile(`${own}/with.pth`, workspace.path("packages"));
+    await run([`${other}/bin/python`, "-m", "orrery_server", "--version"], { cwd, env });
+  });
   await onEachRuntime(test, ["python"], async (runtime, program) => {
     const venv = workspace.path(`venv-${runtime.version}`);
     const python = `${venv}/bin/python`;
@@ -120,4 +130,26 @@ Deno.test("pip alone installs a node", { ignore: !isInstalled("python3") }, asyn
     assertSmokePassed(runtime, await run([python, "-Werror", "smoke.py"], { cwd, env }));
   });
   assert.deepEqual(downloads, []);
+});
+
+Deno.test("an editable installation, which uv makes, has the program beside its code", {
+  ignore: !isInstalled("python3"),
+}, async () => {
+  await using workspace = await Workspace.create();
+  const [clone, venv] = [workspace.path("clone"), workspace.path("venv")];
+  cpSync(`${ROOT}sdk/python-server`, `${clone}/sdk/python-server`, { recursive: true });
+  // The test above builds the real program, which takes long.
+  await Deno.mkdir(`${clone}/tools`);
+  await Deno.writeTextFile(`${clone}/tools/wheel.ts`, "");
+  await Deno.writeTextFile(
+    `${clone}/tools/prepare.ts`,
+    `const folder = Deno.args[1] + "/node_modules/orrery/dist/gateway";
+    Deno.mkdirSync(folder, { recursive: true });
+    Deno.writeTextFileSync(folder + "/cli.js", "console.log('the program')");`,
+  );
+  const python = await pythonWithTools();
+  await run([python, "-m", "venv", "--without-pip", venv]);
+  const editable = ["--editable", `${clone}/sdk/python-server`];
+  await run([python, "-m", "pip", "--python", `${venv}/bin/python`, ...INSTALL, ...editable]);
+  assert.match(await run([`${venv}/bin/orrery`, "status"]), /the program/);
 });

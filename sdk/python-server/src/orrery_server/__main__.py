@@ -1,9 +1,11 @@
 """The program `orrery`, as pip installs it: bin/orrery.cjs for a machine without Node.js."""
 
+import contextlib
 import os
 import re
 import subprocess
 import sys
+from importlib.metadata import PackageNotFoundError, files
 from pathlib import Path
 
 from deno import find_deno_bin  # type: ignore[import-not-found, unused-ignore]
@@ -26,10 +28,19 @@ _NODES = {
 
 def main() -> None:
     """Becomes Deno, so that nothing stands in the way of signals and the exit code."""
-    command = [find_deno_bin(), *_arguments(sys.argv[1:])]
+    command = [_deno(), *_arguments(sys.argv[1:])]
     if sys.platform == "win32":  # There, `execve` doesn't wait for the program.
         sys.exit(subprocess.call(command, env=_environment()))
     os.execve(command[0], command, _environment())
+
+
+def _deno() -> str:
+    """`find_deno_bin` misses one in another environment, as under `uv run --with`."""
+    with contextlib.suppress(PackageNotFoundError):
+        for file in files("deno") or ():
+            if file.stem == "deno" and os.path.isfile(path := str(file.locate())):
+                return path
+    return str(find_deno_bin())
 
 
 def _arguments(words: list[str]) -> list[str]:
