@@ -76,11 +76,11 @@ export class Items {
 
   /** What shows that `later` is another item's; undefined: nothing. */
   otherness(error: ItemError, later: ItemUse): "round" | "branch" | undefined {
-    if (later.key === error.key) return undefined;
+    if (later.key === error.key || cleansUp(later, error)) return undefined;
     const { number, changes: [first] } = this.#keys.get(later.key)!;
     const isRound = number >= error.keysBefore &&
       this.#keys.get(error.key)!.changes.includes(first!);
-    return isRound ? "round" : error.isInBranch && !cleansUp(later, error) ? "branch" : undefined;
+    return isRound ? "round" : error.isInBranch ? "branch" : undefined;
   }
 }
 

@@ -55,7 +55,7 @@ func (e *stepErrors) noteUse(u use, from caller) int {
 		e.handlerUses++
 	}
 	e.uses++
-	e.items.noteUse(u, e.uses)
+	e.items.noteUse(u, e.uses, from)
 	return e.uses
 }
 

@@ -214,6 +214,18 @@ const BRANCHES: Rules = {
     attempts: 2,
     ran: "bookA bookB bookC releaseA releaseC bookB",
   },
+  "so does releasing the later rounds of a loop": {
+    code: [[
+      rethrown(
+        inTurn([flaky("book", "A")], [work("book", "B")], [work("book", "C")]),
+        work("release", "B"),
+        work("release", "C"),
+      ),
+    ]],
+    ends: "not retried",
+    attempts: 2,
+    ran: "bookA bookB bookC releaseB releaseC bookA",
+  },
   "so does a clean-up with a key of its own": {
     code: [[rethrown(settled([slow("book", "A")], [flaky("book", "B")]), work("release", "All"))]],
     ends: "not retried",

@@ -26,6 +26,8 @@ class Use(NamedTuple):
     key: str | None
     is_in_branch: bool
     """It did so in a thread or task that it has started."""
+    back_since: int = -1
+    """If the handler itself comes back to an earlier key: when this name was first used."""
 
 
 @dataclass(eq=False)
@@ -97,6 +99,10 @@ class StepErrors:
         self._last_error_at = -1
         self._items: dict[str | None, dict[str, int]] = {}
         """For each key: the kinds and names that were used with it, and when first."""
+        self._changes: dict[str, int] = {}
+        """When each of those was first used, with any key."""
+        self._last_key: str | None = None
+        """None if its use was in a branch."""
 
     def note_failure(self, step: Step) -> None:
         """The step has failed, now or in an earlier attempt. The handler has yet to hear of it."""
@@ -119,12 +125,18 @@ class StepErrors:
     def note_use(self, kind: str, name: str, is_in_branch: bool) -> Use:
         """The handler uses a step or wait."""
         now, key = next(self._clock), key_of(name) if self._is_strict else None
+        back_since = -1
         if key is not None:
-            self._items.setdefault(key, {}).setdefault(change_of(kind, name), now)
+            change = change_of(kind, name)
+            since = self._changes.setdefault(change, now)
+            if key in self._items and key != self._last_key and not is_in_branch:
+                back_since = since
+            self._items.setdefault(key, {}).setdefault(change, now)
+            self._last_key = None if is_in_branch else key
         for failure in self._failures.values():
             if failure.received_at is None and failure.is_received():
                 failure.received_at = now
-        return Use(now, key, is_in_branch)
+        return Use(now, key, is_in_branch, back_since)
 
     def note_completed(self, step: Step, use: Use) -> None:
         self._has_work = True
@@ -235,7 +247,8 @@ class StepErrors:
     def _is_other_item(self, failure: _Failure, later: Use) -> bool:
         """One beside the failed item, or in the next round of its loop."""
         key = failure.use.key
-        if key is None or later.key in (None, key):
+        cleans_up = later.back_since > failure.failed_at
+        if key is None or later.key in (None, key) or cleans_up:
             return False
         change, first_at = next(iter(self._items[later.key].items()))
         is_next_round = first_at > failure.failed_at and change in self._items[key]
