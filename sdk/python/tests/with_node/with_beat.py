@@ -34,6 +34,10 @@ WEEKLY = {"every": 7, "period": "days"}
 def clean(days: int = 1, *, dry: bool = False) -> None: ...
 
 
+@orrery.task(tags=["mail"], metadata={"team": "a"}, priority=7)
+def remind() -> None: ...
+
+
 def table(name: str) -> Any:
     return apps.get_model("django_celery_beat", name).objects
 
@@ -208,6 +212,14 @@ def test_what_beat_would_run_now_runs_once() -> None:
         row.save()
     assert set(actions()) == {"unchanged", "updated"}
     assert {path: len(runs(path)) for path in due} == due
+
+
+def test_a_task_keeps_its_defaults() -> None:
+    path = add("remind", "interval", WEEKLY, task=remind.name, headers='{"user": "b"}')
+    import_schedules()
+    job = ask(path)["job"]
+    assert (job["priority"], job["metadata"]) == (7, {"team": "a", "user": "b"})
+    assert "mail" in job["tags"]
 
 
 def test_a_late_run_does_not_expire_for_being_late() -> None:

@@ -6,7 +6,7 @@ from datetime import timedelta
 from typing import Any
 
 from .._handler.definition import Handler
-from .._protocol.options import job_request
+from .._protocol.options import job_request, with_defaults
 from .._protocol.trace_context import untraced
 from .._tasks.task import Task
 
@@ -34,7 +34,7 @@ def job_of(row: Any, handlers: Mapping[str, Handler[Any, Any]]) -> dict[str, Any
         for name, value in headers.items()
         if value is not None
     }
-    return job | {"metadata": metadata} if metadata else job
+    return with_defaults(job | {"metadata": metadata} if metadata else job, task.declaration)
 
 
 def rule_of(row: Any) -> dict[str, Any]:

@@ -167,9 +167,8 @@ class _Import:
         """Returns whether a run was due."""
 
         def put(timing: dict[str, Any], *tags: str) -> None:
-            self._send(
-                "PUT", "", {**timing, "overlap": "allow", "job": job | {"tags": [_TAG, *tags]}}
-            )
+            tagged = job | {"tags": [*job.get("tags", ()), _TAG, *tags]}
+            self._send("PUT", "", {**timing, "overlap": "allow", "job": tagged})
 
         stays_paused = not self._row.enabled or (self._state == "paused" and not self._resumes)
         if stays_paused:
