@@ -24,6 +24,8 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "submit": (id, queue) => ["mail", "--id", id, "--queue", queue],
   "update": (id) => [id, "--priority", "9"],
   "signal": (id) => [id, "approval"],
+  "unique get": (id, queue) => [id, "--queue", queue],
+  "unique cancel": (id, queue) => [id, "--queue", queue],
   "cancel-all": inQueue,
   "retry-all": inQueue,
   "run-all": inQueue,

@@ -32,6 +32,7 @@ import { calendarRoutes } from "./calendars/calendar_routes.ts";
 import { dashboardFileRoutes, dashboardRoute, dashboardSettingsRoute } from "./routes/dashboard.ts";
 import { documentationRoutes } from "./routes/documentation.ts";
 import { jobRoutes } from "./jobs/job_routes.ts";
+import { uniqueRoutes } from "./jobs/unique_routes.ts";
 import { waitRoutes } from "./jobs/wait_routes.ts";
 import { jobActionRoutes } from "./jobs/job_action_routes.ts";
 import { jobListRoutes } from "./jobs/job_list_routes.ts";
@@ -123,6 +124,7 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
     ...jobListRoutes(clock),
     ...jobActionRoutes(clock),
     ...jobRoutes(clock),
+    ...uniqueRoutes(clock),
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),
     ...queueRoutes(),

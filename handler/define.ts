@@ -400,6 +400,14 @@ export interface HandlerContext extends Submit {
   readonly jobId: string;
   /** The name of the job, and of its handler. */
   readonly name: string;
+  /** The queue that the job is in. */
+  readonly queue: string;
+  /** The job's. Nodes before 0.6.0 don't tell: then there are none. */
+  readonly tags: readonly string[];
+  /** The job's, or an empty object. */
+  readonly metadata: Readonly<Record<string, string>>;
+  /** When the job was created. Nodes before 0.6.0 don't tell: then it is `scheduledFor`. */
+  readonly createdAt: Date;
   /** 1 for the first. An attempt that was lost or interrupted is repeated under the same number. */
   readonly attempt: number;
   /** The number of the last attempt that the retry rules allow. Nodes of 0.3.0 don't tell: then it is `attempt`. */

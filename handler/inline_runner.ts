@@ -30,6 +30,7 @@ import {
   type AttemptOutcome,
   type AttemptReports,
   idempotencyKeyOf,
+  jobFactsOf,
 } from "../actors/job/attempt/attempt.ts";
 
 /** What built-in handlers know of a job beyond its `ctx`. An older owner sends no `queue` and no `series`. */
@@ -208,6 +209,7 @@ export class InlineRunner {
       begun: attempt.order.begun,
       stepKeys: attempt.order.stepKeys,
       concurrencyKey: attempt.order.concurrencyKey,
+      job: jobFactsOf(attempt.order),
       waits: attempt.order.waits,
       checkpointFinal: attempt.order.checkpointFinal,
       checkpointNote: attempt.order.checkpointNote,

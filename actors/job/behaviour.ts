@@ -33,7 +33,7 @@ import { reindex, setDismissed } from "./failure/dismiss.ts";
 import { hasHold, released } from "./failure/hold.ts";
 import type { JobEvents } from "./events.ts";
 import type { ExecutorPlace, JobEffect, JobMessage, JobReply, StartMessage } from "./messages.ts";
-import { forgetParent, purge } from "./commands/purge.ts";
+import { forgetParent, purge, purgeIfPastRetention } from "./commands/purge.ts";
 import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
@@ -271,7 +271,7 @@ function receive(
     case "update":
       return update(job, message.changes, context);
     case "purge":
-      return purge(job);
+      return message.ifPastRetention ? purgeIfPastRetention(job, context) : purge(job);
     case "forget-parent":
       return forgetParent(job, message.key, context);
     case "observe":

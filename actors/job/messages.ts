@@ -182,8 +182,8 @@ type JobOrder =
   }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }
-  /** A user purges a finished job. */
-  | { readonly kind: "purge" }
+  /** A user purges a finished job, or wants its id: then only if its retention is over. */
+  | { readonly kind: "purge"; readonly ifPastRetention?: true }
   /** The job with this key in its flow is being purged, and its result with it. */
   | { readonly kind: "forget-parent"; readonly key: string }
   /** An actor asks to be notified when the job ends. */

@@ -66,6 +66,8 @@ export interface JobSpec {
   readonly timeoutMs: number | null;
   readonly sla: SlaSpec;
   readonly delivery: "at-least-once" | "at-most-once";
+  /** It has asked for at-least-once itself, so its handler's `delivery` doesn't apply. */
+  readonly hasOwnDelivery?: true;
   /** As requested: repeated ones are dropped when the job is created. */
   readonly tags: readonly string[];
   /** How long it is kept after its end, ms; a cancelled job is kept like a failed one. */
@@ -86,6 +88,8 @@ export interface JobSpec {
   readonly metadata?: NamedTexts;
   /** SHA-256 of the canonical request, hex, when it came with an Idempotency-Key; else null. */
   readonly fingerprint: string | null;
+  /** Its unique key, after its queue and a NUL if its submitter has namespaces; absent: none, or from before 0.6.0. */
+  readonly uniqueKey?: string;
   /** The recurring schedule that created it; absent: none. */
   readonly scheduleId?: string;
   /** Its nominal time, ms; absent: `runAtMs`. */

@@ -132,6 +132,7 @@ export function orderOf(
     timeoutMs: spec.timeoutMs,
     notBeforeMs: job.runAtMs,
     scheduledForMs: spec.nominalAtMs ?? spec.runAtMs,
+    createdAtMs: job.createdAtMs,
     maxAttempts,
     spentBefore,
     fence,
@@ -145,6 +146,7 @@ export function orderOf(
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;
   if (spec.metadata !== undefined) order.metadata = spec.metadata;
+  if (spec.tags.length > 0) order.tags = spec.tags;
   if (spec.concurrencyKey !== null) order.concurrencyKey = spec.concurrencyKey;
   if (job.begun !== undefined) order.begun = job.begun.map(({ name, turn }) => ({ name, turn }));
   if (beginByMs !== undefined) order.beginByMs = beginByMs;

@@ -28,6 +28,7 @@ Deno.test("start() runs a due job under a token of its own", () => {
         timeoutMs: null,
         notBeforeMs: NOW_MS,
         scheduledForMs: NOW_MS,
+        createdAtMs: NOW_MS - 1_000,
         maxAttempts: 3,
         spentBefore: 0,
         steps: [],

@@ -13,6 +13,8 @@
  * another is released after that one's end, whichever nodes die.
  * unique.Q7. A finished job gets the key back before it is retried, for one of its versions, and that retry applies to no
  * other version. So the key is only given away once the job has a later one, even if the retry is slow or lost.
+ * unique.Q8. A job with an id of its own lies in another shard, so unique.Q5 can't hold for it. The key is reserved, the job is
+ * stored as waiting for it, and it is released only if the reservation is still there. So it never runs without the key.
  * Not here: the decision (dedup_rule.ts).
  * @module
  */
@@ -51,14 +53,18 @@ export interface ReadHolder {
   readonly instead: string | null;
   /** Its `retriedVersion`; null: none. Absent from versions before 0.5.0. */
   readonly insteadRetried?: number | null;
+  /** Its {@link claimOf}. Absent from versions before 0.6.0. */
+  readonly insteadClaim?: string | null;
 }
 
 /** A unique key's messages. */
 export type UniqueKeyMessage =
   /** Makes the job the holder, if the one that was read is the present one. */
   | ReadHolder & { readonly kind: "admit"; readonly holder: KeyHolder; readonly spec: JobSpec }
-  /** The same for a job that exists, and is about to be retried. */
+  /** The same without creating a job: it exists and is about to be retried, or the key is reserved for it. */
   | ReadHolder & { readonly kind: "readmit"; readonly holder: KeyHolder }
+  /** The job for which the key was reserved exists now. */
+  | { readonly kind: "stored"; readonly claim: string }
   | { readonly kind: "wake" }
   /** The answer to `look`; `startedAtMs`: the job's first start, if it is known. */
   | {
@@ -113,6 +119,12 @@ export function uniqueKeyId(hash: string): ActorId {
   return actorId(`${hash}${UNIQUE_KEY_ID_SUFFIX}`);
 }
 
+/** Changes when the job of a reservation is stored, so that nobody who has missed that job takes its place. */
+export function claimOf(holder: KeyHolder | null): string | null {
+  if (holder?.claim === undefined) return null;
+  return holder.stage === "reserved" ? `${holder.claim} reserved` : holder.claim;
+}
+
 /** The draft of a new key without a holder. It expires unless a job is admitted soon. */
 export function draftOfUniqueKey(id: ActorId, nowMs: number): Omit<Draft, "shard"> {
   const state: UniqueKeyState = { ...FREE, forgottenAtMs: nowMs + HOLDER_CHECK_EVERY_MS };
@@ -145,6 +157,8 @@ function receive(
     case "admit":
     case "readmit":
       return admit(state, message, nowMs);
+    case "stored":
+      return stored(state, message.claim, nowMs);
     case "wake":
       return wake(state, nowMs);
     case "looked":
@@ -165,15 +179,16 @@ function admit(
   nowMs: number,
 ): UniqueKeyStep {
   const { jobId = null, retriedVersion = null } = state.holder ?? {};
-  const { instead, insteadRetried = retriedVersion, holder } = message;
-  if (jobId !== instead || retriedVersion !== insteadRetried) {
+  const claim = claimOf(state.holder);
+  const { instead, insteadRetried = retriedVersion, insteadClaim = claim, holder } = message;
+  if (jobId !== instead || retriedVersion !== insteadRetried || claim !== insteadClaim) {
     return { state, reply: { kind: "outrun" }, effects: [] };
   }
   const { after } = holder;
   const step: UniqueKeyStep = {
     state: { holder, lookAtMs: nextLookMs(holder, nowMs), forgottenAtMs: null },
     reply: { kind: "admitted", atMs: nowMs },
-    effects: after === undefined ? [] : [{ kind: "watch", jobId: after }],
+    effects: releaseOf(holder),
   };
   if (message.kind === "readmit") return step;
   const waiting = after === undefined ? null : "key";
@@ -181,8 +196,26 @@ function admit(
   return { ...step, carries: { inserts } };
 }
 
-function nextLookMs({ dueAtMs, keptToMs, after }: KeyHolder, nowMs: number): number {
-  if (after !== undefined) return nowMs + PREDECESSOR_CHECK_EVERY_MS;
+/** (unique.Q8) */
+function stored(state: UniqueKeyState, claim: string | undefined, nowMs: number): UniqueKeyStep {
+  if (state.holder === null || state.holder.claim !== claim) {
+    return { state, reply: { kind: "outrun" }, effects: [] };
+  }
+  const reply = { kind: "admitted", atMs: nowMs } as const;
+  if (state.holder.stage !== "reserved") return { state, reply, effects: [] };
+  const holder: KeyHolder = { ...state.holder, stage: "stored" };
+  return { state: { ...state, holder }, reply, effects: releaseOf(holder) };
+}
+
+/** The next step towards the release of a job that waits for the key. */
+function releaseOf({ jobId, after, stage }: KeyHolder): UniqueKeyEffect[] {
+  if (stage === "reserved") return [];
+  if (after !== undefined) return [{ kind: "watch", jobId: after }];
+  return stage === "stored" ? [{ kind: "free", jobId }] : [];
+}
+
+function nextLookMs({ dueAtMs, keptToMs, after, stage }: KeyHolder, nowMs: number): number {
+  if ((after ?? stage) !== undefined) return nowMs + PREDECESSOR_CHECK_EVERY_MS;
   return Math.max(nowMs, dueAtMs, keptToMs) + HOLDER_CHECK_EVERY_MS;
 }
 
@@ -190,19 +223,22 @@ function nextLookMs({ dueAtMs, keptToMs, after }: KeyHolder, nowMs: number): num
 function wake(state: UniqueKeyState, nowMs: number): UniqueKeyStep {
   const { holder } = state;
   if (holder === null || state.lookAtMs === null) return { state, reply: DONE, effects: [] };
-  const { after, jobId } = holder;
-  const everyMs = after === undefined ? HOLDER_CHECK_EVERY_MS : PREDECESSOR_CHECK_EVERY_MS;
+  const { after, stage, jobId } = holder;
+  const [effect = { kind: "look", jobId } as const] = releaseOf(holder);
+  const everyMs = (after ?? stage) === undefined
+    ? HOLDER_CHECK_EVERY_MS
+    : PREDECESSOR_CHECK_EVERY_MS;
   return {
     state: { ...state, lookAtMs: nowMs + everyMs },
     reply: DONE,
-    effects: [after === undefined ? { kind: "look", jobId } : { kind: "watch", jobId: after }],
+    effects: [effect],
   };
 }
 
 /** The end that the holder waits for has come; the holder is notified until it has confirmed (unique.Q6). */
 function jobOver(state: UniqueKeyState, jobId: string): UniqueKeyStep {
   const { holder } = state;
-  const isAwaited = holder?.after === jobId;
+  const isAwaited = holder?.after === jobId && holder.stage !== "reserved";
   return {
     state,
     reply: DONE,
@@ -211,10 +247,10 @@ function jobOver(state: UniqueKeyState, jobId: string): UniqueKeyStep {
 }
 
 function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeyStep {
-  if (state.holder?.jobId !== jobId || state.holder.after === undefined) {
+  if (state.holder?.jobId !== jobId || releaseOf(state.holder).length === 0) {
     return { state, reply: DONE, effects: [] };
   }
-  const { after: _, ...holder } = state.holder;
+  const { after: _, stage: _stage, ...holder } = state.holder;
   const free = { ...state, holder, lookAtMs: nextLookMs(holder, nowMs) };
   return { state: free, reply: DONE, effects: [] };
 }
@@ -226,6 +262,9 @@ function looked(
   nowMs: number,
 ): UniqueKeyStep {
   const { holder } = state;
+  if (holder?.stage === "reserved" && holder.jobId === jobId) {
+    return over ? unreserved(holder, nowMs) : stored(state, holder.claim, nowMs);
+  }
   // The job may have been read before its retry.
   const isEarly = holder?.retriedVersion !== undefined &&
     nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
@@ -236,6 +275,16 @@ function looked(
     reply: DONE,
     effects: [],
   };
+}
+
+/** The job has not come. If it was to follow another, that one holds the key again. */
+function unreserved(
+  { jobId, after = jobId, dueAtMs }: KeyHolder,
+  nowMs: number,
+): UniqueKeyStep {
+  const holder = { jobId: after, dueAtMs, untilMs: null, keptToMs: nowMs };
+  const state = { holder, lookAtMs: nextLookMs(holder, nowMs), forgottenAtMs: null };
+  return { state, reply: DONE, effects: [] };
 }
 
 function indexingOf({ lookAtMs, forgottenAtMs }: UniqueKeyState): Indexing {

@@ -41,6 +41,11 @@ export interface KeyHolder {
   readonly everyMs?: number;
   /** Its job had ended, with this version, and got the key back for a manual retry (unique.Q7). */
   readonly retriedVersion?: number;
+  /** For a job with an id of its own: tells it from others that have had this id (unique.Q8). */
+  readonly claim?: string;
+  /** Such a job may not exist yet (`reserved`), or waits to be released (`stored`); absent: neither. */
+  readonly stage?: "reserved" | "stored";
+  readonly reservedAtMs?: number;
 }
 
 /** The relevant fields of the holder's job. */

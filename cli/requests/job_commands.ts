@@ -27,6 +27,10 @@ import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submissio
 import { sendForWholePage } from "./whole_page.ts";
 
 const PAGE = ["order", "limit", "cursor"] as const satisfies readonly OptionName[];
+const BY_UNIQUE_KEY = {
+  options: ["queue"],
+  meanings: { queue: "the job's queue; required for an API key with namespaces" },
+} as const;
 
 /** The commands by their names. */
 export const JOB_COMMANDS: Commands = {
@@ -139,6 +143,24 @@ export const JOB_COMMANDS: Commands = {
     request: (_, { queue }) => ({ path: `/jobs/counts${queryText({ queue })}`, show: countTable }),
   },
   "cancel": onOne("cancel a job", { method: "DELETE", suffix: "", example: "cancel order-7" }),
+  "unique get": {
+    takes: "KEY",
+    summary: "show the job that has a unique key",
+    ...BY_UNIQUE_KEY,
+    examples: ["unique get order-7"],
+    request: ([key], { queue }) => ({ path: uniquePath(key, queue), show: jobCard }),
+  },
+  "unique cancel": {
+    takes: "KEY",
+    summary: "cancel the job that has a unique key",
+    ...BY_UNIQUE_KEY,
+    examples: ["unique cancel order-7 --queue mail"],
+    request: ([key], { queue }) => ({
+      method: "DELETE",
+      path: uniquePath(key, queue),
+      show: jobLine,
+    }),
+  },
   "revoke": onOne("cancel a job unless it has started", {
     method: "POST",
     suffix: "/revoke",
@@ -181,6 +203,10 @@ function onOne(
     examples: [example],
     request: ([id]) => ({ method, path: job(id) + suffix, show: jobLine }),
   };
+}
+
+function uniquePath(key: string | undefined, queue: string | undefined): string {
+  return `/jobs/unique${queryText({ key, queue })}`;
 }
 
 function idempotent(values: Values): Readonly<Record<string, string>> {

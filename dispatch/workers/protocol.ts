@@ -74,6 +74,9 @@ export interface HandedAttempt {
   readonly traceparent: string | undefined;
   readonly traceContext?: NamedTexts | undefined;
   readonly metadata?: NamedTexts | undefined;
+  readonly tags?: readonly string[] | undefined;
+  /** Absent: `scheduledForMs`. */
+  readonly createdAtMs?: number | undefined;
   readonly concurrencyKey?: string | undefined;
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
@@ -111,6 +114,8 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     traceparent: order.trace?.parent,
     traceContext: order.traceContext,
     metadata: order.metadata,
+    tags: order.tags,
+    createdAtMs: order.createdAtMs === order.scheduledForMs ? undefined : order.createdAtMs,
     concurrencyKey: order.concurrencyKey,
     begun: order.begun,
     stepKeys: order.stepKeys,

@@ -9,6 +9,7 @@ import {
   type AttemptKey,
   type AttemptOrder,
   idempotencyKeyOf,
+  jobFactsOf,
   type StartingJob,
 } from "../../actors/job/attempt/attempt.ts";
 import type { WaitAnswer } from "../../actors/job/attempt/waits.ts";
@@ -129,6 +130,7 @@ export function wireOrderOf(
     parents: order.parents,
     idempotencyKey: hasOwnKey ? idempotencyKeyOf(order) : undefined,
     concurrencyKey: order.concurrencyKey,
+    job: jobFactsOf(order),
     traceparent: order.trace?.parent,
   };
 }

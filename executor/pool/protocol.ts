@@ -40,6 +40,7 @@ import {
   type AttemptOutcome,
   CHECKPOINT_CHARS_MAX,
   CHECKPOINT_NOTE_CHARS_MAX,
+  type JobFacts,
   type KeptStep,
   RESULT_CHARS_MAX,
   STATUS_CHARS_MAX,
@@ -77,6 +78,7 @@ export interface WireOrder {
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
   readonly concurrencyKey?: string | undefined;
+  readonly job?: JobFacts;
   /** It needs a sandbox of its own. */
   readonly exclusive: boolean;
   /** It must not begin from then on (ms, wall clock). */

@@ -57,6 +57,13 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
       flow(id: "${id}") ${asked("state")} jobs { nodes ${asked("payload")} } }`,
   }),
 };
+const byKey = (id: string, queue: string) => `?key=${id}&queue=${queue}`;
+/** The same for queries. */
+const QUERIES: Readonly<Record<string, (id: string, queue: string) => string>> = {
+  listReplays: () => "?name=mail",
+  getUniqueJob: byKey,
+  cancelUniqueJob: byKey,
+};
 /** Answered where people sign in; what they tell is nobody's in particular. */
 const FOR_BROWSERS: readonly string[] = ["signIn", "finishSignIn", "signOut"];
 /** Their path names what they make: an id that another team has is told to be taken, as by `POST`. */
@@ -76,7 +83,7 @@ async function operations() {
             path.replace(/\{\w+\}/, name).replace("{name}", "go")
           }`;
           const body = method === "get" ? undefined : BODIES[operationId]?.(id, queue);
-          return [operationId === "listReplays" ? `${line}?name=mail` : line, { body }] as const;
+          return [line + (QUERIES[operationId]?.(id, queue) ?? ""), { body }] as const;
         };
         return { operationId, needsKey, method, named: path.includes("{"), request };
       })

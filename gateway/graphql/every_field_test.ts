@@ -23,6 +23,8 @@ const LEVELS = 3;
 const ARGUMENTS: Readonly<Record<string, (id: string, queue: string) => unknown>> = {
   id: (id) => id,
   name: (_, queue) => queue,
+  key: (id) => id,
+  queue: (_, queue) => queue,
   job: (id, queue) => ({ id, ...jobOf(queue) }),
   jobs: (id, queue) => [{ id, ...jobOf(queue) }],
   changes: () => ({ priority: 9 }),
@@ -70,7 +72,8 @@ function selection(type: TypeNode, levels: number): string {
 function documentOf(root: string, field: FieldDefinitionNode) {
   const args = field.arguments ?? [];
   const isGiven = ({ name, type }: InputValueDefinitionNode) =>
-    type.kind === Kind.NON_NULL_TYPE || name.value === "filter";
+    type.kind === Kind.NON_NULL_TYPE || name.value === "filter" ||
+    name.value === "queue" && /uniqueJob$/i.test(field.name.value);
   const given = args.filter(isGiven);
   const isPage = args.some(({ name }) => name.value === "limit");
   const declared = given.map(({ name, type }) =>

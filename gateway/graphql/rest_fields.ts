@@ -35,6 +35,7 @@ export type RestFields = Readonly<Record<string, RestField>>;
 /** The fields of `Query`. */
 export const QUERIES: RestFields = {
   job: { request: ({ id }) => get(one("job", id)), orNull: true },
+  uniqueJob: { request: (args) => get("/jobs/unique", args), orNull: true },
   jobs: { request: (args) => get("/jobs", args), pick: pageOf("jobs") },
   counts: { request: (args) => get("/jobs/counts", args), pick: countsOf },
   history: { request: (args) => get("/history", args) },
@@ -61,6 +62,10 @@ export const MUTATIONS: RestFields = {
   },
   submitJobs: { request: ({ jobs }) => post("/jobs", jobs) },
   cancelJob: { request: ({ id }) => remove(one("job", id)) },
+  cancelUniqueJob: {
+    request: (args) => ({ ...get("/jobs/unique", args), method: "DELETE" }),
+    orNull: true,
+  },
   retryJob: {
     request: ({ id, payload, fromStart, acceptChange, fromStep, fromTurn, rerunId }) => {
       const edit = {

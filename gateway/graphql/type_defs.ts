@@ -183,6 +183,8 @@ const ROOTS = /* GraphQL */ `
   type Query {
     "Null if the job does not exist or the key may not see it."
     job(id: ID!): Job
+    "The latest job of a unique key, while it is unfinished or holds the key. An API key with namespaces must give the queue."
+    uniqueJob(key: String!, queue: String): Job
     jobs(
       state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
       concurrencyKey: String failure: ID waitingFor: String search: String
@@ -212,6 +214,8 @@ const ROOTS = /* GraphQL */ `
     "An invalid job is rejected without affecting the others."
     submitJobs(jobs: [JobInput!]!): BulkSubmission
     cancelJob(id: ID!): Job
+    "Null if no job has the unique key."
+    cancelUniqueJob(key: String!, queue: String): Job
     "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code. fromStep runs that step again, and what came after it."
     retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean, ${RERUN}): Job
     runJob(id: ID!): Job

@@ -135,7 +135,7 @@ export const jobShape = {
 
 /** What is said of a key that is none. */
 export const KEY_RULE = `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
-const key = z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE)
+export const sharedKey = z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE)
   .meta({ examples: ["invoice-7"] });
 
 const CONFLICT_RULE = "must be reject, keep, replace or queue-one";
@@ -143,7 +143,7 @@ const CONFLICT_RULE = "must be reject, keep, replace or queue-one";
 /** The fields of a job request; at most one of them is given. */
 export const dedupShape = {
   unique: z.strictObject({
-    key,
+    key: sharedKey,
     window: duration({ minMs: 1 }).optional().meta({
       description:
         "Keeps the key reserved this long after submission, even if the job has completed.",
@@ -157,14 +157,14 @@ export const dedupShape = {
       }),
   }).optional().meta({ description: "Allows only one unfinished job with this key." }),
   debounce: z.strictObject({
-    key,
+    key: sharedKey,
     wait: duration({ minMs: 1 }),
     maxWait: duration({ minMs: 1 }).optional()
       .meta({ description: "The maximum total delay, measured from the first submission." }),
   }).optional().meta({
     description: "Runs only the last submission with this key, after `wait` without a new one.",
   }),
-  throttle: z.strictObject({ key, every: duration({ minMs: 1 }) }).optional()
+  throttle: z.strictObject({ key: sharedKey, every: duration({ minMs: 1 }) }).optional()
     .meta({
       description:
         "One run per period: the first submission runs immediately, and the last at the end of " +
@@ -229,9 +229,9 @@ function checkDedup(
     if (request[path] !== undefined) refuse(path, `${first} and ${path} can't be used together`);
   };
   if (second !== undefined) refuse(second, `${first} and ${second} can't be used together`);
-  exclude("id");
   exclude("schedule");
   if (first !== "unique") {
+    exclude("id");
     exclude("runAt");
     exclude("delay");
   }

@@ -32,6 +32,11 @@ const WRITE = { scope: "write", over: "queues" } as const;
 const READ = { scope: "read", over: "queues" } as const;
 const NOT_ALLOWED = { 409: { description: "Not allowed in the job's current state" } };
 const DONE = { 200: { description: "Done", schema: jobResponseSchema }, ...NOT_ALLOWED };
+/** The responses to a cancellation. */
+export const CANCELLED = {
+  ...DONE,
+  202: { description: "A running attempt is being stopped", schema: jobResponseSchema },
+};
 
 /** `GET|PATCH|DELETE /job/{id}`, `POST /job/{id}/revoke|retry|run|purge`, `GET /job/{id}/logs|steps`. */
 export function jobRoutes(clock: Clock): Route[] {
@@ -89,17 +94,20 @@ function cancelRoute(clock: Clock): Route {
     tag: "jobs",
     summary: "Cancel a job",
     params: jobParams,
-    responses: {
-      ...DONE,
-      202: { description: "A running attempt is being stopped", schema: jobResponseSchema },
-    },
-    handle: async ({ params: { id } }, { jobs }) => {
-      const outcome = await jobs.command(id, "cancel", {});
-      return outcome.kind === "stopping"
-        ? new Reply(202, jobJson(outcome.record, clock.wallMs()))
-        : commandResult(outcome, { id, nowMs: clock.wallMs() });
-    },
+    responses: CANCELLED,
+    handle: async ({ params: { id } }, { jobs }) =>
+      cancelResult(await jobs.command(id, "cancel", {}), { id, nowMs: clock.wallMs() }),
   });
+}
+
+/** The answer to a cancellation. */
+export function cancelResult(
+  outcome: CommandOutcome,
+  { id, nowMs }: { readonly id: string; readonly nowMs: number },
+) {
+  return outcome.kind === "stopping"
+    ? new Reply(202, jobJson(outcome.record, nowMs))
+    : commandResult(outcome, { id, nowMs });
 }
 
 function revokeRoute(clock: Clock): Route {

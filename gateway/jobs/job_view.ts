@@ -18,6 +18,7 @@ import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
+import { shownUniqueKey } from "../../services/jobs/submit/unique_ids.ts";
 import { isUntimed, undosOf, waitingFor } from "../../services/jobs/timeline.ts";
 import { openWaitSchema, openWaitView, runSchema, undoSchema, undoView } from "./timeline_view.ts";
 import { z } from "../../deps.ts";
@@ -160,6 +161,9 @@ export const jobResponseSchema = z.strictObject({
     breached: z.array(z.enum(["start", "finish", "success"])),
   }),
   tags: z.array(z.string()),
+  uniqueKey: z.string().nullable().meta({
+    description: "Its `unique.key`. Null also for jobs that were submitted before 0.6.0.",
+  }),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
   submittedBy: z.string().nullable().meta({
@@ -287,6 +291,7 @@ function remainder(record: JobRecord) {
     attempts,
     sla: slaView(job),
     tags: spec.tags,
+    uniqueKey: shownUniqueKey(spec),
     scheduleId: spec.scheduleId ?? null,
     flowId: spec.flowId ?? null,
     submittedBy: spec.submittedBy ?? null,

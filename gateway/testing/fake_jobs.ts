@@ -125,6 +125,11 @@ export class FakeJobService implements JobService {
     return this.#reach(() => this.records.get(id));
   }
 
+  /** The job whose id is the key, in whichever queue. */
+  async findUnique({ key }: { readonly key: string }): Promise<string | undefined> {
+    return (await this.get(key.slice(key.indexOf("\0") + 1)))?.id;
+  }
+
   list(query: JobListQuery): Promise<JobPage> {
     return this.#reach(() => {
       const { within = null } = query;

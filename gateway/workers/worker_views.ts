@@ -73,6 +73,8 @@ export const workAnswerSchema = z.object({
     traceparent: z.string().optional(),
     traceContext: z.record(z.string(), z.string()).optional(),
     metadata: z.record(z.string(), z.string()).optional(),
+    tags: z.array(z.string()).optional(),
+    createdAtMs: z.number().optional(),
     concurrencyKey: z.string().optional(),
   })),
   verdicts: z.array(z.object({

@@ -10,6 +10,7 @@
  */
 import type { CallOptions, HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 import { Attempt } from "./attempt.ts";
 import { forNode, withUndoForNode } from "./inherit_key.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
@@ -45,10 +46,14 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
   let oddProgress = false;
   const attempt = new Attempt(facts, parts);
   const { steps, log } = attempt;
-  const { maxAttempts = facts.attempt } = facts;
+  const { maxAttempts = facts.attempt, job } = facts;
   const ctx: PlainContext = {
     jobId: facts.jobId,
     name: facts.name,
+    queue: job?.queue ?? QUEUE_DEFAULT,
+    tags: job?.tags ? [...job.tags] : [],
+    metadata: { ...job?.metadata },
+    createdAt: new Date(job?.createdAtMs ?? facts.scheduledForMs),
     attempt: facts.attempt,
     maxAttempts,
     isLastAttempt: facts.attempt >= maxAttempts,

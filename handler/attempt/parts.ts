@@ -6,6 +6,7 @@ import type {
   AttemptNews,
   AttemptOutcome,
   CheckpointMarks,
+  JobFacts,
   KeptStep,
   StepKey,
 } from "../../actors/job/attempt/attempt.ts";
@@ -45,6 +46,7 @@ export interface AttemptFacts {
   /** Absent: the job's id. */
   readonly idempotencyKey?: string | undefined;
   readonly concurrencyKey?: string | undefined;
+  readonly job?: JobFacts | undefined;
 }
 
 /** The receiver of an attempt's reports. Promises resolve when the report is durable. */

@@ -25,7 +25,7 @@ import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { covers } from "../../services/access/permissions.ts";
 import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
-import { sharedKeyHash } from "../../services/jobs/submit/deduplicated_submission.ts";
+import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
 import { whyReserved } from "../../services/jobs/submit/job_ids.ts";
 import { JSON_DEPTH_MAX, SHARED_KEY_CHARS_MAX } from "../../gateway/limits.ts";
 import {
@@ -63,9 +63,9 @@ const submissionSchema = z.strictObject({
     context.addIssue({ code: "custom", path: [path], message });
   if (runAt !== undefined && delay !== undefined) refuse("delay", EITHER_TIME_RULE);
   checkExpires({ ...request, schedule: undefined }, refuse);
-  const names = Object.entries({ unique, id, key }).filter(([, given]) => given !== undefined);
-  const [first, second] = names.map(([name]) => name);
-  if (first && second) refuse(second, `${first} and ${second} can't be used together`);
+  if (key !== undefined && (unique ?? id) !== undefined) {
+    refuse("key", `${unique === undefined ? "id" : "unique"} and key can't be used together`);
+  }
 });
 
 type Origin = Parameters<ReadSubmission>[1];
@@ -143,19 +143,17 @@ function naming(
     id: actorId(own),
     relay: { id: companionId(parent, name), gate },
   });
-  if (id !== undefined) {
-    const why = whyReserved(id);
-    if (why !== null) throw refusal([{ path: "id", message: why }]);
-    return relayed(id);
-  }
+  const why = id === undefined ? null : whyReserved(id);
+  if (why !== null) throw refusal([{ path: "id", message: why }]);
   if (unique !== undefined) {
     const { window: windowMs = null } = unique;
     const gate: DedupRule = { mode: "unique", key: unique.key, windowMs, onConflict: "keep" };
     const asked = { kind: "gated", gate } as const;
     const { namespaces } = origin.submitter;
     const { gate: own } = namespaces === undefined ? asked : namespaceKey(asked, [queue]); // (submit.HS1)
-    return relayed(`${sharedKeyHash(own)}@${name}`, own);
+    return relayed(id ?? `${sharedKeyHash(own)}@${name}`, own);
   }
+  if (id !== undefined) return relayed(id);
   const made = submittedId(parent, name);
   return made === undefined ? relayed(`~${name}`) : { id: made };
 }

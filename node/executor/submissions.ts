@@ -16,6 +16,7 @@ import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
 import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
+import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
 
 /** Relays that run at once on a node, besides its slots. */
 const RELAYS_MAX = 16;
@@ -51,8 +52,11 @@ export function submissionsOf(
     defaults,
     read: (call, origin) => {
       const submission = read(call, origin);
+      const gate = submission.relay?.gate;
+      const hasIdAndKey = gate != null && !submission.id.startsWith(`${sharedKeyHash(gate)}@`);
       const refusal = versions.refusalOfAny((feature) =>
-        feature === FEATURES.submit || feature.job?.(submission.job) === true
+        feature === FEATURES.submit || feature.job?.(submission.job) === true ||
+        hasIdAndKey && feature === FEATURES["id-with-unique"]
       );
       if (refusal !== null) throw new SubmissionRefused(refusal.message, true);
       return submission;

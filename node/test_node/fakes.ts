@@ -12,6 +12,10 @@ export function makeFakeContext(overrides: Partial<HandlerContext>, now: Date): 
   const ctx: HandlerContext = {
     jobId,
     name: "test",
+    queue: "default",
+    tags: [],
+    metadata: {},
+    createdAt: now,
     attempt,
     maxAttempts,
     isLastAttempt: attempt >= maxAttempts,
@@ -53,7 +57,17 @@ export function makeFakeContext(overrides: Partial<HandlerContext>, now: Date): 
 }
 
 export function makeFakeWorker(overrides: Partial<Worker>): Worker {
+  let [isPaused, concurrency] = [false, 10];
   const worker: Worker = {
+    get isPaused() {
+      return isPaused;
+    },
+    get concurrency() {
+      return concurrency;
+    },
+    pause: () => void (isPaused = true),
+    resume: () => void (isPaused = false),
+    setConcurrency: (slots) => void (concurrency = slots),
     on: () => worker,
     off: () => worker,
     start: () => Promise.resolve(),

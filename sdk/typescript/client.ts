@@ -19,7 +19,7 @@ import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
-import { RefusedError, unknownOutcome } from "./client/failures.ts";
+import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
 import { MatchingJobs } from "./client/matching.ts";
 import { follow } from "./client/event_source.ts";
@@ -65,6 +65,7 @@ import {
   type TransactionOptions,
 } from "./client/transaction.ts";
 import { sharesKey, Submitter } from "./client/submitter.ts";
+import { askByUniqueKey, type UniqueKeyOptions } from "./client/unique_key.ts";
 
 export {
   JobNotCompletedError,
@@ -103,6 +104,7 @@ export type {
   ScheduleRequest,
 } from "./client/requests.ts";
 export type { SqlTransaction, TransactionOptions } from "./client/transaction.ts";
+export type { UniqueKeyOptions } from "./client/unique_key.ts";
 export type { RequesterOptions } from "./client/requester.ts";
 export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 export type {
@@ -137,7 +139,8 @@ type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
 
 /**
  * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
- * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key.
+ * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key and
+ * has none.
  */
 export type BulkOutcome<Payload = unknown, Result = unknown> =
   | { readonly kind: "accepted"; readonly job: JobHandle<Payload, Result> }
@@ -386,6 +389,16 @@ export class Client<Handlers extends object> {
     return new JobHandle(this.#requester, id);
   }
 
+  /** The latest job with this `unique.key`, while it is unfinished or holds the key; otherwise null. */
+  findUnique(key: string, options: UniqueKeyOptions = {}): Promise<Job | null> {
+    return askByUniqueKey(this.#requester, "GET", { ...options, key });
+  }
+
+  /** Cancels that job, and resolves with it; with null if there is none. */
+  cancelUnique(key: string, options: UniqueKeyOptions = {}): Promise<Job | null> {
+    return askByUniqueKey(this.#requester, "DELETE", { ...options, key });
+  }
+
   /** A page of jobs; the filter's fields are those of `GET /jobs`. */
   async jobs(filter: QueryOf<"listJobs"> = {}): Promise<Page<"jobs", Job>> {
     const path = withQuery("/jobs", filter);
@@ -449,9 +462,8 @@ export class Client<Handlers extends object> {
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       const { problem } = error;
-      return isInDoubt(error)
-        ? { kind: "unknown", id: null, problem }
-        : { kind: "refused", problem };
+      if (isInDoubt(error)) return { kind: "unknown", id: how.id ?? null, problem };
+      return { kind: isIdTaken(problem) ? "exists" : "refused", problem };
     }
   }
 }

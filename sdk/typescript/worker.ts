@@ -11,8 +11,8 @@
 import { Events } from "./worker/events.ts";
 import type { GivenOptions, Worker } from "./worker/options.ts";
 import { replay } from "./worker/replay.ts";
-import { Session } from "./worker/session.ts";
-import { settingsOf, stopTimeoutMs } from "./worker/settings.ts";
+import { type Capacity, Session } from "./worker/session.ts";
+import { checkConcurrency, settingsOf, stopTimeoutMs } from "./worker/settings.ts";
 
 export * from "../../mod.ts";
 export type { Middleware } from "../../handler/middleware.ts";
@@ -33,7 +33,24 @@ export function createWorker<Use extends unknown = "call">(
   const events = new Events(settings);
   let current: { readonly session: Session; readonly started: Promise<void> } | undefined;
   let stopped: Promise<unknown> = Promise.resolve();
+  let capacity: Capacity = { concurrency: settings.concurrency, isPaused: false };
+  const change = (changes: Partial<Capacity>) => {
+    capacity = { ...capacity, ...changes };
+    current?.session.setCapacity(capacity);
+  };
   const worker: Worker = {
+    get concurrency() {
+      return capacity.concurrency;
+    },
+    get isPaused() {
+      return capacity.isPaused;
+    },
+    pause: () => change({ isPaused: true }),
+    resume: () => change({ isPaused: false }),
+    setConcurrency(concurrency) {
+      checkConcurrency(concurrency, "worker.setConcurrency");
+      change({ concurrency });
+    },
     on(event, listener) {
       events.on(event, listener);
       return worker;
@@ -45,7 +62,7 @@ export function createWorker<Use extends unknown = "call">(
     replay: (options = {}) => replay(settings, options),
     start() {
       if (current !== undefined) return current.started;
-      const session = new Session(settings, events);
+      const session = new Session(settings, events, capacity);
       const started = stopped.then(() => session.start());
       current = { session, started };
       started.catch(() => current?.session === session && (current = undefined));

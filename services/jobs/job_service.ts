@@ -9,7 +9,7 @@
  * @module
  */
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
-import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
+import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobChanges } from "../../actors/job/spec.ts";
@@ -70,7 +70,10 @@ import type {
   Submission,
   SubmitAnswer,
   SubmitOutcome,
+  UniqueKeyQuery,
 } from "./service.ts";
+import { jobOfUniqueKey } from "./submit/shared_key.ts";
+import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
@@ -135,6 +138,18 @@ class Jobs implements JobService {
     const stored = snapshot && recordOf(snapshot, this.#recordContext());
     const record = stored && this.#withDeclaredRules(stored);
     return record?.waiting ? (await this.#explained([record]))[0] : record;
+  }
+
+  async findUnique({ key, queue }: UniqueKeyQuery): Promise<string | undefined> {
+    for (const stored of queue === undefined ? [key] : [key, keyWithin(key, [queue])]) {
+      const found = await jobOfUniqueKey(this.#deps, stored);
+      if (found === undefined) continue;
+      // A team's job keeps its key when it is moved to another queue.
+      if (stored !== key || queue === undefined || decodeJob(found).spec.queue === queue) {
+        return found.id;
+      }
+    }
+    return undefined;
   }
 
   async list(

@@ -135,7 +135,7 @@ async function purge(
 }
 
 /** Those that are left, if the store is away, go with the node's own sweeps. */
-async function sweepPurged(system: System): Promise<void> {
+export async function sweepPurged(system: Pick<ActorSystem, "sweep">): Promise<void> {
   const query = { nowMs: PURGED_EXPIRE_AT_MS, limit: SWEEP_ACTORS_MAX };
   while (await system.sweep(query) === SWEEP_ACTORS_MAX);
 }

@@ -46,7 +46,15 @@ export type JobNaming =
     /** For a named job from SQL: the row of the store's inbox that it replaces (store.I1). */
     readonly receipt?: number;
   }
-  | { readonly kind: "gated"; readonly gate: DedupRule };
+  /** `id`: the user's own, only with a unique key. */
+  | { readonly kind: "gated"; readonly gate: DedupRule; readonly id?: string };
+
+/** Names a unique key. */
+export interface UniqueKeyQuery {
+  readonly key: string;
+  /** Only a job of this queue is meant. Callers with namespaces have their keys by queue. */
+  readonly queue?: string | undefined;
+}
 
 /** From an Idempotency-Key: the same request again is `replayed`, another one is `key-reused`. */
 export interface IdempotentNaming {
@@ -226,6 +234,8 @@ export interface JobService {
   /** Submits jobs in their order, and answers each by itself (submit.L1). Never throws. */
   submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void;
   get(id: string): Promise<JobRecord | undefined>;
+  /** The id of the latest job of a unique key, while that is unfinished or holds the key. */
+  findUnique(query: UniqueKeyQuery): Promise<string | undefined>;
   list(query: JobListQuery): Promise<JobPage>;
   /** Jobs by queue and state: `{default: {pending: 3}}`. `only`: those that wait for a signal, a child or a sleep. */
   counts(only?: "waiting"): Promise<ReadonlyMap<string, ReadonlyMap<JobStateName, number>>>;

@@ -16,7 +16,7 @@ import {
 } from "../../actors/unique/behaviour.ts";
 import { holds } from "../../actors/unique/dedup_rule.ts";
 import { delay } from "../../runtime/async.ts";
-import { actorId } from "../../runtime/ids.ts";
+import { actorId, isActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import type { CommandOutcome, RetryOptions, Unmet } from "./requests.ts";
@@ -45,8 +45,10 @@ export async function retakeUniqueKey(
   id: string,
   terms: RetryOptions,
 ): Promise<Clearance> {
-  const hash = uniqueHashOf(id);
-  if (hash === undefined || terms.acceptChange) return {};
+  if (terms.acceptChange || !isActorId(id)) return {};
+  const spec = ownJob(await deps.system.read(id), {})?.spec;
+  const hash = spec && uniqueHashOf(id, spec);
+  if (hash === undefined) return {};
   const endMs = deps.clock.wallMs() + BUSY_MS_MAX;
   do {
     const clearance = await tryRetake(deps, { id, hash }, terms);
@@ -88,7 +90,7 @@ async function tryRetake(
   const cleared = { ifVersion: snapshot.version };
   // The job gives its own reason, unless it is held: then it has kept its key.
   if (job === undefined || refusalOfRetry(job, wish) !== undefined) return cleared;
-  if (uniqueHashOf(id, job.spec) === undefined) return cleared;
+  if (uniqueHashOf(id, job.spec) !== hash) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
   if (why !== null) return { kind: "refused", state: job.state, why, general: TAKEN };
   if (deps.versions?.allows("unique-retry") === false) return cleared;

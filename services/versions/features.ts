@@ -27,6 +27,7 @@ import { recurrenceOf, type RecurrenceSpec } from "../../actors/schedule/recurre
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
+import { decodeUniqueKey, UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 
 /** One row of the table. Each test tells whether its argument uses the feature. */
@@ -235,6 +236,17 @@ const TABLE = {
     since: "0.6.0",
     title: "a queue with perKey.inherit",
     queue: ({ perKey }) => perKey.inherit === true,
+  },
+  "id-reuse": {
+    since: "0.6.0",
+    title: "using the id of a job again as soon as its retention ends",
+  },
+  "id-with-unique": {
+    since: "0.6.0",
+    title: "a job with both an id and a unique key",
+    stored: {
+      [UNIQUE_KEY_KIND]: (snapshot) => decodeUniqueKey(snapshot).holder?.stage !== undefined,
+    },
   },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "schedule-problems": {

@@ -85,8 +85,10 @@ export function withVersionGate(
         const { spec, naming } = submission;
         const rule = naming.kind === "gated" ? naming.gate : undefined;
         const queuesOne = rule?.mode === "unique" && rule.onConflict === "queue-one";
+        const hasIdAndKey = naming.kind === "gated" && naming.id !== undefined;
         const isUsed = (feature: Feature) =>
-          feature.job?.(spec) === true || queuesOne && feature === FEATURES["queue-one"];
+          feature.job?.(spec) === true || queuesOne && feature === FEATURES["queue-one"] ||
+          hasIdAndKey && feature === FEATURES["id-with-unique"];
         if (deps.versions.refusalOfAny(isUsed) === null) return submission;
         return requireUsed(deps, isUsed).then(() => submitOne(jobs, submission));
       }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),

@@ -55,6 +55,9 @@ nodeSuite("the command line", {
     await done(context, "submit", "greet", '{"to":"B"}', "--id", "j2", "--delay", "1h");
     assert.match(await done(context, "cancel", "j2"), /^j2 {2}cancelled/);
     assert.equal((await cli(context, "cancel", "j2")).code, 1);
+    await done(context, "submit", "greet", "{}", "--unique", "u", "--delay", "1h");
+    assert.match(await done(context, "unique", "get", "u"), /^uniqueKey +u$/m);
+    assert.match(await done(context, "unique", "cancel", "u"), / {2}cancelled/);
     assert.match(await done(context, "revoke", "j1"), /^j1 {2}completed/);
     await done(context, "retry", "j2", "--payload", '{"to":"C"}');
     await done(context, "submit", "greet", "{}", "--id", "j4", "--delay", "1h");

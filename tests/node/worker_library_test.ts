@@ -55,6 +55,95 @@ nodeSuite("the worker library", {}, {
     assert.equal(load.most, 7);
   },
 
+  "follows a change of its concurrency, and a pause (worker.S2)": async (context) => {
+    const gates: (() => void)[] = [];
+    let most = 0;
+    const gated = defineJob({
+      name: "gated",
+      run: () => new Promise<void>((open) => void (most = Math.max(most, gates.push(open)))),
+    });
+    const running = (count: number) =>
+      eventually(() => gates.length === count || undefined, { what: `${count} running jobs` });
+    await using connected = await connect(context, { handlers: [gated], concurrency: 5 });
+    const { worker, client } = connected;
+    const declared = (concurrency: number) =>
+      eventually(async () => {
+        const { workers } = await (await fetch(`${context.node().url}/workers`)).json();
+        return workers.some((one: WorkerOptions) => one.concurrency === concurrency) || undefined;
+      }, { what: `a worker with ${concurrency} slots` });
+    const submit = (length: number) =>
+      client.submitMany(Array.from({ length }, () => ({ name: "gated", payload: null })));
+    const completed = (total: number) =>
+      eventually(async () => {
+        const count = await client.matching({ name: "gated", state: "completed" }).count();
+        return count === total || undefined;
+      }, { what: `${total} completed jobs` });
+    await submit(1);
+    await running(1);
+    // Its poll for four more is waiting.
+    worker.setConcurrency(3);
+    await submit(400);
+    await running(3);
+    await declared(3);
+    gates.pop()!();
+    await completed(1);
+    await running(3);
+    assert.equal(most, 3);
+
+    worker.pause();
+    for (const open of gates.splice(0)) open();
+    await completed(4);
+    worker.setConcurrency(397);
+    await declared(397);
+    assert.deepEqual([gates.length, worker.isPaused, worker.concurrency], [0, true, 397]);
+    worker.resume();
+    await running(397);
+    for (const open of gates.splice(0)) open();
+    await completed(401);
+    assert.throws(() => worker.setConcurrency(0), /setConcurrency: `concurrency` must be/);
+  },
+
+  "gives back the rest of a poll when a handler pauses it, also at-most-once jobs": async (
+    context,
+  ) => {
+    const { url } = context.node();
+    const job = { name: "pauses", delivery: "at-most-once" };
+    const jobs = await Promise.all([1, 2, 3].map(() => context.client.submit(job)));
+    let runs = 0;
+    const pauses = defineJob({ name: "pauses", run: () => void (++runs === 1 && worker.pause()) });
+    const worker = createWorker({ url, handlers: [pauses] });
+    const first = new Promise((resolve) => worker.on("completed", resolve));
+    await worker.start();
+    await first;
+    await worker.stop();
+    assert.equal(runs, 1);
+    await using _ = await connect(context, { handlers: [pauses] });
+    await context.client.complete(jobs);
+    assert.equal(runs, 3);
+  },
+
+  "shows a job's queue, tags, metadata and creation, and warns once of another queue": async (
+    context,
+  ) => {
+    const warnings: string[] = [];
+    const shows = defineJob({
+      name: "shows",
+      queue: "mail",
+      run: ({ queue, tags, metadata, createdAt }) => ({ queue, tags, metadata, createdAt }),
+    });
+    const onWarning = (message: string) => void warnings.push(message);
+    await using connected = await connect(context, { handlers: [shows], onWarning });
+    const options = { queue: "search", tags: ["a"], metadata: { request: "r-1" } };
+    for (const given of [{}, options, options]) {
+      const job = await connected.client.submit(shows, null, { ...given, delay: 20 });
+      const shown = await job.result();
+      const { createdAt } = await job.get();
+      assert.deepEqual(shown, { queue: "mail", tags: [], metadata: {}, ...given, createdAt });
+    }
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]!, /"shows" declares the queue mail, but got job .* queue search/);
+  },
+
   "keeps steps, their submissions, checkpoints and logs over a retry": async (context) => {
     let charges = 0;
     const order = defineJob({

@@ -3,7 +3,7 @@
  * the code around handlers share these types.
  * @module
  */
-import type { NamedTexts } from "../spec.ts";
+import { type NamedTexts, QUEUE_DEFAULT } from "../spec.ts";
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
@@ -134,6 +134,10 @@ export interface AttemptOrder {
   readonly traceContext?: NamedTexts;
   readonly metadata?: NamedTexts;
   /** Absent: the job has none. */
+  readonly tags?: readonly string[];
+  /** When the job was created (ms, wall clock); absent: its owner is older than 0.6.0. */
+  readonly createdAtMs?: number;
+  /** Absent: the job has none. */
   readonly concurrencyKey?: string;
   /** Absent: it can submit no jobs, because the version of its job's owner does not support that. */
   readonly submitter?: SubmissionScope;
@@ -144,6 +148,21 @@ export function idempotencyKeyOf(
   { key, run, idempotencyKey }: Pick<AttemptOrder, "key" | "run" | "idempotencyKey">,
 ): string {
   return idempotencyKey ?? (run === undefined ? key.jobId : `${key.jobId}#${run}`);
+}
+
+/** What `ctx` shows of the job itself. */
+export interface JobFacts {
+  readonly queue: string;
+  readonly tags?: readonly string[] | undefined;
+  readonly metadata?: NamedTexts | undefined;
+  readonly createdAtMs?: number | undefined;
+}
+
+/** A node's order has its queue in `submitter`, and a worker's in `trace`. */
+export function jobFactsOf(
+  { submitter, trace, tags, metadata, createdAtMs }: AttemptOrder,
+): JobFacts {
+  return { queue: (submitter ?? trace)?.queue ?? QUEUE_DEFAULT, tags, metadata, createdAtMs };
 }
 
 /** The trace context of an attempt. */

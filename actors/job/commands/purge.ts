@@ -15,6 +15,7 @@ import { withBody } from "./respec.ts";
 import { SPEC_DEFAULTS } from "../spec.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
+import { indexingOf } from "../stored/indexing.ts";
 import { isUndoing } from "../waits/state.ts";
 
 /** `purge`: removes all data of the job, without any notification. */
@@ -32,6 +33,13 @@ export function purge(job: JobState): JobStep {
   const spec = { ...SPEC_DEFAULTS, name: "purged", runAtMs: createdAtMs };
   const gone: JobState = { ...newJob(spec, createdAtMs), state, finishedAtMs, purged: true };
   return withBody({ state: gone, reply: DONE, effects: [] });
+}
+
+/** The same for a job that could be swept by now. A clock that is behind its end doesn't keep it. */
+export function purgeIfPastRetention(job: JobState, { nowMs }: ReducerContext): JobStep {
+  const { expireAtMs } = indexingOf(job);
+  const isPast = expireAtMs !== null && expireAtMs <= Math.max(nowMs, job.finishedAtMs ?? 0);
+  return isPast ? purge(job) : refused(job, "its retention is not over");
 }
 
 /** `forget-parent`: removes the result of a purged job of its flow from this job's parents. */

@@ -25,7 +25,8 @@ const WHAT = "job body";
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
  * L limits of the key that asked for it [waiting jobs, handlers].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
- * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key.
+ * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
+ * u unique key · o the delivery is its own.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
 /**
@@ -70,6 +71,8 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     d: spec.metadata,
     t: spec.traceContext,
     c: spec.keyOrigin,
+    u: spec.uniqueKey,
+    o: spec.hasOwnDelivery && 1,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
@@ -93,6 +96,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const metadata = namedTextsIn(annotations, "d");
   const traceContext = namedTextsIn(annotations, "t");
   const keyOrigin = annotations.raw("c");
+  const uniqueKey = annotations.text("u", undefined);
   const runAtMs = createdAtMs + fields.number("r", 0);
   const lateMs = fields.number("d", undefined);
   const spec: Mutable<JobSpec> = {
@@ -125,6 +129,8 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (metadata !== undefined) spec.metadata = metadata;
   if (traceContext !== undefined) spec.traceContext = traceContext;
   if (keyOrigin === "caller" || keyOrigin === "declined") spec.keyOrigin = keyOrigin;
+  if (uniqueKey !== undefined) spec.uniqueKey = uniqueKey;
+  if (annotations.number("o", 0) === 1) spec.hasOwnDelivery = true;
   return spec;
 }
 

@@ -67,7 +67,7 @@ Deno.test("POST /job refuses what a shared key excludes, and rules that are none
   const [unique, throttle] = [{ key: "k" }, { key: "k", every: "1m" }];
   const debounce = { key: "k", wait: "5s" };
   const cases: [Record<string, unknown>, string][] = [
-    [{ unique, id: "own" }, "id"],
+    [{ debounce: { key: "k", wait: "1s" }, id: "own" }, "id"],
     [{ unique, debounce }, "debounce"],
     [{ debounce, throttle }, "throttle"],
     [{ unique, schedule: { every: "1h" } }, "schedule"],

@@ -82,7 +82,9 @@ export class SubmissionParser {
     });
     if (!made.ok) return invalid(made.errors, "too-large");
     const { spec } = made;
-    if (gate !== null) return { spec, naming: { kind: "gated", gate } };
+    if (gate !== null) {
+      return { spec, naming: { kind: "gated", gate, ...(id !== undefined && { id }) } };
+    }
     const naming = namingOf(id, idempotencyKey, prints);
     return mayBeDeleted(spec.retention, { ageS, dueInMs: spec.runAtMs - nowMs })
       ? { spec, naming: { ...naming, mayBeDeleted: true } }

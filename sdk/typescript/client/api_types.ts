@@ -377,6 +377,30 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/jobs/unique": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * Get the job that has a unique key
+         * @description This is the latest job of the key, while it is unfinished or holds the key for its window.
+         */
+        readonly get: operations["getUniqueJob"];
+        readonly put?: never;
+        readonly post?: never;
+        /**
+         * Cancel the job that has a unique key
+         * @description This is the latest job of the key, while it is unfinished or holds the key for its window.
+         */
+        readonly delete: operations["cancelUniqueJob"];
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/job/{id}/signal/{name}": {
         readonly parameters: {
             readonly query?: never;
@@ -1957,6 +1981,8 @@ export interface components {
                 readonly breached: readonly ("start" | "finish" | "success")[];
             };
             readonly tags: readonly string[];
+            /** @description Its `unique.key`. Null also for jobs that were submitted before 0.6.0. */
+            readonly uniqueKey: string | null;
             readonly scheduleId: string | null;
             readonly flowId: string | null;
             /** @description The job whose handler submitted this one. */
@@ -4487,6 +4513,8 @@ export interface components {
                 readonly metadata?: {
                     readonly [key: string]: string;
                 };
+                readonly tags?: readonly string[];
+                readonly createdAtMs?: number;
                 readonly concurrencyKey?: string;
             }[];
             readonly verdicts: readonly {
@@ -5015,6 +5043,8 @@ export interface components {
                 readonly metadata?: {
                     readonly [key: string]: string;
                 };
+                readonly tags?: readonly string[];
+                readonly createdAtMs?: number;
                 readonly concurrencyKey?: string;
             }[];
             /** @description Unfinished jobs with a history that can't be replayed safely. */
@@ -6240,6 +6270,106 @@ export interface operations {
                 };
             };
             /** @description The job has not finished: cancel it first */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly getUniqueJob: {
+        readonly parameters: {
+            readonly query: {
+                readonly key: string;
+                readonly queue?: string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The job */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description No job has this key */
+            readonly 404: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly cancelUniqueJob: {
+        readonly parameters: {
+            readonly query: {
+                readonly key: string;
+                readonly queue?: string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description Done */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description A running attempt is being stopped */
+            readonly 202: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description No job has this key */
+            readonly 404: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not allowed in the job's current state */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;

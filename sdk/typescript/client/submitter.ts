@@ -117,6 +117,8 @@ export class Submitter {
     if (!(error instanceof RefusedError && error.status === 409)) return;
     const { problem, doubtful } = error;
     if (isRetry ? !isIdTaken(problem) : !doubtful || problem.takenBy !== undefined) return;
+    // With an id of its own, a job that holds its unique key under another id is not ours.
+    if (id !== undefined && (problem.id ?? id) !== id) return;
     const taken = id ?? problem.id;
     if (typeof taken !== "string") return;
     const isSame = await this.isSame(taken, asked).catch((failure) => {
@@ -135,7 +137,7 @@ function idOf(key: string): string | undefined {
   return key === ID_AS_KEY + id && isJobId(id) ? id : undefined;
 }
 
-/** Tells whether the job shares a key with others, which excludes any other name of it. */
+/** Tells whether the job shares a key with others. */
 export function sharesKey({ unique, debounce, throttle }: SubmitOptions): boolean {
   return (unique ?? debounce ?? throttle) !== undefined;
 }

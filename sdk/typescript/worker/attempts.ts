@@ -38,6 +38,8 @@ import { owningRejections } from "./stray_rejections.ts";
 
 /** Lines in one report: even the longest fit into a batch. */
 const LOG_LINES_MAX = 30;
+/** An application may have a queue for each tenant. */
+const QUEUE_WARNINGS_MAX = 20;
 const OVER = "the attempt is over";
 
 interface HeldAttempt extends Sender {
@@ -74,6 +76,8 @@ export interface AttemptsParts {
 export class Attempts {
   readonly #parts: AttemptsParts;
   readonly #held = new ChurnMap<string, HeldAttempt>();
+  /** The handlers and queues that were warned of. */
+  readonly #strayQueues = new Set<string>();
   readonly #runner = new InlineRunner({
     clock: CLOCK,
     spans: APPLICATION_SPANS,
@@ -106,21 +110,11 @@ export class Attempts {
 
   /** Calls the attempt's handler now. */
   start(attempt: Attempt): void {
-    const { token, jobId, name, timeoutMs = null } = attempt;
+    const { name, timeoutMs = null } = attempt;
     const { settings, events } = this.#parts;
-    const call = new HandlerCall(attempt, settings);
-    this.#held.set(token, {
-      token,
-      jobId,
-      call,
-      hasRevision: attempt.revision !== undefined,
-      forgotten: false,
-      ended: false,
-      progress: undefined,
-      status: undefined,
-      submissions: undefined,
-    });
+    const { call } = this.#hold(attempt);
     const handler = settings.handlers.get(name);
+    this.#warnOfQueue(attempt, handler?.description.queue);
     const onStray = (reason: unknown) =>
       events.problem("it left a rejected promise unhandled", reason, attempt);
     this.#runner.start(orderOf(attempt), {
@@ -137,6 +131,13 @@ export class Attempts {
       retry: handler?.definition.retry,
       sha256,
     });
+  }
+
+  /** Ends the attempt without calling its handler. That costs its job nothing. */
+  giveBack(attempt: Attempt): void {
+    const held = this.#hold(attempt);
+    held.ended = true;
+    this.#sendEnd(held, { kind: "interrupted", begun: false });
   }
 
   /** A time-out needs no order: the runner has its own timer. */
@@ -156,6 +157,38 @@ export class Attempts {
   /** Gives up the attempts whose ends could not be reported. */
   forgetAll(): void {
     for (const attempt of [...this.#held.values()]) this.#forget(attempt);
+  }
+
+  #hold(attempt: Attempt): HeldAttempt {
+    const { token, jobId } = attempt;
+    const call = new HandlerCall(attempt, this.#parts.settings);
+    const held: HeldAttempt = {
+      token,
+      jobId,
+      call,
+      hasRevision: attempt.revision !== undefined,
+      forgotten: false,
+      ended: false,
+      progress: undefined,
+      status: undefined,
+      submissions: undefined,
+    };
+    this.#held.set(token, held);
+    return held;
+  }
+
+  /** Two queues may have jobs of one name that mean different things. */
+  #warnOfQueue({ name, queue, jobId }: Attempt, declared = queue): void {
+    const { queues, warn } = this.#parts.settings;
+    if (declared === queue || queues !== undefined) return;
+    const pair = `${name} ${queue}`;
+    if (this.#strayQueues.has(pair) || this.#strayQueues.size >= QUEUE_WARNINGS_MAX) return;
+    this.#strayQueues.add(pair);
+    warn(
+      `handler "${name}" declares the queue ${declared}, but got job ${jobId} from the queue ` +
+        `${queue}. A worker takes its handlers' jobs from every queue: set \`queues\` to the ` +
+        "ones that it should serve",
+    );
   }
 
   #news(token: string, { status, begun }: AttemptNews): void {

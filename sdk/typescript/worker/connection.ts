@@ -75,6 +75,7 @@ export class Connection {
   /** That of the latest answer. */
   digest: string | undefined;
   readonly #endpoint: Endpoint;
+  #declaration: string;
   readonly #targets: readonly Target[];
   readonly #open: OpenRequest[] = [];
   readonly #onSilent: ((at: number) => void) | undefined;
@@ -103,7 +104,15 @@ export class Connection {
       return { url, request, options, streaming: new Streaming() };
     });
     this.#endpoint = endpoint;
+    this.#declaration = endpoint.declaration;
     this.#onSilent = onSilent;
+  }
+
+  /** Later requests have this declaration, which is JSON text. */
+  declare(declaration: string): void {
+    if (declaration === this.#declaration) return;
+    this.#declaration = declaration;
+    this.digest = undefined;
   }
 
   /** Tells whether the address in use is known to pass verdicts on while a poll waits. */
@@ -139,7 +148,8 @@ export class Connection {
 
   #post(open: OpenRequest): void {
     const { request, options, streaming } = this.#targets[open.at]!;
-    const { id, declaration } = this.#endpoint;
+    const { id } = this.#endpoint;
+    const declaration = this.#declaration;
     const { digest } = this;
     const fail = (error: unknown) => this.#fail(open, error);
     const sentAtMs = CLOCK.monotonicMs();
@@ -167,7 +177,7 @@ export class Connection {
           const answer = answerOf(response, joined(parts).toString());
           const nowMs = CLOCK.monotonicMs();
           if (open.onVerdicts !== undefined) streaming.note(firstLineMs, answer.waitedMs, nowMs);
-          this.digest = answer.declaration;
+          if (declaration === this.#declaration) this.digest = answer.declaration;
           this.#end(open);
           open.resolve(answer);
         } catch (error) {

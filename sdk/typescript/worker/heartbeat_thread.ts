@@ -27,6 +27,7 @@ class Sender {
   /** By their tokens, until a node has them. */
   readonly #begun = new Map<string, BegunList>();
   #state: "stopping" | "stopped" | undefined;
+  #isPaused = false;
   /** The main thread hasn't answered the latest ping. */
   #isPinged = false;
   /** Addresses that were left since the latest tick. */
@@ -46,7 +47,10 @@ class Sender {
     if (kind === "begun") return message.lists.forEach((list) => this.#begun.set(list.token, list));
     if (kind === "pong") return void (this.#isPinged = false);
     if (kind === "stopped") return void this.#stop();
-    if (kind === "lost") this.#lostPolls.all++;
+    if (kind === "changed") {
+      this.#isPaused = message.isPaused;
+      this.#connection.declare(message.declaration);
+    } else if (kind === "lost") this.#lostPolls.all++;
     else this.#state = kind;
     void this.#beat({ isNeeded: true });
   }
@@ -58,7 +62,8 @@ class Sender {
     if (!isBlocked) this.#post({ kind: "ping" });
     else if (giveUpPoll(this.#start.holdings)) this.#lostPolls.all++;
     this.#isPinged = true;
-    void this.#beat({ isNeeded: isBlocked });
+    // A paused worker has no poll to show that it is there.
+    void this.#beat({ isNeeded: isBlocked || this.#isPaused });
   }
 
   /** The leases have been running meanwhile, so each other address is tried at once. */

@@ -23,8 +23,19 @@ export interface Start {
   readonly holdings: SharedHoldings;
 }
 
+/** How a worker has changed since it was created. */
+export interface Change {
+  readonly kind: "changed";
+  /** JSON text. */
+  readonly declaration: string;
+  readonly isPaused: boolean;
+}
+
 /** Messages in both directions travel as `[the worker's id, message]`. `lost`: the answer to a poll. */
-export type ToThread = Start | { readonly kind: "begun"; readonly lists: readonly BegunList[] } | {
+export type ToThread = Start | Change | {
+  readonly kind: "begun";
+  readonly lists: readonly BegunList[];
+} | {
   readonly kind: "pong" | "lost" | "stopping" | "stopped";
 };
 
@@ -94,6 +105,7 @@ export class Heartbeats {
   #thread: SharedThread | undefined;
   #restart: ReturnType<typeof setTimeout> | undefined;
   #state: "working" | "stopping" | "stopped" = "working";
+  #change: Change | undefined;
   /** Ends the wait of `start` or `stop`; with an error if the thread has ended. */
   #settle: ((error?: Error) => void) | undefined;
 
@@ -109,6 +121,7 @@ export class Heartbeats {
       this.#settle = (error) => error === undefined ? resolve() : reject(error);
       this.#thread = SharedThread.join(endpoint.id, (event) => this.#receive(event));
       this.#post({ kind: "start", endpoint, digest, intervalMs, holdings: holdings.shared });
+      if (this.#change !== undefined) this.#post(this.#change);
     });
   }
 
@@ -120,6 +133,11 @@ export class Heartbeats {
   /** These go with the next heartbeat. */
   carry(lists: readonly BegunList[]): void {
     this.#post({ kind: "begun", lists });
+  }
+
+  announceChange(change: Omit<Change, "kind">): void {
+    this.#change = { kind: "changed", ...change };
+    this.#post(this.#change);
   }
 
   announceStop(): void {

@@ -32,12 +32,14 @@ export class Holdings {
   readonly shared: SharedHoldings;
   readonly #tokens: Buffer;
   readonly #places = new ChurnMap<string, number>();
-  /** The last is used first, so that most of the memory is never touched. */
-  readonly #free: number[];
+  /** Places that were released. They are used first, so that most of the memory is never touched. */
+  readonly #free: number[] = [];
+  #tokensMax = 0;
   #polls = 0;
 
   constructor(concurrency: number) {
-    const length = Math.min(HELD_MAX, TOKENS_PER_SLOT * concurrency + POLL_ATTEMPTS_MAX);
+    // For the highest concurrency, because memory that the thread reads can't be replaced.
+    const length = HELD_MAX;
     this.shared = {
       openPoll: new BigInt64Array(new SharedArrayBuffer(8)),
       finishedPoll: new BigInt64Array(new SharedArrayBuffer(8)),
@@ -45,12 +47,16 @@ export class Holdings {
       sizes: new Int32Array(new SharedArrayBuffer(length * 4)),
     };
     this.#tokens = Buffer.from(this.shared.tokens);
-    this.#free = Array.from({ length }, (_, place) => place);
+    this.resize(concurrency);
+  }
+
+  resize(concurrency: number): void {
+    this.#tokensMax = Math.min(HELD_MAX, TOKENS_PER_SLOT * concurrency + POLL_ATTEMPTS_MAX);
   }
 
   /** A poll may ask for so many attempts. */
   get room(): number {
-    return this.#free.length;
+    return Math.max(0, this.#tokensMax - this.#places.size);
   }
 
   /** False also if the heartbeat thread has given the poll up. */
@@ -69,7 +75,7 @@ export class Holdings {
     const { openPoll, finishedPoll, sizes } = this.shared;
     const isKept = Atomics.exchange(openPoll, 0, 0n) !== 0n && attempts !== undefined;
     for (const { token } of isKept ? attempts : []) {
-      const place = this.#free.pop()!;
+      const place = this.#free.pop() ?? this.#places.size;
       const size = this.#tokens.write(token, place * TOKEN_BYTES_MAX, TOKEN_BYTES_MAX, "utf16le");
       Atomics.store(sizes, place, size);
       this.#places.set(token, place);

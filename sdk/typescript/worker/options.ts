@@ -77,6 +77,9 @@ export interface StopOptions {
 
 /** It may gain members: make fakes with `fakeWorker` of `orrery/testing`. */
 export interface Worker {
+  /** How many jobs it runs at once. */
+  readonly concurrency: number;
+  readonly isPaused: boolean;
   /** Calls `listener` when the node has stored the end of an attempt, in its async context. Its errors are logged. */
   on<Name extends keyof WorkerEvents>(
     event: Name,
@@ -97,6 +100,11 @@ export interface Worker {
    * than `timeout` are interrupted, and run again without using up an attempt.
    */
   stop(options?: StopOptions): Promise<void>;
+  /** Starts no more jobs until `resume()`. Running ones go on, and the worker stays connected. */
+  pause(): void;
+  resume(): void;
+  /** Changes `concurrency`. If more jobs are running, they go on, and no other starts until there are fewer. */
+  setConcurrency(concurrency: number): void;
   /**
    * Tries its handlers on their waiting jobs, without running a step or changing a job. Code outside of steps runs.
    * It needs no `start()`, and a key with the scope `read`. Rejects if a request fails.

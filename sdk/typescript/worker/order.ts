@@ -8,7 +8,7 @@ import type { Attempt, Step } from "./protocol.ts";
 
 export function orderOf(attempt: Attempt): AttemptOrder {
   const { token, jobId, name, queue, payload, fence, scheduledForMs, parents } = attempt;
-  const { concurrencyKey } = attempt;
+  const { concurrencyKey, tags, metadata, createdAtMs } = attempt;
   return {
     key: { jobId, attempt: attempt.attempt, token },
     name,
@@ -32,6 +32,9 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     trace: { parent: attempt.traceparent ?? "", queue },
     ...(parents !== undefined && { parents }),
     ...(concurrencyKey !== undefined && { concurrencyKey }),
+    ...(tags !== undefined && { tags }),
+    ...(metadata !== undefined && { metadata }),
+    ...(createdAtMs !== undefined && { createdAtMs }),
   };
 }
 

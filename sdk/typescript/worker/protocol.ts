@@ -71,6 +71,9 @@ export interface Attempt {
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];
   readonly concurrencyKey?: string;
+  readonly tags?: readonly string[];
+  readonly metadata?: Readonly<Record<string, string>>;
+  readonly createdAtMs?: number;
   readonly waits?: StoredWaits;
   readonly parents?: string;
   readonly traceparent?: string;
@@ -104,7 +107,8 @@ export type End =
     readonly untilMs: number;
     readonly rerun?: Rerun | undefined;
   }
-  | { readonly kind: "timeout" | "cancelled" | "interrupted" };
+  | { readonly kind: "interrupted"; readonly begun?: false }
+  | { readonly kind: "timeout" | "cancelled" };
 
 /** A report without its `token` and `seq`. */
 export type Report =

@@ -6,7 +6,8 @@
  * request and each commit has a fixed cost. If no job is due, the node sends the verdicts ahead, and the request goes
  * on as a poll that waits.
  *
- * Invariant: worker.S1. A poll asks only for slots that are free.
+ * Invariants: worker.S1. A poll asks only for slots that are free. worker.S2. An attempt starts only if there is still a
+ * slot for it. The others go back to the node.
  * @module
  */
 import { AsyncResource } from "node:async_hooks";
@@ -50,7 +51,15 @@ const LISTENERS_MS = 2_000;
 /** A problem that lasts is repeated so often. */
 const WARN_AGAIN_MS = 60_000;
 
+/** What may change while a worker runs. */
+export interface Capacity {
+  readonly concurrency: number;
+  readonly isPaused: boolean;
+}
+
 export class Session {
+  readonly #introduction: ReturnType<typeof introductionOf>;
+  #capacity: Capacity;
   readonly #settings: Settings;
   readonly #connection: Connection;
   readonly #heartbeats: Heartbeats;
@@ -62,8 +71,11 @@ export class Session {
   readonly #context = new AsyncResource("OrreryWorker");
   #unwatchRejections: (() => void) | undefined;
   #state: "working" | "stopping" | "stopped" = "working";
+  #hasStarted = false;
   #isScheduled = false;
   #isPolling = false;
+  /** The slots that the latest poll has asked for. */
+  #polledFor = 0;
   /** The request of a poll that waits. */
   #waitingPoll: Exchange | undefined;
   #reporting: Exchange | undefined;
@@ -75,9 +87,11 @@ export class Session {
   /** Called after each change; `stop()` waits with it. */
   #onChange: (() => void) | undefined;
 
-  constructor(settings: Settings, events: Events) {
-    const endpoint = endpointOf(settings, introductionOf(settings));
-    this.#holdings = new Holdings(settings.concurrency);
+  constructor(settings: Settings, events: Events, capacity: Capacity) {
+    const { concurrency } = this.#capacity = capacity;
+    this.#introduction = introductionOf({ ...settings, concurrency });
+    const endpoint = endpointOf(settings, this.#introduction);
+    this.#holdings = new Holdings(concurrency);
     this.#settings = settings;
     this.#events = events;
     this.#connection = new Connection(endpoint);
@@ -101,6 +115,7 @@ export class Session {
       onPollGivenUp: () => this.#giveUpPoll(),
       onProblem: (problem) => this.#failed(problem),
     });
+    if (capacity.isPaused) this.setCapacity(capacity);
   }
 
   async start(): Promise<void> {
@@ -115,7 +130,18 @@ export class Session {
       throw error;
     }
     this.#unwatchRejections = watchRejections();
+    this.#hasStarted = true;
     this.#schedule();
+  }
+
+  setCapacity(capacity: Capacity): void {
+    const { concurrency, isPaused } = this.#capacity = capacity;
+    const declaration = JSON.stringify({ ...this.#introduction, concurrency });
+    this.#holdings.resize(concurrency);
+    this.#connection.declare(declaration);
+    this.#heartbeats.announceChange({ declaration, isPaused });
+    if (this.#polledFor > this.#freeSlots) this.#giveUpPoll();
+    if (this.#hasStarted) this.#schedule();
   }
 
   /** From now on, no attempt is started. */
@@ -177,11 +203,16 @@ export class Session {
     );
   }
 
+  get #freeSlots(): number {
+    const { concurrency, isPaused } = this.#capacity;
+    if (isPaused || this.#state !== "working") return 0;
+    return Math.max(0, concurrency - this.#attempts.running);
+  }
+
   #sendWhatIsDue(): void {
     const reports = this.#pauses.reports === undefined ? this.#outbox.take() : undefined;
-    const mayPoll = this.#state === "working" && !this.#isPolling &&
-      this.#pauses.polls === undefined;
-    const slots = this.#settings.concurrency - this.#attempts.running; // (worker.S1)
+    const mayPoll = !this.#isPolling && this.#pauses.polls === undefined;
+    const slots = this.#freeSlots; // (worker.S1)
     const free = mayPoll ? Math.min(slots, this.#holdings.room, POLL_ATTEMPTS_MAX) : 0;
     if (reports !== undefined || free > 0) void this.#exchange(reports, free);
   }
@@ -196,6 +227,7 @@ export class Session {
     let fields = reports === undefined ? "" : `,"reports":${reports}`;
     if (free > 0) {
       this.#isPolling = true;
+      this.#polledFor = free;
       fields += `,"poll":${JSON.stringify({ number: this.#holdings.openPoll(), free, waitMs })}`;
     }
     const sentAtMs = CLOCK.monotonicMs();
@@ -232,7 +264,7 @@ export class Session {
     this.#reporting = undefined;
     this.#waitingPoll = exchange;
     this.#settle(verdicts);
-    if (this.#state !== "working" || !this.#holdings.hasOpenPoll) this.#giveUpPoll();
+    if (this.#polledFor > this.#freeSlots || !this.#holdings.hasOpenPoll) this.#giveUpPoll();
     this.#schedule();
   }
 
@@ -251,7 +283,10 @@ export class Session {
       this.#state === "working" && tookMs - answer.waitedMs <= this.#settings.leaseMs / 2);
     const attempts = isUsable ? answer.attempts : undefined;
     if (!this.#holdings.finishPoll(attempts)) return this.#heartbeats.reportLostPoll();
-    for (const attempt of attempts ?? []) this.#attempts.start(attempt);
+    for (const attempt of attempts ?? []) {
+      if (this.#freeSlots > 0) this.#attempts.start(attempt); // (worker.S2)
+      else this.#attempts.giveBack(attempt);
+    }
   }
 
   #giveUpPoll(): void {

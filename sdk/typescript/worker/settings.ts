@@ -70,10 +70,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     key === undefined || typeof key === "string" && /^[ -~]*$/.test(key),
     "`key` must be text without line breaks or other special characters",
   );
-  check(
-    Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= HELD_MAX,
-    `\`concurrency\` must be a whole number from 1 to ${HELD_MAX}`,
-  );
+  checkConcurrency(concurrency, "createWorker");
   check(typeof strict === "boolean", "`strict` must be true or false");
   const leaseMs = parseDuration(options.lease ?? LEASE_MS.default) ?? NaN;
   check(
@@ -115,6 +112,12 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     log,
     warn,
   };
+}
+
+/** Throws a `TypeError` in the name of `caller`. */
+export function checkConcurrency(concurrency: number, caller: string): void {
+  if (Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= HELD_MAX) return;
+  throw new TypeError(`${caller}: \`concurrency\` must be a whole number from 1 to ${HELD_MAX}`);
 }
 
 /** The `timeout` of `stop()`, ms. */

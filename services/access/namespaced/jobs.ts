@@ -24,6 +24,7 @@ import type {
   RetryOptions,
 } from "../../jobs/requests.ts";
 import { TAKEN_BY_OTHERS } from "../../jobs/submit/claimed_ids.ts";
+import { keyWithin } from "../../jobs/submit/unique_ids.ts";
 import { layer, type SubmitAll } from "../../jobs/submit/lists.ts";
 import type {
   EventSubscription,
@@ -36,6 +37,7 @@ import type {
   QueueSettings,
   StreamedEvent,
   Submission,
+  UniqueKeyQuery,
 } from "../../jobs/service.ts";
 import { assertQueueAccess, covers } from "../permissions.ts";
 import { Refused } from "../../refused.ts";
@@ -46,12 +48,12 @@ export function assertInNamespaces(namespaces: readonly string[], queue: string)
   assertQueueAccess({ namespaces }, queue);
 }
 
-/** `naming` with its key in a space of the queues' own (access.N3). No key holds a NUL. */
+/** `naming` with its key in a space of the queues' own (access.N3). */
 export function namespaceKey<Naming extends JobNaming>(
   naming: Naming,
   queues: readonly string[],
 ): Naming {
-  const within = (key: string) => [...new Set(queues)].sort().concat(key).join("\0");
+  const within = (key: string) => keyWithin(key, queues);
   if (naming.kind === "idempotent") return { ...naming, key: within(naming.key) };
   if (naming.kind === "gated") {
     return { ...naming, gate: { ...naming.gate, key: within(naming.gate.key) } };
@@ -90,6 +92,13 @@ export class NamespacedJobs implements JobService {
   async get(id: string): Promise<JobRecord | undefined> {
     const record = await this.jobs.get(id);
     return record !== undefined && this.#isVisible(record) ? record : undefined;
+  }
+
+  async findUnique({ key, queue }: UniqueKeyQuery): Promise<string | undefined> {
+    if (queue === undefined) return undefined;
+    assertInNamespaces(this.namespaces, queue);
+    const id = await this.jobs.findUnique({ key: keyWithin(key, [queue]) });
+    return id !== undefined && await this.get(id) !== undefined ? id : undefined;
   }
 
   async list(query: JobListQuery): Promise<JobPage> {

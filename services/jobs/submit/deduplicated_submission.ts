@@ -13,7 +13,6 @@
  */
 import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { delay } from "../../../runtime/async.ts";
-import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
@@ -35,6 +34,8 @@ import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { BUSY_MS_MAX, BUSY_PAUSE_MS, readSharedKey, type SharedKeyState } from "./shared_key.ts";
+import { admitNamed, type OwnId } from "./named_admission.ts";
+import { sharedKeyHash } from "./unique_ids.ts";
 
 /** Looks at a key before the submission is given up: each time another one of the key was faster. */
 const TRIES_MAX = 50;
@@ -51,17 +52,27 @@ interface DedupSubmission {
   /** Stands before the `@` of the gatekeeper's id and of its jobs'. */
   readonly hash: string;
   readonly onBehalfOf: OnBehalfOf;
+  /** Absent: its job is called after the key. */
+  readonly own: OwnId | undefined;
 }
 
 /** Submits `spec` by the rule of `gate` (submit.U3). Rejects with `Fault`. */
 export async function submitDeduplicated(
   deps: SubmissionDeps,
-  spec: JobSpec,
+  asked: JobSpec,
   gate: DedupRule,
+  own?: OwnId,
 ): Promise<SubmitOutcome> {
+  const spec = gate.mode === "unique" ? { ...asked, uniqueKey: gate.key } : asked;
   const { namespaces } = spec;
   const onBehalfOf = namespaces === undefined ? {} : { namespaces };
-  const gated = { gate, spec: withKeyRetention(spec, gate), hash: sharedKeyHash(gate), onBehalfOf };
+  const gated = {
+    gate,
+    spec: withKeyRetention(spec, gate),
+    hash: sharedKeyHash(gate),
+    onBehalfOf,
+    own,
+  };
   for (let tries = 0, waitedMs = 0; tries < TRIES_MAX && waitedMs < BUSY_MS_MAX;) {
     const outcome = await trySubmit(deps, gated);
     if (outcome === "outrun") tries++;
@@ -75,12 +86,6 @@ export async function submitDeduplicated(
   throw new Fault("job.submit", "overloaded", {
     message: `${gate.mode} key: too many concurrent submissions`,
   });
-}
-
-/** Names a key: 44 characters, the same on every node. */
-export function sharedKeyHash({ mode, key }: DedupRule): string {
-  return mode[0] +
-    sha256(key, "base64url");
 }
 
 /** A job that is over may hold its key, or tell when its period began: it must not be swept before. */
@@ -99,7 +104,7 @@ type SubmitAttempt = SubmitOutcome | "outrun" | "busy" | "starting";
 
 /** One look and what follows from it. */
 async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<SubmitAttempt> {
-  const { gate, spec } = gated;
+  const { gate, spec, own } = gated;
   const found = await readSharedKey(deps, gated);
   if (found === "busy") return found;
   const nowMs = deps.clock.wallMs();
@@ -109,7 +114,10 @@ async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<
     case "admit":
       return await createWithinQuota(deps.quotas, {
         jobs: [spec],
-        create: () => admit(deps, gated, { found, verdict }),
+        create: () =>
+          own === undefined
+            ? admit(deps, gated, { found, verdict })
+            : admitNamed(deps, { ...gated, own }, { found, holder: verdict.holder }),
       });
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });

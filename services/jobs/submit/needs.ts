@@ -8,15 +8,18 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { WritableJobFeed } from "../../events/buffered_feed.ts";
+import type { VersionGate } from "../../versions/version_gate.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 
 /** What submissions need of the node. */
 export interface SubmissionDeps {
-  readonly system: Pick<ActorSystem, "create" | "createAll" | "read" | "ref" | "shardOf">;
+  readonly system: Pick<ActorSystem, "create" | "createAll" | "read" | "ref" | "shardOf" | "sweep">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   readonly ids: { next(nowMs: number): ActorId };
   readonly feed: WritableJobFeed;
   readonly queues: QueueSettingsCache;
+  /** Absent: the node is alone. */
+  readonly versions?: VersionGate | undefined;
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
   /** Tells whether remote workers run such a job: it enters their lane at once. Absent: they run none. */

@@ -22,7 +22,7 @@ import { draftOfNews, ORDER_OUTBOX } from "../../../actors/order/outbox.ts";
 import type { Place } from "../../../actors/order/page.ts";
 import { heldDraft, keyIdOf } from "../../../actors/order/turns.ts";
 import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
-import { OPEN_GATE, type VersionGate } from "../../versions/version_gate.ts";
+import { OPEN_GATE } from "../../versions/version_gate.ts";
 import { delay } from "../../../runtime/async.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
@@ -45,10 +45,7 @@ const JOIN_MS_MAX = 8_000;
 const JOIN_PAUSE_MS = 100;
 
 /** What ordered submissions need of the node. */
-export interface OrderedSubmissionDeps extends SubmissionDeps {
-  /** Absent: the node is alone. */
-  readonly versions?: VersionGate | undefined;
-}
+export type OrderedSubmissionDeps = SubmissionDeps;
 
 /** A submission that waits for its round. */
 interface Request {
@@ -153,9 +150,8 @@ function roundSize(waiting: readonly Request[]): number {
 }
 
 function plannedId({ deps, naming }: Request, nowMs: number): ActorId | undefined {
-  if (naming.kind === "gated") return undefined;
-  const id = namedId(naming) ?? deps.ids.next(nowMs);
-  return isActorId(id) ? id : undefined;
+  const id = naming.kind === "gated" ? naming.id : namedId(naming) ?? deps.ids.next(nowMs);
+  return id !== undefined && isActorId(id) ? id : undefined;
 }
 
 /** Stores the jobs side by side. But each waits until the quotas have let in those before it (submit.OS2). */
@@ -188,7 +184,7 @@ async function store(
     readonly ticket: string;
   },
 ): Promise<StoredJob> {
-  const ids = id === undefined ? deps.ids : { next: () => id };
+  const ids = id === undefined || naming.kind === "gated" ? deps.ids : { next: () => id };
   const holding = withJobDrafts({ ...deps, ids }, (draft) => {
     onInsert();
     return heldDraft(draft, ticket);

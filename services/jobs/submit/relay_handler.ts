@@ -12,11 +12,15 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import { type OrderedSubmissionDeps, OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
+import { sharedKeyHash } from "./unique_ids.ts";
 
 /** What relays need of the node. */
 export interface RelayDeps extends Omit<OrderedSubmissionDeps, "ids"> {
   readonly system: OrderedSubmissionDeps["system"] & Pick<ActorSystem, "append">;
 }
+
+/** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
+const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
 
 /** The handler; its result says which job there is, and whether it was made for this. */
 export function relayHandler(
@@ -41,14 +45,17 @@ async function isMade({ system }: RelayDeps, { id, spec, atMs }: RelayTask): Pro
     decodeJob(there).spec.submittedBy === spec.submittedBy;
 }
 
-/** A job that shares a key is called after it, and then as the errand says. */
+/** A job that shares a key is called after it, and then as the errand says, unless it has an id of its own. */
 function submitRelayed(
   deps: RelayDeps,
   { id, gate, spec }: RelayTask,
   submissions: OrderedSubmissions,
 ): Promise<SubmitOutcome> {
-  const ids = { next: () => actorId(id.slice(id.indexOf("@") + 1)) };
-  const naming: JobNaming = gate === null ? { kind: "own", id } : { kind: "gated", gate };
+  const isOfKey = gate !== null && id.startsWith(`${sharedKeyHash(gate)}@`);
+  const ids = isOfKey ? { next: () => actorId(id.slice(id.indexOf("@") + 1)) } : CLAIMS;
+  const naming: JobNaming = gate === null
+    ? { kind: "own", id }
+    : { kind: "gated", gate, ...(!isOfKey && { id }) };
   const submitAll: SubmitAll = (one, answer) =>
     submissions.submitAll({ ...deps, ids }, one, answer);
   return submitOne({ submitAll }, { spec, naming });
@@ -61,7 +68,9 @@ async function logExistingJob(
   there: string,
 ): Promise<void> {
   if (spec.submittedBy === undefined) return;
-  const why = gate === null ? "a job with this id exists" : `its unique key has ${there}`;
+  const why = gate === null || there === id
+    ? "a job with this id exists"
+    : `its unique key has ${there}`;
   const line = `${new Date(deps.clock.wallMs()).toISOString()} ${id} was not created: ${why}`;
   await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines: [line] });
 }

@@ -9,7 +9,7 @@ import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
-import { sharedKeyHash } from "./deduplicated_submission.ts";
+import { sharedKeyHash } from "./unique_ids.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { relayHandler } from "./relay_handler.ts";
@@ -27,6 +27,7 @@ function setup() {
     read: fake.read.bind(fake),
     ref: fake.ref.bind(fake),
     shardOf: fake.shardOf.bind(fake),
+    sweep: fake.sweep.bind(fake),
     append: ({ id, lines }: { id: ActorId; lines: readonly string[] }) => {
       told.push(...lines.map((line) => `${id}: ${line}`));
       return Promise.resolve(true);

@@ -5,18 +5,26 @@
 import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
 import { isOwn } from "../../../actors/job/ownership.ts";
-import { decodeUniqueKey, type ReadHolder, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
-import type { KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import {
+  claimOf,
+  decodeUniqueKey,
+  type ReadHolder,
+  uniqueKeyId,
+} from "../../../actors/unique/behaviour.ts";
+import { holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { sharedKeyHash, uniqueHashOf } from "./unique_ids.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
 export const BUSY_MS_MAX = 5_000;
 export const BUSY_PAUSE_MS = 100;
 /** A retry that has taken the key, and hasn't reached its job after this time, is called off, ms. */
 export const RETRY_WAIT_MS = 2_000;
+/** A key that was reserved for a job which doesn't exist after this time may be given to another, ms. */
+export const RESERVATION_MS = 2_000;
 
 /** Who holds the key, as read. */
 export interface SharedKeyState {
@@ -26,6 +34,8 @@ export interface SharedKeyState {
   /** The job that has the key: the latest, or the one that this was to follow, if only that one is not over. */
   readonly holder: KeyHolder | null;
   readonly job: Snapshot | null;
+  /** When the key was reserved for a job that doesn't exist yet, ms. */
+  readonly reservedAtMs?: number;
 }
 
 export interface SharedKeyDeps {
@@ -38,13 +48,14 @@ interface KeyQuery {
   readonly onBehalfOf: OnBehalfOf;
 }
 
-/** `busy`: a retry has taken the key, and it isn't known yet whether its job will run. Rejects with `Fault`. */
+/** `busy`: a retry or a job with an id of its own has taken the key, and it isn't known yet whether its job will run. Rejects with `Fault`. */
 export async function readSharedKey(
   { system, clock }: SharedKeyDeps,
   query: KeyQuery,
 ): Promise<SharedKeyState | "busy"> {
   const key = await storedKey(system, query);
-  const { holder, job } = key;
+  const { holder, job, reservedAtMs = -Infinity } = key;
+  if (Math.abs(clock.wallMs() - reservedAtMs) < RESERVATION_MS) return "busy";
   if (job === null || job.version !== holder?.retriedVersion || !isOver(job)) return key;
   if (Math.abs(clock.wallMs() - holder.dueAtMs) >= RETRY_WAIT_MS) {
     // The job gets a new version, to which that retry doesn't apply (unique.Q7).
@@ -64,18 +75,39 @@ export async function storedKey(
   const snapshot = await system.read(uniqueKeyId(hash));
   const exists = snapshot !== undefined;
   const holder = exists ? decodeUniqueKey(snapshot).holder : null;
-  const read = { instead: holder?.jobId ?? null, insteadRetried: holder?.retriedVersion ?? null };
+  const read = {
+    instead: holder?.jobId ?? null,
+    insteadRetried: holder?.retriedVersion ?? null,
+    insteadClaim: claimOf(holder),
+  };
   if (holder === null) return { exists, read, holder, job: null };
   const readJob = async (id: string) => {
-    const job = await system.read(actorId(id));
-    return job !== undefined && isOwn(decodeJob(job), onBehalfOf) ? job : undefined; // (submit.U4)
+    const found = await system.read(actorId(id));
+    if (found === undefined) return undefined;
+    const job = decodeJob(found);
+    // An id of the user's own may have gone to another job since.
+    const hasKey = id.startsWith(`${hash}@`) || uniqueHashOf(id, job.spec) === hash;
+    return hasKey && isOwn(job, onBehalfOf) ? found : undefined; // (submit.U4)
   };
   const job = await readJob(holder.jobId);
+  const reserved = job === undefined && holder.stage === "reserved" &&
+    { reservedAtMs: holder.reservedAtMs ?? 0 };
   if (holder.after !== undefined && isOver(job)) {
     const before = await readJob(holder.after);
     if (before !== undefined && !isOver(before)) {
-      return { exists, read, holder: { ...holder, jobId: holder.after }, job: before };
+      return { exists, read, holder: { ...holder, jobId: holder.after }, job: before, ...reserved };
     }
   }
-  return { exists, read, holder, job: job ?? null };
+  return { exists, read, holder, job: job ?? null, ...reserved };
+}
+
+/** The latest job of a unique key, while it is unfinished or holds the key. Rejects with `Fault`. */
+export async function jobOfUniqueKey(
+  { system, clock }: SharedKeyDeps,
+  key: string,
+): Promise<Snapshot | undefined> {
+  const hash = sharedKeyHash({ mode: "unique", key });
+  const { holder, job } = await storedKey(system, { hash, onBehalfOf: {} });
+  if (job === null) return undefined;
+  return !isOver(job) || holds({ holder, job: decodeJob(job) }, clock.wallMs()) ? job : undefined;
 }

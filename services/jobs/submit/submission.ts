@@ -26,6 +26,8 @@ import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { withOwnId } from "./unique_ids.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
+import { freeId } from "./free_id.ts";
+import type { OwnId } from "./named_admission.ts";
 import { whyReserved } from "./job_ids.ts";
 import { answerWith, layer, type SubmitAll, submitOne } from "./lists.ts";
 import { recordOf, recordOfState } from "../record.ts";
@@ -38,6 +40,8 @@ const NAMING_TRIES_MAX = 3;
 /** A submission without a shared key. */
 interface Named extends Submission {
   readonly naming: Exclude<JobNaming, { readonly kind: "gated" }>;
+  /** It starts only when its unique key has released it. */
+  readonly waitsForKey?: true;
 }
 
 /** A job that is ready for the store. */
@@ -63,7 +67,7 @@ export class UnorderedSubmissions {
     const { deps } = this;
     const { spec, naming } = submission;
     // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
-    if (naming.kind === "gated") return submitDeduplicated(deps, spec, naming.gate);
+    if (naming.kind === "gated") return this.#submitGated(spec, naming);
     const named = submission as Named;
     if (!deps.quotas?.holds(spec)) return this.#prepare(named, 1);
     return createWithinQuota(deps.quotas, {
@@ -76,6 +80,23 @@ export class UnorderedSubmissions {
     });
   }
 
+  #submitGated(
+    spec: JobSpec,
+    { gate, id }: Extract<JobNaming, { readonly kind: "gated" }>,
+  ): Promise<SubmitOutcome> {
+    const { deps } = this;
+    if (id === undefined) return submitDeduplicated(deps, spec, gate);
+    const refusal = refusalOfId(id, spec);
+    if (refusal !== null) return Promise.resolve(refusal);
+    const naming = { kind: "own", id } as const;
+    const own: OwnId = {
+      id: actorId(id),
+      insert: (spec) => this.#insertAlone(this.#prepare({ spec, naming, waitsForKey: true }, 1)),
+      taken: () => takenOutcome(deps, actorId(id), { spec, naming }),
+    };
+    return submitDeduplicated(deps, spec, gate, own);
+  }
+
   /** Without waiting, unless the store must be asked first: later submissions would get ahead of this one. */
   #prepare(submission: Named, tries: number): Insert | Promise<SubmitOutcome> {
     const { spec, naming } = submission;
@@ -84,10 +105,10 @@ export class UnorderedSubmissions {
     const { clock, ids, isForWorkers } = this.deps;
     const nowMs = clock.wallMs();
     const id = namedId(naming) as ActorId | undefined ?? ids.next(nowMs);
-    const job = routed(
-      newJob(naming.kind === "own" ? withOwnId(id, spec) : spec, nowMs),
-      isForWorkers,
-    );
+    const made = newJob(naming.kind === "own" ? withOwnId(id, spec) : spec, nowMs);
+    const job: JobState = submission.waitsForKey
+      ? { ...made, waiting: "key" }
+      : routed(made, isForWorkers);
     const draft = draftOfState(job, id);
     const { receipt } = naming;
     const insert = {
@@ -151,7 +172,12 @@ export class UnorderedSubmissions {
   /** The outcome of a submission whose id is in use, or may have been. */
   async #meetExisting({ submission, draft: { id }, tries }: Insert): Promise<SubmitOutcome> {
     const { spec, naming } = submission;
-    if (naming.kind === "own") return await takenOutcome(this.deps, id, submission);
+    if (naming.kind === "own") {
+      // A repetition must find the job that it has made itself (submit.U2).
+      const isFree = !naming.mayBeDeleted && tries < NAMING_TRIES_MAX &&
+        await freeId(this.deps, id);
+      if (!isFree) return await takenOutcome(this.deps, id, submission);
+    }
     if (naming.kind === "idempotent") {
       const outcome = await repeatedOutcome(this.deps, id, { spec, naming });
       if (outcome !== undefined) return outcome;
@@ -176,6 +202,7 @@ export function withJobDrafts<Deps extends SubmissionDeps>(
     read: (id) => inner.read(id),
     ref: (kind, id) => inner.ref(kind, id),
     shardOf: (id) => inner.shardOf(id),
+    sweep: (query) => inner.sweep(query),
     create: (draft) => inner.create(draft),
     createAll: (jobs, done) => inner.createAll(jobs.map(change), done),
   };

@@ -1,18 +1,36 @@
 /**
- * UniqueIds: a job's unique key is known from its id. A user may choose an id of that form too, as an import of exported
+ * UniqueIds: a job's unique key is in its spec, or, before 0.6.0, known only from its id. A user may choose an id of that form too, as an import of exported
  * jobs does. Such a job has no key, or it could take that of another team.
  * @module
  */
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import type { DedupRule } from "../../../actors/unique/spec.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 
 /** The hash of the key, and a name that a node has generated, or SQL. */
 const UNIQUE_JOB_ID = /^(u[\w-]{43})@(?:[0-9A-Za-z]{20}|s[0-9a-f]{27})$/;
 /** Stored as the fingerprint, which a job with an id of its own doesn't need. */
 const OWN_ID = "own id";
 
-/** The hash of the job's unique key; undefined: it has none. Without `spec`: the key that it may have. */
-export function uniqueHashOf(id: string, spec?: JobSpec): string | undefined {
-  return spec?.fingerprint === OWN_ID ? undefined : UNIQUE_JOB_ID.exec(id)?.[1];
+/** Names a key: 44 characters, the same on every node. */
+export function sharedKeyHash({ mode, key }: Pick<DedupRule, "mode" | "key">): string {
+  return mode[0] + sha256(key, "base64url");
+}
+
+/** A key in a space of the queues' own (access.N3). No key holds a NUL. */
+export function keyWithin(key: string, queues: readonly string[]): string {
+  return [...new Set(queues)].sort().concat(key).join("\0");
+}
+
+/** The job's unique key as its submitter wrote it; null: it has none, or was submitted before 0.6.0. */
+export function shownUniqueKey({ uniqueKey, namespaces }: JobSpec): string | null {
+  return uniqueKey?.slice(namespaces === undefined ? 0 : uniqueKey.indexOf("\0") + 1) ?? null;
+}
+
+/** The hash of the job's unique key; undefined: it has none. */
+export function uniqueHashOf(id: string, spec: JobSpec): string | undefined {
+  if (spec.uniqueKey !== undefined) return sharedKeyHash({ mode: "unique", key: spec.uniqueKey });
+  return spec.fingerprint === OWN_ID ? undefined : UNIQUE_JOB_ID.exec(id)?.[1];
 }
 
 /** The spec of a job whose id a user has chosen. */

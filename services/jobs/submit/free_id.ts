@@ -1,0 +1,44 @@
+/**
+ * FreeId: a job that is past its retention gives up its id to a new one, without waiting for the next sweep.
+ *
+ * Invariant: submit.F1. The job's owner decides, so a job that has taken the id meanwhile is never deleted.
+ * @module
+ */
+import { JOB_KIND, PURGED_EXPIRE_AT_MS } from "../../../actors/job/codec.ts";
+import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
+import { delay } from "../../../runtime/async.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import { sweepPurged } from "../purge.ts";
+import type { SubmissionDeps } from "./needs.ts";
+
+/** The owner of a job is asked if its retention ends within this time, because clocks differ, ms. */
+const CLOCK_SLACK_MS = 10_000;
+/** Another node's sweep may be deleting the same row: how often to look again, and after how long, ms. */
+const LOOKS_MAX = 10;
+const PAUSE_MS = 20;
+
+/** Tells whether the id is free now. Rejects with `Fault`. */
+export async function freeId(
+  { system, clock, versions }: SubmissionDeps,
+  id: ActorId,
+): Promise<boolean> {
+  for (let looks = 0; looks < LOOKS_MAX; looks++) {
+    const found = await system.read(id);
+    if (found === undefined) return true;
+    const { expireAtMs } = found.index;
+    if (found.kind !== JOB_KIND || expireAtMs === null) return false;
+    if (expireAtMs === PURGED_EXPIRE_AT_MS) {
+      if (looks > 0) await delay(PAUSE_MS, { clock });
+    } else {
+      const mayBePast = expireAtMs <= clock.wallMs() + CLOCK_SLACK_MS;
+      if (!mayBePast || versions?.allows("id-reuse") === false) return false;
+      const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, id)
+        .ask({ kind: "purge", ifPastRetention: true }); // (submit.F1)
+      const isKept = asked.kind === "replied" &&
+        asked.snapshot.index.expireAtMs !== PURGED_EXPIRE_AT_MS;
+      if (isKept) return false;
+    }
+    await sweepPurged(system);
+  }
+  return false;
+}

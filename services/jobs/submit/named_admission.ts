@@ -1,0 +1,91 @@
+/**
+ * NamedAdmission: gives a unique key to a job with an id of its own, in three commits (unique.Q8).
+ *
+ * Intuition: if this node dies after the first, the reservation runs out. If it dies after the second, the key finds the
+ * job and releases it.
+ * @module
+ */
+import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
+import { ownJob } from "../../../actors/job/ownership.ts";
+import type { JobSpec } from "../../../actors/job/spec.ts";
+import {
+  draftOfUniqueKey,
+  UNIQUE_KEY_KIND,
+  uniqueKeyId,
+  type UniqueKeyMessage,
+  type UniqueKeyReply,
+} from "../../../actors/unique/behaviour.ts";
+import type { KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import { Fault } from "../../../runtime/fault.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import { recordOfState } from "../record.ts";
+import type { SubmitOutcome } from "../service.ts";
+import { freeId } from "./free_id.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import type { SharedKeyState } from "./shared_key.ts";
+
+/** The id that a submission with a unique key asks for. */
+export interface OwnId {
+  readonly id: ActorId;
+  /** Stores the job as one that waits for its key. */
+  readonly insert: (spec: JobSpec) => Promise<SubmitOutcome>;
+  /** The outcome if another job has the id. */
+  readonly taken: () => Promise<SubmitOutcome>;
+}
+
+/** `outrun` and `busy`: look at the key again. Rejects with `Fault`. */
+export async function admitNamed(
+  deps: SubmissionDeps,
+  { hash, spec, own }: { readonly hash: string; readonly spec: JobSpec; readonly own: OwnId },
+  { found, holder }: { readonly found: SharedKeyState; readonly holder: Omit<KeyHolder, "jobId"> },
+): Promise<SubmitOutcome | "outrun" | "busy"> {
+  const { system, clock, ids, queues } = deps;
+  const { id } = own;
+  const isFree = await freeId(deps, id);
+  if (!isFree && !await isStranded(deps, id, spec)) return await own.taken();
+  const nowMs = clock.wallMs();
+  if (!found.exists) await system.create(draftOfUniqueKey(uniqueKeyId(hash), nowMs));
+  const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
+  const claim = ids.next(nowMs);
+  const reserved = await key.ask({
+    kind: "readmit",
+    ...found.read,
+    holder: { ...holder, jobId: id, claim, stage: "reserved", reservedAtMs: nowMs },
+  });
+  if (reserved.kind !== "replied") return reserved.kind === "missing" ? "outrun" : "busy";
+  if (reserved.reply.kind !== "admitted") return "outrun";
+  const outcome = isFree ? await own.insert(spec) : await own.taken();
+  if (isFree && outcome.kind !== "accepted") return outcome;
+  const stored = await key.ask({ kind: "stored", claim });
+  if (stored.kind !== "replied" && stored.kind !== "missing") throw noAnswer(stored.kind);
+  const isLate = stored.kind === "missing" || stored.reply.kind !== "admitted";
+  if (isLate && await withdraw(deps, id)) return "outrun";
+  if (outcome.kind !== "accepted" || holder.after !== undefined) return outcome;
+  const released = { ...outcome.record.job, waiting: null };
+  const place = { id, version: outcome.record.version, shard: system.shardOf(id) };
+  return { kind: "accepted", record: recordOfState(released, place, { nowMs, queues }) };
+}
+
+/** Tells whether an earlier try has stored the job too late for its reservation, and died. */
+async function isStranded({ system }: SubmissionDeps, id: ActorId, spec: JobSpec) {
+  const job = ownJob(await system.read(id), {});
+  return job?.waiting === "key" && job.finishedAtMs === null &&
+    job.spec.uniqueKey === spec.uniqueKey;
+}
+
+/** Deletes a job that has lost its reservation. False: it has started, so the key had released it before. */
+async function withdraw({ system }: SubmissionDeps, id: ActorId): Promise<boolean> {
+  const job = system.ref<JobMessage, JobReply>(JOB_KIND, id);
+  const revoked = await job.ask({ kind: "revoke" });
+  if (revoked.kind === "missing") return false;
+  if (revoked.kind !== "replied") throw noAnswer(revoked.kind);
+  if (decodeJob(revoked.snapshot).startedAtMs !== null) return false;
+  await job.ask({ kind: "purge" });
+  return true;
+}
+
+function noAnswer(why: string): Fault {
+  const message = `could not reach the unique key's record or its job: ${why}`;
+  return new Fault("job.submit", "timeout", { message });
+}

@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { jobBehaviour } from "../../../actors/job/behaviour.ts";
+import { decodeJob } from "../../../actors/job/codec.ts";
+import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
+import {
+  UNIQUE_KEY_KIND,
+  uniqueKeyBehaviour,
+  uniqueKeyId,
+  type UniqueKeyMessage,
+} from "../../../actors/unique/behaviour.ts";
+import type { DedupRule } from "../../../actors/unique/spec.ts";
+import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
+import { actorId, IdMaker } from "../../../runtime/ids.ts";
+import type { OnCreated } from "../../../runtime/system/actor_system.ts";
+import { decorate } from "../../decorate.ts";
+import { BufferedFeed } from "../../events/buffered_feed.ts";
+import { QueueSettingsCache } from "../queue_settings_cache.ts";
+import type { SubmitOutcome } from "../service.ts";
+import { submitOne } from "./lists.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { RESERVATION_MS } from "./shared_key.ts";
+import { UnorderedSubmissions } from "./submission.ts";
+import { sharedKeyHash } from "./unique_ids.ts";
+
+const gate: DedupRule = { mode: "unique", key: "post-7", windowMs: null, onConflict: "reject" };
+
+function setup() {
+  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
+  const deps: SubmissionDeps = {
+    system,
+    clock: system.clock,
+    ids: new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count))),
+    feed: new BufferedFeed({ boot: "boot-1" }),
+    queues: new QueueSettingsCache(),
+  };
+  /** `beforeInsert` runs between the reservation and the job's insert. */
+  const submit = (id: string, beforeInsert?: () => Promise<unknown>) => {
+    const createAll: FakeSystem["createAll"] = (drafts, done: OnCreated) =>
+      void Promise.resolve(beforeInsert?.()).then(
+        () => system.createAll(drafts, done),
+        (error) => done(0, error),
+      );
+    const submissions = new UnorderedSubmissions({
+      ...deps,
+      system: decorate(deps.system, { createAll }),
+    });
+    return submitOne(submissions, { spec: specOf(), naming: { kind: "gated", gate, id } });
+  };
+  const tellKey = (message: UniqueKeyMessage) =>
+    system.ref(UNIQUE_KEY_KIND, uniqueKeyId(sharedKeyHash(gate))).ask(message);
+  const released = () =>
+    (system.effects as { kind: string; jobId: string }[])
+      .filter(({ kind }) => kind === "free").map(({ jobId }) => jobId);
+  return { system, submit, tellKey, released };
+}
+
+function told(outcome: SubmitOutcome): string {
+  return `${outcome.kind} ${"record" in outcome ? outcome.record.id : outcome.id}`;
+}
+
+Deno.test("of many ids for one key, one job is made and released (unique.Q8)", async () => {
+  const { system, submit, released } = setup();
+  const ids = ["a", "b", "c", "a", "d"];
+  const outcomes = await Promise.all(ids.map((id) => submit(id)));
+  const [winner] = released();
+  assert.deepEqual(released(), [winner]);
+  assert.equal(outcomes.filter(({ kind }) => kind === "accepted").length, 1);
+  for (const id of ids.filter((id) => id !== winner)) {
+    const left = await system.read(actorId(id));
+    assert.ok(left === undefined || decodeJob(left).purged, id);
+  }
+});
+
+Deno.test("a reservation whose job never comes holds the key only for a moment", async () => {
+  const { system, submit, released } = setup();
+  await assert.rejects(submit("a", () => Promise.reject(new Error("the node died"))));
+  assert.equal(told(await submit("b")), "accepted b");
+  assert.equal(system.nowMs - NOW_MS, RESERVATION_MS);
+  assert.deepEqual(released(), ["b"]);
+});
+
+Deno.test("a job that is stored after its reservation has gone never runs (unique.Q8)", async () => {
+  const { system, submit, released } = setup();
+  assert.equal(told(await submit("slow", () => submit("fast"))), "key-held fast");
+  assert.deepEqual(released(), ["fast"]);
+  const left = await system.read(actorId("slow"));
+  assert.ok(left === undefined || decodeJob(left).purged);
+});
+
+Deno.test("the key releases a job whose submitter died after storing it, until that is confirmed", async () => {
+  const { system, submit, tellKey, released } = setup();
+  await assert.rejects(submit("a", () => Promise.resolve(system.nextAskOutcomes.push("deadline"))));
+  assert.equal(decodeJob((await system.read(actorId("a")))!).waiting, "key");
+  await tellKey({ kind: "wake" });
+  assert.deepEqual(system.effects, [{ kind: "look", jobId: "a" }]);
+  await tellKey({ kind: "looked", jobId: "a", over: false });
+  await tellKey({ kind: "wake" });
+  await tellKey({ kind: "freed", jobId: "a" });
+  await tellKey({ kind: "wake" });
+  assert.deepEqual(released(), ["a", "a"]);
+});
