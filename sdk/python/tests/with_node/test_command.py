@@ -317,6 +317,7 @@ def test_a_child_has_a_log_and_its_own_seed_but_no_terminal(start: Start, method
     assert first[0] != second[0]
     assert first[1] == second[1] == (method == "spawn")
     worker.prints("drawing")
+    assert ("threads of the application: log-shipper. " in worker.output) == (method == "fork")
 
 
 def test_multiprocessing_starts_no_second_worker(start: Start) -> None:

@@ -6,6 +6,7 @@ import queue
 import random
 import subprocess
 import sys
+import threading
 from logging.handlers import QueueHandler, QueueListener
 from typing import Any
 
@@ -16,6 +17,7 @@ IMPORTED_IN = os.getpid()
 records: queue.Queue[logging.LogRecord] = queue.Queue()
 logging.root.addHandler(QueueHandler(records))
 QueueListener(records, logging.StreamHandler()).start()
+threading.Thread(target=threading.Event().wait, name="log-shipper", daemon=True).start()
 
 # NumPy is too large a package for one test. Like its generator, this one ignores forks.
 generator: Any = random.Random()

@@ -1,4 +1,7 @@
-"""Mends what a forked child would silently get wrong: queued logging, and NumPy's random seed."""
+"""What a forked child would silently get wrong.
+
+Queued logging and NumPy's random seed are mended. The application's other threads are named.
+"""
 
 import logging
 import sys
@@ -7,6 +10,10 @@ from collections.abc import Callable
 from logging.handlers import QueueHandler, QueueListener
 
 logger = logging.getLogger("orrery")
+
+_STARTED_AGAIN = ("orrery-", "sentry", "Otel")
+"""By their names: the threads that their libraries start again in a child."""
+_NAMED_MAX = 10
 
 
 def repairs_after_fork(has_start_hook: bool) -> Callable[[], None]:
@@ -18,6 +25,7 @@ def repairs_after_fork(has_start_hook: bool) -> Callable[[], None]:
             "A QueueHandler has no QueueListener in this process, so what child processes log may"
             " be lost: set up their logging in on_process_start, or use --start-method spawn"
         )
+    _name_lost_threads(has_start_hook)
 
     def repair() -> None:
         for handler, listener in pairs:
@@ -30,11 +38,35 @@ def repairs_after_fork(has_start_hook: bool) -> Callable[[], None]:
     return repair
 
 
+def _name_lost_threads(has_start_hook: bool) -> None:
+    lost = sorted(thread.name for thread in threading.enumerate() if _is_lost(thread))
+    if lost:
+        more = f" and {len(lost) - _NAMED_MAX} more" if len(lost) > _NAMED_MAX else ""
+        logger.log(
+            logging.INFO if has_start_hook else logging.WARNING,
+            "Child processes won't have these threads of the application: %s. If jobs need one, for"
+            " example to send their logs, start it in on_process_start, or use"
+            " --start-method spawn",
+            ", ".join(lost[:_NAMED_MAX]) + more,
+        )
+
+
+def _is_lost(thread: threading.Thread) -> bool:
+    return not (
+        thread in (threading.main_thread(), threading.current_thread())
+        or thread.name.startswith(_STARTED_AGAIN)
+        or isinstance(_owner_of(thread), QueueListener)
+    )
+
+
 def _running_listeners() -> list[QueueListener]:
     """Nothing but its thread leads to one."""
-    targets = (getattr(thread, "_target", None) for thread in threading.enumerate())
-    owners = (getattr(target, "__self__", None) for target in targets)
+    owners = map(_owner_of, threading.enumerate())
     return [owner for owner in owners if isinstance(owner, QueueListener)]
+
+
+def _owner_of(thread: threading.Thread) -> object:
+    return getattr(getattr(thread, "_target", None), "__self__", None)
 
 
 def _queue_handlers() -> list[QueueHandler]:
