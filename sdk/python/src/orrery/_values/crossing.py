@@ -4,6 +4,7 @@ import contextlib
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from .field_notes import FIELDS, note_fields, with_restored_fields
 from .models import fields_set_note, restore_fields_set
 from .notes import restore, with_note
 from .parsing import parse
@@ -29,7 +30,9 @@ def for_handler(cross: Callable[..., T], *args: Any) -> T:
 def read(data: object, shape: Shape, root: str, note: object = None) -> Any:
     """Raises a `ValueError` that names the field. A note of a type replaces the shape."""
     try:
-        if note is not None and (not isinstance(note, dict) or "type" in note):
+        if isinstance(note, dict) and note.get("type") == FIELDS:
+            data = with_restored_fields(data, note)
+        elif note is not None and (not isinstance(note, dict) or "type" in note):
             return restore(data, note)
         value = shape.read(data, Flaws())
         if note and _FIELDS_SET in note:
@@ -62,7 +65,9 @@ def write_exactly(value: object, shape: Shape, needs_private: bool = True) -> tu
         try:
             data, note = _noted(value)
         except Problem:
-            raise change from None
+            if (written := write_with_field_notes(value, shape, needs_private)) is None:
+                raise change from None
+            return written
         return data, note or "json"
     if got is not value:
         if fields_set := fields_set_note(value, got, needs_private):
@@ -72,6 +77,29 @@ def write_exactly(value: object, shape: Shape, needs_private: bool = True) -> tu
             if (noted := with_note(value))[1] and with_note(got) != noted:
                 return noted
     return data, None
+
+
+def write_with_field_notes(
+    value: object, shape: Shape, needs_private: bool = True
+) -> tuple[Any, Any] | None:
+    """For a value with classes whose fields their annotations change or refuse, if notes help."""
+    with contextlib.suppress(Problem, RecursionError):
+        data = to_data(value, True, True)
+        if shape is not ANY and (note := note_fields(value, data, _arrives)):
+            got = shape.read(with_restored_fields(parse(encode(data)), note), Flaws())
+            shape.compare(value, got)
+            if fields_set := fields_set_note(value, got, needs_private):
+                note[_FIELDS_SET] = fields_set
+            return data, note
+    return None
+
+
+def _arrives(value: object, shape: Shape) -> bool:
+    try:
+        _there_and_back(value, shape, sorts=True)
+    except Problem:
+        return False
+    return True
 
 
 def why_refused(problem: Problem, what: str, root: str) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -13,6 +14,13 @@ from .sameness import is_plain, is_same
 from .shapes import ANY, Flaws, OneOf, Scalar, Shape, has_data, is_exact, must_be
 from .texts import text_type_of
 from .writing import to_data
+
+
+@dataclass(frozen=True)
+class Restored:
+    """In JSON, in place of a field: its value, which a note has brought back."""
+
+    value: object
 
 
 class _Fields(Shape):
@@ -90,7 +98,9 @@ class Record(_Fields):
             known += 1
             item = data[name]
             try:
-                if item is not None or default is not None:
+                if type(item) is Restored:
+                    item = item.value
+                elif item is not None or default is not None:
                     item = self.shapes[name].read(item, flaws)
             except Misfit as problem:
                 if argument is not None:
