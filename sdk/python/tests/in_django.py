@@ -124,6 +124,28 @@ def test_a_refusal_after_the_commit_spares_the_other_jobs(
         unique.delay_on_commit("without a transaction")
 
 
+submissions: list[orrery.Submission] = []
+track = submissions.append
+
+
+def test_a_hook_hears_of_a_job_at_the_commit(orrery_node: TestNode) -> None:
+    with override_settings(ORRERY={"ON_SUBMIT": [f"{__name__}.track"], "CALLS": "celery"}):
+        with transaction.atomic():
+            store.delay_on_commit("a")
+            assert not submissions
+        assert [(one.id, one.args) for one in submissions] == [
+            (orrery_node.submitted()[0].id, ("a",))
+        ]
+        assert orrery.chord([read.s()], read.si()).delay().get() == read.delay().get() == 7  # type: ignore[comparison-overlap]
+    read.delay()
+    assert len(submissions) == 3
+    with (
+        override_settings(ORRERY={"ON_SUBMIT": ["no.such"]}),
+        pytest.raises(CommandError, match="ON_SUBMIT"),
+    ):
+        call_command("check")
+
+
 def test_the_settings_that_keep_celerys_behaviour(orrery_node: TestNode) -> None:
     untyped: Any = store
     like_celery = {"IDS": "uuid", "ARGUMENT_CHECKS": "warn", "DELIVERY": "at-most-once"}

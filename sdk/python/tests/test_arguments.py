@@ -18,6 +18,7 @@ from pydantic import BaseModel, Field, PrivateAttr
 
 import orrery
 from orrery._protocol.options import payload_for
+from orrery._protocol.task_settings import task_settings
 from orrery._values.json_text import to_text
 from orrery._values.parsing import parse
 from orrery.testing import TestNode
@@ -31,6 +32,18 @@ TWICE = datetime(2027, 10, 31, 2, 30, tzinfo=ZoneInfo("Europe/Berlin"), fold=1)
 class Line:
     price: Decimal
     more: Any = None
+
+
+@dataclass
+class Overrides:
+    custom: dict[Any, Any] | None = None
+    lines: list[Line] = field(default_factory=list)
+    count: int = 0
+
+
+@dataclass
+class Refund(Line):
+    pass
 
 
 class Colour(Enum):
@@ -108,6 +121,10 @@ def everything(
         (date | str, "2027-01-01"),
         (Decimal | int, 5),
         (list[Line], [Line(Decimal(1))]),
+        (Overrides, Overrides({1: "a", 2: DAY})),
+        (Overrides | None, Overrides(lines=[Line(Decimal(1)), Line(Decimal(2), (ID, {1.5: b""}))])),
+        (Line, Line(Decimal(1), Counter("a"))),
+        (dict[int, Line], {7: Line(Decimal(1), {DAY})}),
         (Colour, Colour.RED),
         (Due, {"at": DAY}),
         (Traced, Traced()),
@@ -176,10 +193,13 @@ def test_a_payload_that_does_not_fit_says_why(payload: object, message: str) -> 
         (Any, ({"a": object()},), "value.a is of type object"),
         (Any, ([defaultdict(lambda: 1)],), r"value\[0\] is a defaultdict whose factory"),
         (defaultdict[str, int], (defaultdict(lambda: 1),), "is a defaultdict whose factory"),
-        (Line, (Line(Decimal(1), Counter("a")),), "value.more is of type Counter"),
         (Any, (iter([]),), "Send a list of its items"),
         (Any, (float("nan"),), "is NaN or infinite"),
-        (Line, (Line(Decimal(1), DAY),), "value.more is of type date, but would arrive as str"),
+        (
+            Line,
+            (Line(Decimal(1), Colour.RED),),
+            "value.more is of type Colour, but would arrive as",
+        ),
     ],
 )
 def test_wrong_arguments_are_refused_at_the_call(
@@ -188,6 +208,25 @@ def test_wrong_arguments_are_refused_at_the_call(
     with pytest.raises(TypeError, match=message) as caught:
         task_of(annotation).delay(*args)
     assert isinstance(caught.value, orrery.UnsendableError)
+
+
+def test_a_check_that_only_warns_never_drops_the_annotated_class(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr(task_settings, "argument_checks", "warn")
+    task, wrong = task_of(Overrides), Overrides({1: "a"}, count=DAY)  # type: ignore[arg-type]
+    assert task.read_payload(task.payload(wrong)) == ((wrong,), {})
+    assert "count must be int" in caplog.text
+    with pytest.raises(TypeError, match="would arrive as its base class"):
+        task_of(list[Line]).payload([Refund(Decimal(1))])
+    assert task_of(dict).payload(Line(Decimal(1)))["value"] == {"price": "1", "more": None}
+
+
+def test_a_damaged_note_of_a_field_is_refused() -> None:
+    for fields in (7, [[[], "json"]], [[["other"], "json"]], [[["count"], "date"]]):
+        note = {"value": {"type": "fields", "fields": fields}}
+        with pytest.raises(ValueError, match="doesn't fit its note"):
+            task_of(Overrides).read_payload({"value": {"count": 1}, "$types": note})
 
 
 def test_a_result_never_fails_its_job(caplog: pytest.LogCaptureFixture) -> None:

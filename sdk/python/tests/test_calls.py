@@ -131,3 +131,10 @@ def test_an_older_node_gets_jobs_without_their_trace(monkeypatch: pytest.MonkeyP
         _, requests, _ = play(call, refusal, accepted)
         assert [b"traceContext" in (one.body or b"") for one in requests] == [True, False]
         assert requests[1].headers["traceparent"] == "t"
+
+
+def test_a_flow_with_a_new_id_is_repeated_after_a_lost_answer() -> None:
+    flow = {"id": "a", "jobs": [{"job": {"name": "a"}}]}
+    taken = answer(409, {"status": 409, "errors": [{"path": "id"}]})
+    assert play(Calls(2).submit_flow(flow, has_new_id=True), LOST, taken)[0] is None
+    assert isinstance(play(Calls(2).submit_flow(flow), LOST)[0], orrery.UnreachableError)

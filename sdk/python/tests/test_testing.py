@@ -313,7 +313,7 @@ def test_threads_run_their_own_jobs_and_old_ones_are_forgotten(
 
 def test_what_it_lacks_is_refused(node: TestNode) -> None:
     calls: list[Callable[[], object]] = [
-        lambda: EARLY_CLIENT.submit_flow({"jobs": {}}),
+        lambda: EARLY_CLIENT.request("POST", "/flow/a/retry"),
         lambda: EARLY_CLIENT.request("PUT", "/queue/mail", {"concurrency": 1}),
         lambda: EARLY_CLIENT.request("POST", "/job", {"name": "a", "schedule": {"every": "1m"}}),
         lambda: send.delay(1).update(priority=1),

@@ -86,3 +86,26 @@ async def with_tasks(ctx: orrery.AsyncContext) -> None:
     remind.delay_on_commit(1, True)  # type: ignore[call-arg]
     remind.options(priority="high")  # type: ignore[arg-type]
     remind.options(priority=1).delay()  # type: ignore[call-arg]
+
+
+@orrery.task
+def confirm(booking: Booking, note: str) -> str:
+    return note
+
+
+@orrery.task
+def complain(request: Any, error: Exception, traceback: None, user: int) -> None: ...
+
+
+def with_signatures(client: orrery.Client) -> None:
+    assert_type(remind.s(1).set(countdown=5).delay().get(), Booking)
+    assert_type((remind.s(1) | confirm.s("hello")).on_error(complain.s(1)).delay().get(), str)
+    assert_type(orrery.chord([remind.si(1)], remind_async.si(1)).delay().get(), str)
+    assert_type(orrery.group(remind.s(n) for n in range(2)).delay(), orrery.GroupResult)
+    assert_type(remind.apply_async((1,)).status, str)
+    job: orrery.NewJob = remind.s(1)
+    client.submit_many([job, remind.s(2)])
+    assert_type(remind.delay(1), orrery.JobHandle[Booking])
+    confirm.s(7)  # type: ignore[call-overload]
+    confirm.si("hello")  # type: ignore[arg-type, call-arg]
+    remind.s(1).set(countdown="5")  # type: ignore[arg-type]

@@ -54,11 +54,13 @@ from ._handler.step_options import Undo
 from ._job import Job, JobState
 from ._protocol.metadata import job_metadata
 from ._protocol.options import NO_KEY, NewJob, Retry, SubmitOptions
-from ._protocol.task_settings import configure_tasks
+from ._protocol.task_settings import Submission, configure_tasks
 from ._stored_paths import keep_stored_paths as _keep_stored_paths
-from ._tasks.celery_results import AsyncResult, revoke
+from ._tasks.canvas import Chain, chain
+from ._tasks.celery_results import AsyncResult, GroupResult, revoke
 from ._tasks.discovery import discover
-from ._tasks.group import Group, GroupError, group
+from ._tasks.group import Chord, Group, GroupError, chord, group
+from ._tasks.signature import Signature
 from ._tasks.task import AsyncTask, Submitter, Task, task
 from ._tasks.task_base import TaskBase
 from ._trial.report import ReplayedJob, ReplayReport
@@ -79,8 +81,10 @@ __all__ = [
     "AsyncTask",
     "AttemptTimeoutError",
     "BaseContext",
+    "Chain",
     "Child",
     "ChildError",
+    "Chord",
     "Client",
     "Context",
     "ContinueRefusedError",
@@ -89,6 +93,7 @@ __all__ = [
     "FanOut",
     "Group",
     "GroupError",
+    "GroupResult",
     "Handler",
     "InvalidPayloadError",
     "Job",
@@ -112,9 +117,11 @@ __all__ = [
     "ReportRefusedError",
     "Retry",
     "SignalTimeoutError",
+    "Signature",
     "StepRefusedError",
     "StepTimeoutError",
     "Stopped",
+    "Submission",
     "SubmitOptions",
     "Submitter",
     "Suspended",
@@ -126,6 +133,8 @@ __all__ = [
     "WaitRefusedError",
     "Worker",
     "__version__",
+    "chain",
+    "chord",
     "configure",
     "configure_tasks",
     "current_context",

@@ -5,9 +5,11 @@ import os
 import secrets
 import subprocess
 import sys
+import time
 import uuid
 import zlib
 from collections.abc import Iterator
+from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
@@ -17,6 +19,7 @@ import pytest
 from rig import HANGS_AFTER_SECONDS, failure_of, result_of, until
 
 import orrery
+from orrery._tasks.celery_options import _warn_of_zone
 from orrery.testing import TestNode
 
 NEVER_SOON = {"cron": "0 0 29 2 *", "paused": True}
@@ -43,6 +46,19 @@ class Recorded(orrery.TaskBase):
 @orrery.task(base=Recorded, retry={"attempts": 2, "base": "1ms"})
 def hooked(dividend: int, divisor: int) -> float:
     return dividend / divisor
+
+
+@dataclass
+class Upload:
+    path: Path
+
+    def __post_init__(self) -> None:
+        self.size = self.path.stat().st_size
+
+
+@orrery.task(base=Recorded)
+def consume(upload: Upload) -> None:
+    upload.path.unlink()
 
 
 @orrery.task
@@ -80,7 +96,7 @@ def report(region: str) -> str:
 
 @pytest.fixture(scope="module", autouse=True)
 def worker() -> Iterator[None]:
-    tasks: list[Any] = [hooked, show, count, fail, revoke_itself, report]
+    tasks: list[Any] = [hooked, show, count, fail, revoke_itself, report, consume]
     with orrery.Worker(tasks, timezone="Asia/Tokyo"):
         yield
 
@@ -88,7 +104,9 @@ def worker() -> Iterator[None]:
 @pytest.fixture(autouse=True)
 def settings() -> Iterator[None]:
     yield
-    orrery.configure_tasks(ids="ulid", argument_checks="raise", delivery="at-least-once")
+    orrery.configure_tasks(
+        ids="ulid", argument_checks="raise", delivery="at-least-once", calls="orrery"
+    )
 
 
 @pytest.fixture(params=["real node", "test node"])
@@ -121,6 +139,33 @@ def test_apply_async_returns_a_result_like_celerys() -> None:
         show.apply_async(["a"], expires=-60).get(HANGS_AFTER_SECONDS)
 
 
+@on_both
+def test_the_handle_of_delay_has_the_members_of_celerys_result() -> None:
+    job: Any = show.delay("a")
+    assert result_of(job) == job.info == show.AsyncResult(job.task_id).get() == "['a']"
+    assert (str(job), job.status, job.ready(), job.failed()) == (job.id, "SUCCESS", True, False)
+    assert (job.get().state, job.date_done) == ("completed", job.get().finished_at)
+    assert job.revoke(terminate=True, signal="SIGKILL").state == "completed"
+    with pytest.raises(TypeError, match=r"call result\(timeout\)"):
+        job.get(timeout=5)
+    orrery.configure_tasks(calls="celery")
+    sent: Any = [show.delay("b"), *orrery.group(show.s("b")).delay()]
+    assert [one.get() for one in sent] == ["['b']"] * 2
+
+
+def test_a_time_without_a_zone_warns_where_it_may_be_local(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    _warn_of_zone.cache_clear()
+    with TestNode():
+        for offset, warnings in [(0, 0), (-28_800, 1), (-28_800, 1)]:
+            with monkeypatch.context() as patch:
+                local = time.struct_time((2030, 1, 1, 0, 0, 0, 1, 1, 0, "here", offset))
+                patch.setattr(time, "localtime", mock.Mock(return_value=local))
+                show.apply_async(["a"], eta=datetime(2100, 1, 1))
+            assert caplog.text.count("eta has no time zone") == warnings
+
+
 def test_the_options_of_apply_async() -> None:
     with TestNode(now=datetime(2030, 1, 1, tzinfo=timezone.utc)) as node:
         show.options(tags=["t"]).apply_async(
@@ -136,8 +181,8 @@ def test_the_options_of_apply_async() -> None:
         }
         orrery.group(show.s("b")).apply_async(eta=datetime(2100, 1, 1))
         node.assert_submitted(show.options(run_at=datetime(2100, 1, 1, tzinfo=timezone.utc)), "b")
-    with pytest.raises(TypeError, match="no option link: submit the next"):
-        show.apply_async(["a"], link=show.s("b"))  # type: ignore[call-arg]
+    with pytest.raises(TypeError, match="no option exchange: pass queue"):
+        show.apply_async(["a"], exchange="b")  # type: ignore[call-arg]
     with pytest.raises(TypeError, match="list or a tuple"):
         show.apply_async("ab")
 
@@ -165,6 +210,23 @@ def test_only_terminate_revokes_a_retry_that_waits() -> None:
     for terminate, state in [(False, "RETRY"), (True, "REVOKED")]:
         sent.revoke(terminate=terminate)
         assert sent.state == state
+
+
+def test_with_celerys_calls_revoke_drops_a_retry_that_waits() -> None:
+    orrery.configure_tasks(calls="celery")
+    sent = fail.options(retry={"attempts": 2, "base": "1h", "on": ["OSError"]}).apply_async([False])
+    until(lambda: sent.state == "RETRY")
+    sent.revoke()
+    assert sent.state == "REVOKED"
+
+
+@pytest.mark.parametrize(("calls", "state"), [("orrery", "FAILURE"), ("celery", "REVOKED")])
+def test_with_celerys_calls_a_retry_expires(calls: Any, state: str) -> None:
+    orrery.configure_tasks(calls=calls)
+    retry: orrery.Retry = {"attempts": 4, "backoff": "fixed", "base": "1h", "on": ["OSError"]}
+    with TestNode(raise_failures=False):
+        sent = fail.options(retry=retry).apply_async([False], expires=5400)
+        assert (failure_of(sent.job)[0], sent.state) == (3 if calls == "celery" else 4, state)
 
 
 def test_revoke_raises_if_the_node_lacks_the_route() -> None:
@@ -208,6 +270,15 @@ def test_the_hooks_of_a_base() -> None:
     until(lambda: len(hooks) == 5)
     ends = {one for one in hooks if one[0] != "start"}
     assert ends == {("retry", "division by zero"), ("failure", True), ("FAILURE", hooked.name)}
+
+
+@on_both
+def test_the_hooks_get_arguments_that_cannot_be_built_again(tmp_path: Path) -> None:
+    hooks.clear()
+    (path := tmp_path / "scan.pdf").write_text("pdf")
+    result_of(consume.delay(Upload(path)))
+    until(lambda: ("SUCCESS", consume.name) in hooks)
+    assert hooks[1][2][0].size == 3
 
 
 def test_declarations_without_an_effect_are_refused() -> None:

@@ -150,6 +150,13 @@ def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
     return left
 
 
+def _flow_job(job: dict[str, Any]) -> dict[str, Any]:
+    """With a handler as its `name`, as from `task.s(…)`, it is a job of `submit_many`."""
+    if hasattr(job.get("name"), "declaration"):
+        return job_request(job["name"], {**job, "name": None})
+    return with_caller(job)
+
+
 def _with_each_job(
     flow: Mapping[str, Any], change: Callable[[dict[str, Any]], object]
 ) -> Mapping[str, Any]:
@@ -253,14 +260,21 @@ class Calls:
                     yield from self._submit_batch(again)
         return [item.outcome for batch in batches for item in batch]
 
-    def submit_flow(self, flow: Mapping[str, Any]) -> Call[Any]:
+    def submit_flow(self, flow: Mapping[str, Any], has_new_id: bool = False) -> Call[Any]:
+        """`has_new_id`: nobody else knows the flow's id, so the request can be repeated."""
         headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
         headers |= trace_header(with_caller({}))
-        flow = _with_each_job(flow, with_caller)
+        flow = _with_each_job(flow, _flow_job)
         plain = functools.partial(_with_each_job, flow, untraced)
-        response, _ = yield from self._send(
-            "POST", "/flow", to_bytes(flow), headers, "id" not in flow, [RetryAge()], plain
-        )
+        repeatable = has_new_id or "id" not in flow
+        try:
+            response, _ = yield from self._send(
+                "POST", "/flow", to_bytes(flow), headers, repeatable, [RetryAge()], plain
+            )
+        except RefusedError as error:
+            if has_new_id and error.doubtful and _is_id_taken(error.problem):
+                return None
+            raise
         return response.body
 
     def page_of_jobs(

@@ -1,17 +1,37 @@
 """The settings for all tasks of this process."""
 
+import inspect
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Literal, get_args
+from typing import Any, Literal, get_args
 
 Ids = Literal["ulid", "uuid"]
 ArgumentChecks = Literal["raise", "warn"]
 Delivery = Literal["at-least-once", "at-most-once"]
+Calls = Literal["orrery", "celery"]
 
 CHOICES: dict[str, tuple[str, ...]] = {
     "ids": get_args(Ids),
     "argument_checks": get_args(ArgumentChecks),
     "delivery": get_args(Delivery),
+    "calls": get_args(Calls),
 }
+
+
+@dataclass(frozen=True)
+class Submission:
+    """A job of a task that is about to be sent, for the hooks `on_submit`."""
+
+    id: str | None
+    """`None` if the node names it: with `unique`, `debounce`, `throttle` or an idempotency key."""
+    name: str
+    args: tuple[Any, ...]
+    kwargs: dict[str, Any]
+    metadata: dict[str, str]
+    """A hook may change it."""
+
+
+SubmitHook = Callable[[Submission], object]
 
 
 @dataclass
@@ -19,6 +39,8 @@ class _Settings:
     ids: Ids = "ulid"
     argument_checks: ArgumentChecks = "raise"
     delivery: Delivery = "at-least-once"
+    calls: Calls = "orrery"
+    on_submit: Sequence[SubmitHook] = ()
 
 
 task_settings = _Settings()
@@ -29,6 +51,8 @@ def configure_tasks(
     ids: Ids | None = None,
     argument_checks: ArgumentChecks | None = None,
     delivery: Delivery | None = None,
+    calls: Calls | None = None,
+    on_submit: Sequence[SubmitHook] | None = None,
 ) -> None:
     """Changes the settings that are given. Call it in the application and in its workers.
 
@@ -37,8 +61,13 @@ def configure_tasks(
         argument_checks: with `warn`, an argument that doesn't fit its annotation is logged and
             passed on.
         delivery: for tasks that declare neither a `delivery` nor retries.
+        calls: with `celery`, `.delay` returns an `AsyncResult`, and both `revoke` and `expires`
+            also drop a retry.
+        on_submit: functions that are called before each job of a task is sent.
     """
-    given = {"ids": ids, "argument_checks": argument_checks, "delivery": delivery}
+    if on_submit is not None:
+        task_settings.on_submit = _checked_hooks(on_submit)
+    given = {"ids": ids, "argument_checks": argument_checks, "delivery": delivery, "calls": calls}
     vars(task_settings).update(
         {name: checked_choice(name, value) for name, value in given.items() if value is not None}
     )
@@ -48,3 +77,11 @@ def checked_choice(name: str, value: str) -> str:
     if value not in CHOICES[name]:
         raise ValueError(f"{name} must be {' or '.join(CHOICES[name])}, not {value!r}")
     return value
+
+
+def _checked_hooks(hooks: Sequence[SubmitHook]) -> tuple[SubmitHook, ...]:
+    if not isinstance(hooks, list | tuple) or not all(map(callable, hooks)):
+        raise TypeError("on_submit must be a list of functions")
+    if any(map(inspect.iscoroutinefunction, hooks)):
+        raise TypeError("a hook of on_submit must be written with def, not async def")
+    return tuple(hooks)

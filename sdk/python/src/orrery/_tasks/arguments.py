@@ -7,14 +7,16 @@ The payload has them by the names of their parameters, with a list for `*args` a
 import contextlib
 import functools
 import logging
-from collections.abc import Callable, Mapping, Sequence
-from inspect import Parameter
+from collections.abc import Callable, Container, Mapping, Sequence
+from inspect import Parameter, Signature
 from typing import Any
 
 from .._errors import UnsendableError
 from .._protocol.task_settings import task_settings
 from .._values.annotations import shape_in, shape_of, signature_of
-from .._values.crossing import read, why_refused, write_exactly
+from .._values.classes import fields_of
+from .._values.crossing import read, why_refused, write_exactly, write_with_field_notes
+from .._values.models import parts_of
 from .._values.problems import Problem
 from .._values.shapes import ANY, Entries, Items, Shape
 from .._values.writing import to_data
@@ -22,6 +24,8 @@ from .._values.writing import to_data
 logger = logging.getLogger("orrery")
 
 NOTES = "$types"
+LEFT_OUT = object()
+"""Holds the place of an argument that a job gets from those before it in its flow."""
 
 
 class ArgumentError(UnsendableError, TypeError):
@@ -42,6 +46,16 @@ def notes_of(given: dict[str, Any]) -> dict[str, Any]:
     return notes
 
 
+def mistake_in(
+    signature: Signature, args: Sequence[object], kwargs: Mapping[str, object]
+) -> str | None:
+    try:
+        signature.bind(*args, **kwargs)
+    except TypeError as error:
+        return str(error)
+    return None
+
+
 class Arguments:
     def __init__(self, function: Callable[..., Any], name: str) -> None:
         self._function = function
@@ -59,6 +73,9 @@ class Arguments:
         self._ordinary = [
             name for name, one in parameters.items() if one.kind is one.POSITIONAL_OR_KEYWORD
         ]
+        self._places_in_order = [
+            name for name, one in parameters.items() if one.kind < one.VAR_POSITIONAL
+        ]
         self._takes_any_name = False
         self._warned_of: set[str] = set()
         self._required = [
@@ -74,6 +91,35 @@ class Arguments:
         except TypeError as error:
             raise ArgumentError(f"{self._title}: {error}") from None
         return self._write(given, self._as_annotated)
+
+    def payload_after(
+        self, count: int, args: Sequence[object], kwargs: Mapping[str, object]
+    ) -> dict[str, Any]:
+        """As `payload`, for a call that has `count` more arguments before these."""
+        try:
+            bound = self._signature.bind(*[LEFT_OUT] * count, *args, **kwargs)
+        except TypeError as error:
+            raise self._no_room(str(error), count) from None
+        return self._write_given(bound.arguments)
+
+    def fits_after(self, count: int, args: Sequence[object], kwargs: Mapping[str, object]) -> bool:
+        return mistake_in(self._signature, [*[LEFT_OUT] * count, *args], kwargs) is None
+
+    def can_be_completed(self, args: Sequence[object], kwargs: Mapping[str, object]) -> bool:
+        """Whether further arguments, before these or as keywords, could make the call right."""
+        for count in range(len(self._places_in_order) + 1):
+            with contextlib.suppress(TypeError):
+                bound = self._signature.bind_partial(*[LEFT_OUT] * count, *args, **kwargs)
+                self._write_given(bound.arguments)
+                return True
+        return False
+
+    def takes(self, keyword: str) -> bool:
+        return keyword in self._parameters or self._kwargs is not None
+
+    @property
+    def first_shape(self) -> Shape:
+        return self._shapes[self._places_in_order[0]] if self._places_in_order else ANY
 
     def by_name(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
         """With their defaults, for a test to compare."""
@@ -98,11 +144,35 @@ class Arguments:
         """The arguments of a parsed payload. Raises `ValueError` if they don't fit."""
         return self._in_places(self._read_fields(payload))
 
+    def read_after(self, count: int, payload: object) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """Reverses `payload_after`, with `...` for each argument that was left out."""
+        first = dict.fromkeys(self._places_in_order[:count], ...)
+        given: dict[str, Any] = first | self._read_fields(payload, first.keys())
+        if more := count - len(first):
+            if self._args is None:
+                raise ValueError("the task has no parameter for what the job before it gives")
+            given[self._args] = [...] * more + list(given.get(self._args, ()))
+        return self._in_places(given)
+
+    def _no_room(self, mistake: str, count: int) -> ArgumentError:
+        if not count:
+            return ArgumentError(f"{self._title}: {mistake}")
+        return ArgumentError(
+            f"{self._title}: {mistake}. Its first argument comes from the job before it: if it"
+            " needs none, use .si(…)"
+        )
+
+    def _write_given(self, bound: Mapping[str, Any]) -> _Payload:
+        given = {name: value for name, value in bound.items() if value is not LEFT_OUT}
+        if self._args in given:
+            given[self._args] = [one for one in given[self._args] if one is not LEFT_OUT]
+        return self._write(given, self._as_annotated)
+
     def _is_written(self, payload: Mapping[str, Any]) -> bool:
         return NOTES in payload
 
-    def _read_fields(self, payload: object) -> dict[str, Any]:
-        given = self._by_parameter(payload)
+    def _read_fields(self, payload: object, left_out: Container[str] = ()) -> dict[str, Any]:
+        given = self._by_parameter(payload, left_out)
         notes = notes_of(given)
         for name, data in given.items():
             note = notes.get(name)
@@ -162,10 +232,9 @@ class Arguments:
         """Writes an argument that has failed its check, if checks only warn and it is JSON."""
         if task_settings.argument_checks == "warn":
             with contextlib.suppress(Problem, RecursionError):
-                try:
-                    data, note = write_exactly(list(value) if name == self._args else value, ANY)
-                except Problem:
-                    data, note = to_data(value), None
+                data, note = _unchecked(
+                    list(value) if name == self._args else value, self._shape(name, value)
+                )
                 self._warn(name, reason)
                 return data, note or "json"
         raise ArgumentError(f"{self._title}: {reason}") from None
@@ -175,13 +244,13 @@ class Arguments:
             self._warned_of.add(name)
             logger.warning("%s: %s. It is passed on all the same", self._title, reason)
 
-    def _by_parameter(self, payload: object) -> dict[str, Any]:
+    def _by_parameter(self, payload: object, left_out: Container[str] = ()) -> dict[str, Any]:
         """With `**kwargs`, fields that no parameter names go there."""
         if payload is not None and not isinstance(payload, Mapping):
             raise ValueError("the payload must be an object of the task's arguments by their names")
         given = dict(payload or {})
         for name in self._required:
-            if name not in given:
+            if name not in given and name not in left_out:
                 raise ValueError(f"payload.{name} is missing")
         if self._args in given and not isinstance(given[self._args], list | tuple):
             raise ValueError(f"payload.{self._args} must be a list")
@@ -195,3 +264,21 @@ class Arguments:
             moved = {name: given.pop(name) for name in others}
             given[self._kwargs] = given.get(self._kwargs, {}) | moved
         return given
+
+
+def _unchecked(value: object, shape: Shape) -> tuple[Any, Any]:
+    """A class that the annotation names is kept, or this raises. Any other becomes a dict."""
+    try:
+        return write_exactly(value, ANY)
+    except Problem:
+        if (written := write_with_field_notes(value, shape)) is not None:
+            return written
+        data = to_data(value)
+        kinds = {part.__class__ for _, part in parts_of(value, enters_classes=False)}
+        bases = {base for kind in kinds for base in kind.__mro__ if fields_of(base) is not None}
+        shapes = [shape]
+        for one in shapes:
+            if one.kind in bases:
+                raise
+            shapes += (part for part in one.parts if part not in shapes)
+        return data, None

@@ -1,6 +1,9 @@
 """Translates the options of Celery's `apply_async`."""
 
-from collections.abc import Mapping
+import functools
+import logging
+import time
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import Any, TypedDict, cast
 from uuid import UUID
@@ -8,6 +11,8 @@ from uuid import UUID
 from .._protocol import stand_in
 from .._protocol.options import SubmitOptions
 from .._values.durations import parse_time
+
+logger = logging.getLogger("orrery")
 
 
 class CeleryOptions(TypedDict, total=False):
@@ -30,17 +35,30 @@ class CeleryOptions(TypedDict, total=False):
     compression: str | None
 
 
+class SignatureOptions(CeleryOptions, total=False):
+    """The callbacks are signatures or lists of them. With any, the jobs become a flow."""
+
+    link: Any
+    link_error: Any
+
+
+_WITH_LINKS = "call transaction.on_commit(task.s(…).set(link=…).delay)"
 _INSTEAD = {
-    "link": "submit the next task from this one, or use ctx.call in a handler",
-    "link_error": "use on_failure of the task's base, or middleware",
+    "link": _WITH_LINKS,
+    "link_error": _WITH_LINKS,
     "routing_key": "pass queue",
     "exchange": "pass queue",
 }
 _OWN_OPTIONS = "Orrery's own options go into task.options(…).apply_async(…)"
 
 
-def from_celery(options: CeleryOptions) -> SubmitOptions:
-    """Raises `TypeError` for an option that has no counterpart."""
+def from_celery(options: Mapping[str, Any], is_later: bool = False) -> SubmitOptions:
+    """Raises `TypeError` for an option that has no counterpart.
+
+    `is_later`: the job is created when others have ended, and its seconds count from then.
+    """
+    if not options:
+        return {}
     given: dict[str, Any] = {name: value for name, value in options.items() if value is not None}
     for name in given.keys() - CeleryOptions.__annotations__.keys():
         raise TypeError(f"apply_async has no option {name}: {_INSTEAD.get(name, _OWN_OPTIONS)}")
@@ -59,10 +77,19 @@ def from_celery(options: CeleryOptions) -> SubmitOptions:
         own["timeout"] = _seconds(limit, "a time limit")
     if isinstance(expires := given.get("expires"), datetime | str):
         own["expires"] = _time(expires, "expires")
+    elif expires is not None and is_later and "run_at" not in own:
+        own["expires"] = _seconds(expires, "expires") - own.get("delay", timedelta())
     elif expires is not None:
         now = datetime.now(timezone.utc) if (node := stand_in.active) is None else node.now
         own["expires"] = now + _seconds(expires, "expires")
     return cast(SubmitOptions, own)
+
+
+def listed_args(args: Sequence[Any] | None) -> Sequence[Any]:
+    """`("text")` lacks a comma, and would be passed letter by letter."""
+    if args is not None and not isinstance(args, list | tuple):
+        raise TypeError(f"args must be a list or a tuple, such as (7,), not {type(args).__name__}")
+    return args or ()
 
 
 def _seconds(value: object, what: str) -> timedelta:
@@ -76,4 +103,17 @@ def _time(value: object, what: str) -> datetime:
         value = parse_time(value)
     if not isinstance(value, datetime):
         raise TypeError(f"{what} must be a datetime, not {value!r}")
-    return value.replace(tzinfo=timezone.utc) if value.utcoffset() is None else value
+    if value.utcoffset() is not None:
+        return value
+    if time.localtime().tm_gmtoff:
+        _warn_of_zone(what)
+    return value.replace(tzinfo=timezone.utc)
+
+
+@functools.cache
+def _warn_of_zone(what: str) -> None:
+    logger.warning(
+        "%s has no time zone, so it is read as UTC, as in Celery, although this process has another"
+        " zone. Use datetime.now(timezone.utc), or Django's timezone.now()",
+        what,
+    )

@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterable, Iterator
+from datetime import datetime
+from signal import Signals
 from typing import Any, Generic, Literal, TypeVar, overload
 from uuid import UUID
 
+from .._client.calls import Submitted
 from .._client.default_client import default_client
 from .._client.sync_client import JobHandle
-from .._errors import JobNotCompletedError, RefusedError
+from .._errors import JobNotCompletedError, OrreryError, RefusedError
+from .._job import Job
+from .._protocol.task_settings import task_settings
+from .expiry import EXPIRED
+from .flow_jobs import FlowJob
 
 R = TypeVar("R")
 
@@ -22,46 +30,45 @@ _STATES = {
 }
 
 
-class AsyncResult(Generic[R]):
-    """What `apply_async` returns. It can also be made of a job's id or handle."""
+class _Outcome(Generic[R]):
+    """The members of Celery's result that a job's handle has no other meaning for."""
 
-    @overload
-    def __init__(self, id: JobHandle[R]) -> None: ...
-    @overload
-    def __init__(self: AsyncResult[Any], id: str | UUID) -> None: ...
-    def __init__(self, id: JobHandle[R] | str | UUID) -> None:
-        self.job: JobHandle[R] = id if isinstance(id, JobHandle) else default_client().job(str(id))
-        """The handle with Orrery's own calls."""
-        self.id = self.task_id = self.job.id
+    id: str
+    _handle: JobHandle[R]
 
     def __str__(self) -> str:
         return self.id
 
-    def __repr__(self) -> str:
-        return f"<AsyncResult {self.id}>"
-
     @property
     def state(self) -> str:
         """`PENDING`, `STARTED`, `RETRY`, `SUCCESS`, `FAILURE` or `REVOKED`."""
-        with _ignoring("not-found"):
-            return _STATES.get(self.job.get().state, "PENDING")
-        return "PENDING"
-
-    status = state
+        if (job := self._deciding_job()) is None:
+            return "PENDING"
+        is_expired = job.state == "failed" and (job.error or {}).get("name") == EXPIRED
+        return "REVOKED" if is_expired else _STATES.get(job.state, "PENDING")
 
     @property
-    def result(self) -> R | JobNotCompletedError | None:
-        """The result or the error, without waiting: `None` until the job has finished."""
-        return self.get(0, propagate=False) if self.ready() else None
+    def status(self) -> str:
+        return self.state
 
-    info = result
+    @property
+    def info(self) -> R | JobNotCompletedError | None:
+        """The result or the error, without waiting: `None` until the job has finished."""
+        try:
+            return self._result(0) if self.ready() else None
+        except JobNotCompletedError as error:
+            return error
 
     @property
     def traceback(self) -> str | None:
         """That of the job's last error."""
-        with _ignoring("not-found"):
-            return (self.job.get().error or {}).get("stack")
-        return None
+        job = self._deciding_job()
+        return None if job is None else (job.error or {}).get("stack")
+
+    @property
+    def date_done(self) -> datetime | None:
+        job = self._deciding_job()
+        return None if job is None else job.finished_at
 
     def ready(self) -> bool:
         return self.state in ("SUCCESS", "FAILURE", "REVOKED")
@@ -72,6 +79,106 @@ class AsyncResult(Generic[R]):
     def failed(self) -> bool:
         return self.state == "FAILURE"
 
+    def forget(self) -> None:
+        """Deletes the job if it has finished."""
+        if (job := self._deciding_job()) is not None and job.finished and job.id == self.id:
+            self._handle.purge()
+
+    @property
+    def _in_flow(self) -> FlowJob | None:
+        return FlowJob.of(self._handle._client, self.id)
+
+    def _deciding_job(self) -> Job | None:
+        with _ignoring("not-found"):
+            return self._handle.get()
+        with _ignoring("not-found"):
+            return self._in_flow and self._in_flow.deciding_job()
+        return None
+
+    def _until_created(self, timeout: float | None) -> float | None:
+        """Returns the seconds that are left."""
+        if self._in_flow is None:
+            return timeout
+        with _ignoring("not-found"):  # This is cheaper than reading a large flow.
+            self._handle.get()
+            return timeout
+        return self._in_flow.wait(timeout)
+
+    def _result(self, timeout: float | None) -> R:
+        return self._handle.result(self._until_created(timeout))
+
+    def _revoke(self, terminate: bool) -> Job:
+        """Raises a `RefusedError` for an unknown job."""
+        job = None if terminate else self._handle.revoke()
+        if job is None or (job.state == "retrying" and task_settings.calls == "celery"):
+            with _ignoring("conflict"):  # It has finished.
+                return self._handle.cancel()
+            return self._handle.get()
+        return job
+
+
+class TaskHandle(_Outcome[R], JobHandle[R]):
+    """What `.delay` returns: a job's handle, with those members of `AsyncResult` that it lacked.
+
+    For type checkers it stays a `JobHandle`, because a list of a subclass would be another type.
+    """
+
+    def __init__(self, job: JobHandle[R]) -> None:
+        submitted = Submitted(job.id, job.deduplicated, job.warnings)
+        JobHandle.__init__(self, job._client, submitted, job._handler)
+        self._handle = job
+        self.task_id = job.id
+
+    def get(self, timeout: None = None) -> Job:
+        """The job as it is now."""
+        if timeout is not None:
+            raise TypeError(
+                "get() of a job's handle returns the job as it is now: call result(timeout), or set"
+                ' calls="celery" with orrery.configure_tasks'
+            )
+        return self._handle.get()
+
+    def wait(self, timeout: float | None = None) -> Job:
+        return self._handle.wait(self._until_created(timeout))
+
+    def result(self, timeout: float | None = None) -> R:
+        return self._result(timeout)
+
+    def revoke(self, *, terminate: bool = False, signal: str | Signals | None = None) -> Job:
+        """Cancels the job as `AsyncResult.revoke` does, and returns it either way."""
+        return self._revoke(terminate)
+
+
+class AsyncResult(_Outcome[R]):
+    """What `apply_async` returns. It can also be made of a job's id or handle."""
+
+    parent: Any = None
+    """In a chain or a chord: the `AsyncResult` or `GroupResult` before it."""
+
+    @overload
+    def __init__(self, id: JobHandle[R]) -> None: ...
+    @overload
+    def __init__(self: AsyncResult[Any], id: str | UUID) -> None: ...
+    def __init__(self, id: JobHandle[R] | str | UUID) -> None:
+        self.job: JobHandle[R] = id if isinstance(id, JobHandle) else default_client().job(str(id))
+        """The handle with Orrery's own calls."""
+        self.id = self.task_id = self.job.id
+        self._handle = self.job._handle if isinstance(self.job, TaskHandle) else self.job
+
+    def __repr__(self) -> str:
+        return f"<AsyncResult {self.id}>"
+
+    def __eq__(self, other: object) -> bool:
+        return self.id == (other.id if isinstance(other, AsyncResult) else other)
+
+    def __hash__(self) -> int:
+        return hash(self.id)
+
+    @property
+    def result(self) -> R | JobNotCompletedError | None:
+        """As `info`."""
+        return self.info
+
     @overload
     def get(self, timeout: float | None = None, propagate: Literal[True] = True) -> R: ...
     @overload
@@ -79,7 +186,7 @@ class AsyncResult(Generic[R]):
     def get(self, timeout: float | None = None, propagate: bool = True) -> R | JobNotCompletedError:
         """Waits as `JobHandle.result` does. Without `propagate`, it returns the job's error."""
         try:
-            return self.job.result(timeout)
+            return self._result(timeout)
         except JobNotCompletedError as error:
             if propagate:
                 raise
@@ -87,19 +194,82 @@ class AsyncResult(Generic[R]):
 
     wait = get
 
-    def revoke(self, *, terminate: bool = False) -> None:
-        """Cancels the job unless it has started; with `terminate`, unless it has finished."""
-        with _ignoring("not-found", "conflict") if terminate else _ignoring("not-found"):
-            self.job.cancel() if terminate else self.job.revoke()
+    def revoke(self, *, terminate: bool = False, signal: str | Signals | None = None) -> None:
+        """Cancels the job unless it has started; with `terminate`, unless it has finished.
+
+        `signal` has no effect: the job is told to stop, and its process is killed after `grace`.
+        """
+        with _ignoring("not-found"):
+            self._revoke(terminate)
+            return
+        with _ignoring("not-found", "conflict"):
+            if (in_flow := self._in_flow) is not None and not self.ready():
+                if not terminate:
+                    raise OrreryError(
+                        f"job {self.id} waits for others, and can't be revoked alone: pass"
+                        " terminate=True to cancel its whole flow, with the jobs that are running"
+                    )
+                in_flow.cancel_flow()
+
+
+class GroupResult(list[Any]):
+    """What `.delay` would return for each member of a group, with the calls of Celery's result."""
+
+    parent: Any = None
+
+    @property
+    def results(self) -> list[Any]:
+        """An `AsyncResult` for each member, or a `GroupResult` for a chain that ends in a group."""
+        return [AsyncResult(one) if isinstance(one, JobHandle) else one for one in self]
+
+    @property
+    def children(self) -> list[Any]:
+        return self.results
+
+    def get(self, timeout: float | None = None, propagate: bool = True) -> list[Any]:
+        """Waits for the results, in the group's order. `timeout` is for all of them."""
+        began, values = time.monotonic(), []
+        for one in self.results:
+            left = None if timeout is None else max(0, began + timeout - time.monotonic())
+            values.append(one.get(left, propagate=propagate))
+        return values
+
+    join = get
+
+    def ready(self) -> bool:
+        return all(one.ready() for one in reversed(self))
+
+    def waiting(self) -> bool:
+        return not self.ready()
+
+    def successful(self) -> bool:
+        return all(one.successful() for one in reversed(self))
+
+    def failed(self) -> bool:
+        return any(one.failed() for one in self)
+
+    def completed_count(self) -> int:
+        return sum(one.successful() for one in self)
+
+    def revoke(self, *, terminate: bool = False, signal: str | Signals | None = None) -> None:
+        for one in self.results:
+            one.revoke(terminate=terminate)
 
     def forget(self) -> None:
-        """Deletes the job if it has finished."""
-        if self.ready():
-            self.job.purge()
+        for one in self:
+            one.forget()
+
+
+def result_of_delay(job: JobHandle[R]) -> Any:
+    """A `TaskHandle`, unless the settings ask for Celery's meanings."""
+    return AsyncResult(job) if task_settings.calls == "celery" else TaskHandle(job)
 
 
 def revoke(
-    ids: str | UUID | Iterable[str | UUID | None] | None, *, terminate: bool = False
+    ids: str | UUID | Iterable[str | UUID | None] | None,
+    *,
+    terminate: bool = False,
+    signal: str | Signals | None = None,
 ) -> None:
     """`AsyncResult.revoke` for one id or many. It skips empty ones, as from a blank column."""
     for one in [ids] if isinstance(ids, str | UUID) else ids or ():

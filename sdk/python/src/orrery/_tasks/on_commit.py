@@ -15,13 +15,16 @@ from .._protocol.http import check_header
 from .._protocol.options import job_request
 from .._values.json_text import to_text
 from .job_rules import Refusal, check
+from .submissions import TaskCall, announced
 
 logger = logging.getLogger("orrery")
 
 _ABOUT_ONE_JOB = (400, 403, 409, 413, 422, 429)
 
 
-def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:
+def submit_on_commit(
+    job: Handler[Any, Any], payload: object, options: Mapping[str, Any], call: TaskCall
+) -> None:
     transaction = importlib.import_module("django.db.transaction")
     is_deferred = transaction.get_connection().in_atomic_block
     raises_refusals = behaves_as("0.4") or not is_deferred
@@ -31,7 +34,7 @@ def submit_on_commit(job: Handler[Any, Any], payload: object, options: Mapping[s
 
     def submit() -> None:
         try:
-            variables.run(lambda: default_client().submit(job, payload, **options))
+            variables.run(lambda: default_client().submit(job, payload, **announced(call, options)))
         except RefusedError as error:
             # If this raises, Django drops the transaction's later callbacks.
             if error.status not in _ABOUT_ONE_JOB or raises_refusals:

@@ -5,16 +5,29 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import inspect
-import logging
+import re
 import sys
 import weakref
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, ParamSpec, TypeVar, cast, overload
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Concatenate,
+    Generic,
+    NoReturn,
+    ParamSpec,
+    TypeVar,
+    cast,
+    overload,
+)
+from uuid import UUID
 
 from .._client.async_client import AsyncJobHandle
+from .._client.calls import Submitted
 from .._client.default_client import default_async_client, default_client
 from .._client.sync_client import JobHandle
 from .._client.transaction import submit_in, submit_in_async
@@ -23,25 +36,29 @@ from .._handler.attempt import current_attempt
 from .._handler.definition import Handler, Schedules, checked_defaults, declared_of
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
-from .._protocol.options import JobDefaults, NewJob, Retry, SubmitOptions
+from .._protocol.options import JobDefaults, Retry, SubmitOptions
 from .._protocol.task_results import read_any_result, write_task_result
 from .._protocol.task_settings import Delivery, task_settings
 from .._values.durations import Duration
-from .arguments import Arguments
-from .celery_options import CeleryOptions, from_celery
-from .celery_results import AsyncResult
+from .arguments import ArgumentError, Arguments
+from .canvas import without_links
+from .celery_options import CeleryOptions, SignatureOptions, from_celery, listed_args
+from .celery_results import AsyncResult, result_of_delay
 from .compression import compressed, expanded
+from .expiry import is_checked, refuse_if_expired
+from .inputs import CallWithInput, Inputs, has_input, without_input
 from .job_rules import SHARED_KEYS
 from .on_commit import submit_on_commit
+from .signature import Incomplete, Signature
+from .submissions import TaskCall, announced, warn_in_replay
 from .task_base import BaseEvents, TaskBase, base_for
 from .wrapped_arguments import WrappedArguments, arguments_of
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-logger = logging.getLogger("orrery")
-
 A = ParamSpec("A")
+B = ParamSpec("B")
 R = TypeVar("R")
 
 
@@ -50,9 +67,12 @@ class TaskOptions(SubmitOptions, total=False):
 
 
 _OPTIONS = frozenset(TaskOptions.__annotations__)
+_CALLBACK_ID = re.compile(r".*/~callback(-\d+)?")
 _INSTEAD_OF_CELERY = {
     "apply": "call the task, or use orrery.testing.TestNode(eager=True)",
-    "AsyncResult": "use orrery.AsyncResult",
+    "chunks": "use orrery.group, with a part of the items for each job",
+    "map": "use orrery.group",
+    "starmap": "use orrery.group",
     "request": "call orrery.current_context()",
     "retry": 'raise orrery.JobError("…", retry_after="2m")',
 }
@@ -72,28 +92,32 @@ class Submitter(Generic[A, R]):
         mocked: Any = self.__dict__.get("apply_async")
         if hasattr(mocked, "assert_called"):
             return cast("JobHandle[R]", mocked(args, kwargs))
-        payload = self._task.payload(*args, **kwargs)
-        self._warn_in_replay()
-        return default_client().submit(self._task, payload, **self._options)
+        return cast("JobHandle[R]", result_of_delay(self._submit(args, kwargs)))
 
     async def delay_async(self, /, *args: A.args, **kwargs: A.kwargs) -> AsyncJobHandle[R]:
         """As `delay`, without blocking the event loop."""
         payload = self._task.payload(*args, **kwargs)
-        self._warn_in_replay()
-        return await default_async_client().submit(self._task, payload, **self._options)
+        warn_in_replay(self._task.name, self._options)
+        options = await self._announced_async(args, kwargs, self._options)
+        return await default_async_client().submit(self._task, payload, **options)
 
     def delay_on_commit(self, /, *args: A.args, **kwargs: A.kwargs) -> None:
         """As `delay`, once Django's transaction has committed; at once, if there is none."""
-        submit_on_commit(self._task, self._task.payload(*args, **kwargs), self._options)
+        payload = self._task.payload(*args, **kwargs)
+        submit_on_commit(self._task, payload, self._options, self._call(args, kwargs))
 
     def apply_async(
         self,
         args: Sequence[Any] | None = None,
         kwargs: Mapping[str, Any] | None = None,
-        **options: Unpack[CeleryOptions],
+        **options: Unpack[SignatureOptions],
     ) -> AsyncResult[R]:
         """As `delay`, with the options and the result that it has in Celery."""
-        return AsyncResult(self._with(options).delay(*_listed(args), **kwargs or {}))
+        if options.get("link") or options.get("link_error"):
+            return self.signature(args, kwargs, **options)._submit_flow()
+        return AsyncResult(
+            self._with(without_links(options))._submit(listed_args(args), kwargs or {})
+        )
 
     def apply_async_on_commit(
         self,
@@ -102,26 +126,75 @@ class Submitter(Generic[A, R]):
         **options: Unpack[CeleryOptions],
     ) -> None:
         """As `delay_on_commit`, with the options of `apply_async`."""
-        self._with(options).delay_on_commit(*_listed(args), **kwargs or {})
+        self._with(options).delay_on_commit(*listed_args(args), **kwargs or {})
 
     def delay_in(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
         """Submits the job in the connection's transaction, as `submit_in`, and returns its id."""
         payload = self._task.payload(*args, **kwargs)
-        return submit_in(connection, self._task, payload, **self._for_sql())
+        options = announced(self._call(args, kwargs), self._for_sql())
+        return submit_in(connection, self._task, payload, **options)
 
     async def delay_in_async(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
         """As `delay_in`, for the connections of `submit_in_async`."""
         payload = self._task.payload(*args, **kwargs)
-        return await submit_in_async(connection, self._task, payload, **self._for_sql())
+        options = await self._announced_async(args, kwargs, self._for_sql())
+        return await submit_in_async(connection, self._task, payload, **options)
 
-    def s(self, /, *args: A.args, **kwargs: A.kwargs) -> NewJob:
-        """Describes the job for `group` or `submit_many`, without submitting it."""
+    # With all arguments; without the result before it; without the three of an error callback.
+    @overload
+    def s(self, /, *args: A.args, **kwargs: A.kwargs) -> Signature[R]: ...
+    @overload
+    def s(
+        self: Submitter[Concatenate[Any, B], R], /, *args: B.args, **kwargs: B.kwargs
+    ) -> Signature[R]: ...
+    @overload
+    def s(
+        self: Submitter[Concatenate[Any, Any, Any, B], R], /, *args: B.args, **kwargs: B.kwargs
+    ) -> Signature[R]: ...
+    def s(self, /, *args: Any, **kwargs: Any) -> Signature[R]:
+        """Describes the job without submitting it. In a chain, it gets a result before these."""
+        return self._signature(args, kwargs, immutable=False)
+
+    def si(self, /, *args: A.args, **kwargs: A.kwargs) -> Signature[R]:
+        """As `s`, for a job that takes no further arguments."""
+        return self._signature(args, kwargs, immutable=True)
+
+    def signature(
+        self,
+        args: Sequence[Any] | None = None,
+        kwargs: Mapping[str, Any] | None = None,
+        *,
+        immutable: bool = False,
+        **options: Unpack[SignatureOptions],
+    ) -> Signature[R]:
+        """As `s` or `si`, with the options of `apply_async`."""
+        return self._signature(listed_args(args), kwargs or {}, immutable).set(**options)
+
+    def _signature(
+        self, args: Sequence[Any], kwargs: Mapping[str, Any], immutable: bool
+    ) -> Signature[R]:
         if "idempotency_key" in self._options:
             raise TypeError("a job of a group has no idempotency_key: use id or unique")
-        payload = self._task.payload(*args, **kwargs)
-        return cast(NewJob, {**self._options, "name": self._task, "payload": payload})
+        return Signature(self._task, self._call(args, kwargs), self._options, immutable)
 
-    def _with(self, options: CeleryOptions) -> Submitter[..., R]:
+    def _call(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskCall:
+        return TaskCall(self._task.name, args, kwargs)
+
+    def _submit(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> JobHandle[R]:
+        payload = self._task.payload(*args, **kwargs)
+        warn_in_replay(self._task.name, self._options)
+        options = announced(self._call(args, kwargs), self._options)
+        return default_client().submit(self._task, payload, **options)
+
+    async def _announced_async(
+        self, args: Sequence[Any], kwargs: Mapping[str, Any], options: TaskOptions
+    ) -> Any:
+        """Hooks may block, as Django's queries do."""
+        if not task_settings.on_submit:
+            return options
+        return await asyncio.to_thread(announced, self._call(args, kwargs), options)
+
+    def _with(self, options: Mapping[str, Any]) -> Submitter[..., R]:
         return Submitter(self._task, cast(TaskOptions, {**self._options, **from_celery(options)}))
 
     def _for_sql(self) -> TaskOptions:
@@ -131,23 +204,12 @@ class Submitter(Generic[A, R]):
             return self._options
         return {**self._options, "id": new_id()}
 
-    def _warn_in_replay(self) -> None:
-        attempt = current_attempt.get()
-        is_deduplicated = self._options.keys() & {"id", "unique", "idempotency_key"}
-        if attempt is not None and attempt.is_repeating and not is_deduplicated:
-            line = (
-                f"{self._task.name} is submitted again each time that this job wakes: call .delay"
-                " in a step, or use ctx.call"
-            )
-            attempt.explain(line)
-            logger.warning("Job %s (%s): %s", attempt.data["jobId"], attempt.handler.name, line)
-
 
 class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     """A function with the parameters `A` and a result `R` that can run as a job. Made by `task`."""
 
     _is_task = True
-    _base: TaskBase | None = None
+    _base: BaseEvents | None = None
 
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
@@ -165,8 +227,8 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         Handler.__init__(self, function, name or _default_name(function), declared)
         Submitter.__init__(self, self, {})
         if base is not None:
-            self._base = base_for(self, base)
-            self._hooks = hooks_of([BaseEvents(self, self._base)])
+            self._base = BaseEvents(self, base_for(self, base))
+            self._hooks = hooks_of([self._base])
             # Its hooks see which arguments were keywords.
             self._arguments: Arguments = WrappedArguments(function, self.name)
         _declared[self] = None
@@ -194,27 +256,69 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
             raise TypeError(f"{self.name}.options() has no option {min(unknown)}, only {known}")
         return Submitter(self, options)
 
+    def AsyncResult(self, id: str | UUID) -> AsyncResult[R]:
+        """That of one of its jobs, whose result is read by its annotation."""
+        return AsyncResult(JobHandle(default_client(), Submitted(str(id)), self))
+
     def payload(self, /, *args: A.args, **kwargs: A.kwargs) -> Any:
         """The payload of a job with these arguments, for `ctx.call` and the like."""
         return self._arguments.payload(args, kwargs)
 
     def read_payload(self, value: object) -> Any:
-        return self._arguments.read(expanded(value))
+        if not has_input(value):
+            return self._arguments.read(expanded(self._without_summary(value)))
+        rest, input = without_input(value)
+        call = CallWithInput(self._arguments.read_after(input["count"], expanded(rest)))
+        call.input = input
+        return call
 
     def read_result(self, value: object) -> R:
         return cast(R, read_any_result(value, self._result_shape))
 
     def run(self, ctx: Any, payload: Any) -> Any:
+        if self.is_async and self._may_ask_node(ctx, payload):
+            return self._run_async(ctx, payload)
+        args, kwargs = self._arguments_in(ctx, payload)
         if self._base is not None:
-            self._base.before_start(ctx.job_id, *payload)
-        return self.function(*payload[0], **payload[1])
+            self._base.before_start(ctx, args, kwargs)
+        return self.function(*args, **kwargs)
 
     def listed_names(self, error: BaseException) -> list[str]:
         """A task that asks for a retry gets one, as with Celery's `self.retry`."""
         asks = isinstance(error, JobError) and error.retry_after is not None
         return list(self.declaration.get("retry", {}).get("on") or ())[:1] if asks else []
 
+    async def _run_async(self, ctx: Any, payload: Any) -> Any:
+        args, kwargs = await asyncio.to_thread(self._arguments_in, ctx, payload)
+        return await self.function(*args, **kwargs)
+
+    def _may_ask_node(self, ctx: Any, payload: Any) -> bool:
+        return isinstance(payload, CallWithInput) or is_checked(ctx)
+
+    def _arguments_in(self, ctx: Any, payload: Any) -> Any:
+        """The `args` and `kwargs` of an attempt, from what `read_payload` has returned."""
+        if is_checked(ctx):
+            refuse_if_expired(ctx)
+        if not isinstance(payload, CallWithInput):
+            return payload
+        inputs = Inputs(ctx, {one.name: one for one in declared_tasks()})
+        first = inputs.arguments(payload.input, self._arguments.first_shape)
+        return (*first, *payload[0][len(first) :]), payload[1]
+
+    def _without_summary(self, value: object) -> object:
+        """A flow gives its callback the field `flow`, which a task needn't take."""
+        if not isinstance(value, dict) or "flow" not in value or self._arguments.takes("flow"):
+            return value
+        attempt = current_attempt.get()
+        if attempt is None or not _CALLBACK_ID.fullmatch(attempt.data["jobId"]):
+            return value
+        return {name: one for name, one in value.items() if name != "flow"}
+
     def _write_payload(self, payload: object, what: str) -> object:
+        if isinstance(payload, Incomplete):
+            raise ArgumentError(payload.reason)
+        if has_input(payload):
+            return payload
         return compressed(self._arguments.check(expanded(payload)))
 
     def _payload_of_one(self, value: object) -> object:
@@ -250,13 +354,6 @@ _declared: weakref.WeakKeyDictionary[Task[..., Any], None] = weakref.WeakKeyDict
 def declared_tasks() -> list[Task[..., Any]]:
     """All tasks of this process, wherever they are defined."""
     return list(_declared)
-
-
-def _listed(args: Sequence[Any] | None) -> Sequence[Any]:
-    """`("text")` lacks a comma, and would be passed letter by letter."""
-    if args is not None and not isinstance(args, list | tuple):
-        raise TypeError(f"args must be a list or a tuple, such as (7,), not {type(args).__name__}")
-    return args or ()
 
 
 def _is_method(function: Callable[..., Any]) -> bool:

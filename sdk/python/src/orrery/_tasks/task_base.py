@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import traceback
+import weakref
 from dataclasses import dataclass
 from typing import Any
 
@@ -72,11 +74,17 @@ def base_for(task: Handler[Any, Any], kind: object) -> TaskBase:
 
 
 class BaseEvents(Middleware):
-    """Passes the events of one task to its base."""
+    """Calls the hooks of one task's base."""
 
     def __init__(self, task: Handler[Any, Any], base: TaskBase) -> None:
         self._task = task
         self._base = base
+        self._arguments: weakref.WeakKeyDictionary[BaseContext, Any] = weakref.WeakKeyDictionary()
+
+    def before_start(self, ctx: BaseContext, args: Any, kwargs: Any) -> None:
+        """Keeps the arguments for the events: the task may destroy what they are made of."""
+        self._arguments[ctx] = args, kwargs
+        self._base.before_start(ctx.job_id, args, kwargs)
 
     def on_completed(self, ctx: BaseContext, result: Any) -> None:
         call = self._call(ctx)
@@ -92,8 +100,11 @@ class BaseEvents(Middleware):
         self._base.after_return("FAILURE", error, *call, info)
 
     def _call(self, ctx: BaseContext) -> tuple[str, Any, Any]:
-        try:
-            args, kwargs = self._task.read_payload(ctx.payload)
-        except ValueError:  # The job has failed for that reason.
-            args, kwargs = (), {}
+        args, kwargs = self._arguments.pop(ctx, None) or self._read_again(ctx)
         return ctx.job_id, args, kwargs
+
+    def _read_again(self, ctx: BaseContext) -> Any:
+        """The attempt has failed before the task was called, or its process has died."""
+        with contextlib.suppress(Exception):
+            return self._task.read_payload(ctx.payload)
+        return (), {}

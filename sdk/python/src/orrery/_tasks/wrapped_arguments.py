@@ -9,7 +9,6 @@ import contextlib
 import functools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import Enum
-from inspect import Signature
 from typing import Any
 
 from .._values.annotations import shape_in, signature_of
@@ -20,7 +19,7 @@ from .._values.parsing import parse
 from .._values.problems import Misfit, Problem
 from .._values.shapes import ANY, Scalar, Shape
 from .._values.writing import encode
-from .arguments import NOTES, ArgumentError, Arguments, notes_of
+from .arguments import LEFT_OUT, NOTES, ArgumentError, Arguments, mistake_in, notes_of
 
 _PLACES = "$args"
 _ANNOTATION = "annotation"
@@ -42,17 +41,36 @@ class WrappedArguments(Arguments):
             self._outer = signature_of(lambda *args, **kwargs: None)
 
     def payload(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
-        if (mistake := _mistake(self._outer, args, kwargs)) is not None:
-            raise ArgumentError(f"{self._title}: {mistake}")
+        return self.payload_after(0, args, kwargs)
+
+    def payload_after(
+        self, count: int, args: Sequence[object], kwargs: Mapping[str, object]
+    ) -> dict[str, Any]:
+        all_args = [*[LEFT_OUT] * count, *args]
+        if (mistake := mistake_in(self._outer, all_args, kwargs)) is not None:
+            raise self._no_room(mistake, count)
         if any(name.startswith("$") for name in kwargs):
             raise ArgumentError(f"{self._title}: a keyword can't start with $. Pass it in a dict")
-        places = self._places(args, kwargs)
+        places = self._places(all_args, kwargs)[count:]
         payload = self._write({**dict(zip(places, args, strict=True)), **kwargs}, self._unchanged)
         payload[_PLACES] = places
         return payload
 
+    def can_be_completed(self, args: Sequence[object], kwargs: Mapping[str, object]) -> bool:
+        """Annotations are only hints here, so they refuse nothing."""
+        try:
+            self._outer.bind_partial(*args, **kwargs)
+        except TypeError:
+            return False
+        return mistake_in(self._outer, args, kwargs) is not None
+
+    def takes(self, keyword: str) -> bool:
+        """Its decorator may take it out."""
+        outer = self._outer.parameters
+        return keyword in outer or any(one.kind is one.VAR_KEYWORD for one in outer.values())
+
     def by_name(self, args: Sequence[object], kwargs: Mapping[str, object]) -> dict[str, Any]:
-        if _mistake(self._signature, args, kwargs) is None:
+        if mistake_in(self._signature, args, kwargs) is None:
             return super().by_name(args, kwargs)
         return {**dict(zip(self._places(args, kwargs), args, strict=True)), **kwargs}
 
@@ -68,6 +86,10 @@ class WrappedArguments(Arguments):
         except (KeyError, TypeError):
             raise ValueError(f"payload.{_PLACES} must be a list of the payload's fields") from None
 
+    def read_after(self, count: int, payload: object) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        args, kwargs = self.read(payload)
+        return (*[...] * count, *args), kwargs
+
     def _is_written(self, payload: Mapping[str, Any]) -> bool:
         return NOTES in payload or _PLACES in payload
 
@@ -77,20 +99,17 @@ class WrappedArguments(Arguments):
         own = {name: given.pop(name) for name in list(given) if name not in self._parameters}
         keywords = {name: item for name, item in given.items() if name != self._kwargs}
         keywords |= given.get(self._kwargs or "", {}) | own
-        if self._positional.isdisjoint(given) and _mistake(self._outer, (), keywords) is None:
+        if self._positional.isdisjoint(given) and mistake_in(self._outer, (), keywords) is None:
             return (), keywords
         args, kwargs = self._in_places(given)
-        if (mistake := _mistake(self._outer, args, kwargs | own)) is not None:
+        if (mistake := mistake_in(self._outer, args, kwargs | own)) is not None:
             raise ValueError(f"the payload doesn't fit the task's decorator: {mistake}")
         return args, kwargs | own
 
     def _places(self, args: Sequence[object], kwargs: Mapping[str, object]) -> list[str]:
         """The parameters' names if the call fits them, and otherwise `$0`, `$1` and so on."""
-        names = []
-        if _mistake(self._signature, args, kwargs) is None:
-            names = [
-                name for name, one in self._parameters.items() if one.kind < one.VAR_POSITIONAL
-            ]
+        fits = mistake_in(self._signature, args, kwargs) is None
+        names = self._places_in_order if fits else []
         return [
             names[at] if at < len(names) and names[at] not in kwargs else f"${at}"
             for at in range(len(args))
@@ -143,16 +162,6 @@ class WrappedArguments(Arguments):
                 data, note = write_exactly(value, shape)
                 if other != name and not isinstance(note, str):
                     yield data, {**(note or {}), _ANNOTATION: other}
-
-
-def _mistake(
-    signature: Signature, args: Sequence[object], kwargs: Mapping[str, object]
-) -> str | None:
-    try:
-        signature.bind(*args, **kwargs)
-    except TypeError as error:
-        return str(error)
-    return None
 
 
 def _kinds(value: object) -> list[type]:

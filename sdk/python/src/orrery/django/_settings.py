@@ -13,12 +13,13 @@ from urllib.parse import urlsplit
 from django.conf import settings
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
+from django.utils.module_loading import import_string
 
 from .._client.default_client import configure, configured
 from .._handler.definition import Handler, allows_retries
 from .._handler.middleware import Middleware, hooks_of
 from .._protocol.options import Retry, for_api
-from .._protocol.task_settings import CHOICES
+from .._protocol.task_settings import CHOICES, Submission
 from .._tasks.discovery import load_middleware
 from .._values.durations import milliseconds
 
@@ -51,6 +52,17 @@ def _count(value: Any) -> str | None:
 def _list(value: Any) -> str | None:
     is_list = isinstance(value, list | tuple) and all(isinstance(one, str) for one in value)
     return None if is_list else "a list of texts"
+
+
+def _hooks(value: Any) -> str | None:
+    with contextlib.suppress(ImportError):
+        if _list(value) is None and all(_is_plain_function(import_string(one)) for one in value):
+            return None
+    return 'a list of the paths of functions that are written with def, such as ["shop.jobs.track"]'
+
+
+def _is_plain_function(value: object) -> bool:
+    return callable(value) and not inspect.iscoroutinefunction(value)
 
 
 def _duration(value: Any) -> str | None:
@@ -102,6 +114,7 @@ _RULES: dict[str, Rule] = {
     "TIMEOUT": _duration,
     "EAGER": _flag,
     "MIDDLEWARE": _list,
+    "ON_SUBMIT": _hooks,
     "IMPORTS": _list,
     "EXCLUDE": _list,
 }
@@ -152,6 +165,12 @@ def project_middleware() -> list[Middleware]:
             message = f'"{path}" in ORRERY["MIDDLEWARE"] can\'t be used: {error}'
             raise ImproperlyConfigured(message) from error
     return found
+
+
+def call_project_hooks(submission: Submission) -> None:
+    """They are imported at their first use, when all apps are ready."""
+    for path in setting("ON_SUBMIT") or ():
+        import_string(path)(submission)
 
 
 def check_settings(**_: object) -> list[checks.CheckMessage]:

@@ -8,7 +8,7 @@ from django.core.signals import setting_changed
 
 from .._client.default_client import configure
 from .._protocol.task_settings import CHOICES, configure_tasks, task_settings
-from ._settings import check_settings, configured_arguments, unchecked
+from ._settings import call_project_hooks, check_settings, configured_arguments, unchecked
 
 
 class OrreryConfig(AppConfig):
@@ -36,6 +36,8 @@ class OrreryConfig(AppConfig):
         chosen = {name: unchecked(name.upper()) for name in CHOICES}
         valid = {name: value for name, value in chosen.items() if value in CHOICES[name]}
         configure_tasks(**self._task_settings | valid)
+        if unchecked("ON_SUBMIT"):
+            configure_tasks(on_submit=[*task_settings.on_submit, call_project_hooks])
         if unchecked("EAGER") is True:
             from .testing import TestNode
 

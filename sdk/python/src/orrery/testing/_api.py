@@ -18,6 +18,7 @@ from .._values.json_text import to_text
 from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
+from ._flows import Flows
 from ._jobs import Jobs
 from ._replays import replay_page, replay_verdict
 from ._requests import not_modelled, parts_of, read_body
@@ -36,6 +37,7 @@ class Api:
         self._jobs = jobs
         self._driver = driver
         self._schedules = Schedules()
+        self._flows = Flows(jobs)
 
     def answer(self, call: Call[T]) -> Work[T]:
         """Eager jobs run when the call has its answers, so that their errors aren't the node's."""
@@ -93,6 +95,14 @@ class Api:
                 return parse(find_unique(jobs, query.get("key", ""), query.get("queue")).text())
             case ["DELETE", "jobs", "unique"]:
                 jobs.cancel(job := find_unique(jobs, query.get("key", ""), query.get("queue")))
+            case ["POST", "flow"]:
+                return self._flows.submit(body, next(iter(touched))).view()
+            case ["GET", "flow", flow_id]:
+                return self._flows.find(flow_id).view()
+            case ["DELETE", "flow", flow_id]:
+                (flow := self._flows.find(flow_id)).cancel()
+                touched[flow.agenda] = None
+                return flow.view()
             case ["GET", "schedules"]:
                 return deepcopy(self._schedules.page(query))
             case ["POST", "schedule", schedule_id, "trigger"]:

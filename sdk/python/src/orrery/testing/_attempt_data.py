@@ -41,6 +41,8 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         },
         **job.history.for_attempt(),
     }
+    if job.parents is not None:
+        data["parents"] = job.parents
     if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):
         data["timeoutMs"] = moment_ms(timeout, 0)
     return data

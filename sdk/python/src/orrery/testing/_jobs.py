@@ -189,6 +189,9 @@ class Jobs:
             follower.schedule(follower.agenda.now_ms)
         self._cancel_children(job.history)
         self._wind_up(job)
+        on_finish, job.on_finish = job.on_finish, None
+        if on_finish is not None:
+            on_finish()
         self._finished.append(job)
         if len(self._finished) > FINISHED_KEPT_MAX:
             self._forget(self._finished.popleft())

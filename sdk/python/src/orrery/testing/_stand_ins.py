@@ -32,5 +32,6 @@ class StandIn(Handler[Any, Any]):
 
     def run(self, ctx: Any, payload: Any) -> Any:
         if isinstance(self._real, Task):
-            return self._function(*payload[0], **payload[1])
+            args, kwargs = self._real._arguments_in(ctx, payload)
+            return self._function(*args, **kwargs)
         return self._function(payload)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import math
 from collections import deque
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from typing import Any
@@ -56,6 +57,10 @@ class StoredJob:
     submitted_by: str | None = None
     parent: tuple[StoredJob, OpenWait[StoredJob] | None] | None = None
     """The job that waits for it. Without a wait, it undoes a step of that job."""
+    parents: str | None = None
+    """In a flow: the JSON of `ctx.parents`."""
+    on_finish: Callable[[], None] | None = None
+    """Tells its flow, which ignores a later retry."""
     keys: list[tuple[str, str]] = field(default_factory=list)
     """The keys that were given with it, each after its kind."""
     follower: StoredJob | None = None
@@ -98,6 +103,7 @@ class StoredJob:
             "progress": self.progress,
             "attempt": self.counted + (self.state == "running"),
             "run": self.run,
+            "expiresAt": _iso(self.expires_ms),
             "createdAt": _iso(self.created_ms),
             "runAt": _iso(self.due_ms) or _iso(self.started_ms or self.created_ms),
             "startedAt": _iso(self.started_ms),

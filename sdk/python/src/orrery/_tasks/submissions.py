@@ -1,0 +1,51 @@
+"""What happens in the submitting process before a job of a task is sent: hooks, and a warning."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from .._handler.attempt import current_attempt
+from .._protocol.ids import new_id
+from .._protocol.metadata import metadata_for
+from .._protocol.task_settings import Submission, task_settings
+from .job_rules import SHARED_KEYS
+
+logger = logging.getLogger("orrery")
+
+
+class TaskCall(NamedTuple):
+    name: str
+    args: Sequence[Any]
+    kwargs: Mapping[str, Any]
+
+
+def announced(call: TaskCall, options: Mapping[str, Any]) -> Any:
+    """Calls the hooks `on_submit`, and returns the options with the id that they were told."""
+    if not (hooks := task_settings.on_submit):
+        return options
+    if not any(options.get(name) for name in ("id", "idempotency_key", *SHARED_KEYS)):
+        options = {**options, "id": new_id()}
+    before = metadata_for(options.get("metadata")) or {}
+    submission = Submission(
+        options.get("id"), call.name, tuple(call.args), dict(call.kwargs), dict(before)
+    )
+    for hook in hooks:
+        hook(submission)
+    if submission.metadata == before:
+        return options
+    own = {**(options.get("metadata") or {}), **dict.fromkeys(before), **submission.metadata}
+    return {**options, "metadata": own}
+
+
+def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:
+    attempt = current_attempt.get()
+    is_deduplicated = options.keys() & {"id", "unique", "idempotency_key"}
+    if attempt is not None and attempt.is_repeating and not is_deduplicated:
+        line = (
+            f"{name} is submitted again each time that this job wakes: call .delay in a step, or"
+            " use ctx.call"
+        )
+        attempt.explain(line)
+        logger.warning("Job %s (%s): %s", attempt.data["jobId"], attempt.handler.name, line)
