@@ -18,6 +18,7 @@ export type {
   HandlerRetry,
   HandlerSchedule,
   JobDefinition,
+  JobOptions,
   ParentView,
   Register,
   RetryWithClasses,

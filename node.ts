@@ -255,7 +255,8 @@ function partsOf(
   const served = { ...plain, jobs: sqlJobs.served(plain.jobs) };
   const services = traces?.services(served) ?? served;
   if (brokers !== undefined) alerts.monitorConnections(brokers.status);
-  brokers?.join({ jobs: services.jobs, retries: node.retries, queueOf: node.declarations.queueOf });
+  const { queueOf, optionsOf } = node.declarations;
+  brokers?.join({ jobs: services.jobs, retries: node.retries, queueOf, optionsOf });
   return { ...node, clock, brokers, executor, services, guard, intake: sqlJobs.intake };
 }
 

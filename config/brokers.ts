@@ -119,7 +119,9 @@ const source = z.strictObject({
       description:
         "The jobs' queue. The default is the one that the handler declares, or `default`.",
     }),
-    priority: field(z.int().min(0).max(9).default(0), { description: "The jobs' priority." }),
+    priority: field(z.int().min(0).max(9).default(0), {
+      description: "The jobs' priority. With 0, it is the one that the handler declares.",
+    }),
   }, 'name the handler that gets the messages: {"name": "import-order"}'),
   format: field(z.enum(["json", "text", "base64"]).default("json"), {
     description: "How a message's body is read: as JSON, as UTF-8 text, or as bytes in Base64.",

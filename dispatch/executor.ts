@@ -12,6 +12,7 @@
  *   executor.E4. Outcomes and reports are bounded: results ≤ `RESULT_CHARS_MAX`, error texts and log lines are cut.
  * @module
  */
+import type { DefaultOptions } from "../actors/job/default_options.ts";
 import type { AttemptOrder, SandboxNeed, StartingJob } from "../actors/job/attempt/attempt.ts";
 import type { HandlerRetry, HandlerSchedule } from "../handler/define.ts";
 
@@ -29,6 +30,7 @@ export interface HandlerInfo {
   readonly retry?: HandlerRetry;
   /** The queue that it declares for its jobs. */
   readonly queue?: string;
+  readonly options?: DefaultOptions;
   /** The schedule that it declares, as JSON; its fields are not checked yet. */
   readonly schedule?: HandlerSchedule;
   /** Values in its file that may be meant differently; absent: none. */

@@ -142,13 +142,15 @@ function schedulesRoutes({ schedules, calendars }: GatewayServices, parts: ApiPa
 }
 
 function scheduleReader(schedules: ScheduleService, parts: ApiParts): ScheduleParser {
-  return new ScheduleParser(schedules, { clock: parts.clock, defaults: defaultsOf(parts) });
+  const defaults = { ...defaultsOf(parts), mayBeShown: true };
+  return new ScheduleParser(schedules, { clock: parts.clock, defaults });
 }
 
-function defaultsOf({ retention, retryOf, queueOf }: ApiParts): JobDefaults {
+function defaultsOf({ retention, retryOf, queueOf, optionsOf }: ApiParts): JobDefaults {
   return {
     retention: retention ?? RETENTION_DEFAULT,
     retryOf: retryOf ?? (() => undefined),
     queueOf,
+    optionsOf,
   };
 }

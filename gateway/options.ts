@@ -25,7 +25,7 @@ import type { WorkerService } from "../services/workers/worker_service.ts";
 import type { Audit } from "./audit/audit.ts";
 import type { Security } from "./auth/guard.ts";
 import type { MountOptions } from "./http/mount.ts";
-import type { QueueOf } from "./jobs/job_request.ts";
+import type { OptionsOf, QueueOf } from "./jobs/job_request.ts";
 import type { GatewayLimits } from "./limits.ts";
 import type { GatewayLog } from "./log.ts";
 import type { WebhookRules } from "./webhooks/webhook_request.ts";
@@ -43,6 +43,8 @@ export interface GatewayOptions {
   readonly retryOf?: (name: string) => RetryPolicy | undefined;
   /** The queue that the handler of this name declares. */
   readonly queueOf?: QueueOf;
+  /** The other options that it declares for its jobs. */
+  readonly optionsOf?: OptionsOf;
   /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
   readonly declaredRetry?: DeclaredRetry;
   /** What webhooks may do; absent: https alone, and no files of secrets. */

@@ -75,8 +75,34 @@ export interface RetryWithClasses extends Omit<HandlerRetry, "on" | "notOn"> {
   readonly notOn?: readonly (string | ErrorClass)[];
 }
 
-/** A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with a payload instead of a job. */
-export interface HandlerSchedule<Payload = unknown> {
+/** How a job is to run, wherever it is described: the options of `POST /job`, with its rules. */
+export interface JobOptions {
+  readonly queue?: string;
+  /** 0 to 9, 9 first. */
+  readonly priority?: number;
+  /** Longest run of one attempt. */
+  readonly timeout?: DurationLike;
+  readonly retry?: HandlerRetry;
+  /** It is cancelled if it has not begun this long after its due time. */
+  readonly expires?: DurationLike;
+  readonly sla?: {
+    readonly startWithin?: DurationLike;
+    readonly finishWithin?: DurationLike;
+    readonly succeedWithin?: DurationLike;
+  };
+  readonly delivery?: "at-least-once" | "at-most-once";
+  readonly tags?: readonly string[];
+  readonly retention?: { readonly completed?: DurationLike; readonly failed?: DurationLike };
+  readonly concurrencyKey?: string;
+  /** Your own texts, such as a request's id. */
+  readonly metadata?: Readonly<Record<string, string>>;
+}
+
+/**
+ * A schedule that a handler declares for itself: the fields of `PUT /schedule/{id}`, with the payload and the options of
+ * its jobs in place of `job`. Their queue is the handler's.
+ */
+export interface HandlerSchedule<Payload = unknown> extends Omit<JobOptions, "queue"> {
   /** Default: the handler's name. */
   readonly id?: string;
   readonly payload?: Payload;
@@ -117,29 +143,15 @@ export interface HandlerSchedule<Payload = unknown> {
 
 /**
  * How a submitted job is to run: the options of `POST /job`, with its rules and defaults, except that its default queue
- * is the one that its handler declares, or else that of the submitting job. At most one of `key`, `id` and `unique` is given.
+ * is the one that its handler declares, or else that of the submitting job. `key` excludes `id` and `unique`.
  */
-export interface SubmitOptions {
-  readonly queue?: string;
-  /** 0 to 9, 9 first. */
-  readonly priority?: number;
+export interface SubmitOptions extends Omit<JobOptions, "expires"> {
   /** When it runs: a Date, or ISO 8601 text with a zone. Excludes `delay`. */
   readonly runAt?: Date | string;
   /** Counted from the submitting job's end. */
   readonly delay?: DurationLike;
-  readonly timeout?: DurationLike;
-  readonly retry?: HandlerRetry;
   /** If it has not begun by then it is cancelled: a duration after its due time, a Date, or a time. */
   readonly expires?: DurationLike | Date;
-  readonly sla?: {
-    readonly startWithin?: DurationLike;
-    readonly finishWithin?: DurationLike;
-    readonly succeedWithin?: DurationLike;
-  };
-  readonly delivery?: "at-least-once" | "at-most-once";
-  readonly tags?: readonly string[];
-  readonly retention?: { readonly completed?: DurationLike; readonly failed?: DurationLike };
-  readonly concurrencyKey?: string;
   /** False: without a `concurrencyKey` it gets none, even if its queue has `perKey.inherit`. */
   readonly inheritKey?: boolean;
   /** The basis of its id, instead of its position among the attempt's submissions: any text, once in an attempt. */
@@ -551,24 +563,20 @@ export interface HandlerContext extends Submit {
   log(...parts: readonly unknown[]): void;
 }
 
-/** A handler file's default export. */
-export interface JobDefinition<Payload = unknown, Result = unknown, Name extends string = string> {
+/** A handler file's default export. Its {@link JobOptions} apply to its jobs, unless they have their own. */
+export interface JobDefinition<Payload = unknown, Result = unknown, Name extends string = string>
+  extends JobOptions {
   /** The name that jobs use: unique among the node's handlers. */
   readonly name: Name;
-  /** The queue of its jobs, unless they name one. */
-  readonly queue?: string;
   /** Validates the payload, and `run` gets its output. A job with an invalid payload fails without retries. */
   readonly schema?: StandardSchema;
   /** Runs it regularly. The schedule is created, and later changed, when the handler is loaded. */
   readonly schedule?: HandlerSchedule;
-  /** Longest run of one attempt, unless the job says otherwise. */
-  readonly timeout?: DurationLike;
   /** How long an attempt may go on after its signal, to clean up. Default: 5 s; 2.5 s at most when the node stops. */
   readonly grace?: DurationLike;
   readonly permissions?: HandlerPermissions;
   /** `inline` runs in the node's own process, for trusted code only. Default: `worker`. */
   readonly isolation?: "worker" | "inline";
-  readonly retry?: HandlerRetry;
   /**
    * `true`: whole numbers beyond ±(2^53 - 1) come as BigInt, in the payload and wherever else the handler reads JSON.
    * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.

@@ -7,6 +7,11 @@
  * Not here: importing (sandbox/describe.ts), comparing files with one another (catalog.ts).
  * @module
  */
+import {
+  DEFAULT_OPTIONS,
+  type DefaultOptions,
+  defaultOptionsIn,
+} from "../actors/job/default_options.ts";
 import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";
 import {
   parseDuration,
@@ -16,6 +21,8 @@ import {
 } from "../runtime/duration.ts";
 import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
 import { withMarks } from "./attempt/retry_classes.ts";
+
+export { DEFAULT_OPTIONS, type DefaultOptions };
 
 /** A default export as the sandbox copied it; the fields are untrusted. */
 export interface RawDescription {
@@ -37,6 +44,8 @@ export interface Description {
   readonly isolation: "worker" | "inline";
   readonly retry: HandlerRetry | null;
   readonly queue?: string;
+  /** They are checked by the node, like those of any job. */
+  readonly options?: DefaultOptions;
   /** Its fields are checked by the node, like those of any schedule. */
   readonly schedule?: HandlerSchedule;
   /** Values that may be meant differently. */
@@ -60,6 +69,7 @@ const FIELDS: ReadonlySet<string> = new Set([
   "queue",
   "schema",
   "schedule",
+  ...DEFAULT_OPTIONS,
 ]);
 const RETRY_FIELDS: ReadonlySet<string> = new Set([
   "attempts",
@@ -107,6 +117,7 @@ export function describe(raw: RawDescription): Described {
     ...unknownFields(raw.fields, FIELDS).map((field) => `unknown field \`${field}\``),
   ];
   if (problems.length > 0) return rejected(problems);
+  const options = defaultOptionsIn(raw.fields);
   return {
     kind: "handler",
     description: {
@@ -117,9 +128,11 @@ export function describe(raw: RawDescription): Described {
       isolation: isolation === "inline" ? "inline" : "worker",
       retry: (retry ?? null) as HandlerRetry | null,
       ...(typeof queue === "string" && { queue }),
+      ...(options && { options }),
       ...(isRecord(schedule) && { schedule }),
       warnings: [
         ...unitWarnings("timeout", timeout, TIMEOUT_UNIT),
+        ...unitWarnings("expires", options?.expires, TIMEOUT_UNIT),
         ...unitWarnings("grace", grace, TIMEOUT_UNIT),
         ...retryMaxWarnings("retry.max", (retry as HandlerRetry | undefined)?.max),
       ],

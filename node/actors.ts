@@ -27,7 +27,7 @@ export interface ActorsOptions extends
     AttemptsOptions,
     "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasHoldRevision" | "hasLatestRevision"
   >,
-  Pick<JobOptions, "failsOnMismatch">,
+  Pick<JobOptions, "failsOnMismatch" | "runsAtMostOnce">,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
   /** Absent: no job inherits a key. */
@@ -106,6 +106,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     events,
     beginTrace,
     failsOnMismatch: options.failsOnMismatch,
+    runsAtMostOnce: options.runsAtMostOnce,
   });
   const keyed = keyRules ? withInheritedKeys(jobs, keyRules) : jobs;
   host.register({

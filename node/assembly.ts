@@ -125,6 +125,8 @@ export function assemble(options: AssemblyOptions): Assembly {
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),
+    runsAtMostOnce: ({ name, queue }): boolean =>
+      declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
       restraintOf: (queue, key) => queues.restraintOf(queue, key),
@@ -139,7 +141,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   const { registry } = workers;
   applyQueues(queues, config, { slots, permits, system, registry, alone: nodes.isAlone });
 
-  const declarations = new NodeDeclarations({
+  const declarations: NodeDeclarations = new NodeDeclarations({
     config,
     host,
     versions,
@@ -149,7 +151,8 @@ export function assemble(options: AssemblyOptions): Assembly {
   });
   const retries = new Map<string, RetryPolicy>();
   const parts = { config, clock, system, versions, quotas, queues, feed, retries };
-  const submissions = submissionsOf({ ...parts, isForWorkers, queueOf: declarations.queueOf });
+  const { queueOf, optionsOf } = declarations;
+  const submissions = submissionsOf({ ...parts, isForWorkers, queueOf, optionsOf });
   workers.leases.join(workerHooks({ submissions, metrics, traces }));
   return {
     ...options,
@@ -170,7 +173,7 @@ export function assemble(options: AssemblyOptions): Assembly {
 export function gatewayOptionsOf(
   { config, clock, log, memory, retries, declarations }: Assembly,
 ): GatewayOptions {
-  const { queueOf, declaredRetry } = declarations;
+  const { queueOf, optionsOf, declaredRetry } = declarations;
   const retryOf = (name: string) => retries.get(name);
   const { allowHttp, allowPrivate, secretsDir } = config.webhooks;
   const webhooks = { allowHttp, allowPrivate, secretFiles: secretsDir !== null };
@@ -182,6 +185,7 @@ export function gatewayOptionsOf(
     retention: config.retention,
     retryOf,
     queueOf,
+    optionsOf,
     declaredRetry,
   };
 }

@@ -12,7 +12,7 @@ import type { VersionGate } from "../services/versions/version_gate.ts";
 import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
-import type { QueueOf } from "../gateway/jobs/job_request.ts";
+import type { OptionsOf, QueueOf } from "../gateway/jobs/job_request.ts";
 import { readDeclaredSchedules } from "../gateway/schedules/declared_schedule.ts";
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
@@ -56,6 +56,7 @@ export class NodeDeclarations {
       mayWrite: () =>
         this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
+      mayStoreOptions: () => versions.allows("handler-options"),
       isAlone: () => nodes.isOnlyNode,
     });
     this.#monitor = new ScheduleMonitor({
@@ -73,6 +74,8 @@ export class NodeDeclarations {
 
   readonly queueOf: QueueOf = (name, namespaces) => this.#declarations.queueOf(name, namespaces);
 
+  readonly optionsOf: OptionsOf = (name, queue) => this.#declarations.optionsOf(name, queue);
+
   readonly declaredRetry: DeclaredRetry = (name, namespaces) =>
     this.#declarations.retryOf(name, namespaces);
 
@@ -83,10 +86,11 @@ export class NodeDeclarations {
 
   /** The node has these handlers now. */
   loaded(all: readonly HandlerInfo[]): void {
-    const handlers = all.map(({ name, queue, schedule, retry }) => ({
+    const handlers = all.map(({ name, queue, options, schedule, retry }) => ({
       name,
       ...(retry !== undefined && { retry }),
       ...(queue !== undefined && { queue }),
+      ...(options !== undefined && { options }),
       ...(schedule !== undefined && { schedule }),
     }));
     this.#own = { handlers, sinceMs: this.#options.host.clock.wallMs() };

@@ -1,5 +1,5 @@
 /**
- * Declaration: which version of a handler's declared queue and schedule is in force.
+ * Declaration: which version of a handler's declared queue, job options and schedule is in force.
  *
  * Intuition: during a deploy, old and new nodes or workers declare different things, and nothing says which is newer.
  * So the versions that were replaced are remembered. One that was never seen is new, and wins at once. One that was
@@ -11,13 +11,14 @@
  * @module
  */
 import { covers } from "../queue/namespaces.ts";
+import type { DefaultOptions } from "../job/default_options.ts";
 
 /** How long the version in force must be gone before an earlier one returns, ms: longer than a usual restart. */
 export const ROLLBACK_AFTER_MS = 30_000;
 /** Replaced versions that are remembered. */
 const REPLACED_MAX = 200;
 
-/** The version of a handler that declares neither a queue nor a schedule. */
+/** The version of a handler that declares no queue, no job options and no schedule. */
 export const NOTHING_DECLARED = "";
 
 /** Whose declaration it is. Teams with different namespaces may have handlers of the same name. */
@@ -29,13 +30,16 @@ export interface Owner {
 
 /** One version of a declaration. */
 export interface Version {
-  /** A hash of the queue and the schedule. */
+  /** A hash of the queue, the job options and the schedule. */
   readonly version: string;
   readonly queue: string | null;
+  readonly options?: DefaultOptions | undefined;
 }
 
 /** The version in force. It is stored, so that jobs get their queue while no worker is connected. */
 export interface Declaration extends Owner, Version {
+  /** The version that `options` belong to. Nodes before 0.6.0 change the version, and leave them as they are. */
+  readonly optionsVersion?: string;
   /** The time of the last change, ms, or more (declaration.D2). */
   readonly revision: number;
   /** Earlier versions, the latest first. */
@@ -86,10 +90,12 @@ export function decide(
   if (next === undefined) return before;
   const replaced = new Set([before.version, ...live.map((one) => one.version), ...before.replaced]);
   replaced.delete(next.version);
+  const { options: _, optionsVersion: _version, ...kept } = before;
   return {
-    ...before,
+    ...kept,
     version: next.version,
     queue: next.queue,
+    ...(next.options && { options: next.options, optionsVersion: next.version }),
     revision: Math.max(nowMs, before.revision + 1), // (declaration.D2)
     replaced: [...replaced].slice(0, REPLACED_MAX),
   };
@@ -98,6 +104,29 @@ export function decide(
 /** A declaration in force, and whether its handler exists anywhere now. */
 export interface Standing extends Pick<Declaration, "namespaces" | "queue" | "createdAtMs"> {
   readonly isLive: boolean;
+  readonly options?: DefaultOptions | undefined;
+}
+
+export function standingOf(declaration: Declaration, isLive: boolean): Standing {
+  const { namespaces, queue, createdAtMs, options, optionsVersion, version } = declaration;
+  return { namespaces, queue, createdAtMs, isLive, ...(optionsVersion === version && { options }) };
+}
+
+/**
+ * The default options for a job in `queue`, among the declarations of its name. A team's apply only in its own queues.
+ * A handler that exists goes before one that is gone, and then a team's before one without namespaces.
+ */
+export function declaredOptions(
+  all: readonly Standing[],
+  queue: string,
+): DefaultOptions | undefined {
+  const rank = ({ isLive, namespaces }: Standing) => (isLive ? 0 : 2) + (namespaces ? 0 : 1);
+  let best: Standing | undefined;
+  for (const one of all) {
+    if (!covers(one.namespaces, queue)) continue;
+    if (!best || (rank(one) - rank(best) || one.createdAtMs - best.createdAtMs) < 0) best = one;
+  }
+  return best?.options;
 }
 
 /**

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import {
   decide,
   type Declaration,
+  declaredOptions,
   declaredQueue,
   firstDeclaration,
   type Standing,
+  standingOf,
 } from "./declaration.ts";
 
 const FIRST = firstDeclaration({ handler: "mail", namespaces: null }, 0);
@@ -55,4 +57,23 @@ Deno.test("declaredQueue() lets no team redirect the jobs of a shared handler", 
   assert.equal(declaredQueue([team("a", 1), shared(null)], null), undefined);
   assert.equal(declaredQueue([team("a", 1), { ...shared("mail"), isLive: false }], null), "mail");
   assert.equal(declaredQueue([team("a", 1), shared("mail")], ["b"]), "mail");
+});
+
+Deno.test("a team's job options apply only in its queues, and those of a handler that exists first", () => {
+  const of = (namespaces: string[] | null, isLive: boolean, priority: number): Standing => (
+    { namespaces, isLive, queue: null, createdAtMs: 0, options: { priority } }
+  );
+  const priorities = (...all: Standing[]) =>
+    ["shop.mail", "other"].map((queue) => declaredOptions(all, queue)?.priority);
+  assert.deepEqual(priorities(of(["shop"], true, 1)), [1, undefined]);
+  assert.deepEqual(priorities(of(null, true, 2), of(["shop"], true, 1)), [1, 2]);
+  assert.deepEqual(priorities(of(null, true, 2), of(["shop"], false, 1)), [2, 2]);
+});
+
+Deno.test("job options go with their version, also if an older node has changed that", () => {
+  const options = { priority: 1 };
+  const stored = decide(FIRST, { live: [{ version: "a", queue: null, options }] }, 5);
+  assert.equal(standingOf(stored, false).options, options);
+  assert.equal(standingOf(seen(stored, ["b"]), false).options, undefined);
+  assert.equal(standingOf({ ...stored, version: "b" }, false).options, undefined);
 });

@@ -10,7 +10,7 @@ const VERSION_CHARS = 12;
 
 export type DeclaringHandler = Pick<
   WorkerHandler,
-  "name" | "queue" | "schedule" | "schedulePayload" | "retry"
+  "name" | "queue" | "options" | "schedule" | "schedulePayload" | "retry"
 >;
 
 /** A node or a worker. */
@@ -50,7 +50,8 @@ export function liveDeclarations(declarers: readonly Declarer[]): Map<string, Li
       live.set(ownerKey(owner), entry);
       const version = versionOf(handler, declarer.key);
       if (entry.versions.some((one) => one.version === version)) continue;
-      entry.versions.unshift({ ...declarer, handler, version, queue: handler.queue ?? null });
+      const { queue = null, options } = handler;
+      entry.versions.unshift({ ...declarer, handler, version, queue, ...(options && { options }) });
     }
   }
   return live;
@@ -65,13 +66,17 @@ const versions = new WeakMap<DeclaringHandler, string>();
 
 /** The limits of a key count, because a schedule's jobs carry them. */
 function versionOf(handler: DeclaringHandler, key: WorkerKey | undefined): string {
-  const { queue, schedule, schedulePayload } = handler;
-  if (queue === undefined && schedule === undefined) return NOTHING_DECLARED;
+  const { queue, options, schedule, schedulePayload } = handler;
+  if ((queue ?? options ?? schedule) === undefined) return NOTHING_DECLARED;
   let version = versions.get(handler);
   if (version === undefined) {
     const limits = schedule === undefined ? [] : [key?.handlers, key?.queue, key?.waitingMax];
-    version = fingerprint(JSON.stringify([queue, schedule, limits]) + (schedulePayload ?? ""))
-      .slice(0, VERSION_CHARS);
+    // Without options, it is the version that nodes before 0.6.0 compute.
+    const declared = [queue, schedule, limits, ...options ? [options] : []];
+    version = fingerprint(JSON.stringify(declared) + (schedulePayload ?? "")).slice(
+      0,
+      VERSION_CHARS,
+    );
     versions.set(handler, version);
   }
   return version;

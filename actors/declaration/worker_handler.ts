@@ -3,6 +3,7 @@
  * @module
  */
 import type { HandlerRetry } from "../../handler/define.ts";
+import type { DefaultOptions } from "../job/default_options.ts";
 
 /** A handler as its worker announces it. */
 export interface WorkerHandler {
@@ -12,6 +13,7 @@ export interface WorkerHandler {
   readonly retry?: HandlerRetry;
   readonly timeoutMs?: number;
   readonly graceMs?: number;
+  readonly options?: DefaultOptions;
   /** The schedule that it declares, or a list of them, as it was sent. */
   readonly schedule?: unknown;
   /** That schedule's payload as JSON text, or one for each; absent or null: parsing it has changed nothing. */

@@ -27,6 +27,7 @@ import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
+import { type RunsAtMostOnce, withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
@@ -64,6 +65,8 @@ export interface JobOptions {
   readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
   /** Tells whether the job's handler or tenant is paused; absent: none is. */
   readonly isPaused?: (spec: JobState["spec"]) => boolean;
+  /** Absent: no handler declares that. */
+  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
   /** Absent: none is. */
   readonly isForWorkers?: IsForWorkers;
   /** Asks this node for a sandbox for a job that is about to start; absent: there always is one. */
@@ -83,6 +86,7 @@ export function jobBehaviour(
     startOf,
     hasHandler = () => true,
     isPaused = () => false,
+    runsAtMostOnce,
     isForWorkers,
     claimSandbox,
     events,
@@ -90,7 +94,7 @@ export function jobBehaviour(
     failsOnMismatch,
   }: JobOptions = {},
 ): Behaviour<JobState, JobMessage, JobReply, JobEffect> {
-  const terms = { armAheadMs, hasHandler, isPaused, claimSandbox, beginTrace };
+  const terms = { armAheadMs, hasHandler, isPaused, runsAtMostOnce, claimSandbox, beginTrace };
   return {
     kind: JOB_KIND,
     decode: decodeJob,
@@ -181,8 +185,11 @@ function receive(
   job: JobState,
   message: JobMessage,
   context: ReducerContext,
-  { armAheadMs, hasHandler, isPaused, claimSandbox, beginTrace }: Required<
-    Pick<JobOptions, "armAheadMs" | "hasHandler" | "isPaused" | "claimSandbox" | "beginTrace">
+  { armAheadMs, hasHandler, isPaused, runsAtMostOnce, claimSandbox, beginTrace }: Required<
+    Pick<
+      JobOptions,
+      "armAheadMs" | "hasHandler" | "isPaused" | "runsAtMostOnce" | "claimSandbox" | "beginTrace"
+    >
   >,
 ): JobStep {
   const { onBehalfOf } = message;
@@ -207,8 +214,14 @@ function receive(
         claimSandbox,
         beginByMs: beginDeadlineOf(job, Math.max(context.nowMs, job.runAtMs)),
       };
-      if (job.waits === undefined) return start(job, context, terms);
-      return resume(job, context.nowMs, (woken) => start(woken, context, terms));
+      return withDeclaredDelivery(
+        job,
+        runsAtMostOnce,
+        (job) =>
+          job.waits === undefined
+            ? start(job, context, terms)
+            : resume(job, context.nowMs, (woken) => start(woken, context, terms)),
+      );
     }
     case "overdue":
       return overdue(job, context);

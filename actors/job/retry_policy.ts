@@ -105,6 +105,11 @@ function policyOf(rules: RetryRules): RetryPolicy {
   };
 }
 
+/** Tells whether the job itself has asked for more than one attempt. */
+export function asksForRetries(policy: RetryPolicy): boolean {
+  return policy.attempts > 1 && isOwn(policy);
+}
+
 /** Tells whether the policy is the job's own. By default it is if it differs from the default. */
 function isOwn(policy: RetryPolicy): boolean {
   return policy.asked ?? !isSame(policy, RETRY_DEFAULT);

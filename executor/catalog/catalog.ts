@@ -47,7 +47,7 @@ export interface FoundModule {
     };
 }
 
-/** What is wrong with a handler's schedule, if it has one. */
+/** What is wrong with a handler's schedule and its job options, if it has any. */
 export type CheckSchedule = (handler: Description) => readonly string[];
 
 /** The operator's rules. */
@@ -218,7 +218,7 @@ function handlerOf(
   description: Description,
   rules: CatalogRules,
 ): ModuleHandler {
-  const { graceMs, retry, queue, schedule, warnings } = description;
+  const { graceMs, retry, queue, options, schedule, warnings } = description;
   const declared = grantsOf(description.permissions, rules.workingDir);
   const permissions = description.isolation === "inline" // (executor.K3)
     ? ALL_PERMISSIONS
@@ -233,6 +233,7 @@ function handlerOf(
       ...(graceMs === null ? {} : { graceMs }),
       ...(retry === null ? {} : { retry }),
       ...(queue === undefined ? {} : { queue }),
+      ...(options === undefined ? {} : { options }),
       ...(schedule === undefined ? {} : { schedule }),
       ...(warnings.length === 0 ? {} : { warnings }),
     },

@@ -200,12 +200,13 @@ export class Submissions {
 
 /** The record of an attempt that has submitted nothing yet. */
 function noSubmissions(
-  { key, submitter, trace }: AttemptOrder,
+  { key, submitter, trace, metadata }: AttemptOrder,
   permissions: PermissionSet | null,
 ): AttemptSubmissions {
   return {
     jobId: key.jobId,
     submitter,
+    metadata,
     permissions,
     calls: 0,
     actors: 0,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { TIMEOUT_MS_MAX } from "../jobs/job_request.ts";
+import { TIMEOUT_MS_MAX } from "../jobs/job_options.ts";
 import { jobFileResponseSchema } from "./file_request.ts";
 import { readFile } from "./read_file.ts";
 

@@ -9,125 +9,33 @@ import {
   type JobTemplate,
   PAYLOAD_BYTES_MAX,
   QUEUE_DEFAULT,
-  TAGS_MAX,
 } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
-import { jobPolicy } from "../../actors/job/retry_policy.ts";
+import type { DefaultOptions } from "../../actors/job/default_options.ts";
+import { asksForRetries, jobPolicy } from "../../actors/job/retry_policy.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
-import {
-  checkExpires,
-  duration,
-  expires,
-  instant,
-  jobId,
-  tagText,
-  userDefinedName,
-  whole,
-} from "../schemas/fields.ts";
+import { checkExpires, duration, instant, jobId, userDefinedName } from "../schemas/fields.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
+import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
-
-/** Longest time-out of an attempt, ms: a week, well within one platform timer. */
-export const TIMEOUT_MS_MAX = 7 * 86_400_000;
 
 /** Said of both. */
 export const EITHER_TIME_RULE = "runAt and delay can't be used together";
 const RUN_AT_RULE = "runAt can't be used with schedule: remove it, or use schedule.startAt";
 const DELAY_RULE = "delay can't be used with schedule: remove it";
-const errorNames = z.array(z.string().min(1).max(200)).max(20);
-
-const retrySchema = z.strictObject({
-  attempts: whole(1, 100).optional().meta({
-    description: "Maximum attempts, including the first.",
-  }),
-  backoff: z.enum(["exponential", "fixed"], "must be exponential or fixed").optional()
-    .meta({ description: "Backoff strategy between retries." }),
-  base: duration({ about: "The delay before the first retry" }).optional(),
-  factor: z.number().min(1).max(100).optional().meta({
-    description: "Multiplier for exponential backoff.",
-  }),
-  max: duration({ about: "The longest delay between attempts" }).optional(),
-  jitter: z.number().min(0).max(1).optional().meta({
-    description: "Fraction by which retry delays vary at random.",
-  }),
-  on: errorNames.optional().meta({ description: "Retry only errors with these names." }),
-  notOn: errorNames.optional().meta({ description: "Never retry errors with these names." }),
-}).superRefine((retry, context) => {
-  if (retry.base !== undefined && retry.max !== undefined && retry.base > retry.max) {
-    context.addIssue({ code: "custom", path: ["base"], message: "must not be longer than max" });
-  }
-}).meta({ id: "RetryRequest" });
-
-/** Of a job's `metadata`, and of its `traceContext`, as JSON: what servers commonly allow a header. */
-const NAMED_TEXTS_BYTES_MAX = 8_192;
-const namedTexts = z.record(
-  z.string(),
-  z.string("must be a string"),
-  "must be an object of strings",
-)
-  .refine(
-    (texts) => !exceedsBytes(JSON.stringify(texts), NAMED_TEXTS_BYTES_MAX),
-    `must be at most ${NAMED_TEXTS_BYTES_MAX} bytes of JSON`,
-  );
-
-/** A job's priority, without a default. */
-export const priority = whole(0, 9).optional().meta({ description: "Priority; 9 runs first." });
 
 /** All that a job may be asked for but its id and its time. */
 export const jobShape = {
   name: userDefinedName.meta({ description: "The handler's name.", examples: ["send-invoice"] }),
   payload: z.unknown().optional().meta({ description: "Any JSON, at most 256 KiB." }),
-  // No `default`: generated clients would send it, and so override the queue of their API key.
-  queue: userDefinedName.optional().meta({
-    description:
-      `Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or \`${QUEUE_DEFAULT}\`.`,
-  }),
-  priority: priority.meta({ default: 0 }),
-  retry: retrySchema.optional(),
-  timeout: duration({
-    minMs: 1,
-    maxMs: TIMEOUT_MS_MAX,
-    about: "Timeout per attempt",
-  }).optional(),
-  expires: expires.optional(),
-  sla: z.strictObject({
-    startWithin: duration({ about: "Alert if the job has not started this long after it is due" })
-      .optional(),
-    finishWithin: duration({ about: "Alert if the job has not finished this long after it is due" })
-      .optional(),
-    succeedWithin: duration({
-      about: "Alert if the job has not succeeded this long after it is due",
-    })
-      .optional(),
-  }).optional().meta({
-    description:
-      "Deadlines for the job to start, finish (in any state) and succeed, measured from when " +
-      "it is due. A missed deadline is recorded immediately and raises an alert.",
-  }),
-  delivery: z.enum(["at-least-once", "at-most-once"], "must be at-least-once or at-most-once")
-    .optional().meta({
-      description: "Whether to run the job again if an attempt is lost in a crash.",
-    }),
-  tags: z.array(tagText).max(TAGS_MAX, `must be at most ${TAGS_MAX} tags`).optional()
-    .meta({ description: "A tag." }),
-  retention: z.strictObject({
-    completed: duration({ about: "How long to keep the job after it completes" }).optional(),
-    failed: duration({ about: "How long to keep the job after it fails or is cancelled" })
-      .optional(),
-  }).optional(),
-  concurrencyKey: tagText.optional().meta({
-    description: "Key for the queue's per-key limits, such as a tenant id.",
-  }),
-  metadata: namedTexts.optional().meta({
-    description: "Your own values, such as a request id. Jobs that this one submits inherit them.",
-  }),
+  ...jobOptionsShape,
   traceContext: namedTexts.optional().meta({
     description: "Tracing headers for the job's worker, such as `traceparent` and `baggage`.",
   }),
@@ -269,11 +177,17 @@ export interface JobDefaults {
   readonly retryOf: (name: string) => RetryPolicy | undefined;
   /** The queue that the handler declares, for a submitter with these namespaces; absent: none declares one. */
   readonly queueOf?: QueueOf | undefined;
+  /** The other options that the handler declares; absent: none declares any. */
+  readonly optionsOf?: OptionsOf | undefined;
+  /** The request may be a schedule as it was shown, where `at-least-once` is only the default (gateway.V4). */
+  readonly mayBeShown?: boolean;
   /** Who submits; absent: a caller without namespaces or a queue of its own. */
   readonly caller?: Submitter | undefined;
 }
 
 export type QueueOf = (name: string, namespaces: readonly string[] | null) => string | undefined;
+
+export type OptionsOf = (name: string, queue: string) => DefaultOptions | undefined;
 
 /** What decides the queue of a caller's jobs. */
 export type Submitter = Pick<Principal, "namespaces" | "limits">;
@@ -328,16 +242,24 @@ export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
 }
 
 /** Fills in every default but those of the time. The payload's nesting must be bounded. */
-export function jobTemplate(request: JobTemplateRequest, defaults: JobDefaults): TemplateResult {
+export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): TemplateResult {
+  const queue = own.queue ?? defaultQueue(own.name, defaults);
+  const declared = defaults.optionsOf?.(own.name, queue);
+  const merged = withDefaults(own, declared);
+  if (!merged.ok) return merged;
+  const request = merged.value;
   const payload = payloadText(request.payload ?? null);
   if (typeof payload !== "string") return payload;
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
+  const retry = request.retry === undefined ? standard : jobPolicy(request.retry, standard);
+  const hasOwnDelivery = own.delivery === "at-least-once" &&
+    (!defaults.mayBeShown || declared?.delivery === "at-most-once");
   const template: JobTemplate = {
     name: request.name,
     payload,
-    queue: request.queue ?? defaultQueue(request.name, defaults),
+    queue,
     priority: request.priority ?? 0,
-    retry: request.retry === undefined ? standard : jobPolicy(request.retry, standard),
+    retry,
     timeoutMs: request.timeout ?? null,
     sla: {
       startWithinMs: request.sla?.startWithin ?? null,
@@ -346,7 +268,8 @@ export function jobTemplate(request: JobTemplateRequest, defaults: JobDefaults):
         succeedWithinMs: request.sla.succeedWithin,
       }),
     },
-    delivery: request.delivery ?? "at-least-once",
+    delivery: (asksForRetries(retry) ? own : request).delivery ?? "at-least-once", // (job.DD1)
+    ...(hasOwnDelivery && { hasOwnDelivery }),
     tags: request.tags ?? [],
     retention: {
       completedMs: request.retention?.completed ?? defaults.retention.completedMs,

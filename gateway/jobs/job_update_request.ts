@@ -6,13 +6,8 @@ import type { JobChanges, RetryPolicy } from "../../actors/job/spec.ts";
 import { z } from "../../deps.ts";
 import { checkExpires, duration, expires, instant, userDefinedName } from "../schemas/fields.ts";
 import { type FieldError, given } from "../schemas/validate.ts";
-import {
-  EITHER_TIME_RULE,
-  type JobRequest,
-  jobShape,
-  payloadText,
-  priority,
-} from "./job_request.ts";
+import { priority } from "./job_options.ts";
+import { EITHER_TIME_RULE, type JobRequest, jobShape, payloadText } from "./job_request.ts";
 
 const { payload, retry, timeout, tags, concurrencyKey } = jobShape;
 const OR_NONE = "Null removes it.";

@@ -14,6 +14,7 @@ import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import type { DeclaredSchedule } from "../../services/declarations/declaration_writer.ts";
+import { declaredOptionsShape, defaultOptionsSchema } from "../jobs/job_options.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
@@ -21,6 +22,8 @@ import { scheduleId, scheduleSpec } from "./schedule_request.ts";
 import { checkTiming, timingShape } from "./schedule_timing.ts";
 
 type ScheduledHandler = Omit<DeclaringHandler, "retry">;
+
+const { queue: _, ...optionsShape } = declaredOptionsShape;
 
 const handlerSchema = z.object({
   name: jobShape.name,
@@ -32,7 +35,7 @@ const handlerSchema = z.object({
       `must be nested at most ${JSON_DEPTH_MAX} levels deep`,
     ),
     paused: z.boolean("must be true or false").optional(),
-    delivery: jobShape.delivery,
+    ...optionsShape,
     ...timingShape,
   }, "must be an object").superRefine(checkTiming),
 });
@@ -69,11 +72,11 @@ function readOne(
   const checked = check(handlerSchema, handler);
   if (!checked.ok) return checked;
   const { name, queue, schedule } = checked.value;
-  const { id = name, payload: parsed, paused = false, delivery, ...timing } = schedule;
+  const { id = name, payload: parsed, paused = false, ...fields } = schedule;
   const payload = written === null ? parsed : new JsonPart(written);
-  // Its jobs have no retry rules of their own, so they follow the handler's.
-  const defaults = { retention, retryOf: () => undefined };
-  const made = scheduleSpec({ timing, job: { name, queue, payload, delivery } }, defaults);
+  // Without retry rules of their own, its jobs follow the handler's.
+  const defaults = { retention, retryOf: () => undefined, optionsOf: () => handler.options };
+  const made = scheduleSpec({ timing: fields, job: { ...fields, name, queue, payload } }, defaults);
   if (!made.ok) return made;
   try {
     recurrenceOf(made.spec, { anchorMs: 0, excluded: () => false });
@@ -90,7 +93,10 @@ export function declaredScheduleErrors(handler: ScheduledHandler): readonly Fiel
   return read.ok ? [] : read.errors;
 }
 
-/** The same as text, for handlers that the node loads itself. */
-export function declaredScheduleProblems(handler: ScheduledHandler): readonly string[] {
-  return declaredScheduleErrors(handler).map(({ path, message }) => `${path}: ${message}`);
+/** What is wrong with the job options or the schedule of a handler that the node loads itself. */
+export function declarationProblems(handler: ScheduledHandler): readonly string[] {
+  const options = check(defaultOptionsSchema, handler.options ?? {});
+  return (options.ok ? declaredScheduleErrors(handler) : options.errors).map(({ path, message }) =>
+    `${path}: ${message}`
+  );
 }

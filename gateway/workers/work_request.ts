@@ -7,6 +7,7 @@
 import { BEGUN_STEPS_MAX } from "../../actors/job/attempt/step_starts.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { postponedReport } from "../../actors/job/attempt/postponement.ts";
+import { defaultOptionsIn } from "../../actors/job/default_options.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
   type JobRequestCall,
@@ -51,7 +52,7 @@ import { covers, type Principal } from "../../services/access/permissions.ts";
 import type { WorkerService } from "../../services/workers/worker_service.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { invalid, Problem } from "../http/problem.ts";
-import { jobShape } from "../jobs/job_request.ts";
+import { declaredOptionsShape } from "../jobs/job_options.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
 import { duration, userDefinedName, whole } from "../schemas/fields.ts";
@@ -78,9 +79,7 @@ const token = z.string().min(1).max(500);
 
 const handlerSchema = z.strictObject({
   name: userDefinedName,
-  queue: userDefinedName.optional(),
-  retry: jobShape.retry,
-  timeout: jobShape.timeout,
+  ...declaredOptionsShape,
   grace: duration({ maxMs: 3_600_000, about: "The time to clean up after a stop order" })
     .optional(),
   schedule: z.unknown().optional().refine(
@@ -393,7 +392,7 @@ export class DeclarationReader {
     }
     const checked = check(declarationSchema, { worker: sent });
     if (!checked.ok) return invalid(checked.errors);
-    const worker = workerOf(checked.value.worker, principal);
+    const worker = workerOf(checked.value.worker, { sent: sent as SentWorker, principal });
     const denied = denialOf(worker);
     if (denied !== null) return denied;
     if (this.#chars > REMEMBERED_CHARS_MAX) [this.#known, this.#chars] = [new Map(), 0];
@@ -403,10 +402,19 @@ export class DeclarationReader {
   }
 }
 
-function workerOf(declared: z.output<typeof workerSchema>, principal: Principal): WorkerInfo {
-  const handlers = declared.handlers.map(({ name, queue, retry, timeout, grace, schedule }) => ({
+type SentWorker = z.input<typeof workerSchema>;
+
+function workerOf(
+  declared: z.output<typeof workerSchema>,
+  { sent, principal }: { readonly sent: SentWorker; readonly principal: Principal },
+): WorkerInfo {
+  const handlers = declared.handlers.map((
+    { name, queue, retry, timeout, grace, schedule },
+    at,
+  ) => ({
     name,
     ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace }),
+    ...given({ options: defaultOptionsIn(sent.handlers[at]!) }),
     ...scheduleFields(schedule),
   } satisfies WorkerHandler));
   return {

@@ -141,6 +141,8 @@ const workerSchema = z.object({
     retry: z.unknown().optional().meta({ description: "As in a job, with durations in ms." }),
     timeoutMs: z.int().optional(),
     graceMs: z.int().optional(),
+    options: z.record(z.string(), z.unknown()).optional()
+      .meta({ description: "The other options that it declares for its jobs." }),
     schedule: z.unknown().optional(),
   })),
   connectedAt: time,

@@ -8,7 +8,7 @@ import { consumerGroupOf } from "../../config/brokers.ts";
 import { hasRole } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";
 import type { ReplaceableHandler } from "../../executor/options.ts";
-import { jobTemplate, type QueueOf } from "../../gateway/jobs/job_request.ts";
+import { jobTemplate, type OptionsOf, type QueueOf } from "../../gateway/jobs/job_request.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { invariant } from "../../runtime/fault.ts";
@@ -38,6 +38,7 @@ interface JobMaker {
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
+  readonly optionsOf: OptionsOf;
 }
 
 type SourceSettings = Config["sources"][string];
@@ -131,8 +132,12 @@ export class NodeBrokers {
     const template = (): JobTemplate => {
       const { name: handler, priority } = settings.job;
       const queue = settings.job.queue ?? maker.queueOf(handler, namespaces);
-      const defaults = { retention: config.retention, retryOf: () => maker.retries.get(handler) };
-      const made = jobTemplate({ name: handler, priority, queue }, defaults);
+      const defaults = {
+        retention: config.retention,
+        retryOf: () => maker.retries.get(handler),
+        optionsOf: maker.optionsOf,
+      };
+      const made = jobTemplate({ name: handler, priority: priority || undefined, queue }, defaults);
       invariant(made.ok, "a template without a payload is never too large");
       if (covers(namespaces, made.template.queue)) return made.template;
       throw new Error(

@@ -92,7 +92,10 @@ export function readSubmission(
     }
     const payload = payloadOf(call.payload);
     const concurrencyKey = request.concurrencyKey ?? undefined;
-    const made = jobTemplate({ ...request, concurrencyKey, queue, payload }, defaults);
+    // The job inherits only if it has no metadata, so that of its handler is merged here.
+    const merges = defaults.optionsOf?.(request.name, queue)?.metadata !== undefined;
+    const metadata = request.metadata ?? (merges ? origin.metadata : undefined);
+    const made = jobTemplate({ ...request, concurrencyKey, metadata, queue, payload }, defaults);
     if (!made.ok) throw refusal(made.errors);
     const full = !origin.unmetered && quotas?.take([{
       ...made.template,

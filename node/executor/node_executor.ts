@@ -11,7 +11,7 @@ import type { ExecutorOptions } from "../../executor/options.ts";
 import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import type { Config } from "../../config/schema.ts";
-import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
+import { declarationProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
@@ -69,7 +69,7 @@ export function executorOf(
       vacancy,
       spans,
       readSubmission,
-      checkSchedule: declaredScheduleProblems,
+      checkSchedule: declarationProblems,
     });
   const executor = traces?.attempts(reports, make) ?? make(reports);
   jobs.dispatcher.here.join(executor);

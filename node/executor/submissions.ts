@@ -13,7 +13,7 @@ import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/job/submitting/relay.ts
 import { FEATURES } from "../../services/versions/features.ts";
 import type { VersionGate } from "../../services/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
-import type { JobDefaults, QueueOf } from "../../gateway/jobs/job_request.ts";
+import type { JobDefaults, OptionsOf, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
 import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
@@ -31,11 +31,12 @@ export interface SubmissionsOptions extends RelayDeps {
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
+  readonly optionsOf: OptionsOf;
 }
 
 /** The parser of submissions, and the handler of relays. */
 export function submissionsOf(
-  { config, retries, queueOf, quotas, versions, ...deps }: SubmissionsOptions,
+  { config, retries, queueOf, optionsOf, quotas, versions, ...deps }: SubmissionsOptions,
 ): {
   readonly defaults: JobDefaults;
   readonly read: ReadSubmission;
@@ -46,7 +47,7 @@ export function submissionsOf(
   readonly began: (order: AttemptOrder) => void;
 } {
   const { retention } = config;
-  const defaults = { retention, retryOf: (name: string) => retries.get(name), queueOf };
+  const defaults = { retention, retryOf: (name: string) => retries.get(name), queueOf, optionsOf };
   const read = readSubmission(defaults, quotas);
   return {
     defaults,

@@ -28,12 +28,12 @@ import type {
 import type { WaitReport } from "../../actors/job/attempt/waits.ts";
 import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
-import { declaredScheduleProblems } from "../../gateway/schedules/declared_schedule.ts";
+import { declarationProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { withPatienceAdvice } from "./clock_advice.ts";
 
 interface TestHandler
-  extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "schedule"> {
+  extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "options" | "schedule"> {
   readonly run: InlineRun;
   /** Absent for built-in handlers, which no worker runs. */
   readonly middleware?: readonly Middleware[];
@@ -140,7 +140,7 @@ export class TestExecutor implements Executor {
   }
 
   handlers(): readonly HandlerInfo[] {
-    return Array.from(this.#handlers, ([name, { timeoutMs, retry, queue, schedule }]) => ({
+    return Array.from(this.#handlers, ([name, { timeoutMs, retry, queue, options, schedule }]) => ({
       name,
       timeoutMs,
       kind: "module",
@@ -148,6 +148,7 @@ export class TestExecutor implements Executor {
       file: null,
       ...(retry !== null && { retry }),
       ...(queue !== undefined && { queue }),
+      ...(options !== undefined && { options }),
       ...(schedule !== undefined && { schedule }),
     }));
   }
@@ -185,7 +186,7 @@ export class TestExecutor implements Executor {
     const { schedule, ...rest } = described.description;
     const description = { ...rest, ...(schedule && { schedule: scheduleAsJson(schedule) }) };
     const { name } = description;
-    const problems = declaredScheduleProblems(description);
+    const problems = declarationProblems(description);
     if (problems.length > 0) throw new TypeError(`${name}: ${problems.join("; ")}`);
     if (this.#handlers.has(name)) throw new TypeError(`two handlers are called ${name}`);
     this.#handlers.set(name, {

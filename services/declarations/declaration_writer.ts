@@ -56,6 +56,8 @@ export interface DeclarationWriterDeps {
   readonly schedulesOf: (declared: LiveVersion) => readonly (DeclaredSchedule | string)[];
   /** False while the cluster has older nodes, or nodes whose handlers aren't known yet. */
   readonly mayWrite: () => boolean;
+  /** False while a node would take a version with job options for another one. */
+  readonly mayStoreOptions: () => boolean;
   /** True while there are no other nodes. */
   readonly isAlone: () => boolean;
 }
@@ -123,13 +125,16 @@ export class DeclarationWriter {
   /** The stored declaration after this sighting; undefined: there is none, or it can't be written now. */
   async #store(live: LiveDeclaration): Promise<Declaration | undefined> {
     const { declarations, clock, system } = this.#deps;
+    if (live.versions.some(({ options }) => options) && !this.#deps.mayStoreOptions()) {
+      return void this.#writeIn(RETRY_AFTER_MS);
+    }
     const nowMs = clock.wallMs();
     const known = declarations.stored(live);
     const before = known ?? firstDeclaration(live, nowMs);
     const isMissed = live.versions.every(({ version }) => version !== before.version) &&
       this.#hasBeenGone(`${ownerKey(live)} ${before.revision}`, live);
     const sighting: Sighting = {
-      live: live.versions.map(({ version, queue }) => ({ version, queue })),
+      live: live.versions.map(({ version, queue, options }) => ({ version, queue, options })),
       missed: isMissed ? before.revision : undefined,
     };
     const isConfirmed = nowMs - before.confirmedAtMs < CONFIRM_EVERY_MS;

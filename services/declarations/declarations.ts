@@ -17,11 +17,13 @@ import {
 import {
   decide,
   type Declaration,
+  declaredOptions,
   declaredQueue,
   firstDeclaration,
   type Owner,
   ownerKey,
   type Standing,
+  standingOf,
 } from "../../actors/declaration/declaration.ts";
 import {
   declaredScheduleIds,
@@ -29,6 +31,7 @@ import {
   type LiveDeclaration,
   liveDeclarations,
 } from "../../actors/declaration/live.ts";
+import type { DefaultOptions } from "../../actors/job/default_options.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
@@ -95,6 +98,12 @@ export class Declarations {
   queueOf(name: string, namespaces: readonly string[] | null): string | undefined {
     const all = this.#current().byHandler.get(name);
     return all && declaredQueue(all, namespaces);
+  }
+
+  /** The default options of a job of this name in this queue. */
+  optionsOf(name: string, queue: string): DefaultOptions | undefined {
+    const all = this.#current().byHandler.get(name);
+    return all && declaredOptions(all, queue);
   }
 
   /** As {@link DeclaredRetry}. The rules of another team's workers are not shown. */
@@ -164,13 +173,13 @@ export class Declarations {
     const byHandler = new Map<string, Standing[]>();
     const bySchedule = new Map<string, Owner[]>();
     for (const [key, stored] of this.#stored) {
-      if (!live.has(key)) append(byHandler, stored.handler, { ...stored, isLive: false });
+      if (!live.has(key)) append(byHandler, stored.handler, standingOf(stored, false));
     }
     for (const [key, one] of live) {
       const sinceMs = one.versions.at(-1)?.sinceMs ?? 0;
       const before = this.#stored.get(key) ?? firstDeclaration(one, sinceMs);
       const after = decide(before, { live: one.versions }, sinceMs);
-      append(byHandler, one.handler, { ...after, isLive: true });
+      append(byHandler, one.handler, standingOf(after, true));
       const ids = one.versions.flatMap(({ handler }) => declaredScheduleIds(handler));
       for (const id of new Set(ids)) append(bySchedule, id, one);
     }

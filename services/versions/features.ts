@@ -237,6 +237,7 @@ const TABLE = {
     title: "a queue with perKey.inherit",
     queue: ({ perKey }) => perKey.inherit === true,
   },
+  "handler-options": { since: "0.6.0", title: "storing the job options that a handler declares" },
   "id-reuse": {
     since: "0.6.0",
     title: "using the id of a job again as soon as its retention ends",

@@ -2,6 +2,7 @@
  * Call: a call of `ctx.submit` on its way from the handler to whoever reads it by the API's rules.
  * @module
  */
+import type { NamedTexts } from "../spec.ts";
 import type { Submission, SubmissionScope } from "./submission.ts";
 
 /** A call whose arguments could be written as JSON. Steps store it in this form. */
@@ -26,6 +27,8 @@ export type SubmitCall = JobRequestCall | { readonly kind: "unfit"; readonly pro
 export interface CallOrigin {
   readonly jobId: string;
   readonly submitter: SubmissionScope;
+  /** The job's, which those that it submits inherit; absent: none. */
+  readonly metadata?: NamedTexts | undefined;
   /** W3C traceparent of the attempt's span; absent: it is not traced. */
   readonly traceparent?: string;
 }

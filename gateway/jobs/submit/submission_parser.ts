@@ -76,6 +76,7 @@ export class SubmissionParser {
       retention: this.defaults.retention,
       retryOf: this.defaults.retryOf,
       queueOf: this.defaults.queueOf,
+      optionsOf: this.defaults.optionsOf,
       caller,
       traceId,
       fingerprint: prints?.exact ?? null,

@@ -4579,10 +4579,46 @@ export interface components {
             readonly id: string;
             readonly handlers: readonly {
                 readonly name: string;
+                /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
                 readonly queue?: string;
+                /**
+                 * @description Priority; 9 runs first.
+                 * @default 0
+                 */
+                readonly priority?: number;
                 readonly retry?: components["schemas"]["RetryRequest"];
                 /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
                 readonly timeout?: number | string;
+                /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
+                readonly expires?: number | string;
+                /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
+                readonly sla?: {
+                    /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                    readonly startWithin?: number | string;
+                    /** @description Alert if the job has not finished this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                    readonly finishWithin?: number | string;
+                    /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                    readonly succeedWithin?: number | string;
+                };
+                /**
+                 * @description Whether to run the job again if an attempt is lost in a crash.
+                 * @enum {string}
+                 */
+                readonly delivery?: "at-least-once" | "at-most-once";
+                /** @description A tag. */
+                readonly tags?: readonly string[];
+                readonly retention?: {
+                    /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                    readonly completed?: number | string;
+                    /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                    readonly failed?: number | string;
+                };
+                /** @description Key for the queue's per-key limits, such as a tenant id. */
+                readonly concurrencyKey?: string;
+                /** @description Your own values, such as a request id. Jobs that this one submits inherit them. */
+                readonly metadata?: {
+                    readonly [key: string]: string;
+                };
                 /** @description The time to clean up after a stop order. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 3600000 ms. */
                 readonly grace?: number | string;
                 readonly schedule?: unknown;
@@ -4888,6 +4924,10 @@ export interface components {
                 readonly retry?: unknown;
                 readonly timeoutMs?: number;
                 readonly graceMs?: number;
+                /** @description The other options that it declares for its jobs. */
+                readonly options?: {
+                    readonly [key: string]: unknown;
+                };
                 readonly schedule?: unknown;
             }[];
             /** Format: date-time */

@@ -2,6 +2,7 @@
  * The messages of `POST /work`, as docs/reference/worker-protocol.md describes them.
  * @module
  */
+import type { DefaultOptions } from "../../../handler/description.ts";
 import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import type {
   StoredWaits,
@@ -25,7 +26,7 @@ export const TOKEN_CHARS_MAX = 500;
 /** Attempts in the answer to one poll. */
 export const POLL_ATTEMPTS_MAX = 256;
 
-export interface DeclaredHandler {
+export interface DeclaredHandler extends DefaultOptions {
   readonly name: string;
   readonly queue: string | undefined;
   readonly schedule: object | undefined;

@@ -16,6 +16,7 @@ import { hostname } from "node:os";
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
+import { DEFAULT_OPTIONS } from "../../../handler/description.ts";
 import { behavesAs } from "../../../runtime/compat_driver.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
@@ -184,7 +185,7 @@ export class Session {
       } catch (error) {
         const isFinal = error instanceof RefusedError && error.status < 500 &&
           ![408, 409, 429].includes(error.status);
-        if (isFinal) throw error;
+        if (isFinal) throw withUpgradeAdvice(error);
         if (left === 1 || behavesAs("0.4")) this.#warn((error as Error).message);
       }
     }
@@ -339,6 +340,19 @@ export class Session {
       this.#onChange();
     });
   }
+}
+
+/** A node before 0.6.0 takes the job options of handlers and their schedules for unknown fields. */
+function withUpgradeAdvice(error: RefusedError): RefusedError {
+  const options: readonly string[] = [...DEFAULT_OPTIONS, "retry", "timeout"];
+  const isTooOld = error.problem.errors?.some(({ path, message }) =>
+    message.startsWith("unknown field") &&
+    options.includes(/^worker\.handlers\[\d+\]\.(?:schedule\.)?(\w+)$/.exec(path)?.[1] ?? "")
+  );
+  if (!isTooOld) return error;
+  const detail = "this node doesn't know the job options of handlers and of their schedules: " +
+    "upgrade all nodes to 0.6.0 or later";
+  return new RefusedError({ ...error.problem, detail });
 }
 
 /** The session's declaration. */

@@ -129,7 +129,7 @@ export function stopTimeoutMs(timeout: unknown): number {
 
 /** A handler as it is announced to the nodes. */
 export function declarationOf({ definition, description }: Handler): DeclaredHandler {
-  const { name, retry, timeoutMs, graceMs } = description;
+  const { name, retry, timeoutMs, graceMs, options } = description;
   return {
     name,
     queue: definition.queue,
@@ -137,6 +137,7 @@ export function declarationOf({ definition, description }: Handler): DeclaredHan
     retry: retry ?? undefined,
     timeout: timeoutMs ?? undefined,
     grace: graceMs ?? undefined,
+    ...options,
   };
 }
 

@@ -1,0 +1,30 @@
+/**
+ * DeclaredDelivery: a handler's `at-most-once` also holds for jobs that were accepted before it was known, such as those
+ * of an older schedule.
+ *
+ * Invariant: job.DD1. It is stored with the job's first start, unless the job itself has asked for at-least-once, or for
+ * retries.
+ * @module
+ */
+import { withBody } from "./commands/respec.ts";
+import { asksForRetries } from "./retry_policy.ts";
+import type { JobSpec } from "./spec.ts";
+import { isUntouched } from "./start.ts";
+import type { JobState } from "./state.ts";
+import type { JobStep } from "./step.ts";
+
+/** Tells whether the job's handler declares `at-most-once`. */
+export type RunsAtMostOnce = (job: Pick<JobSpec, "name" | "queue">) => boolean;
+
+/** The step of `start`, for the job with its handler's delivery (job.DD1). */
+export function withDeclaredDelivery(
+  job: JobState,
+  runsAtMostOnce: RunsAtMostOnce | undefined,
+  start: (job: JobState) => JobStep,
+): JobStep {
+  const { spec } = job;
+  const mustChange = spec.delivery === "at-least-once" && !spec.hasOwnDelivery &&
+    isUntouched(job) && runsAtMostOnce?.(spec) && !asksForRetries(spec.retry);
+  if (!mustChange) return start(job);
+  return withBody(start({ ...job, spec: { ...spec, delivery: "at-most-once" } }));
+}

@@ -1,0 +1,245 @@
+/** Every place that describes jobs takes every option of the schema (gateway.JO1), and handlers' defaults. */
+import assert from "node:assert/strict";
+import { sources } from "../../config/brokers.ts";
+import { jobOptionsShape } from "../../gateway/jobs/job_options.ts";
+import type { JobDefinition, JobOptions } from "../../mod.ts";
+import type { AnyHandlers, Client, Job } from "../../sdk/typescript/client.ts";
+import { JOB_FIELD_OPTIONS } from "../../services/import/job_fields.ts";
+import { createTestNode } from "../../testing.ts";
+import { only, protocolNode } from "../support/protocol_node.ts";
+import { fatal } from "../support/workflow_node.ts";
+
+type Name = keyof typeof jobOptionsShape;
+const NAMES = Object.keys(jobOptionsShape) as Name[];
+
+/** The compiler asks for each option of the schema here, and for each of the handlers' type. */
+const ALL = {
+  queue: "mail",
+  priority: 7,
+  retry: { attempts: 9 },
+  timeout: 61_000,
+  expires: 62_000,
+  sla: { finishWithin: 63_000 },
+  delivery: "at-most-once",
+  tags: ["a"],
+  // Longer than the three days for which flows and relays keep their jobs anyway.
+  retention: { completed: 400_000_000, failed: 500_000_000 },
+  concurrencyKey: "acme",
+  metadata: { origin: "beat" },
+} as const satisfies Record<Name, unknown> satisfies Required<JobOptions>;
+
+/** The options that a job has, in the form of {@link ALL}. */
+function optionsOf(job: Job): Record<Name, unknown> {
+  const dueMs = Date.parse(job.runAt);
+  return {
+    ...Object.fromEntries(NAMES.map((name) => [name, job[name as keyof Job]])) as typeof ALL,
+    retry: { attempts: job.retry?.attempts },
+    expires: Date.parse(job.expiresAt ?? "") - dueMs,
+    sla: { finishWithin: Date.parse(job.sla?.finishBy ?? "") - dueMs },
+  };
+}
+
+const leaf = { name: "leaf", run() {} };
+const EVERY = { every: "1h" };
+
+interface Place {
+  readonly handler?: Partial<JobDefinition>;
+  readonly parent?: JobDefinition["run"];
+  readonly submit?: (client: Client<AnyHandlers>) => Promise<unknown>;
+}
+
+/** Each way to a job of `leaf` with these options. */
+function waysWith(options: JobOptions): Record<string, Place> {
+  const job = { name: "leaf", payload: null, ...options };
+  return {
+    "a submission": { submit: (client) => client.submit("leaf", null, options) },
+    "one of many": { submit: (client) => client.submitMany([job]) },
+    "a unique job": {
+      submit: (client) => client.submit("leaf", null, { ...options, unique: { key: "k" } }),
+    },
+    "a stored schedule": { submit: (client) => client.schedules.put("s", { ...EVERY, job }) },
+    "a flow": { submit: (client) => client.flows.submit({ jobs: [{ job }] }) },
+    "a flow's callback": {
+      submit: (client) => client.flows.submit({ jobs: [{ job: { name: "noop" } }], callback: job }),
+    },
+    "a scheduled flow": {
+      submit: (client) => client.schedules.put("s", { ...EVERY, flow: { jobs: [{ job }] } }),
+    },
+    "ctx.submit": { parent: (ctx) => ctx.submit("leaf", null, options) },
+    "ctx.submit with an id": { parent: (ctx) => ctx.submit("leaf", null, { ...options, id: "a" }) },
+    "ctx.call": { parent: (ctx) => ctx.call("leaf", null, options) },
+    "ctx.callEach": { parent: async (ctx) => void await ctx.callEach("leaf", [null], options) },
+    "an undo": {
+      async parent(ctx) {
+        await ctx.step("book", () => null, { undo: { name: "leaf", ...options } });
+        throw fatal("declined");
+      },
+    },
+  };
+}
+
+async function jobFrom({ handler, parent, submit }: Place, parentOptions?: JobOptions) {
+  const { client, pass } = createTestNode({
+    handlers: [{ ...leaf, ...handler }, { name: "parent", run: parent ?? leaf.run }],
+  });
+  await (parent ? client.submit("parent", null, parentOptions) : submit?.(client));
+  await pass("1s");
+  if (await client.matching({ name: "leaf" }).count() === 0) await pass("1h");
+  return (await client.jobs({ name: "leaf", order: "oldest" })).jobs[0] ?? assert.fail("no job");
+}
+
+Deno.test("every way to a job takes every option", async () => {
+  const { queue, ...ofSchedule } = ALL;
+  const places: Record<string, Place> = {
+    ...waysWith(ALL),
+    // Its queue is its handler's, which the key of a worker is checked against.
+    "a declared schedule": { handler: { queue, schedule: { ...EVERY, ...ofSchedule } } },
+  };
+  for (const [name, place] of Object.entries(places)) {
+    const job = await jobFrom(place);
+    assert.deepEqual(optionsOf(job), ALL, name);
+  }
+});
+
+Deno.test("a handler's options apply on every way to its jobs", async () => {
+  const places = { ...waysWith({}), "a declared schedule": { handler: { schedule: EVERY } } };
+  for (const [name, place] of Object.entries<Place>(places)) {
+    const job = await jobFrom({ ...place, handler: { ...ALL, ...place.handler } });
+    // Attempts read these from the handler, so a job need not have them.
+    const ofAttempts = { timeout: ALL.timeout, retry: ALL.retry };
+    assert.deepEqual({ ...optionsOf(job), ...ofAttempts }, ALL, name);
+  }
+});
+
+Deno.test("the other places have every option, or a reason", async () => {
+  const { ask } = await protocolNode();
+  const inputFields = async (type: string) => {
+    const query = `{ __type(name: "${type}") { inputFields { name defaultValue } } }`;
+    const { data } = await ask<
+      { data: { __type: { inputFields: { name: string; defaultValue: unknown }[] } } }
+    >("POST /graphql", { query });
+    // A default would hide the handler's.
+    return data.__type.inputFields.filter((one) => one.defaultValue === null).map((one) =>
+      one.name
+    );
+  };
+  const namesIn = (...paths: string[]) =>
+    paths.flatMap((path) =>
+      Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url)).match(
+        /(?<=['"])\w+(?=['"])/g,
+      ) ?? []
+    );
+  const inSource = (name: Name) =>
+    sources.safeParse({ s: { connection: "c", from: "t", job: { name: "a", [name]: ALL[name] } } })
+      .error?.issues.every(({ path }) => path[1] !== "job") ?? true;
+  const sql = "runtime/store/postgres/sql";
+  const places: Record<string, { has: readonly string[]; lacks?: Record<string, Name[]> }> = {
+    "GraphQL": { has: await inputFields("JobInput") },
+    "SQL": { has: namesIn(`${sql}/submit.sql`, `${sql}/metadata.sql`) },
+    "Go": { has: namesIn("sdk/go/options.go") },
+    "the command line": {
+      has: Object.values(JOB_FIELD_OPTIONS).map(({ field }) => field.split(".")[0]!),
+      lacks: { "it holds a program's values; `apply` takes it from a file": ["metadata"] },
+    },
+    "a broker's source": {
+      has: NAMES.filter(inSource),
+      lacks: {
+        "all its jobs have one handler, which declares these": [
+          ...["retry", "timeout", "expires", "sla", "delivery", "tags", "retention"] as const,
+          ...["concurrencyKey", "metadata"] as const,
+        ],
+      },
+    },
+  };
+  for (const [place, { has, lacks = {} }] of Object.entries(places)) {
+    assert.deepEqual(
+      NAMES.filter((name) => !has.includes(name)),
+      Object.values(lacks).flat(),
+      place,
+    );
+  }
+});
+
+Deno.test("a job's own options go before its handler's, three of them field by field", async () => {
+  const own = {
+    priority: 0,
+    delivery: "at-least-once",
+    tags: [],
+    sla: { startWithin: "1h" },
+    retention: { failed: 5_000 },
+    metadata: { request: "r-1" },
+  } as const;
+  const submitted = await jobFrom({ ...waysWith(own)["a submission"], handler: ALL });
+  const { retry: _, timeout: _timeout, ...stored } = optionsOf(submitted);
+  assert.deepEqual({ ...ALL, ...stored }, {
+    ...ALL,
+    ...own,
+    sla: ALL.sla,
+    retention: { ...ALL.retention, ...own.retention },
+    metadata: { ...ALL.metadata, ...own.metadata },
+  });
+  assert.notEqual(submitted.sla?.startBy, null);
+  for (const way of ["ctx.submit", "ctx.call", "ctx.callEach"]) {
+    const child = await jobFrom({ ...waysWith({})[way], handler: ALL }, { metadata: own.metadata });
+    assert.deepEqual(child.metadata, submitted.metadata, way);
+  }
+  const long = (name: string) => ({ metadata: { [name]: "x".repeat(5_000) } });
+  await assert.rejects(
+    jobFrom({ ...waysWith(long("a"))["a submission"], handler: long("b") }),
+    /metadata: must be at most 8192 bytes of JSON, with that of its handler/,
+  );
+});
+
+Deno.test("a wrong option of a handler or of its schedule is refused when it is loaded", () => {
+  const mistakes: [object, RegExp][] = [
+    [{ priority: 10 }, /leaf: priority: /],
+    [{ expires: "2030-01-01T00:00:00Z" }, /expires: must be a duration, not a time/],
+    [{ retention: { complete: 0 } }, /retention\.complete: unknown field/],
+    [{ schedule: { ...EVERY, delivery: "once" } }, /schedule\.delivery: /],
+  ];
+  for (const [fields, message] of mistakes) {
+    assert.throws(() => createTestNode({ handlers: [{ ...leaf, ...fields }] }), message);
+  }
+});
+
+Deno.test("a worker's options hold while it is away, and change with a deploy", async () => {
+  const { workerOf, submit, ask, pass } = await protocolNode();
+  const options = async () => optionsOf(await ask<Job>(`GET /job/${(await submit()).id}`));
+  const old = workerOf("old", { handlers: [{ name: "greet", ...ALL }] });
+  await old.work({});
+  await pass(100);
+  assert.deepEqual({ ...await options(), timeout: ALL.timeout }, ALL);
+  await old.beat([], { state: "stopped" });
+  await pass(60_000);
+  assert.deepEqual({ ...await options(), timeout: ALL.timeout, retry: ALL.retry }, ALL);
+  await workerOf("new", { handlers: [{ name: "greet", priority: 2 }] }).work({});
+  const { priority, delivery } = await options();
+  assert.deepEqual([priority, delivery], [2, "at-least-once"]);
+});
+
+Deno.test("at-most-once holds for jobs from before the handler, unless they chose (job.DD1)", async () => {
+  const { workerOf, submit, job, ask, pass } = await protocolNode();
+  const early = await submit();
+  const own = await submit({ delivery: "at-least-once" });
+  const withRetries = await submit({ retry: { attempts: 5 } });
+  await ask("PUT /schedule/s", { every: "1h", job: { name: "greet" } });
+  await ask("POST /flow", { id: "f", jobs: [{ job: { name: "greet" } }] });
+  await ask("POST /schedule/s/trigger");
+  await pass(200);
+  const worker = workerOf("w", { handlers: [{ name: "greet", delivery: "at-most-once" }] });
+  const states: Record<string, string> = {};
+  for (let n = 0; n < 5; n++) {
+    const attempt = only(await worker.poll());
+    await worker.report(attempt, { kind: "failed", error: { name: "Error", message: "no" } });
+    states[attempt.jobId] = (await job(attempt.jobId)).state;
+  }
+  const retried = Object.keys(states).filter((id) => states[id] !== "failed");
+  assert.deepEqual(retried.toSorted(), [own.id, withRetries.id]);
+  assert.deepEqual([states[early.id], states["f/greet"]], ["failed", "failed"]);
+  const deliveryWith = async (attempts: number) =>
+    (await ask<Job>("POST /job", { name: "greet", retry: { attempts } })).delivery;
+  assert.deepEqual([await deliveryWith(1), await deliveryWith(2)], [
+    "at-most-once",
+    "at-least-once",
+  ]);
+});
