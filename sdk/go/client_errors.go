@@ -21,6 +21,9 @@ type RefusedError struct {
 	// Repeatable is false with a 504 if the job may have run and been deleted, so that repeating the
 	// request can't settle its outcome. Otherwise it is nil.
 	Repeatable *bool `json:"repeatable"`
+
+	// UniqueKey is set with a 404 that says that no job has this key.
+	UniqueKey string `json:"uniqueKey"`
 }
 
 // FieldError says what is wrong with one field of a request.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"sync"
@@ -19,12 +20,18 @@ type connection struct {
 	clients     []*Client   // one for each address
 	streaming   []streaming // likewise
 	id          string
-	declaration []byte
-	digest      atomic.Value // that of the latest answer, or ""
+	declaration atomic.Pointer[declared]
 
 	mu      sync.Mutex
 	current int
 	open    map[*openRequest]struct{}
+}
+
+// declared is one version of a worker's declaration.
+type declared struct {
+	fields object
+	text   []byte
+	digest atomic.Value // that of the latest answer, or ""
 }
 
 type openRequest struct {
@@ -36,8 +43,8 @@ type openRequest struct {
 func newConnection(client *Client, urls []string, declaration object) (c *connection, err error) {
 	c = &connection{id: randomHex() + "_in_" + processMark, open: map[*openRequest]struct{}{}}
 	declaration["id"] = c.id
-	if c.declaration, err = encodeValue(declaration); err != nil {
-		return nil, fmt.Errorf("orrery: a handler's declaration can't be sent as JSON: %w", err)
+	if err := c.declare(declaration); err != nil {
+		return nil, err
 	}
 	for _, text := range urls {
 		other := *client
@@ -52,6 +59,21 @@ func newConnection(client *Client, urls []string, declaration object) (c *connec
 	c.streaming = make([]streaming, len(c.clients))
 	c.current = rand.N(len(c.clients))
 	return c, nil
+}
+
+func (c *connection) declare(fields object) error {
+	text, err := encodeValue(fields)
+	if err != nil {
+		return fmt.Errorf("orrery: a handler's declaration can't be sent as JSON: %w", err)
+	}
+	c.declaration.Store(&declared{fields: fields, text: text})
+	return nil
+}
+
+func (c *connection) declareConcurrency(concurrency int) error {
+	fields := maps.Clone(c.declaration.Load().fields)
+	fields["concurrency"] = concurrency
+	return c.declare(fields)
 }
 
 func (c *connection) hasSeveral() bool { return len(c.clients) > 1 }
@@ -109,12 +131,13 @@ func (c *connection) sendTo(ctx context.Context, at int, work workRequest, timeo
 			}
 		}
 	}
-	digest, _ := c.digest.Load().(string)
-	res, err := postWork(ctx, client, c.withWorker(work, digest), timeout, onFirstLine)
+	declared := c.declaration.Load()
+	digest, _ := declared.digest.Load().(string)
+	res, err := postWork(ctx, client, c.withWorker(work, declared, digest), timeout, onFirstLine)
 	// The node doesn't know the digest, or is too old to read one. It has applied nothing.
 	if digest != "" && statusOf(err) == http.StatusBadRequest {
-		c.digest.Store("")
-		res, err = postWork(ctx, client, c.withWorker(work, ""), timeout, onFirstLine)
+		declared.digest.Store("")
+		res, err = postWork(ctx, client, c.withWorker(work, declared, ""), timeout, onFirstLine)
 	}
 	if err != nil {
 		return nil, err
@@ -129,12 +152,12 @@ func (c *connection) sendTo(ctx context.Context, at int, work workRequest, timeo
 	if work.Poll.mayWait() {
 		c.streaming[at].note(firstLine, time.Duration(answer.WaitedMs)*time.Millisecond)
 	}
-	c.digest.Store(answer.Declaration)
+	declared.digest.Store(answer.Declaration)
 	return &answer, nil
 }
 
-func (c *connection) withWorker(work workRequest, digest string) workRequest {
-	work.Worker = c.declaration
+func (c *connection) withWorker(work workRequest, declared *declared, digest string) workRequest {
+	work.Worker = declared.text
 	if digest != "" {
 		work.Worker = []byte(`{"id":"` + c.id + `","declaration":"` + digest + `"}`)
 	}

@@ -1,10 +1,13 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -22,6 +25,7 @@ type Attempt struct {
 	IdempotencyKey string    // for services that deduplicate; the same in every attempt, until steps are undone
 	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
 	ScheduledFor   time.Time // when the job was due
+	CreatedAt      time.Time // when the job was created; ScheduledFor with nodes before 0.6.0
 	Traceparent    string    // the W3C trace context of the attempt's span, if the node traces
 }
 
@@ -51,8 +55,25 @@ func AttemptOf(ctx context.Context) Attempt {
 		IdempotencyKey: a.IdempotencyKey,
 		Fence:          a.Fence,
 		ScheduledFor:   time.UnixMilli(a.ScheduledForMs),
+		CreatedAt:      time.UnixMilli(cmp.Or(a.CreatedAtMs, a.ScheduledForMs)),
 		Traceparent:    a.Traceparent,
 	}
+}
+
+// Tags returns the job's tags: none outside a handler, and with nodes before 0.6.0.
+func Tags(ctx context.Context) []string {
+	if a, err := attemptIn(ctx, "Tags"); err == nil {
+		return slices.Clone(a.Tags)
+	}
+	return nil
+}
+
+// Metadata returns the job's metadata: none outside a handler.
+func Metadata(ctx context.Context) map[string]string {
+	if a, err := attemptIn(ctx, "Metadata"); err == nil {
+		return maps.Clone(a.Metadata)
+	}
+	return nil
 }
 
 // Logf adds a line to the job's log without waiting. Outside a handler it does nothing.

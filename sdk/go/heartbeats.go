@@ -53,7 +53,8 @@ func (w *Worker) nextHeartbeat() (beat *heartbeat, needed bool) {
 	if w.state == workerStopping {
 		beat.State = "stopping"
 	}
-	return beat, len(beat.Held) > 0 || w.polls.lost > 0 || beat.State != ""
+	// A paused worker has no poll to show that it is there.
+	return beat, w.paused || len(beat.Held) > 0 || w.polls.lost > 0 || beat.State != ""
 }
 
 func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*report) error {

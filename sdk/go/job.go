@@ -34,25 +34,27 @@ func (s State) Finished() bool {
 
 // Job is a job as a node shows it. Times are zero if they haven't come yet.
 type Job struct {
-	ID          string          `json:"id"`
-	Name        string          `json:"name"`
-	Queue       string          `json:"queue"`
-	State       State           `json:"state"`
-	Priority    int             `json:"priority"`
-	Payload     json.RawMessage `json:"payload"`
-	Result      json.RawMessage `json:"result"`
-	Error       *ErrorReport    `json:"error"`
-	Progress    float64         `json:"progress"`
-	Status      json.RawMessage `json:"status"` // what its handler has last given to [Status], or null
-	Attempt     int             `json:"attempt"`
-	MaxAttempts int             `json:"maxAttempts"`
-	Tags        []string        `json:"tags"`
-	Submitted   []string        `json:"submitted"` // the ids of the jobs that its handler submitted
-	CreatedAt   time.Time       `json:"createdAt"`
-	RunAt       time.Time       `json:"runAt"`
-	StartedAt   time.Time       `json:"startedAt"`
-	FinishedAt  time.Time       `json:"finishedAt"`
-	Waiting     *Waiting        `json:"waiting"`
+	ID          string            `json:"id"`
+	Name        string            `json:"name"`
+	Queue       string            `json:"queue"`
+	State       State             `json:"state"`
+	Priority    int               `json:"priority"`
+	Payload     json.RawMessage   `json:"payload"`
+	Result      json.RawMessage   `json:"result"`
+	Error       *ErrorReport      `json:"error"`
+	Progress    float64           `json:"progress"`
+	Status      json.RawMessage   `json:"status"` // what its handler has last given to [Status], or null
+	Attempt     int               `json:"attempt"`
+	MaxAttempts int               `json:"maxAttempts"`
+	Tags        []string          `json:"tags"`
+	Metadata    map[string]string `json:"metadata"`
+	UniqueKey   string            `json:"uniqueKey"`
+	Submitted   []string          `json:"submitted"` // the ids of the jobs that its handler submitted
+	CreatedAt   time.Time         `json:"createdAt"`
+	RunAt       time.Time         `json:"runAt"`
+	StartedAt   time.Time         `json:"startedAt"`
+	FinishedAt  time.Time         `json:"finishedAt"`
+	Waiting     *Waiting          `json:"waiting"`
 
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`

@@ -17,6 +17,10 @@ type JobType[P, R any] struct {
 	Grace    time.Duration // how long a handler may clean up after its context ends; default: 5 s
 	Schedule *Schedule     // created when a worker with this handler starts
 
+	// Defaults are further options for jobs without their own: Priority, Expires, SLA, AtMostOnce, Tags,
+	// Retention, ConcurrencyKey and Metadata. Workers declare them, so they apply whoever submits the job.
+	Defaults *SubmitOptions
+
 	// Strict holds the job wherever a replay would have to guess: a step's name is used once or has a Key,
 	// and a replay must reach its stored steps and waits before it does new work.
 	Strict bool
@@ -27,6 +31,7 @@ type JobType[P, R any] struct {
 // Handler runs the jobs of one name. Make one with [JobType.Handle].
 type Handler struct {
 	name        string
+	queue       string
 	grace       time.Duration
 	strict      bool
 	notStrict   bool
@@ -41,7 +46,11 @@ const defaultGrace = 5 * time.Second
 // A payload that doesn't fit P fails the job at once. So does an error from the method
 // `Validate() error`, if P has one. A panic in run fails the attempt like an error.
 func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error)) Handler {
-	declaration := object{"name": t.Name}
+	declaration := object{}
+	if t.Defaults != nil {
+		declaration = t.Defaults.fields()
+	}
+	declaration["name"] = t.Name
 	set(declaration, "queue", t.Queue)
 	set(declaration, "timeout", millis(t.Timeout))
 	set(declaration, "grace", millis(t.Grace))
@@ -51,8 +60,10 @@ func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error
 	if t.Schedule != nil {
 		declaration["schedule"] = t.Schedule.fields()
 	}
+	queue, _ := declaration["queue"].(string)
 	return Handler{
 		name:        t.Name,
+		queue:       queue,
 		grace:       cmp.Or(t.Grace, defaultGrace),
 		strict:      t.Strict,
 		notStrict:   t.NotStrict,

@@ -7,17 +7,21 @@ import (
 
 // SubmitOptions are the optional fields of a job. A zero value means the default.
 type SubmitOptions struct {
-	ID             string        // your own id for the job
-	Queue          string        // default: the JobType's queue
-	Priority       int           // 0 to 9; 9 runs first
-	RunAt          time.Time     // when the job is due; excludes Delay
-	Delay          time.Duration // how long from now the job is due; a negative one means now
-	Retry          *Retry        // default: the handler's
-	Timeout        time.Duration // the longest that one attempt may run; default: the handler's
-	Expires        time.Duration // cancels the job if it hasn't started this long after it was due
-	AtMostOnce     bool          // an attempt that was lost is not repeated
-	Tags           []string      // for finding the job
-	ConcurrencyKey string        // a tenant, for example: the keys of a queue take turns
+	ID             string            // your own id for the job
+	Queue          string            // default: the JobType's queue
+	Priority       int               // 0 to 9; 9 runs first
+	RunAt          time.Time         // when the job is due; excludes Delay
+	Delay          time.Duration     // how long from now the job is due; a negative one means now
+	Retry          *Retry            // default: the handler's
+	Timeout        time.Duration     // the longest that one attempt may run; default: the handler's
+	Expires        time.Duration     // cancels the job if it hasn't started this long after it was due
+	AtMostOnce     bool              // an attempt that was lost is not repeated
+	AtLeastOnce    bool              // the default, unless the handler declares AtMostOnce
+	Tags           []string          // for finding the job
+	ConcurrencyKey string            // a tenant, for example: the keys of a queue take turns
+	Metadata       map[string]string // your own texts, such as a request's id; jobs that it creates inherit them
+	SLA            *SLA
+	Retention      *Retention
 	Unique         *Unique
 	Debounce       *Debounce
 	Throttle       *Throttle
@@ -34,7 +38,7 @@ type SubmitOptions struct {
 	// order of the calls.
 	Key string
 
-	// Extra has further fields of POST /job, such as "sla" and "retention".
+	// Extra has further fields of POST /job, and values that can't be said above, such as a "priority" of 0.
 	Extra map[string]any
 }
 
@@ -49,6 +53,22 @@ type Retry struct {
 	On       []string      // retries only errors of these names, or that wrap such errors; see Named
 	NotOn    []string      // never retries errors of these names, or that wrap such errors
 }
+
+// SLA has deadlines that count from when the job is due. A missed one raises an alert. Zero means none.
+type SLA struct {
+	StartWithin   time.Duration
+	FinishWithin  time.Duration // in any state
+	SucceedWithin time.Duration
+}
+
+// Retention says how long a job is kept after its end. Zero means the default.
+type Retention struct {
+	Completed time.Duration
+	Failed    time.Duration // also after a cancellation
+}
+
+// NotKept is the [Retention] of a job that is deleted at its end. Its id is free at once.
+const NotKept time.Duration = -1
 
 // Unique allows one job per key at a time.
 type Unique struct {
@@ -80,6 +100,7 @@ type Schedule struct {
 	Overlap  string         // "skip" (default), "queue-one", "queue-all", "allow" or "cancel-previous"
 	Payload  any            // the payload of its jobs
 	Paused   bool           // switches the schedule of a JobType off, until it is declared without this again
+	Options  *SubmitOptions // of the jobs of a JobType's schedule: those of JobType.Defaults, except Queue
 	Extra    map[string]any // further fields of a schedule, such as "misfire" and "exclude"
 }
 
@@ -101,6 +122,25 @@ func (o SubmitOptions) fields() object {
 	if o.AtMostOnce {
 		fields["delivery"] = "at-most-once"
 	}
+	if o.AtLeastOnce {
+		fields["delivery"] = "at-least-once"
+	}
+	if o.AtLeastOnce && o.AtMostOnce {
+		fields["delivery"] = "both AtLeastOnce and AtMostOnce" // for the node to refuse
+	}
+	if len(o.Metadata) > 0 {
+		fields["metadata"] = o.Metadata
+	}
+	if o.SLA != nil {
+		sla := object{}
+		set(sla, "startWithin", millis(o.SLA.StartWithin))
+		set(sla, "finishWithin", millis(o.SLA.FinishWithin))
+		set(sla, "succeedWithin", millis(o.SLA.SucceedWithin))
+		fields["sla"] = sla
+	}
+	if o.Retention != nil {
+		fields["retention"] = o.Retention.fields()
+	}
 	if len(o.Tags) > 0 {
 		fields["tags"] = o.Tags
 	}
@@ -121,7 +161,7 @@ func (o SubmitOptions) fields() object {
 	return fields
 }
 
-// sharesKey tells whether the job is deduplicated by a key, which excludes an id of its own.
+// sharesKey tells whether the job is deduplicated by a key.
 func (o SubmitOptions) sharesKey() bool {
 	return o.Unique != nil || o.Debounce != nil || o.Throttle != nil
 }
@@ -133,6 +173,18 @@ func (o SubmitOptions) isRepeatable() bool {
 		return conflict == "" || conflict == "reject" || conflict == "keep"
 	}
 	return !o.sharesKey()
+}
+
+func (r *Retention) fields() object {
+	fields := object{}
+	for name, kept := range map[string]time.Duration{"completed": r.Completed, "failed": r.Failed} {
+		if kept == NotKept {
+			fields[name] = 0
+		} else {
+			set(fields, name, millis(kept))
+		}
+	}
+	return fields
 }
 
 func (r *Retry) fields() object {
@@ -154,6 +206,9 @@ func (r *Retry) fields() object {
 
 func (s *Schedule) fields() object {
 	fields := object{}
+	if s.Options != nil {
+		fields = s.Options.fields()
+	}
 	maps.Copy(fields, s.Extra)
 	set(fields, "id", s.ID)
 	set(fields, "cron", s.Cron)

@@ -40,7 +40,7 @@ func (l *pollLedger) giveUpWaiting() {
 // openPoll reserves the free slots for a poll. It returns nil if there is nothing to ask for, or if
 // it would be the second that waits. The caller holds w.mu.
 func (w *Worker) openPoll(wait time.Duration) *poll {
-	if w.free <= 0 || w.state != workerRunning || wait > 0 && w.polls.waiting {
+	if w.free <= 0 || !w.takesJobs() || wait > 0 && w.polls.waiting {
 		return nil
 	}
 	w.polls.last++

@@ -44,28 +44,31 @@ type workAnswer struct {
 
 // assignment is an attempt as a node hands it out.
 type assignment struct {
-	Token           string       `json:"token"`
-	JobID           string       `json:"jobId"`
-	Name            string       `json:"name"`
-	Queue           string       `json:"queue"`
-	Payload         string       `json:"payload"`
-	Attempt         int          `json:"attempt"`
-	MaxAttempts     int          `json:"maxAttempts"` // 0 from nodes of 0.3.0
-	IdempotencyKey  string       `json:"idempotencyKey"`
-	Fence           int64        `json:"fence"`
-	ScheduledForMs  int64        `json:"scheduledForMs"`
-	TimeoutMs       int64        `json:"timeoutMs"`
-	Checkpoint      string       `json:"checkpoint"`
-	CheckpointFinal bool         `json:"checkpointFinal"`
-	CheckpointNote  string       `json:"checkpointNote"`
-	Revision        int          `json:"revision"`
-	Steps           []storedStep `json:"steps"`
-	Waits           *storedWaits `json:"waits"`
-	Parents         string       `json:"parents"`
-	Traceparent     string       `json:"traceparent"`
-	ConcurrencyKey  string       `json:"concurrencyKey"`
-	Begun           []stepUse    `json:"begun"` // in an earlier attempt; some may be stored since
-	StepKeys        []keptKey    `json:"stepKeys"`
+	Token           string            `json:"token"`
+	JobID           string            `json:"jobId"`
+	Name            string            `json:"name"`
+	Queue           string            `json:"queue"`
+	Payload         string            `json:"payload"`
+	Attempt         int               `json:"attempt"`
+	MaxAttempts     int               `json:"maxAttempts"` // 0 from nodes of 0.3.0
+	IdempotencyKey  string            `json:"idempotencyKey"`
+	Fence           int64             `json:"fence"`
+	ScheduledForMs  int64             `json:"scheduledForMs"`
+	TimeoutMs       int64             `json:"timeoutMs"`
+	Checkpoint      string            `json:"checkpoint"`
+	CheckpointFinal bool              `json:"checkpointFinal"`
+	CheckpointNote  string            `json:"checkpointNote"`
+	Revision        int               `json:"revision"`
+	Steps           []storedStep      `json:"steps"`
+	Waits           *storedWaits      `json:"waits"`
+	Parents         string            `json:"parents"`
+	Traceparent     string            `json:"traceparent"`
+	ConcurrencyKey  string            `json:"concurrencyKey"`
+	Tags            []string          `json:"tags"`
+	Metadata        map[string]string `json:"metadata"`
+	CreatedAtMs     int64             `json:"createdAtMs"` // 0: ScheduledForMs
+	Begun           []stepUse         `json:"begun"`       // in an earlier attempt; some may be stored since
+	StepKeys        []keptKey         `json:"stepKeys"`
 }
 
 // isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.

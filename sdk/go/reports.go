@@ -201,7 +201,7 @@ func (w *Worker) linger() {
 func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now, size, full, ends := time.Now(), len(w.connection.declaration), false, 0
+	now, size, full, ends := time.Now(), len(w.connection.declaration.Load().text), false, 0
 	queued, hasList := w.reports, map[*attempt]bool{}
 	w.reports = nil
 	for _, r := range queued {
@@ -299,7 +299,7 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 		defer w.mu.Unlock()
 		w.settle(batch, &workAnswer{Verdicts: verdicts}, nil)
 		isSettled, w.polls.stopWait = true, cancel
-		if w.state != workerRunning || w.polls.lost > p.Number { // It couldn't be given up until now.
+		if !w.takesJobs() || w.free < 0 || w.polls.lost > p.Number { // It couldn't be given up until now.
 			cancel()
 		}
 		settled <- nil

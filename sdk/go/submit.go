@@ -82,6 +82,9 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 	if res.inDoubt && isOwnConflict(err) {
 		var conflict *RefusedError
 		errors.As(err, &conflict)
+		if options.ID != "" && conflict.ID != "" && conflict.ID != options.ID {
+			return Accepted{}, err // another job has its unique key
+		}
 		id := cmp.Or(options.ID, conflict.ID)
 		return Accepted{ID: id}, c.checkSame(ctx, id, job, err)
 	}
@@ -164,6 +167,9 @@ func (c *Client) PutSchedule(ctx context.Context, schedule Schedule, job JobRequ
 	path, err := pathOf("schedule", cmp.Or(schedule.ID, job.Name))
 	if err != nil {
 		return nil, err
+	}
+	if schedule.Options != nil {
+		return nil, errors.New("orrery: Schedule.Options is for the schedule of a JobType; give PutSchedule the options in its job")
 	}
 	if schedule.Payload != nil {
 		job.Payload = schedule.Payload

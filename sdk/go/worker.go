@@ -12,6 +12,9 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,15 +58,14 @@ type WorkerOptions struct {
 // sends what handlers report and asks for jobs for the slots that this frees, and heartbeats.go keeps
 // the leases.
 type Worker struct {
-	connection   *connection
-	handlers     map[string]Handler
-	middleware   func(context.Context, func(context.Context) error) error
-	listeners    listeners
-	lease        time.Duration
-	strict       bool
-	compat       compat
-	batchEndsMax int
-	log          *slog.Logger
+	connection *connection
+	handlers   map[string]Handler
+	middleware func(context.Context, func(context.Context) error) error
+	listeners  listeners
+	lease      time.Duration
+	strict     bool
+	compat     compat
+	log        *slog.Logger
 
 	base          context.Context // the parent of handlers' contexts
 	endLoops      context.CancelFunc
@@ -79,17 +81,23 @@ type Worker struct {
 	stopErr       error
 	lossyTypes    sync.Map // see lossSearch.logged
 
-	mu        sync.Mutex
-	state     workerState
-	free      int // slots that neither an attempt nor a poll has
-	running   int // attempts without an end
-	telling   int // ends that are being logged, or whose listeners are running
-	lastBegun time.Time
-	held      map[string]*attempt // by token, until the node has their end
-	polls     pollLedger
-	reports   []*report
-	seq       int64
-	warnings  map[string][]string // by handler: the replay warnings that were logged
+	mu           sync.Mutex
+	state        workerState
+	paused       bool
+	concurrency  int
+	batchEndsMax int
+	free         int // slots that neither an attempt nor a poll has
+	running      int // attempts without an end
+	telling      int // ends that are being logged, or whose listeners are running
+	lastBegun    time.Time
+	held         map[string]*attempt // by token, until the node has their end
+	polls        pollLedger
+	reports      []*report
+	seq          int64
+	warnings     map[string][]string // by handler: the replay warnings that were logged
+
+	// strayQueues has the handlers and queues that were warned of. It is nil if the worker names its queues.
+	strayQueues map[[2]string]bool
 }
 
 type workerState int
@@ -136,11 +144,13 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		heartbeatDue:  make(signal, 1),
 		mayBeIdle:     make(signal, 1),
 		allEnded:      make(signal, 1),
-		free:          cmp.Or(options.Concurrency, defaultConcurrency),
 		held:          map[string]*attempt{},
 		warnings:      map[string][]string{},
 	}
-	w.batchEndsMax = max(batchEndsMin, (w.free+reportLoops-1)/reportLoops)
+	w.resize(cmp.Or(options.Concurrency, defaultConcurrency))
+	if len(options.Queues) == 0 {
+		w.strayQueues = map[[2]string]bool{}
+	}
 	if w.middleware == nil {
 		w.middleware = func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }
 	}
@@ -181,7 +191,7 @@ func (w *Worker) declare(options WorkerOptions) object {
 	worker := object{
 		"handlers":    handlers,
 		"leaseMs":     millis(w.lease),
-		"concurrency": w.free,
+		"concurrency": w.concurrency,
 		"name":        cmp.Or(options.Name, filepath.Base(os.Args[0])),
 		"sdk":         "orrery-go/" + Version,
 		"pid":         os.Getpid(),
@@ -246,7 +256,7 @@ func (w *Worker) announce(ctx context.Context) error {
 	for failures := 1; w.advance(workerStarting, workerStarting); failures++ {
 		_, err := w.exchange(ctx, workRequest{}, requestTimeout)
 		if err == nil || !isTransient(err) {
-			return err
+			return withUpgradeAdvice(err)
 		}
 		if failures < len(w.connection.clients) {
 			continue // with the next address
@@ -257,6 +267,19 @@ func (w *Worker) announce(ctx context.Context) error {
 		}
 	}
 	return errStoppedWhileStarting
+}
+
+var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(schedule\.)?(priority|retry|timeout|expires|sla|delivery|tags|retention|concurrencyKey|metadata)$`)
+
+// withUpgradeAdvice explains why a node takes the job options of a handler or its schedule for unknown fields.
+func withUpgradeAdvice(err error) error {
+	var refusal *RefusedError
+	if errors.As(err, &refusal) && slices.ContainsFunc(refusal.Fields, func(field FieldError) bool {
+		return optionPath.MatchString(field.Path) && strings.HasPrefix(field.Message, "unknown field")
+	}) {
+		return fmt.Errorf("%w; JobType.Defaults and Schedule.Options need nodes of 0.6.0 or later", err)
+	}
+	return err
 }
 
 // Stop takes no more jobs and waits until the running ones have finished and are reported. If ctx
@@ -335,7 +358,7 @@ func (w *Worker) heldAttempts() (attempts []*attempt) {
 	return attempts
 }
 
-// begin starts an attempt in a free slot. The caller holds w.mu.
+// begin starts an attempt in a free slot, or gives it back. The caller holds w.mu.
 func (w *Worker) begin(assigned *assignment) {
 	if w.held[assigned.Token] != nil {
 		return
@@ -346,7 +369,8 @@ func (w *Worker) begin(assigned *assignment) {
 	w.free--
 	w.running++
 	w.lastBegun = time.Now()
-	if handler, known := w.handlers[a.Name]; known && w.state == workerRunning {
+	if handler, known := w.handlers[a.Name]; known && w.takesJobs() && w.free >= 0 {
+		w.warnOfQueue(a, handler)
 		go a.run(ctx, handler)
 	} else {
 		go w.queueEnd(a, reportBody{Kind: "interrupted", Begun: pointer(false)})
