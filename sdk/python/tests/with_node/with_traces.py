@@ -62,7 +62,7 @@ def broken(ctx: orrery.Context, _: None) -> None:
 
 
 def check_failure() -> None:
-    with contextlib.suppress(orrery.JobFailedError):
+    with contextlib.suppress(orrery.JobNotCompletedError):
         orrery.default_client().submit(broken, None).result(timeout=60)
     [span] = [one for one in exported.get_finished_spans() if one.name == "run broken"]
     attributes = dict(span.attributes or {})
