@@ -57,6 +57,18 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     releases: ["0.5.0"],
+    test: "test_the_options_of_apply_async",
+    failure: /^> +with pytest\.raises\(TypeError, match="no option link/m,
+    reason: "lifted: apply_async takes link",
+  },
+  {
+    releases: ["0.4.0", "0.5.0"],
+    test: "test_what_it_lacks_is_refused",
+    failure: /400 jobs: must be a list of at least one job/,
+    reason: "lifted: Python's test node runs flows, so it refuses a wrong one as a node does",
+  },
+  {
+    releases: ["0.5.0"],
     test: "test_in_django",
     failure:
       /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed, \d+ passed in /s,
