@@ -22,6 +22,7 @@ AnyContext = orrery.Context | orrery.AsyncContext
 
 is_resumed: ContextVar[bool] = ContextVar("is_resumed", default=False)
 said: set[tuple[str, str]] = set()
+workers: list[orrery.Worker] = []
 
 
 def write(line: object) -> None:
@@ -104,6 +105,15 @@ def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
             ctx.status(action["value"])
         case "concurrencyKey":
             return [ctx.concurrency_key or ""]
+        case "job":
+            facts = {"queue": ctx.queue, "tags": list(ctx.tags), "metadata": dict(ctx.metadata)}
+            return [{**facts, "createdAtMs": round(ctx.created_at.timestamp() * 1000)}]
+        case "pause":
+            workers[0].pause()
+        case "resume":
+            workers[0].resume()
+        case "setConcurrency":
+            workers[0].set_concurrency(action["concurrency"])
         case "compute":
             # Calls through PyDLL keep the interpreter's lock, as one long sorted() does.
             ctypes.PyDLL(None).poll(None, 0, action["ms"])
@@ -383,9 +393,24 @@ async def work(settings: dict[str, Any]) -> None:
         orrery.handler(f"{prefix}declared", queue=queue, timeout="1s", retry=retry)(scripts),
         orrery.handler(f"{prefix}scheduled", queue=queue, schedule={"cron": "0 3 1 1 *"})(echoes),
     ]
+    if settings.get("options"):
+        with_options = orrery.handler(
+            f"{prefix}options",
+            queue=queue,
+            priority=7,
+            expires="1h",
+            sla={"finishWithin": "2h"},
+            delivery="at-most-once",
+            tags=["declared"],
+            retention={"failed": "5d"},
+            concurrency_key="acme",
+            metadata={"origin": "handler"},
+            schedule={"cron": "0 3 1 1 *", "priority": 8, "metadata": {"origin": "schedule"}},
+        )
+        handlers.append(with_options(scripts))
     terminated = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminated.set)
-    async with orrery.Worker(
+    worker = orrery.Worker(
         handlers,
         url=settings.get("urls", settings["url"]),
         key=settings["key"],
@@ -393,7 +418,9 @@ async def work(settings: dict[str, Any]) -> None:
         concurrency=settings["concurrency"],
         lease=timedelta(milliseconds=settings["leaseMs"]),
         stop_timeout=timedelta(milliseconds=settings["stopMs"]),
-    ):
+    )
+    workers.append(worker)
+    async with worker:
         write({"event": "ready"})
         await terminated.wait()
     os._exit(0)  # asyncio.run would wait for tasks that ignore their cancellation.
@@ -432,6 +459,10 @@ async def answer(client: orrery.Client | orrery.AsyncClient, call: Action) -> An
             return await done(client.job(call["id"]).timeline())
         case "cancel":
             await done(client.job(call["id"]).cancel())
+        case "findUnique" | "cancelUnique" as name:
+            ask = client.find_unique if name == "findUnique" else client.cancel_unique
+            found = await done(ask(call["uniqueKey"]))
+            return found and found.id
         case "retry":
             await done(client.job(call["id"]).retry())
     return None

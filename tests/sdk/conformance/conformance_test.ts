@@ -10,6 +10,7 @@ import { FAULT_CASES } from "./fault_cases.ts";
 import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
+import { OPTION_CASES } from "./option_cases.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
 import { RULE_CASES } from "./rules/rule_cases.ts";
 import { KEYS, Scene, type Stage } from "./scene.ts";
@@ -76,6 +77,7 @@ async function checkLanguage(
     ...WAIT_FAULT_CASES,
     ...UNDO_CASES,
     ...STEP_CASES,
+    ...OPTION_CASES,
     ...EXCHANGE_CASES,
     ...COMPAT_CASES,
   }).values();

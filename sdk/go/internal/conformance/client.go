@@ -74,6 +74,10 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 	case "cancel":
 		_, err := job.Cancel(ctx)
 		return nil, err
+	case "findUnique":
+		return idOf(client.FindUnique(ctx, c.UniqueKey, ""))
+	case "cancelUnique":
+		return idOf(client.CancelUnique(ctx, c.UniqueKey, ""))
 	case "retry":
 		_, err := job.Retry(ctx)
 		return nil, err
@@ -85,6 +89,13 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		return job.Logs(ctx)
 	}
 	return nil, fmt.Errorf("unknown call %q", c.Call)
+}
+
+func idOf(job *orrery.Job, err error) (any, error) {
+	if job == nil {
+		return nil, err
+	}
+	return job.ID, nil
 }
 
 func submitMany(ctx context.Context, client *orrery.Client, calls []call) (any, error) {

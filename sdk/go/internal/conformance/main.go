@@ -18,6 +18,7 @@ type settings struct {
 	URL, Key, Prefix string
 	URLs, Queues     []string
 	Concurrency      int
+	Options          bool
 	LeaseMs, StopMs  milliseconds
 }
 
@@ -58,6 +59,8 @@ func echo(_ context.Context, payload json.RawMessage) (json.RawMessage, error) {
 	return payload, nil
 }
 
+var worker *orrery.Worker
+
 func runWorker(client *orrery.Client, s settings) error {
 	type echoJob = orrery.JobType[json.RawMessage, json.RawMessage]
 	type scriptJob = orrery.JobType[script, []any]
@@ -65,18 +68,32 @@ func runWorker(client *orrery.Client, s settings) error {
 	if len(s.Queues) > 0 {
 		queue = s.Queues[0]
 	}
-	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
-		URLs: s.URLs, Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(),
-		Handlers: []orrery.Handler{
-			echoJob{Name: s.Prefix + "echo"}.Handle(echo),
-			scriptJob{Name: s.Prefix + "script", Grace: time.Second}.Handle(runScript),
-			scriptJob{Name: s.Prefix + "strict", Strict: true}.Handle(runStrictScript),
-			scriptJob{
-				Name: s.Prefix + "declared", Queue: queue, Timeout: time.Second,
-				Retry: &orrery.Retry{Attempts: 2, Backoff: "fixed", Base: 100 * time.Millisecond},
-			}.Handle(runScript),
-			echoJob{Name: s.Prefix + "scheduled", Queue: queue, Schedule: &orrery.Schedule{Cron: "0 3 1 1 *"}}.Handle(echo),
-		},
+	handlers := []orrery.Handler{
+		echoJob{Name: s.Prefix + "echo"}.Handle(echo),
+		scriptJob{Name: s.Prefix + "script", Grace: time.Second}.Handle(runScript),
+		scriptJob{Name: s.Prefix + "strict", Strict: true}.Handle(runStrictScript),
+		scriptJob{
+			Name: s.Prefix + "declared", Queue: queue, Timeout: time.Second,
+			Retry: &orrery.Retry{Attempts: 2, Backoff: "fixed", Base: 100 * time.Millisecond},
+		}.Handle(runScript),
+		echoJob{Name: s.Prefix + "scheduled", Queue: queue, Schedule: &orrery.Schedule{Cron: "0 3 1 1 *"}}.Handle(echo),
+	}
+	if s.Options {
+		handlers = append(handlers, scriptJob{
+			Name: s.Prefix + "options", Queue: queue,
+			Defaults: &orrery.SubmitOptions{
+				Priority: 7, Expires: time.Hour, SLA: &orrery.SLA{FinishWithin: 2 * time.Hour}, AtMostOnce: true,
+				Tags: []string{"declared"}, Retention: &orrery.Retention{Failed: 5 * 24 * time.Hour},
+				ConcurrencyKey: "acme", Metadata: map[string]string{"origin": "handler"},
+			},
+			Schedule: &orrery.Schedule{
+				Cron: "0 3 1 1 *", Options: &orrery.SubmitOptions{Priority: 8, Metadata: map[string]string{"origin": "schedule"}},
+			},
+		}.Handle(runScript))
+	}
+	var err error
+	worker, err = orrery.NewWorker(client, orrery.WorkerOptions{
+		URLs: s.URLs, Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(), Handlers: handlers,
 	})
 	if err != nil {
 		return err

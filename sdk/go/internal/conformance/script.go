@@ -103,6 +103,16 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		orrery.Status(ctx, a.Value)
 	case "concurrencyKey":
 		return in.attempt.ConcurrencyKey, nil
+	case "job":
+		return map[string]any{
+			"queue": in.attempt.Queue, "tags": orrery.Tags(ctx), "metadata": orrery.Metadata(ctx), "createdAtMs": in.attempt.CreatedAt.UnixMilli(),
+		}, nil
+	case "pause":
+		worker.Pause()
+	case "resume":
+		worker.Resume()
+	case "setConcurrency":
+		return nil, worker.SetConcurrency(a.Concurrency)
 	case "checkpoint":
 		return nil, orrery.Checkpoint(ctx, a.Value)
 	case "sleep":

@@ -14,7 +14,13 @@ import {
   UnreachableError,
 } from "../../../../sdk/typescript/client.ts";
 import { readJson, writeJson } from "../../../../sdk/typescript/client/json_text.ts";
-import { createWorker, defineJob, type HandlerContext } from "../../../../sdk/typescript/worker.ts";
+import {
+  createWorker,
+  defineJob,
+  type HandlerContext,
+  type JobDefinition,
+  type Worker,
+} from "../../../../sdk/typescript/worker.ts";
 
 interface Settings {
   readonly url: string;
@@ -25,6 +31,7 @@ interface Settings {
   readonly concurrency: number;
   readonly leaseMs: number;
   readonly stopMs: number;
+  readonly options?: boolean;
 }
 
 /** Each `op` has only some of the fields. */
@@ -91,6 +98,7 @@ function optionsOf({ id, key, queue, priority, delayMs, uniqueKey }: Submission)
 }
 
 const said = new Set<string>();
+let worker: Worker;
 
 /** Unbuffered, because a handler may block the event loop next. */
 function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
@@ -182,6 +190,20 @@ async function perform(
       break;
     case "concurrencyKey":
       return ctx.concurrencyKey ?? "";
+    case "job":
+      return {
+        queue: ctx.queue,
+        tags: ctx.tags,
+        metadata: ctx.metadata,
+        createdAtMs: +ctx.createdAt,
+      };
+    case "pause":
+    case "resume":
+      worker[action.op]();
+      break;
+    case "setConcurrency":
+      worker.setConcurrency(action.concurrency!);
+      break;
     case "checkpoint":
       await ctx.checkpoint(action.value);
       break;
@@ -278,7 +300,7 @@ async function work(settings: Settings): Promise<void> {
   const { url, key, prefix, queues, concurrency, leaseMs, stopMs } = settings;
   const [queue = "default"] = queues;
   const echo = (_ctx: HandlerContext, payload: unknown) => payload;
-  const handlers = [
+  const handlers: JobDefinition<never>[] = [
     defineJob({ name: `${prefix}echo`, bigint: true, run: echo }),
     defineJob({ name: `${prefix}script`, bigint: true, grace: "1s", run: runScript }),
     defineJob({ name: `${prefix}strict`, bigint: true, strict: true, run: runScript }),
@@ -298,7 +320,23 @@ async function work(settings: Settings): Promise<void> {
       run: echo,
     }),
   ];
-  const worker = createWorker({
+  if (settings.options) {
+    handlers.push(defineJob({
+      name: `${prefix}options`,
+      queue,
+      priority: 7,
+      expires: "1h",
+      sla: { finishWithin: "2h" },
+      delivery: "at-most-once",
+      tags: ["declared"],
+      retention: { failed: "5d" },
+      concurrencyKey: "acme",
+      metadata: { origin: "handler" },
+      schedule: { cron: "0 3 1 1 *", priority: 8, metadata: { origin: "schedule" } },
+      run: runScript,
+    }));
+  }
+  worker = createWorker({
     url: settings.urls ?? url,
     key: key ?? undefined,
     handlers,
@@ -334,6 +372,9 @@ async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown>
     case "cancel":
       await client.job(call.id).cancel();
       return null;
+    case "findUnique":
+    case "cancelUnique":
+      return (await client[call.call](call.uniqueKey!))?.id ?? null;
     case "retry":
       await client.job(call.id).retry();
       return null;
