@@ -4,7 +4,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from .._handler.definition import Handler
+from .._handler.definition import Handler, allows_retries
 from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
 from ._stored_job import StoredJob
@@ -14,8 +14,8 @@ _OUTCOMES_PER_PAGE = 250
 
 
 def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
-    delivery = job.request.get("delivery") or handler._delivery_for(job.request.get("retry"))
-    if delivery == "at-most-once":
+    declared = None if allows_retries(job.request.get("retry")) else handler._delivery_for()
+    if job.request.get("delivery", declared) == "at-most-once":
         return {"attempts": 1}
     return job.request.get("retry") or handler.declaration.get("retry", {})
 
