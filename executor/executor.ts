@@ -240,7 +240,7 @@ class NodeExecutor implements Executor {
     const own = this.#builtins.get(name) ?? this.#programHandlers.get(name) ?? replaceable?.run;
     // The program's own handlers parse the payload's text where its digits matter.
     const inline = own
-      ? { run: own, bigint: false, strict: false, retry: undefined }
+      ? { run: own, bigint: false, strict: false, unwind: undefined, retry: undefined }
       : trusted.get(name);
     const handler = placement.get(name);
     const { timeoutMs = null, graceMs, retry = replaceable?.retry } = modules.get(name)?.info ?? {};
@@ -253,11 +253,12 @@ class NodeExecutor implements Executor {
       ? order
       : { ...order, maxAttempts: maxAttemptsOf(order, retry) };
     if (inline) {
-      const { run, bigint, strict } = inline;
+      const { run, bigint, strict, unwind } = inline;
       this.#inline.start(ruled, {
         run,
         bigint,
         strict,
+        unwind,
         retry: inline.retry,
         graceMs,
         timeoutMs: order.timeoutMs ?? timeoutMs,

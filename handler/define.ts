@@ -584,9 +584,17 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
   readonly bigint?: boolean;
   /** Its replays follow fixed rules and guess nothing: a job whose code breaks them is held. */
   readonly strict?: boolean;
+  /** When steps that can't go on throw an `AttemptEndedError`, so that `finally` runs around them. Default: `end`. */
+  readonly unwind?: Unwind;
   /** Does the work. The returned value becomes the job's result, as JSON. */
   run(ctx: HandlerContext, payload: Payload): Result | Promise<Result>;
 }
+
+/**
+ * `end`: when the handler has returned or thrown. `always`: also when its job is suspended or held, and then waits throw
+ * it too. `never`: they stay pending.
+ */
+export type Unwind = "end" | "always" | "never";
 
 /** A definition whose schema, `run` and schedule agree: jobs are submitted with `Input`, and `run` gets `Payload`. */
 export interface DefinedJob<Payload, Result, Name extends string, Input>

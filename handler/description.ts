@@ -66,6 +66,7 @@ const FIELDS: ReadonlySet<string> = new Set([
   "description",
   "bigint",
   "strict",
+  "unwind",
   "queue",
   "schema",
   "schedule",
@@ -113,6 +114,9 @@ export function describe(raw: RawDescription): Described {
     ...["bigint", "strict"]
       .filter((flag) => !["undefined", "boolean"].includes(typeof raw.fields[flag]))
       .map((flag) => `\`${flag}\` must be true or false`),
+    ...([undefined, "end", "always", "never"].includes(raw.fields.unwind as string)
+      ? []
+      : ['`unwind` must be "end", "always" or "never"']),
     ...declarationProblems(raw.fields),
     ...unknownFields(raw.fields, FIELDS).map((field) => `unknown field \`${field}\``),
   ];

@@ -50,7 +50,7 @@ export type InlineRun = (
 ) => unknown;
 
 /** A trusted handler and its limits. */
-export interface InlineCode extends Pick<ContextParts, "sha256" | "retry"> {
+export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unwind"> {
   readonly run: InlineRun;
   readonly timeoutMs: number | null;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
@@ -187,7 +187,7 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, strict, retry, sha256 }: InlineCode,
+    { bigint, strict, unwind, retry, sha256 }: InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -222,6 +222,7 @@ export class InlineRunner {
       spans: trace && this.#spans,
       bigint,
       strict,
+      unwind,
       retry,
       sha256,
       neighbours: this.#neighbours,

@@ -10,7 +10,7 @@
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
-import type { RetryWithClasses } from "../../handler/define.ts";
+import type { RetryWithClasses, Unwind } from "../../handler/define.ts";
 import type { ModuleHandler } from "../catalog/catalog.ts";
 import { definitionOf, fileExports } from "../catalog/file_exports.ts";
 import type { HookedFile } from "../file_hooks.ts";
@@ -27,6 +27,7 @@ export interface InlineModule {
   /** Whether long whole numbers are passed as BigInt; absent: the handler does not declare it. */
   readonly bigint: boolean | undefined;
   readonly strict: boolean | undefined;
+  readonly unwind: Unwind | undefined;
   readonly retry: RetryWithClasses | undefined;
   /** Its file's hooks. */
   readonly file: HookedFile;
@@ -55,11 +56,12 @@ export async function importInline(
       try {
         const exported = fileExports(await importAsRead(url, code));
         const definition = definitionOf<Definition>(exported, name);
-        const { bigint, strict, retry } = definition;
+        const { bigint, strict, unwind, retry } = definition;
         modules.set(name, {
           code,
           bigint,
           strict,
+          unwind,
           retry,
           file: { ...exported, url },
           run: checkedRun(definition),
@@ -76,6 +78,7 @@ interface Definition {
   run: InlineRun;
   readonly bigint?: boolean;
   readonly strict?: boolean;
+  readonly unwind?: Unwind | undefined;
   readonly retry?: RetryWithClasses;
 }
 

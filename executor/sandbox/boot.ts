@@ -147,8 +147,8 @@ async function loadFile(
       try {
         const definition = definitionOf<Loaded>(exported, name);
         const run = afterStart(checkedRun(definition));
-        const { bigint, strict, retry } = definition;
-        return { kind: "loaded", url: file[0], bigint, strict, retry, run };
+        const { bigint, strict, unwind, retry } = definition;
+        return { kind: "loaded", url: file[0], bigint, strict, unwind, retry, run };
       } catch (error) {
         return { kind: "failed", error };
       }

@@ -26,7 +26,7 @@ import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
 import { Neighbours } from "../../handler/replay/patience.ts";
 import { comesFromEnd } from "../../handler/steps/ended.ts";
 import { decodedUrl } from "../stack_url.ts";
-import type { HandlerContext, RetryWithClasses } from "../../handler/define.ts";
+import type { HandlerContext, RetryWithClasses, Unwind } from "../../handler/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
 import type { AttemptReport, SandboxCommand, WireOrder } from "../pool/protocol.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
@@ -40,6 +40,7 @@ export type LoadedHandler =
     readonly url: string;
     readonly bigint?: BigIntChoice;
     readonly strict?: boolean | undefined;
+    readonly unwind?: Unwind | undefined;
     readonly retry?: RetryWithClasses | undefined;
     run(ctx: HandlerContext, payload: unknown): unknown;
   }
@@ -222,7 +223,7 @@ export class Runner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: LiveAttempt,
-    { bigint, strict, retry }: LoadedHandler & { kind: "loaded" },
+    { bigint, strict, unwind, retry }: LoadedHandler & { kind: "loaded" },
   ): HandlerContext {
     const outbox = this.#reports;
     const facts: AttemptFacts = attempt.order;
@@ -231,6 +232,7 @@ export class Runner {
       spans: attempt.order.traceparent === undefined ? undefined : this.#spans,
       bigint,
       strict,
+      unwind,
       retry,
       neighbours: this.#neighbours,
       sink: {

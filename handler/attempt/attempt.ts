@@ -110,6 +110,7 @@ export class Attempt implements StepHost, CheckpointHost {
       bigint,
       strict,
       retry: parts.retry,
+      unwind: parts.unwind,
       nextTurn,
       host: this,
       log: this.log,

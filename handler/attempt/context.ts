@@ -86,7 +86,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
         digits: bigint === true,
         lost: lostIfRepeated(attempt.isRepeated),
       });
-      await attempt.checkpoints.write(text);
+      await steps.unwinding.unlessOver("ctx.checkpoint", attempt.checkpoints.write(text));
     },
     progress(percent: unknown) {
       const valid = percentOf(percent);
@@ -103,7 +103,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       return Promise.resolve();
     },
     submit: createSubmit(
-      (call) => attempt.submit(call),
+      (call) => steps.unwinding.unlessOver("ctx.submit", attempt.submit(call)),
       attempt,
       (options) => forNode(options, facts),
     ),

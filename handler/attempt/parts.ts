@@ -13,7 +13,7 @@ import type {
 import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
 import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
-import type { RetryWithClasses } from "../define.ts";
+import type { RetryWithClasses, Unwind } from "../define.ts";
 import type { Neighbours } from "../replay/patience.ts";
 import type { BigIntChoice } from "./bigint_json.ts";
 import type { CodeSpans } from "./spans.ts";
@@ -84,5 +84,6 @@ export interface ContextParts {
   /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;
+  readonly unwind?: Unwind | undefined;
   readonly retry?: RetryWithClasses | undefined;
 }

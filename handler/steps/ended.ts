@@ -7,10 +7,9 @@
  */
 import { Error, JSON, Promise } from "../attempt/primordials.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import type { Unwind } from "../define.ts";
 import { never } from "../waits/watched.ts";
 import { errorsIn } from "./step_errors.ts";
-
-export type Unwind = "end" | "always" | "never";
 
 /** Set by the first of these errors. */
 let isOverlooking = false;

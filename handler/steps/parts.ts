@@ -6,7 +6,7 @@ import type { CompatVersion } from "../../runtime/compat_driver.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
-import type { RetryWithClasses } from "../define.ts";
+import type { RetryWithClasses, Unwind } from "../define.ts";
 import type { BigIntChoice } from "../attempt/bigint_json.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
 import type { ReplayGuard } from "../replay/guard.ts";
@@ -16,7 +16,6 @@ import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
 import type { Warn } from "../guesses/warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
 import type { BegunSteps } from "./begun.ts";
-import type { Unwind } from "./ended.ts";
 import type { RunningParts } from "./running.ts";
 import type { StepScope } from "./scope.ts";
 

@@ -11,7 +11,7 @@ import { MiddlewareChain } from "../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../handler/description.ts";
-import type { AnyJob, HandlerRetry, RetryWithClasses } from "../../handler/define.ts";
+import type { AnyJob, HandlerRetry, RetryWithClasses, Unwind } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { stoppedBefore } from "../../handler/attempt/outcomes.ts";
 import {
@@ -39,6 +39,7 @@ interface TestHandler
   readonly middleware?: readonly Middleware[];
   readonly bigint?: boolean | undefined;
   readonly strict?: boolean;
+  readonly unwind?: Unwind | undefined;
   /** `retry` as it was given. */
   readonly rules?: RetryWithClasses | undefined;
 }
@@ -193,6 +194,7 @@ export class TestExecutor implements Executor {
       ...description,
       bigint,
       strict: definition.strict ?? strict,
+      unwind: definition.unwind,
       rules: definition.retry,
       run: checkedRun(definition),
       ...(middleware.length > 0 && { middleware }),
@@ -219,6 +221,7 @@ export class TestExecutor implements Executor {
       ended: (outcome) => void chain?.end(outcome),
       bigint: handler.bigint,
       strict: handler.strict,
+      unwind: handler.unwind,
       retry: handler.rules,
       timeoutMs,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),

@@ -75,6 +75,68 @@ Deno.test("a failure gives back the permit of a step that waits for its next try
   assert.equal(limit.activeCount, 0);
 });
 
+const STOPS: Record<string, (ctx: HandlerContext) => unknown> = {
+  "a long backoff": (ctx) =>
+    ctx.step("push", () => Promise.reject(new Error("503")), { retry: { base: "1h" } }),
+  "a sleep": (ctx) => ctx.sleep("1h"),
+  "a signal": (ctx) => ctx.waitFor("go"),
+  "a hold": async (ctx) => [await ctx.step("twice", () => {}), await ctx.step("twice", () => {})],
+};
+
+for (const [title, stop] of Object.entries(STOPS)) {
+  Deno.test(`only a handler that always unwinds gets its permits back at ${title}`, async () => {
+    for (const [unwind, held] of [["always", 0], ["end", 3]] as const) {
+      const limit = pLimit(1);
+      const { done, effect } = effects();
+      const run = (ctx: HandlerContext) =>
+        Promise.all([
+          limit(() => stop(ctx)),
+          limit(() => ctx.step("queued", effect("queued"))),
+          limit(() => ctx.submit("noop").then(() => ctx.call("noop"))),
+        ]);
+      const { job } = await start({}, { ...PATIENT, handlers: [{ name: "main", unwind, run }] });
+      await turns();
+      assert.deepEqual([limit.activeCount + limit.pendingCount, done], [held, []]);
+      const { state, error } = await job.get();
+      if (title === "a hold") assert.equal(error?.name, "ReplayMismatchError");
+      else assert.equal(state, "scheduled");
+    }
+  });
+}
+
+Deno.test("a handler that always unwinds goes on after each suspension, and repeats no step", async () => {
+  const limit = pLimit(1);
+  const { done, effect } = effects();
+  const run = (ctx: HandlerContext) =>
+    Promise.all(["a", "b"].map((key) =>
+      limit(async () => {
+        await ctx.step("push", effect(key, 1), { key, retry: { base: "1h" } });
+        await ctx.sleep("1h", { key });
+      })
+    ));
+  const handlers = [{ name: "main", unwind: "always", run } as const];
+  const { job, log } = await start({}, { ...PATIENT, handlers });
+  await job.result();
+  assert.deepEqual(done, ["a failed", "a", "b failed", "b"]);
+  assert.equal(await log(), "");
+});
+
+Deno.test("a handler that never unwinds runs no catch in a branch after its end", async () => {
+  for (const [unwind, wanted] of [["never", []], ["end", ["AttemptEndedError"]]] as const) {
+    const caught: string[] = [];
+    const run = (ctx: HandlerContext) =>
+      Promise.all([
+        ctx.step("pay", () => Promise.reject(fatal("no"))),
+        ctx.step("render", turns).then(() => ctx.step("send", () => {}))
+          .catch((error) => caught.push(error.name)),
+      ]);
+    const { job } = await start({}, { ...PATIENT, handlers: [{ name: "main", unwind, run }] });
+    await assert.rejects(job.result(), /Declined/);
+    await turns();
+    assert.deepEqual(caught, wanted);
+  }
+});
+
 Deno.test("a loop that catches every error ends with its handler", async () => {
   let caught = 0;
   const { job } = await start({

@@ -8,7 +8,7 @@ import type { ErrorReport } from "./error.ts";
 
 /** Tries in one report, and the characters of each one's error: they are in the job's head. */
 export const BEGUN_STEPS_MAX = 100;
-export const BEGUN_ERROR_CHARS_MAX = 200;
+const BEGUN_ERROR_CHARS_MAX = 200;
 
 /** One use of a step: `turn` is 1 for the first of its name, and so on. */
 export interface StepUse {

@@ -128,6 +128,7 @@ export class Attempts {
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       strict: handler?.definition.strict ?? settings.strict,
+      unwind: handler?.definition.unwind,
       retry: handler?.definition.retry,
       sha256,
     });

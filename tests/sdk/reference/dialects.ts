@@ -4,6 +4,7 @@
  */
 import { cp } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
+import { ROOT } from "../../support/node_process.ts";
 import { run } from "../conformance/languages.ts";
 import type { Abilities } from "./draw.ts";
 import { printGo } from "./go/print.ts";
@@ -45,7 +46,7 @@ import {
 ${programs.map(printTypeScript).join("\n")}
 await main({ ${namesOf(programs).join(", ")} }, createWorker, { hasStrict: ${
         hasStrict(programs)
-      } });
+      }, mayUnwind: ${root === ROOT} });
 `,
     );
     const code =
@@ -106,7 +107,7 @@ import ("context"; "errors"; "fmt"; "maps"; "slices"; "time"; "orrery")
 var _ = []any{errors.Is, fmt.Sprint, slices.Sorted(maps.Keys(functions)), time.Now, orrery.Sleep}
 
 func init() {
-${hasStrict(programs) ? "\tstrictJob.Strict = true" : ""}
+${hasStrict(programs) ? "\tstrictJob.Strict, limitedJob.Strict = true, true" : ""}
 ${namesOf(programs).map((name) => `\tfunctions["${name}"] = ${name}`).join("\n")}
 }
 

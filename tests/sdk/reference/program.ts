@@ -345,6 +345,8 @@ export function waitsOf(loser: Loser): Exclude<Loser, { of: unknown }>[] {
   return "of" in loser ? loser.of.flatMap(waitsOf) : [loser];
 }
 
-export function handlerOf({ isStrict }: Program): string {
-  return isStrict ? "strict" : "run";
+/** `limited` is strict too. In JavaScript it always unwinds, as the manual advises for a limiter around steps. */
+export function handlerOf({ isStrict, body }: Program): string {
+  if (!isStrict) return "run";
+  return statementsOf(body).some((one) => "limiter" in one) ? "limited" : "strict";
 }

@@ -31,8 +31,11 @@ var functions = map[string]func(ctx context.Context, at any, seen *list) error{}
 
 var runJob = orrery.JobType[payload, any]{Name: "run", Retry: &orrery.Retry{Attempts: 2, Base: ms(2)}}
 
-// strictJob is made strict by the generated file, because older libraries lack that field.
-var strictJob = orrery.JobType[payload, any]{Name: "strict", Retry: runJob.Retry}
+// These are made strict by the generated file, because older libraries lack that field.
+var (
+	strictJob  = orrery.JobType[payload, any]{Name: "strict", Retry: runJob.Retry}
+	limitedJob = orrery.JobType[payload, any]{Name: "limited", Retry: runJob.Retry}
+)
 
 func run(ctx context.Context, p payload) (any, error) {
 	seen := list{}

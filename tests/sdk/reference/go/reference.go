@@ -8,6 +8,7 @@ func main() {
 	go readAnswers()
 	runJob.Handle(run)
 	strictJob.Handle(run)
+	limitedJob.Handle(run)
 	for {
 		next, _ := ask(question{"op": "next"})
 		go func() {

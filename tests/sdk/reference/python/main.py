@@ -32,7 +32,8 @@ def work() -> None:
     retry: Any = {"attempts": 2, "base": "2ms"}
     handlers = [orrery.handler("run", retry=retry)(function), orrery.handler(undo)]
     if programs.HAS_STRICT:
-        handlers.append(orrery.handler("strict", retry=retry, strict=True)(function))
+        for name in ("strict", "limited"):
+            handlers.append(orrery.handler(name, retry=retry, strict=True)(function))
     orrery.Worker(handlers, concurrency=50, lease="3s").run()
 
 

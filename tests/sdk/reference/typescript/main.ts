@@ -16,19 +16,23 @@ type Run = (ctx: unknown, payload: Payload) => Promise<unknown>;
 export async function main(
   functions: Functions,
   create: typeof createWorker,
-  { hasStrict }: { readonly hasStrict: boolean },
+  { hasStrict, mayUnwind }: { readonly hasStrict: boolean; readonly mayUnwind: boolean },
 ): Promise<void> {
   const run: Run = (ctx, { run, at, tags = [] }) => functions[run]!(ctx, [at, tags.toSorted()]);
   const url = process.env.ORRERY_URL;
   if (url === undefined) return await runPlainly(run);
   const retry = { attempts: CHILD_ATTEMPTS, base: "2ms" };
+  const strict = { retry, run, strict: true };
+  const unwinding = mayUnwind && { unwind: "always" } as const;
   const worker = create({
     url,
     concurrency: CONCURRENCY,
     lease: LEASE_MS,
     handlers: [
       { name: "run", retry, run },
-      ...hasStrict ? [{ name: "strict", retry, run, strict: true }] : [],
+      ...hasStrict
+        ? [{ name: "strict", ...strict }, { name: "limited", ...strict, ...unwinding }]
+        : [],
       { name: "undo", run: (_: unknown, done: unknown) => undo(done) },
     ],
   });
