@@ -50,6 +50,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "lifted: tasks take Celery's apply_async",
   },
   {
+    releases: ["0.4.0", "0.5.0"],
+    test: "test_wrong_options",
+    failure: /^options = \{'id': 'a', 'unique': \{'key': 'a'\}\}.*DID NOT RAISE/ms,
+    reason: "lifted: a job can have both an id and a unique key",
+  },
+  {
     releases: ["0.5.0"],
     test: "test_the_import_of_django_celery_beat",
     failure: /won't run: 3\..*-past .*runs now.*\b1 failed, \d+ passed in /s,

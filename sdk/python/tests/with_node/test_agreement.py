@@ -194,7 +194,7 @@ def test_ids_and_idempotency_keys(shared_rig: Rig) -> None:
         {"retry": {"attempts": 0}},
         {"countdown": 5},
         {"delay": "soon"},
-        {"id": "a", "unique": {"key": "a"}},
+        {"id": "a", "throttle": {"key": "a", "every": "1s"}},
         {"unique": {"key": "a", "on_conflict": "ignore"}},
         {"debounce": {"key": "a"}},
         {"delivery": "once"},
