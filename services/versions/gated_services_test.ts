@@ -83,6 +83,13 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     [/perKey.ordered/, jobs.setQueue({ name: "q", perKey: { ordered: true } } as never)],
     [/perKey.inherit/, jobs.setQueue({ name: "q", perKey: { inherit: true } } as never)],
     [/queue-one/, submitOne(jobs, { spec: jobOf(), naming: { kind: "gated", gate } })],
+    [
+      /both an id and a unique key/,
+      submitOne(jobs, {
+        spec: jobOf(),
+        naming: { kind: "gated", gate: { ...gate, onConflict: "keep" }, id: "a" },
+      }),
+    ],
     [/from the start/, jobs.command("a", "retry", { fromStart: true })],
     [/accepted change/, jobs.command("a", "retry", { acceptChange: true })],
     [/accepted change/, jobs.bulk({ command: "retry", filter: {}, limit: 1, acceptChange: true })],

@@ -152,6 +152,18 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert.deepEqual([refused?.["payload"], others], [{ n: 2 }, []]);
   },
 
+  async "the id of a job that isn't kept is free when that has ended"(scene) {
+    const options = `'{"retention": {"failed": 0}}'`;
+    for (let n = 0; n < 3; n++) {
+      await scene.app.submit(
+        `'nobody', '${n}', queue => 'again', id => 'again', options => ${options}`,
+      );
+      await untilInboxIsEmpty(scene);
+      const { body } = await scene.client.request<Job>("/job/again", { method: "DELETE" });
+      assert.deepEqual([body.state, body["payload"]], ["cancelled", n]);
+    }
+  },
+
   async "a unique key keeps the job that has it"(scene) {
     const { app, client } = scene;
     const call = `'nobody', queue => 'one', options => '{"unique": {"key": "ü"}}'`;

@@ -18,6 +18,7 @@ import DUE from "./sql/due.sql" with { type: "text" };
 import FIND from "./sql/find.sql" with { type: "text" };
 import FIND_IDS from "./sql/find_ids.sql" with { type: "text" };
 import FOLD from "./sql/fold.sql" with { type: "text" };
+import FREE_IDS from "./sql/free_ids.sql" with { type: "text" };
 import INBOX from "./sql/inbox.sql" with { type: "text" };
 import LOCKS from "./sql/locks.sql" with { type: "text" };
 import METADATA from "./sql/metadata.sql" with { type: "text" };
@@ -50,7 +51,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
   { parts: [FIND_IDS], isRequired: false },
   { parts: [CONTACTS, METADATA], isRequired: false },
-  { parts: [SESSION_NOTES, VERSIONS], isRequired: false },
+  { parts: [SESSION_NOTES, VERSIONS, FREE_IDS], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];
