@@ -57,7 +57,7 @@ function workerRow(worker: Worker): string[] {
     host ?? "-",
     sdk ?? "-",
     concurrency === null ? String(running) : `${running}/${concurrency}`,
-    handlers.map(({ name }) => name).join(","),
+    [...handlers.map(({ name }) => name), ...worker.fallback ? ["*"] : []].join(","),
     queues?.join(",") ?? "all",
     ...addedColumns(failedAttempts(worker)),
   ];

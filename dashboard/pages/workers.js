@@ -122,6 +122,7 @@ function workerRow(worker, load) {
         "span",
         {},
         handlers.map(({ name }, at) => [at > 0 && ", ", link(handlerPath(name), name)]),
+        worker.fallback && (handlers.length > 0 ? ", any other" : "any"),
       ),
       queues?.join(", ") ?? "all",
       concurrency === null ? count(running) : `${count(running)} of ${count(concurrency)}`,

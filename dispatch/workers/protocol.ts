@@ -31,6 +31,8 @@ export function scheduleQueueOf({ queue }: Pick<WorkerHandler, "queue">, key?: W
 export interface WorkerInfo {
   readonly id: string;
   readonly handlers: readonly WorkerHandler[];
+  /** It takes the jobs of its queues whatever their names, as far as its key allows these. */
+  readonly fallback?: true;
   /** Null: every queue that its key allows. */
   readonly queues: readonly string[] | null;
   readonly leaseMs: number;
@@ -246,6 +248,9 @@ export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
 
 /** Tells whether the worker takes such jobs. */
 export function takes(worker: WorkerInfo, { queue, name }: JobKind): boolean {
-  return handlerOf(worker, name) !== undefined && (worker.queues?.includes(queue) ?? true) &&
-    covers(worker.key.namespaces, queue);
+  const { fallback, queues, key } = worker;
+  const hasName = fallback
+    ? key.handlers?.includes(name) ?? true
+    : handlerOf(worker, name) !== undefined;
+  return hasName && (queues?.includes(queue) ?? true) && covers(key.namespaces, queue);
 }

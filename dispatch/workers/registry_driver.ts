@@ -87,8 +87,8 @@ export class WorkerRegistry {
   /** Some worker sends its requests to several nodes, as behind a load balancer. */
   doWorkersRoam = false;
   readonly #entries = new Map<string, Entry>();
-  /** Those that take jobs, by the names of their handlers. */
-  readonly #byHandler = new Map<string, Set<Entry>>();
+  /** Those that take jobs, by their {@link termsOf terms}. */
+  readonly #byTerm = new Map<string, Set<Entry>>();
   /** The nodes that have been told of all workers seen here, and when (monotonic, ms); the longest ago first. */
   readonly #informed = new Map<InstanceId, number>();
   /** The changes that are being gathered; undefined: the next is sent at once. */
@@ -144,12 +144,13 @@ export class WorkerRegistry {
     this.#listeners.push(listener);
   }
 
-  /** Tells whether a worker takes jobs of this name: from `queue`, or without one, from any. */
+  /** Tells whether a worker takes jobs of this name: from `queue`, or without one, by a handler of that name. */
   serves(name: string, queue?: string): boolean {
-    const entries = this.#byHandler.get(name);
-    if (entries === undefined || queue === undefined) return entries !== undefined;
+    if (queue === undefined) return this.#byTerm.has(name);
     const kind: JobKind = { queue, name };
-    for (const { worker } of entries) if (takes(worker, kind)) return true;
+    for (const term of [name, fallbackTermOf(queue)]) {
+      for (const { worker } of this.#byTerm.get(term) ?? []) if (takes(worker, kind)) return true;
+    }
     return false;
   }
 
@@ -266,8 +267,8 @@ export class WorkerRegistry {
     if (!isSame) entry.worker = worker; // (worker.WR1)
     if (isLater) entry.state = state;
     this.#count(entry, 1);
-    for (const { name } of entry.state === "working" ? worker.handlers : []) {
-      this.#byHandler.set(name, (this.#byHandler.get(name) ?? new Set()).add(entry));
+    for (const term of entry.state === "working" ? termsOf(worker) : []) {
+      this.#byTerm.set(term, (this.#byTerm.get(term) ?? new Set()).add(entry));
     }
     return { entry, changed: true };
   }
@@ -299,9 +300,9 @@ export class WorkerRegistry {
   }
 
   #unindex(entry: Entry): void {
-    for (const { name } of entry.worker.handlers) {
-      const entries = this.#byHandler.get(name);
-      if (entries?.delete(entry) && entries.size === 0) this.#byHandler.delete(name);
+    for (const term of termsOf(entry.worker)) {
+      const entries = this.#byTerm.get(term);
+      if (entries?.delete(entry) && entries.size === 0) this.#byTerm.delete(term);
     }
   }
 
@@ -426,6 +427,17 @@ export class WorkerRegistry {
     const validForMs = Math.max(0, leftMs) + 1.5 * this.#roundMs;
     return { worker, state, connectedAtMs, lastSeenAtMs, validForMs };
   }
+}
+
+/** The names of its handlers, and a term for each queue from which it takes any name. */
+function termsOf({ handlers, fallback, queues }: WorkerInfo): string[] {
+  const names = handlers.map(({ name }) => name);
+  return fallback ? names.concat(queues?.map(fallbackTermOf) ?? []) : names;
+}
+
+/** No handler's name has a space. */
+function fallbackTermOf(queue: string): string {
+  return `* ${queue}`;
 }
 
 /** Of a declaration's JSON. */

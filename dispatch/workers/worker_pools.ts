@@ -93,7 +93,8 @@ export class WorkerPools {
   /** True: it is the first of its fleet. */
   #join(worker: WorkerInfo): boolean {
     const names = worker.handlers.map(({ name }) => name).sort();
-    const signature = JSON.stringify([names, worker.queues?.toSorted(), worker.key.namespaces]);
+    const taken = worker.fallback ? { fallback: worker.key.handlers } : names;
+    const signature = JSON.stringify([taken, worker.queues?.toSorted(), worker.key.namespaces]);
     const known = this.#fleets.get(signature);
     const fleet = known ??
       { id: `f${fnv1a(signature)}`, number: ++this.#made, signature, worker, slots: 0 };

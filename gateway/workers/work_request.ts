@@ -95,17 +95,25 @@ const handlerSchema = z.strictObject({
 
 const workerSchema = z.strictObject({
   id: z.string().regex(/^[A-Za-z0-9._:-]{1,100}$/, ID_RULE),
-  handlers: z.array(handlerSchema).min(1, "must have a handler").max(HANDLERS_MAX).refine(
+  handlers: z.array(handlerSchema).max(HANDLERS_MAX).refine(
     (handlers) => new Set(handlers.map(({ name }) => name)).size === handlers.length,
     "must not have a name twice",
   ),
   queues: z.array(userDefinedName).min(1, "must have a queue, or be left out").max(100).optional(),
+  fallback: z.boolean().optional().meta({
+    description: "True: it also takes the jobs of its `queues` that have other names.",
+  }),
   leaseMs: whole(LEASE_MS.min, LEASE_MS.max).optional(),
   concurrency: counter(1).optional(),
   name: shownText,
   host: shownText,
   sdk: shownText,
   pid: counter(0).optional(),
+}).superRefine(({ handlers, fallback, queues }, context) => {
+  const refuse = (path: string, message: string) =>
+    context.addIssue({ code: "custom", path: [path], message });
+  if (!fallback && handlers.length === 0) refuse("handlers", "must have a handler");
+  if (fallback && queues === undefined) refuse("queues", "must be given with fallback");
 }).meta({ id: "WorkerDeclaration" });
 
 const declarationSchema = z.object({ worker: workerSchema });
@@ -420,6 +428,7 @@ function workerOf(
   return {
     id: declared.id,
     handlers,
+    ...(declared.fallback && { fallback: true }),
     queues: declared.queues ?? null,
     leaseMs: declared.leaseMs ?? LEASE_MS.standard,
     key: keyOf(principal),

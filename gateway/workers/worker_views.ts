@@ -133,6 +133,7 @@ const workerSchema = z.object({
   paused: z.boolean().meta({ description: "It gets no new jobs." }),
   key: z.string().meta({ description: "The name of its key." }),
   queues: z.array(z.string()).nullable().meta({ description: "Null: all that its key allows." }),
+  fallback: z.boolean().optional().meta({ description: "True: it takes jobs of any name." }),
   concurrency: z.int().nullable(),
   leaseMs: z.int(),
   handlers: z.array(z.object({

@@ -249,6 +249,7 @@ const TABLE = {
       [UNIQUE_KEY_KIND]: (snapshot) => decodeUniqueKey(snapshot).holder?.stage !== undefined,
     },
   },
+  "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "schedule-problems": {
     since: "0.5.0",

@@ -149,8 +149,9 @@ export class WorkerService {
     }
     // An older node that joins later must not cost running attempts their leases.
     const isRunning = reports.length > 0 || heartbeat !== undefined;
-    const mayPoll = versions.allows("workers");
-    if (!mayPoll && !isRunning) await requireFeature(this.#deps, "workers");
+    const feature = worker.fallback ? "worker-fallback" : "workers";
+    const mayPoll = versions.allows(feature);
+    if (!mayPoll && !isRunning) await requireFeature(this.#deps, feature);
     this.#admit(request, { isRunning });
     const applied = isRunning
       ? Promise.all([

@@ -55,6 +55,20 @@ nodeSuite("the worker library", {}, {
     assert.equal(load.most, 7);
   },
 
+  "gives the other names of its queues to its fallback": async (context) => {
+    await using own = await connect(context, {
+      queues: ["any-name"],
+      handlers: [defineJob({ name: "named", run: () => "handler" })],
+      fallback: (ctx, payload) => [ctx.name, payload],
+    });
+    const submit = (name: string, queue = "any-name") => own.client.submit(name, 7, { queue });
+    const elsewhere = await submit("unheard-of", "another");
+    assert.equal(await (await submit("named")).result(), "handler");
+    assert.deepEqual(await (await submit("unheard-of")).result(), ["unheard-of", 7]);
+    assert.equal((await elsewhere.get()).waiting?.reason, "handler-unknown");
+    await elsewhere.cancel();
+  },
+
   "follows a change of its concurrency, and a pause (worker.S2)": async (context) => {
     const gates: (() => void)[] = [];
     let most = 0;
@@ -305,6 +319,7 @@ Deno.test("createWorker says what is wrong with its options", () => {
     [{ middleware: () => {} }, /`middleware` must be a list/],
     [{ logger: () => {} }, /`logger` must have/],
     [{ handlers: [] }, /at least one handler/],
+    [{ fallback: () => {} }, /`fallback` must be a function, and needs `queues`/],
     [{ handlers: [undefined] }, /handlers\[0\] must be a handler/],
     [{ handlers: [handler, handler] }, /two handlers have the name "a"/],
     [{ handlers: [{ ...handler, timeout: "soon" }] }, /handler "a": `timeout`/],

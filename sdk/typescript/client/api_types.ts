@@ -4624,6 +4624,8 @@ export interface components {
                 readonly schedule?: unknown;
             }[];
             readonly queues?: readonly string[];
+            /** @description True: it also takes the jobs of its `queues` that have other names. */
+            readonly fallback?: boolean;
             readonly leaseMs?: number;
             readonly concurrency?: number;
             readonly name?: string;
@@ -4915,6 +4917,8 @@ export interface components {
             readonly key: string;
             /** @description Null: all that its key allows. */
             readonly queues: readonly string[] | null;
+            /** @description True: it takes jobs of any name. */
+            readonly fallback?: boolean;
             readonly concurrency: number | null;
             readonly leaseMs: number;
             readonly handlers: readonly {

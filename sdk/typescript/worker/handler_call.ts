@@ -29,14 +29,14 @@ export class HandlerCall {
   }
 
   run(ctx: HandlerContext, payload: unknown): unknown {
-    const { handlers, middleware } = this.#settings;
+    const { handlers, fallback, middleware } = this.#settings;
     const begun = this.begun = { ctx, payload, context: new AsyncResource("OrreryCall") };
     const callHandler = () => {
       const { name } = this.attempt;
-      const handler = handlers.get(name);
-      if (handler === undefined) throw new Error(`this worker has no handler "${name}"`);
+      const run = handlers.get(name)?.run ?? fallback;
+      if (run === undefined) throw new Error(`this worker has no handler "${name}"`);
       if (middleware.length > 0) begun.context = new AsyncResource("OrreryCall");
-      return handler.run(ctx, payload);
+      return run(ctx, payload);
     };
     if (middleware.length > 0) this.#chain = new MiddlewareChain(middleware, callHandler);
     const run = () => this.#chain === undefined ? callHandler() : this.#chain.run(ctx, payload);

@@ -18,6 +18,8 @@ export interface WorkerOptions {
   readonly key?: string | undefined;
   /** What `defineJob` returned, for each name of jobs that this worker runs. */
   readonly handlers: readonly JobDefinition<never>[];
+  /** Runs the jobs of `queues` that no handler has the name of. With it, `handlers` may be empty. */
+  readonly fallback?: ((ctx: HandlerContext, payload: unknown) => unknown) | undefined;
   /** How many jobs run at once, 1 to 10,000. Default: 10. */
   readonly concurrency?: number | undefined;
   /** Takes jobs only from these queues. Default: from every queue that the key allows. */

@@ -342,26 +342,33 @@ export class Session {
   }
 }
 
-/** A node before 0.6.0 takes the job options of handlers and their schedules for unknown fields. */
+/** A node before 0.6.0 takes `fallback`, and the job options of handlers and their schedules, for unknown fields. */
 function withUpgradeAdvice(error: RefusedError): RefusedError {
   const options: readonly string[] = [...DEFAULT_OPTIONS, "retry", "timeout"];
-  const isTooOld = error.problem.errors?.some(({ path, message }) =>
-    message.startsWith("unknown field") &&
-    options.includes(/^worker\.handlers\[\d+\]\.(?:schedule\.)?(\w+)$/.exec(path)?.[1] ?? "")
+  const unknown = error.problem.errors?.filter(({ message }) =>
+    message.startsWith("unknown field")
   );
+  const lacksFallback = unknown?.some(({ path }) => path === "worker.fallback");
+  const isTooOld = lacksFallback ||
+    unknown?.some(({ path }) =>
+      options.includes(/^worker\.handlers\[\d+\]\.(?:schedule\.)?(\w+)$/.exec(path)?.[1] ?? "")
+    );
   if (!isTooOld) return error;
-  const detail = "this node doesn't know the job options of handlers and of their schedules: " +
-    "upgrade all nodes to 0.6.0 or later";
+  const what = lacksFallback
+    ? "workers that take jobs of any name"
+    : "the job options of handlers and of their schedules";
+  const detail = `this node doesn't know ${what}: upgrade all nodes to 0.6.0 or later`;
   return new RefusedError({ ...error.problem, detail });
 }
 
 /** The session's declaration. */
 function introductionOf(
-  { handlers, queues, leaseMs, concurrency, name }: Settings,
+  { handlers, fallback, queues, leaseMs, concurrency, name }: Settings,
 ): { readonly id: string; readonly [field: string]: unknown } {
   return {
     id: `${randomBytes(8).toString("hex")}_in_${processMark()}`,
     handlers: Array.from(handlers.values(), declarationOf),
+    fallback: fallback && true,
     queues,
     leaseMs,
     concurrency,

@@ -21,6 +21,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "url",
   "key",
   "handlers",
+  "fallback",
   "concurrency",
   "queues",
   "lease",
@@ -44,6 +45,7 @@ export interface Settings {
   readonly urls: readonly string[];
   readonly key: string | undefined;
   readonly handlers: ReadonlyMap<string, Handler>;
+  readonly fallback: WorkerOptions["fallback"];
   readonly concurrency: number;
   readonly queues: readonly string[] | undefined;
   readonly leaseMs: number;
@@ -98,11 +100,21 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     }
   };
   const middleware = checkedMiddleware(options.middleware, "createWorker");
+  const { fallback } = options;
+  check(
+    fallback === undefined || typeof fallback === "function" && queues !== undefined,
+    "`fallback` must be a function, and needs `queues`",
+  );
+  check(
+    Array.isArray(options.handlers) && (options.handlers.length > 0 || fallback !== undefined),
+    "`handlers` must be a list of at least one handler from defineJob",
+  );
   const handlers = handlersOf(options.handlers, warn);
   return {
     urls,
     key: key || undefined,
     handlers,
+    fallback,
     concurrency,
     queues,
     leaseMs,
@@ -145,10 +157,6 @@ function handlersOf(
   definitions: readonly AnyJob[],
   warn: Settings["warn"],
 ): Map<string, Handler> {
-  check(
-    Array.isArray(definitions) && definitions.length > 0,
-    "`handlers` must be a list of at least one handler from defineJob",
-  );
   const handlers = new Map<string, Handler>();
   definitions.forEach((definition, at) => {
     check(
