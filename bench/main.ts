@@ -13,7 +13,13 @@
  * @module
  */
 import { CASE_JOBS, compare } from "./application/comparison.ts";
-import { measureFleet, measureGrowth, measureScaling, STEADY } from "./application/fleet.ts";
+import {
+  measureBullMqClasses,
+  measureFleet,
+  measureGrowth,
+  measureScaling,
+  STEADY,
+} from "./application/fleet.ts";
 import { measureLag } from "./application/lag.ts";
 import type { CaseName } from "./application/program/cases.ts";
 import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./application/project.ts";
@@ -44,6 +50,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   /** A fleet of small workers beside a peer: with all jobs submitted at once, and with jobs that arrive one by one. */
   "backlog": measureFleet,
   "steady": (options) => measureFleet(options, STEADY),
+  /** The same backlog through `orrery/bullmq`, beside the client and the worker. */
+  "backlog-bullmq": measureBullMqClasses,
   /** What a fleet's job costs with many handlers, queues, tenants, nodes or processes of workers, and with one. */
   "fleet-handlers": (options) => measureGrowth(options, { what: "handlers", fleets: [{}] }),
   "fleet-queues": (options) =>

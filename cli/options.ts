@@ -185,6 +185,7 @@ export const OPTIONS = {
   "user": text("NAME", "import this user's lines from a system crontab, as in /etc/cron.d"),
   "home": text("FOLDER", "working directory for the crontab's commands; default: your $HOME"),
   "force": flag("import even if workers are still connected; jobs may run twice"),
+  "keep-ids": flag("keep the ids, names and options of BullMQ's jobs, for orrery/bullmq"),
   "decimal": text("point|comma", "decimal separator of the numbers in a table"),
   "column": list("TITLE=FIELD", "rename a column, as in Email=payload.email; - leaves it out"),
   "sheet": text("NAME", "sheet to import from a workbook with several sheets"),

@@ -23,7 +23,7 @@ const BUILDERS: readonly Builder[] = [
   {
     kind: "npm",
     command: ["npm", "pack", "--loglevel=warn", "--pack-destination"],
-    folders: ["sdk/npm", "."],
+    folders: ["sdk/npm", "sdk/npm-bullmq", "."],
   },
   {
     kind: "python",

@@ -13,5 +13,5 @@ await Deno.remove(DIST, { recursive: true }).catch(() => {});
 await writeDist(DIST);
 await writeEntries(DIST, {
   esm: [ENTRIES.worker],
-  commonJs: [ENTRIES.main, "gateway/client.ts", ENTRIES.worker, ENTRIES.testing],
+  commonJs: [ENTRIES.main, "gateway/client.ts", ENTRIES.worker, ENTRIES.bullmq, ENTRIES.testing],
 });

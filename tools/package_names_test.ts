@@ -8,12 +8,12 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const FILES = readSourceFiles(ROOT, [""]).filter(({ path }) =>
   !/(_test\.ts|\.png|\.tgz)$/.test(path)
 );
-const NAME = String.raw`["']?orrery(-sdk|[-_]server)?(?![\w./-])`;
+const NAME = String.raw`["']?orrery(-sdk|-bullmq|[-_]server)?(?![\w./-])`;
 const FETCHES = [
   String.raw`\b(npx|bunx|pnpx|uvx|dlx|pipx run|npm exec)( (?!--no-install)-\S+)* ${NAME}`,
   String.raw`\b(npm|pnpm|yarn|bun|deno|pip3?|pipx|uv|poetry) (i|install|add)( [-@\w./]+)* ${NAME}`,
   String.raw`\bnpm:${NAME}`,
-  String.raw`"orrery(-sdk)?": *"([\d^~*]|latest)`,
+  String.raw`"orrery(-sdk|-bullmq)?": *"([\d^~*]|latest)`,
   String.raw`^orrery([-_]server)? *[=~<>]=`,
 ].map((pattern) => new RegExp(pattern));
 

@@ -32,18 +32,21 @@ Deno.test("package.json has the version of deno.json, and the packages that the 
   assert.deepEqual(named, pins);
 });
 
-Deno.test("both packages are built with the Deno that orrery brings", () => {
+Deno.test("all packages are built with the Deno that orrery brings", () => {
   const { deno } = read("package.json").optionalDependencies;
-  for (const path of ["package.json", "sdk/npm/package.json"]) {
+  for (const path of ["package.json", "sdk/npm/package.json", "sdk/npm-bullmq/package.json"]) {
     assert.ok(read(path).scripts.prepare.includes(` deno@${deno} `), path);
   }
 });
 
-Deno.test("orrery-sdk has the version of orrery, and the same version of its one dependency", () => {
+Deno.test("the libraries have the version of orrery, and the same version of their one dependency", () => {
   const { version, dependencies } = read("package.json");
-  const sdk = read("sdk/npm/package.json");
-  assert.equal(sdk.version, version);
-  assert.deepEqual(sdk.dependencies, { "eventsource-parser": dependencies["eventsource-parser"] });
+  for (const sdk of ["sdk/npm/package.json", "sdk/npm-bullmq/package.json"].map(read)) {
+    assert.equal(sdk.version, version);
+    assert.deepEqual(sdk.dependencies, {
+      "eventsource-parser": dependencies["eventsource-parser"],
+    });
+  }
 });
 
 Deno.test("the wheel has the version and the Deno of orrery, and no other dependency", () => {

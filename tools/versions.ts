@@ -11,6 +11,7 @@ const IN_TOML = /^version = "(.*)"/m;
 export const VERSION_FILES: Readonly<Record<string, RegExp>> = {
   "package.json": IN_JSON,
   "sdk/npm/package.json": IN_JSON,
+  "sdk/npm-bullmq/package.json": IN_JSON,
   "sdk/python/pyproject.toml": IN_TOML,
   "sdk/python/src/orrery/_version.py": /^__version__ = "(.*)"/m,
   "sdk/python-server/pyproject.toml": IN_TOML,

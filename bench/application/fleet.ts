@@ -38,6 +38,22 @@ export async function measureFleet(
   ];
 }
 
+/** Compares a backlog through `orrery/bullmq` with one through the client and the worker. Returns a Markdown table. */
+export async function measureBullMqClasses(options: BenchOptions): Promise<string[]> {
+  const shape = shapeOf(options, {});
+  if (shape.queues > 1 || shape.tenants > 0 || shape.nodes > 1 || shape.primaries > 1) {
+    throw new Error("backlog-bullmq has one queue, one node and one primary, and no tenants");
+  }
+  const common = { build: CHECKOUT, shape };
+  const all: Contestant[] = [
+    { ...common, title: "orrery/bullmq", program: "orrery-bullmq", runs: [] },
+    { ...common, title: "worker", program: "worker", runs: [] },
+  ];
+  const unfinished = await takeTurns(all, options);
+  const table = figureTable(figuresOf(shape, options), all, [[all[0], all[1]]]);
+  return [heading(shape, options), ...table, ...unfinished];
+}
+
 /** Compares each of these fleets with the same that has only one of `what`. Returns a Markdown table for each. */
 export async function measureGrowth(
   options: BenchOptions,

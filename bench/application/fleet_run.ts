@@ -17,7 +17,7 @@ const COUNT_EVERY_MS = 20;
 const ROUND_MS_MAX = 180_000;
 
 export interface Fleet {
-  readonly program: "worker" | "bullmq" | "graphile-worker";
+  readonly program: "worker" | "orrery-bullmq" | "bullmq" | "graphile-worker";
   readonly build: Build;
   readonly shape: Shape;
 }

@@ -17,7 +17,7 @@ import type { Requests, SideName } from "./program/main.ts";
 import { type Build, CHECKOUT } from "./project.ts";
 import type { Store } from "./stores.ts";
 
-/** A peer, or Orrery with its jobs in the handlers folder or in a worker. */
+/** A peer, or Orrery with its jobs in the handlers folder, in a worker, or behind BullMQ's classes. */
 export type ProgramName = Exclude<SideName, "orrery"> | "folder" | "worker";
 
 interface StartOptions {
@@ -60,8 +60,11 @@ export class Installation implements AsyncDisposable {
   ): Promise<Installation> {
     const network = new Network(fleet?.far ?? 0);
     const storeUrl = await network.distant(store.url);
-    const isOrrery = program === "folder" || program === "worker";
-    const handlers = program === "worker" ? ["--handlers", await emptyFolder(build)] : [];
+    const side = program === "folder" || program === "worker" ? "orrery" : program;
+    const isOrrery = side === "orrery" || side === "orrery-bullmq";
+    const handlers = isOrrery && program !== "folder"
+      ? ["--handlers", await emptyFolder(build)]
+      : [];
     const nodes = isOrrery
       ? await startNodes(storeUrl, { count, more: [...handlers, ...store.flags ?? []], build, env })
       : [];
@@ -69,8 +72,7 @@ export class Installation implements AsyncDisposable {
       ? [await network.balance(nodes.map(({ url }) => url))]
       : nodes.map(({ url }) => url.origin);
     const urls = isOrrery ? await Array.fromAsync(near, (url) => network.distant(url)) : [storeUrl];
-    const application = (some: readonly string[]) =>
-      new Application(isOrrery ? "orrery" : program, some.join(), build);
+    const application = (some: readonly string[]) => new Application(side, some.join(), build);
     const processes = program === "folder" ? 0 : fleet?.processes ?? 1;
     const workers = Array.from({ length: processes }, () => application(urls));
     const producer = application(urls.slice(0, fleet?.ingress || urls.length));

@@ -74,6 +74,8 @@ export interface StoreOptions extends SourceOptions {
   readonly name?: string | undefined;
   /** Of Redis keys, or the schema of PostgreSQL. */
   readonly prefix?: string | undefined;
+  /** BullMQ's jobs are written as `orrery/bullmq` would have written them. */
+  readonly keepIds?: boolean | undefined;
   readonly nowMs: number;
 }
 

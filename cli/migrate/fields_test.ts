@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
 import { simpleName } from "../../gateway/schemas/fields.ts";
-import { idOf, libraryCron, nameOf, priorityOf, ranked } from "./fields.ts";
+import { idOf, libraryCron, nameOf } from "../../sdk/typescript/foreign.ts";
+import { priorityOf, ranked } from "./fields.ts";
 
 Deno.test("idOf() and nameOf() make a valid name of any text, and idOf() keeps texts apart", () => {
   const texts = fc.oneof(

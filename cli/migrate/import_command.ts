@@ -11,7 +11,7 @@ const SOURCE_OPTIONS = {
   "jobs": ["name", "timezone", "decimal", "text", "column", "sheet", "batch"],
   "crontab": ["timezone", "queue", "user", "home"],
   "sidekiq": ["timezone"],
-  "bullmq": ["timezone", "queue", "name", "prefix", "force"],
+  "bullmq": ["timezone", "queue", "name", "prefix", "force", "keep-ids"],
   "pg-boss": ["queue", "name", "prefix", "force"],
 } as const satisfies Readonly<Record<string, readonly OptionName[]>>;
 
@@ -26,6 +26,9 @@ const run: RunProgram = async (plan, world) => {
   const stray = ALL_OPTIONS.find((option) => option in values && !own.includes(option));
   if (stray !== undefined) {
     throw new Error(`import does not accept --${stray} with --source ${source}`);
+  }
+  if (values["keep-ids"] && (values.name ?? values["id-prefix"]) !== undefined) {
+    throw new Error("--keep-ids keeps the jobs' names and ids: leave out --name and --id-prefix");
   }
   if (operand.includes("://") && source !== sourceOf(operand)) {
     throw new Error(`the URL does not match --source ${source}`);
@@ -64,6 +67,7 @@ export const IMPORT_COMMAND: ProgramCommand = {
     "import customers.csv --name send-invoice --dry-run",
     "import orders.xlsx --sheet March --name ship --column Email=payload.email",
     "import redis://localhost:6379 --timezone UTC --dry-run",
+    "import redis://localhost:6379 --timezone UTC --keep-ids",
     "import postgres://app@localhost/shop",
     "import config/schedule.yml --source sidekiq --timezone UTC",
     "import - --source crontab --timezone Europe/Berlin",

@@ -127,7 +127,7 @@ export class Importer {
   async #flush(): Promise<void> {
     const entries = this.#jobs.splice(0);
     if (entries.length === 0) return;
-    const jobs = entries.map(({ id, job }) => ({ ...job, id, retention: RETENTION }));
+    const jobs = entries.map(({ id, job }) => ({ retention: RETENTION, ...job, id }));
     if (this.report.dryRun) {
       const ask = await rehearsal();
       for (const [at, entry] of entries.entries()) {

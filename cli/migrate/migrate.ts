@@ -65,7 +65,8 @@ async function entriesOf(
 ): Promise<Iterable<Entry> | AsyncIterable<Entry>> {
   const { timezone, queue, name, prefix, user, home, "id-prefix": idPrefix = `${source}:` } =
     values;
-  const options = { idPrefix, timezone, queue, name, prefix, nowMs: world.wallMs() };
+  const keepIds = values["keep-ids"];
+  const options = { idPrefix, timezone, queue, name, prefix, keepIds, nowMs: world.wallMs() };
   const text = operand.includes("://") ? operand : await textOf(operand, world);
   switch (source) {
     case "crontab": {

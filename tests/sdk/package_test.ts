@@ -14,6 +14,7 @@ import {
 } from "../support/installed_library.ts";
 import { OtlpCollector } from "../support/otlp_collector.ts";
 import { brokenLinks, readPages } from "../../tools/manual_links.ts";
+import { checkNestjs } from "./bullmq/nestjs.ts";
 import { BUILD, NewMachine, readyUrl } from "./new_machine.ts";
 import { checkNextjs, NEXT_PACKAGES } from "./nextjs.ts";
 import { checkSentry, SENTRY_PACKAGE } from "./sentry.ts";
@@ -60,6 +61,15 @@ const { defineJob } = require("orrery/worker");
 const handlers = [defineJob({ name: "no", run: () => Promise.reject(new Error("no")) })];
 createTestNode({ handlers }).client.submit("no").then((job) => job.result())
   .catch((error) => console.log(error instanceof JobNotCompletedError));`;
+/** `orrery/bullmq`, as CommonJS and as an ES module. */
+const bullMqUse = (name: string) =>
+  `async function use({ Queue, Worker }) {
+  const connection = { url: process.argv[1] };
+  const worker = new Worker("classes", () => "ran", { connection });
+  const job = await new Queue("classes", { connection }).add("any");
+  return await job.waitUntilFinished().finally(() => worker.close());
+}
+use(require("${name}/bullmq")).then(async (first) => console.log(first, await use(await import("${name}/bullmq"))));`;
 const HANDLER = `import { greet } from "greet";
 import { defineJob } from "orrery";
 import "@/service";
@@ -110,7 +120,11 @@ Deno.test({
       const clone = await Deno.realPath(await machine.clone());
       const tarball = `${clone}/artefacts/packages/orrery-${VERSION}.tgz`;
       const sdkTarball = `${clone}/artefacts/packages/orrery-sdk-${VERSION}.tgz`;
-      assert.equal(await run(clone, ...BUILD, "npm"), `${sdkTarball}\n${tarball}\n`);
+      const bullMqTarball = `${clone}/artefacts/packages/orrery-bullmq-${VERSION}.tgz`;
+      assert.equal(
+        await run(clone, ...BUILD, "npm"),
+        `${sdkTarball}\n${bullMqTarball}\n${tarball}\n`,
+      );
       await writeProject(dir);
       await run(dir, "npm", "install", ...INSTALL, tarball, "./greet");
       const installed = await stampsOf(machine, `${dir}/node_modules/orrery`);
@@ -236,6 +250,13 @@ Deno.test({
       await test.step("client and worker compile and run under each module setting", async () => {
         await checkModuleKinds(library(dir, "orrery"));
       });
+      await test.step("orrery-bullmq takes BullMQ's place under @nestjs/bullmq", async () => {
+        const app = await machine.emptyFolder();
+        await checkNestjs(
+          { dir: app, tarball: bullMqTarball, url },
+          (...command) => run(app, ...command),
+        );
+      });
       await test.step("orrery-sdk has them and the test node without the server", async () => {
         const app = `${dir}/application`;
         await Deno.mkdir(app);
@@ -245,6 +266,9 @@ Deno.test({
         await checkModuleKinds(library(app, "orrery-sdk"));
         checkDefinitionUses(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));
+        for (const [name, cwd] of [["orrery", dir], ["orrery-sdk", app]] as const) {
+          assert.equal(await run(cwd, "node", "-e", bullMqUse(name), url), "ran ran\n");
+        }
         await Deno.writeTextFile(`${app}/workflow.mjs`, WORKFLOW_TEST);
         assert.equal(await run(app, "node", "workflow.mjs"), WORKFLOW_OUTPUT);
         await Deno.writeTextFile(

@@ -99,6 +99,18 @@ export const LAYERS: readonly Layer[] = [
     ],
   },
   {
+    name: "BullMQ's classes",
+    files: ["sdk/typescript/bullmq.ts", "sdk/typescript/bullmq/**"],
+    // (bullmq.B1)
+    mayImport: [
+      "sdk/typescript/bullmq/**",
+      "sdk/typescript/client.ts",
+      "sdk/typescript/client/handler_types.ts",
+      "sdk/typescript/foreign.ts",
+      "sdk/typescript/worker.ts",
+    ],
+  },
+  {
     name: "client",
     files: ["sdk/**"],
     mayImport: [

@@ -14,11 +14,14 @@ export const ENTRIES = {
   main: "mod.ts",
   client: "sdk/typescript/client.ts",
   worker: "sdk/typescript/worker.ts",
+  bullmq: "sdk/typescript/bullmq.ts",
   testing: "testing.ts",
 } as const;
 
 /** Their types are written without reading their imports, which would bring in code that users never see. */
-const DECLARED_ALONE: readonly string[] = [ENTRIES.worker, ENTRIES.testing];
+const DECLARED_ALONE: readonly string[] = [ENTRIES.worker, ENTRIES.bullmq, ENTRIES.testing];
+/** The same goes for the parts of `orrery/bullmq`, which import the worker and modules of Node.js. */
+const BULLMQ_PARTS = "sdk/typescript/bullmq";
 /** What the types of the worker refer to. */
 const WORKER_TYPES = "sdk/typescript/worker/options.ts";
 /** Names of modules, in imports and in texts that become URLs. */
@@ -104,7 +107,9 @@ function declarationsOf(entries: readonly string[]): Map<string, string> {
     ...ts.getPreEmitDiagnostics(program),
     ...program.emit(undefined, (path, text) => texts.set(path, text)).diagnostics,
   ];
-  for (const fileName of entries.filter((entry) => DECLARED_ALONE.includes(entry))) {
+  const parts = Array.from(Deno.readDirSync(BULLMQ_PARTS), ({ name }) => `${BULLMQ_PARTS}/${name}`)
+    .filter((path) => !path.endsWith("_test.ts"));
+  for (const fileName of [...entries.filter((entry) => DECLARED_ALONE.includes(entry)), ...parts]) {
     const { outputText, diagnostics = [] } = ts.transpileDeclaration(
       Deno.readTextFileSync(fileName),
       { fileName, compilerOptions: OPTIONS, reportDiagnostics: true },

@@ -10,7 +10,7 @@ const DIST = "sdk/npm/dist";
 
 Deno.chdir(new URL("../..", import.meta.url));
 await Deno.remove(DIST, { recursive: true }).catch(() => {});
-const entries = [ENTRIES.main, ENTRIES.client, ENTRIES.worker];
+const entries = [ENTRIES.main, ENTRIES.client, ENTRIES.worker, ENTRIES.bullmq];
 await writeEntries(DIST, { esm: entries, commonJs: entries, typed: [ENTRIES.testing] });
 await writeTestNode(DIST);
 Deno.copyFileSync("LICENSE", `${DIST}/LICENSE`);

@@ -1,5 +1,5 @@
 /**
- * BullMQ, with its defaults.
+ * BullMQ with its defaults, and the same program on `orrery/bullmq`.
  *
  * @module
  */
@@ -31,9 +31,9 @@ interface BullMq {
   readonly Worker: new (name: string, run: (job: Job) => unknown, options: object) => Connected;
 }
 
-export const bullmq: Side = {
+const sideOf = (library: string): Side => ({
   async connect(url) {
-    const { Queue, QueueEvents } = await installed<BullMq>("bullmq");
+    const { Queue, QueueEvents } = await installed<BullMq>(library);
     const queue = new Queue("bench", { connection: { url } });
     let events: Connected | undefined;
     return {
@@ -60,7 +60,7 @@ export const bullmq: Side = {
   },
 
   async work(url) {
-    const { Worker } = await installed<BullMq>("bullmq");
+    const { Worker } = await installed<BullMq>(library);
     const run = (job: Job) => handle(job.data, (line) => job.log(line));
     const worker = new Worker("bench", run, { connection: { url }, concurrency: CONCURRENCY });
     await worker.waitUntilReady();
@@ -68,8 +68,11 @@ export const bullmq: Side = {
   },
 
   async join(url, { slots, run }) {
-    const { Worker } = await installed<BullMq>("bullmq");
+    const { Worker } = await installed<BullMq>(library);
     const options = { connection: { url }, concurrency: slots };
     await new Worker("bench", (job) => run(job.data), options).waitUntilReady();
   },
-};
+});
+
+export const bullmq = sideOf("bullmq");
+export const orreryBullmq = sideOf("orrery/bullmq");

@@ -7,7 +7,7 @@ import process from "node:process";
 import { serveRequests } from "../../harness/process.ts";
 import { agenda } from "./agenda.ts";
 import { beeQueue } from "./bee_queue.ts";
-import { bullmq } from "./bullmq.ts";
+import { bullmq, orreryBullmq } from "./bullmq.ts";
 import {
   addAll,
   type CaseName,
@@ -27,6 +27,7 @@ import type { Producer, Route, Side } from "./side.ts";
 const SIDES = {
   orrery,
   bullmq,
+  "orrery-bullmq": orreryBullmq,
   "bee-queue": beeQueue,
   "graphile-worker": graphileWorker,
   "pg-boss": pgBoss,

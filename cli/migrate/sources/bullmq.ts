@@ -160,7 +160,7 @@ async function* queueOf(
     repeats.set(repeat.id, { ...repeat, next: { id, hash: await redis.hgetall(key(id)) } });
   }
   const context = { ...options, levels: ranked(levels), repeats };
-  yield* queueEntries(queue, await redis.hgetall(key("meta")));
+  yield* queueEntries(await redis.hgetall(key("meta")), context);
   for (const repeat of repeats.values()) yield repeatEntry(repeat, context);
   for await (const [job, hash] of paged<Hash>(redis, listed, ({ id }) => ["hgetall", key(id)])) {
     const isRunning = job.state === "stalled" && await redis.exists(key(`${job.id}:lock`)) === 1;

@@ -3,23 +3,25 @@
  *
  * Intuition: whatever repeats has one job waiting for its next time. That job knows the data and options, which
  * repeatable jobs keep nowhere else.
+ *
+ * Not here: a job's fields with `--keep-ids` (bullmq_kept.ts).
  * @module
  */
 import { parseAsWritten } from "../../../runtime/json/numbers.ts";
+import { rateOf } from "../../../sdk/typescript/bullmq/job_fields.ts";
+import {
+  labelOf as keyLabelOf,
+  queueNameOf,
+  scheduleIdOf,
+  storedIdOf,
+} from "../../../sdk/typescript/bullmq/names.ts";
+import { OVERLAP } from "../../../sdk/typescript/bullmq/schedulers.ts";
 import type { Document } from "../../../sdk/typescript/client.ts";
 import { given, givenAny } from "../../command.ts";
 import { type Entry, entryOf, type JobFields, type StoreOptions, Unsupported } from "../entry.ts";
-import {
-  attemptsOf,
-  hashOf,
-  idOf,
-  instantOf,
-  libraryCron,
-  nameOf,
-  priorityOf,
-  WEEK_MS,
-  zoneOf,
-} from "../fields.ts";
+import { idOf, libraryCron, nameOf } from "../../../sdk/typescript/foreign.ts";
+import { attemptsOf, instantOf, priorityOf, WEEK_MS, zoneOf } from "../fields.ts";
+import { keptFieldsOf, keptTemplateOf } from "./bullmq_kept.ts";
 
 /** A hash of Redis; empty where there is none. */
 export type Hash = Readonly<Record<string, string | undefined>>;
@@ -66,15 +68,16 @@ export function urgencyOf(priority: string | null | undefined): number {
 }
 
 /** The settings of a queue, if it has any. */
-export function queueEntries(queue: string, { paused, concurrency, max, duration }: Hash): Entry[] {
-  // A rate's span is at least a second.
-  const spans = Math.ceil(1_000 / Number(duration));
+export function queueEntries(
+  { paused, concurrency, max, duration }: Hash,
+  context: QueueContext,
+): Entry[] {
   const settings = givenAny({
     paused: paused && true,
     concurrency: concurrency && Number(concurrency),
-    rate: max && duration && { limit: Number(max) * spans, per: Number(duration) * spans },
+    rate: max && duration && rateOf(Number(max), Number(duration)),
   });
-  const id = nameOf(queue);
+  const [queue, id] = [context.queue, queueOf(context)];
   const notes = paused ? [`is paused here too, until: orrery queue ${id} --resume`] : [];
   return settings === undefined ? [] : [{ kind: "queue", from: queue, id, settings, notes }];
 }
@@ -87,7 +90,7 @@ export function jobEntry(
   },
   context: QueueContext,
 ): Entry {
-  const { queue, idPrefix, repeats } = context;
+  const { queue, idPrefix, repeats, keepIds, nowMs } = context;
   const from = `${queue}/${id}`;
   return entryOf(from, () => {
     if (hash["timestamp"] === undefined) throw new Unsupported("is listed, but was removed");
@@ -95,7 +98,12 @@ export function jobEntry(
     if (state === "waiting-children" || hash["parentKey"] !== undefined) {
       throw new Unsupported("is part of a flow: let BullMQ finish it, or submit it as a flow");
     }
-    const notes = hash["deid"] === undefined ? [] : ["its deduplication id is not imported"];
+    const notes = hash["deid"] === undefined || keepIds
+      ? []
+      : ["its deduplication id is not imported"];
+    const fields = keepIds
+      ? keptFieldsOf(hash, { queue: queueOf(context), nowMs, notes })
+      : fieldsOf(hash, { context, notes });
     const repeat = repeats.get(hash["rjk"] ?? "");
     const isFire = repeat?.next?.id === id && laterFires(hash) > 0;
     return {
@@ -103,8 +111,10 @@ export function jobEntry(
       from,
       notes,
       group: `${queue}, ${state}`,
-      id: idPrefix + idOf(`${nameOf(queue)}:${id}:${hash["timestamp"]}`),
-      job: { ...fieldsOf(hash, { context, notes }), runAt: instantOf(atMs) },
+      id: keepIds
+        ? storedIdOf(queueOf(context), id)
+        : idPrefix + idOf(`${nameOf(queue)}:${id}:${hash["timestamp"]}`),
+      job: { ...fields, runAt: instantOf(atMs) },
       ...(isFire && { fire: { scheduleId: scheduleId(repeat, context), atMs: dueMs(repeat) } }),
     };
   });
@@ -120,21 +130,26 @@ export function repeatEntry(repeat: Repeat, context: QueueContext): Entry {
     const { hash } = repeat.next;
     if (laterFires(hash) <= 0) return { kind: "note", from, text: "only its last job is left" };
     const notes: string[] = [];
-    const job = fieldsOf({ ...hash, data: repeat.hash["data"] ?? hash["data"] }, {
-      context,
-      notes,
-    });
+    const template = { ...hash, data: repeat.hash["data"] ?? hash["data"] };
+    const job = context.keepIds
+      ? keptTemplateOf(template, { queue: queueOf(context), notes })
+      : fieldsOf(template, { context, notes });
     const timing = timingOf(repeat, context);
     return { kind: "schedule", from, id: scheduleId(repeat, context), timing, job, notes };
   });
 }
 
-/** The key of a repeatable job is a hash, which tells people nothing. */
-function labelOf({ id, hash }: Repeat): string {
-  return /^[\da-f]{32}$/.test(id) ? `${nameOf(hash["name"] ?? id)}-${hashOf(id)}` : id;
+function queueOf({ queue, prefix, keepIds }: QueueContext): string {
+  return keepIds ? queueNameOf(queue, prefix) : nameOf(queue);
 }
 
-function scheduleId(repeat: Repeat, { idPrefix, queue }: QueueContext): string {
+function labelOf({ id, hash }: Repeat): string {
+  return keyLabelOf(id, hash["name"] ?? id);
+}
+
+function scheduleId(repeat: Repeat, context: QueueContext): string {
+  const { idPrefix, queue, keepIds } = context;
+  if (keepIds) return scheduleIdOf(queueOf(context), labelOf(repeat));
   return idPrefix + idOf(`${nameOf(queue)}:${labelOf(repeat)}`);
 }
 
@@ -164,7 +179,7 @@ function timingOf(repeat: Repeat, context: QueueContext): Document {
     startAt: instantOf(dueMs(repeat)),
     endAt: endDate ? instantOf(endDate) : undefined,
     count: Number.isFinite(count) ? count : undefined,
-    overlap: "allow",
+    overlap: context.keepIds ? OVERLAP : "allow",
   });
 }
 

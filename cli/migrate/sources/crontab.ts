@@ -11,7 +11,8 @@ import { LINE_END } from "../../../runtime/files/text.ts";
 import { given, givenAny } from "../../command.ts";
 import { FileError } from "../../../services/import/file_error.ts";
 import { type Entry, entryOf, type SourceOptions, Unsupported } from "../entry.ts";
-import { hashOf, zoneOf } from "../fields.ts";
+import { hashOf } from "../../../sdk/typescript/foreign.ts";
+import { zoneOf } from "../fields.ts";
 
 /** How a crontab is read. */
 export interface CrontabOptions extends SourceOptions {

@@ -8,7 +8,7 @@
  * @module
  */
 import { Unsupported } from "../entry.ts";
-import { libraryCron } from "../fields.ts";
+import { libraryCron } from "../../../sdk/typescript/foreign.ts";
 
 interface Field {
   readonly min: number;

@@ -6,15 +6,8 @@ import { parseAsWritten } from "../../../runtime/json/numbers.ts";
 import type { Document } from "../../../sdk/typescript/client.ts";
 import { given } from "../../command.ts";
 import { type Entry, entryOf, type JobFields, type StoreOptions, Unsupported } from "../entry.ts";
-import {
-  attemptsOf,
-  idOf,
-  instantOf,
-  libraryCron,
-  nameOf,
-  priorityOf,
-  WEEK_MS,
-} from "../fields.ts";
+import { idOf, libraryCron, nameOf } from "../../../sdk/typescript/foreign.ts";
+import { attemptsOf, instantOf, priorityOf, WEEK_MS } from "../fields.ts";
 
 type Columns<Name extends string, Value> = Readonly<Partial<Record<Name, Value>>>;
 

@@ -11,7 +11,8 @@ import { FileError } from "../../../services/import/file_error.ts";
 import { timeOf } from "../../../services/import/times.ts";
 import { readYaml } from "../../../services/import/yaml.ts";
 import { type Entry, entryOf, type JobFields, type SourceOptions, Unsupported } from "../entry.ts";
-import { attemptsOf, idOf, nameOf, zoneOf } from "../fields.ts";
+import { idOf, nameOf } from "../../../sdk/typescript/foreign.ts";
+import { attemptsOf, zoneOf } from "../fields.ts";
 import { fugitCron, fugitMs } from "./fugit.ts";
 
 /** In the order in which sidekiq-scheduler looks for them. */

@@ -26,9 +26,11 @@ export class Jobs implements OnApplicationBootstrap, OnModuleDestroy {
   private readonly client = createClient<{ "send-invoice": Jobs["handler"] }>(
     this.orrery,
   );
+  /** Give each queue its own worker, so that slow jobs of one can't fill the slots of another. */
   private readonly worker = createWorker({
     ...this.orrery,
     name: "invoices",
+    queues: ["invoices"],
     handlers: [this.handler],
     concurrency: 50,
     onWarning: (message) => this.logger.warn(message),

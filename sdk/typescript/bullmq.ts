@@ -1,0 +1,29 @@
+/**
+ * BullMQ's classes, with its meanings and defaults, on Orrery's client and worker.
+ *
+ *     const queue = new Queue("mail", { connection: { url: "http://127.0.0.1:8080" } });
+ *     await queue.add("welcome", { to: "ann" }, { attempts: 3 });
+ *     new Worker("mail", (job) => send(job.data.to), { connection });
+ *
+ * Invariants: bullmq.B1. It uses only what any program may use of the client and the worker. bullmq.B2. What it
+ * approximates or refuses has a row in bullmq/differences.ts.
+ * @module
+ */
+export { FlowProducer, QueueBase } from "./bullmq/queue_base.ts";
+export {
+  DelayedError,
+  RateLimitError,
+  UnrecoverableError,
+  WaitingChildrenError,
+  WaitingError,
+} from "./bullmq/errors.ts";
+export { NotSupportedError } from "./bullmq/differences.ts";
+export { Job, type Job as MinimalJob } from "./bullmq/job.ts";
+export { Queue } from "./bullmq/queue.ts";
+export { QueueEvents } from "./bullmq/queue_events.ts";
+export { QueueGetters } from "./bullmq/queue_getters.ts";
+export { Worker } from "./bullmq/worker.ts";
+export type * from "./bullmq/options.ts";
+export type { QueueListener } from "./bullmq/queue.ts";
+export type { QueueEventsListener } from "./bullmq/queue_events.ts";
+export type { Processor, WorkerListener } from "./bullmq/worker.ts";

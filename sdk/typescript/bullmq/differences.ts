@@ -1,0 +1,171 @@
+/**
+ * Differences: all that is approximated, which warns once in a process, and all that is refused, which throws.
+ * docs/reference/migrating-bullmq.md has the same table.
+ * @module
+ */
+import process from "node:process";
+
+/** By code: what a program uses, and what happens instead. */
+export const APPROXIMATED = {
+  "keep-by-worker": [
+    "a `count` in `removeOnComplete` or `removeOnFail`, and these options on a `Worker`",
+    "Each worker deletes the surplus a few seconds later, and counts only the jobs that it has ended itself. With a `count` and no `age`, the node's retention applies too",
+  ],
+  "priority": ["a `priority` above 9", "It runs like 9. Use 1 to 9 to keep the order"],
+  "attempts": [
+    "more than 100 `attempts`, a custom backoff of more than 7 days",
+    "They are cut to these limits",
+  ],
+  "deduplication": [
+    "`deduplication`",
+    "Jobs that are added a moment later may run first. A job that fails or is removed frees its id before the `ttl`. With `extend`, the id is taken until the job ends, or without `replace` for the first `ttl`. `replace` and `keepLastIfActive` replace any job that hasn't started, which keeps its job id; `keepLastIfActive` adds the next job at once, and holds it back",
+  ],
+  "retry": [
+    "`retry` of a job with a `priority` or `deduplication`, `retryJobs`",
+    "The job keeps its priority, and takes its deduplication id back. While another job has that id, it stays as it is, and `retry` rejects",
+  ],
+  "scheduler": [
+    "job schedulers and `repeat`",
+    "The next run is no job until it is due, and waits while the one before is unfinished. Runs have no `opts.repeat.count`",
+  ],
+  "limiter": [
+    "`limiter`, `setGlobalRateLimit`",
+    "They set the queue's rate, which has a sliding window of at least 1 s, and stays until `removeGlobalRateLimit`",
+  ],
+  "rate-limit": [
+    "`rateLimit` with `RateLimitError`",
+    "It holds back only this process's workers. Set a `limiter` to hold back all",
+  ],
+  "short-delay": [
+    "`moveToDelayed` by less than 1 s, `moveToWait`, `RateLimitError`",
+    "The job is delayed for at least 1 s, from the end of its processor",
+  ],
+  "stalls": [
+    "`maxStalledCount`, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`, `maxStartedAttempts`, `extendLock`",
+    'They have no effect. The jobs of a worker that is silent for `lockDuration` (1 s to 1 h) run again, and one that keeps killing workers fails. For jobs that must not repeat, set `orrery: { delivery: "at-most-once" }`',
+  ],
+  "force": [
+    "`worker.close(true)`, `obliterate({ force: true })`",
+    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then run again, without waiting for their lock",
+  ],
+  "tuning": [
+    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `trimEvents`, `metrics`, `telemetry`",
+    "They have no effect. Orrery has its own metrics and traces",
+  ],
+  "silent-events": [
+    "the events `stalled`, `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed` and `waiting-children`",
+    "They are never emitted. Use alerts, or read the queue",
+  ],
+  "drained": [
+    "the event `drained` of a `Worker`",
+    "It comes when the worker has had no job for 250 ms",
+  ],
+  "progress": [
+    "the event `progress` of `QueueEvents`",
+    "Progress is stored shortly after `updateProgress` resolves, and values in quick succession are skipped",
+  ],
+  "removed-result": [
+    "`QueueEvents` for a job that is removed at its end",
+    "The event lacks `returnvalue` or `failedReason`, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
+  ],
+  "logs": [
+    "`getJobLogs`, `keepLogs`",
+    "A log has the latest 1,000 lines, including Orrery's own. They are stored shortly after `log` resolves, which counts only those of its attempt",
+  ],
+  "counts": [
+    "counts of finished jobs; counts and lists while jobs wait for a retry, or are delayed in a paused queue",
+    "A job that isn't kept is counted for some seconds longer. A retry without a backoff, and a job that has become due, may be among the delayed jobs until it starts",
+  ],
+  "stacktrace": [
+    "`stacktrace` of a job that was retried",
+    "Only the latest error has its stack. The others have their name and the start of their message",
+  ],
+  "long-list": [
+    "a range of more than 1,000 jobs in one state",
+    "It is taken in the order of creation, not by priority or by the time of the start or end",
+  ],
+  "plain-import": [
+    "jobs that were imported without `--keep-ids`",
+    "They run, but with new ids, changed names, and only their `attempts` as options",
+  ],
+} as const;
+
+/** By code: what a program uses, and what it can use instead. */
+export const REFUSED = {
+  "redis": [
+    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`",
+    "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
+  ],
+  "flows": [
+    "`FlowProducer`, `parent`, `moveToWaitingChildren`, `getChildrenValues`, `getDependencies`, `getDependenciesCount`",
+    "Use `job.ctx.call` in the parent, or a flow of `orrery/client`",
+  ],
+  "lifo": ["`lifo`", "Give the other jobs a `priority`, so that this one runs before them"],
+  "sandbox": [
+    "a file as the processor",
+    "Import the function and pass it, or move the file to a node's handlers folder",
+  ],
+  "manual": [
+    "`getNextJob`, `moveToCompleted`, `moveToFailed`",
+    "Give the `Worker` a processor that returns or throws",
+  ],
+  "outside": [
+    "`updateProgress`, `log`, `moveToDelayed` and `moveToWait` outside the job's processor, `updateJobProgress`, `addJobLog`, `clearLogs`",
+    "Only the processor writes to a running job. Send it a signal with `orrery/client`",
+  ],
+  "update-data": [
+    "`updateData` outside the processor, for a job that runs, has ended, or whose processor has changed its data",
+    "Add a new job, or use `job.retry({ payload, fromStart })` of `orrery/client`",
+  ],
+  "size": [
+    "more than 64 Ki characters in a processor's `updateData`, or 1,024 in `updateProgress`",
+    "Store the value elsewhere and pass its id, or use `job.ctx.step`",
+  ],
+  "active": [
+    "`clean` of active jobs, `changePriority` of a job that runs or has ended",
+    "Wait for the job's end, or cancel it with `orrery cancel`",
+  ],
+  "reset-attempts": [
+    "`resetAttemptsMade`, `resetAttemptsStarted`",
+    "Remove the job, and add it again",
+  ],
+  "deduplication-key": [
+    "`removeDeduplicationKey`, `removeDebounceKey`",
+    "Remove the job that `getDeduplicationJobId` names",
+  ],
+  "repeat": [
+    "`every` below 1 s, `repeatStrategy`, `repeatKeyHashAlgorithm`",
+    "Use a `pattern` or a longer `every`, or let each job add the next with a `delay`",
+  ],
+  "monitoring": [
+    "`getMetrics`, `exportPrometheusMetrics`, `getRateLimitTtl`, `getWorkers`, `getWorkersCount`, `getQueueEvents`",
+    "Use the dashboard, `GET /metrics`, `GET /history` or `GET /workers`",
+  ],
+} as const;
+
+/** The program has used something of BullMQ that Orrery can't do. The message names the alternative. */
+export class NotSupportedError extends Error {
+  override readonly name: string = "NotSupportedError";
+
+  constructor(readonly code: keyof typeof REFUSED, used: string) {
+    super(`orrery/bullmq does not support ${used}. ${REFUSED[code][1]}.`);
+  }
+}
+
+const warned = new Set<string>();
+
+export function warnOnce(code: keyof typeof APPROXIMATED): void {
+  if (warned.has(code)) return;
+  warned.add(code);
+  const [used, effect] = APPROXIMATED[code];
+  process.emitWarning(`orrery/bullmq approximates ${used}. ${effect}.`, "OrreryWarning", code);
+}
+
+/** Warns if `options` has one of `names`. */
+export function warnOfOptions<Options>(
+  options: Options,
+  code: keyof typeof APPROXIMATED,
+  names: readonly (keyof Options)[],
+): void {
+  if (names.some((name) => options[name] !== undefined)) warnOnce(code);
+}

@@ -1,0 +1,402 @@
+/**
+ * Job: a job as BullMQ's programs see it. Its fields are a snapshot, and its methods ask the node.
+ * @module
+ */
+import { type Job as StoredJob, RefusedError } from "../client.ts";
+import type { Unchecked } from "../client/handler_types.ts";
+import type { HandlerContext } from "../worker.ts";
+import { NotSupportedError, warnOnce } from "./differences.ts";
+import {
+  backoffOf,
+  checkPriority,
+  type Origin,
+  originOf,
+  priorityFieldsOf,
+  priorityIn,
+} from "./job_fields.ts";
+import { unless } from "./link.ts";
+import { shownIdOf, storedIdOf } from "./names.ts";
+import type {
+  FinishedStatus,
+  JobProgress,
+  JobsOptions,
+  JobState,
+  RetryOptions,
+} from "./options.ts";
+import type { QueueBase } from "./queue_base.ts";
+import { asJson, dataIn, type Run, RUNS } from "./run.ts";
+import { submit, submitAll } from "./submission.ts";
+
+export class Job<Data = Unchecked, Result = Unchecked, Name extends string = string> {
+  opts: JobsOptions;
+  progress: JobProgress = 0;
+  returnvalue: Result = null as Result;
+  stacktrace: string[] = [];
+  delay: number;
+  priority: number;
+  timestamp: number;
+  attemptsStarted: number = 0;
+  attemptsMade: number = 0;
+  stalledCounter: number = 0;
+  readonly queueQualifiedName: string;
+  declare id?: string;
+  declare failedReason: string;
+  declare processedOn?: number;
+  declare finishedOn?: number;
+  declare repeatJobKey?: string;
+  declare deduplicationId?: string;
+  declare processedBy?: string;
+  declare token?: string;
+  readonly #queue: QueueBase;
+
+  constructor(
+    queue: QueueBase,
+    public name: Name,
+    public data: Data,
+    { repeatJobKey, ...opts }: JobsOptions = {},
+    id?: string,
+  ) {
+    this.#queue = queue;
+    this.opts = { attempts: 0, ...opts };
+    if (opts.backoff !== undefined) this.opts.backoff = backoffOf(opts.backoff);
+    this.delay = opts.delay ?? 0;
+    this.priority = opts.priority || 0;
+    this.timestamp = opts.timestamp || Date.now();
+    this.queueQualifiedName = queue.qualifiedName;
+    const deduplicationId = (opts.deduplication ?? opts.debounce)?.id;
+    if (id !== undefined) this.id = id;
+    if (repeatJobKey !== undefined) this.repeatJobKey = repeatJobKey;
+    if (deduplicationId !== undefined) this.deduplicationId = deduplicationId;
+  }
+
+  static async create<Data = Unchecked, Result = Unchecked, Name extends string = string>(
+    queue: QueueBase,
+    name: Name,
+    data: Data,
+    opts?: JobsOptions,
+  ): Promise<Job<Data, Result, Name>> {
+    const job = new Job<Data, Result, Name>(queue, name, data, opts);
+    job.id = await submit(queue.link, job);
+    return job;
+  }
+
+  static async createBulk<Data = Unchecked, Result = Unchecked, Name extends string = string>(
+    queue: QueueBase,
+    list: readonly { name: Name; data: Data; opts?: JobsOptions | undefined }[],
+  ): Promise<Job<Data, Result, Name>[]> {
+    const jobs = list.map(({ name, data, opts }) =>
+      new Job<Data, Result, Name>(queue, name, data, opts)
+    );
+    (await submitAll(queue.link, jobs)).forEach((id, at) => jobs[at]!.id = id);
+    return jobs;
+  }
+
+  static async fromId<Data = Unchecked, Result = Unchecked, Name extends string = string>(
+    queue: QueueBase,
+    id: string,
+  ): Promise<Job<Data, Result, Name> | undefined> {
+    const stored = await queue.link.find(id);
+    return stored && jobOf(queue, stored) as Job<Data, Result, Name>;
+  }
+
+  get queue(): QueueBase {
+    return this.#queue;
+  }
+
+  get queueName(): string {
+    return this.#queue.name;
+  }
+
+  get prefix(): string {
+    return this.#queue.opts.prefix!;
+  }
+
+  /** Orrery's context of this attempt, with steps and waits. Throws outside the job's processor. */
+  get ctx(): HandlerContext {
+    const run = this.#running("`ctx`");
+    run.usesContext = true;
+    return run.ctx;
+  }
+
+  toJSON(): Record<string, Unchecked> {
+    return { ...this } as Record<string, unknown>;
+  }
+
+  /** With the data and the results as JSON text. */
+  asJSON(): Record<string, Unchecked> {
+    const { data = {}, returnvalue, stacktrace, failedReason } = this;
+    const texts = Object.entries({ data, returnvalue, stacktrace, failedReason });
+    return {
+      ...this.toJSON(),
+      ...Object.fromEntries(texts.map(([name, value]) => [name, JSON.stringify(value)])),
+    };
+  }
+
+  async updateData(data: Data): Promise<void> {
+    this.data = data;
+    if (this.#run?.isOver === false) return await this.#run.setData(data);
+    const stored = await this.#stored();
+    const isChanged = dataIn(stored.checkpoint) === undefined &&
+      await unless(409, this.#handle(stored).update({ payload: asJson(data) }));
+    if (isChanged) return;
+    throw new NotSupportedError("update-data", `\`updateData\` of the job ${this.id} now`);
+  }
+
+  async updateProgress(progress: JobProgress): Promise<void> {
+    await this.#running("`updateProgress`").setProgress(progress);
+    this.progress = progress;
+    this.#queue.emit("progress", this, progress);
+  }
+
+  async log(line: string): Promise<number> {
+    return await this.#running("`log`").log(line);
+  }
+
+  /** The job runs again at that time, however its processor ends. */
+  async moveToDelayed(timestamp: number, _token?: string): Promise<void> {
+    await this.#running("`moveToDelayed`").moveTo(timestamp);
+    this.delay = Math.max(0, timestamp - Date.now());
+  }
+
+  async moveToWait(_token?: string): Promise<number> {
+    await this.#running("`moveToWait`").moveTo(Date.now());
+    return 0;
+  }
+
+  /** No retry follows if this attempt fails. */
+  discard(): void {
+    if (this.#run !== undefined) this.#run.isDiscarded = true;
+  }
+
+  async getState(): Promise<JobState | "unknown"> {
+    return stateOf(await this.#queue.link.find(this.id));
+  }
+
+  async isCompleted(): Promise<boolean> {
+    return await this.getState() === "completed";
+  }
+
+  async isFailed(): Promise<boolean> {
+    return await this.getState() === "failed";
+  }
+
+  async isDelayed(): Promise<boolean> {
+    return await this.getState() === "delayed";
+  }
+
+  async isActive(): Promise<boolean> {
+    return await this.getState() === "active";
+  }
+
+  async isWaiting(): Promise<boolean> {
+    return await this.getState() === "waiting";
+  }
+
+  async isWaitingChildren(): Promise<boolean> {
+    return await this.getState() === "waiting-children";
+  }
+
+  async remove(_options?: { removeChildren?: boolean }): Promise<void> {
+    const stored = await this.#queue.link.find(this.id);
+    if (stored !== undefined && !await this.#queue.link.remove(stored)) {
+      throw new Error(`Job ${this.id} is locked by a worker: remove it when it has ended`);
+    }
+    this.#queue.emit("removed", this);
+  }
+
+  async promote(): Promise<void> {
+    await this.#handle(await this.#stored("delayed")).update({ delay: 0 });
+    this.delay = 0;
+  }
+
+  async changeDelay(delay: number): Promise<void> {
+    await this.#handle(await this.#stored("delayed")).update({ delay });
+    this.delay = delay;
+  }
+
+  async changePriority({ priority, lifo }: { priority?: number; lifo?: boolean }): Promise<void> {
+    if (lifo) throw new NotSupportedError("lifo", "`lifo`");
+    checkPriority(priority);
+    const stored = await this.#stored();
+    if (!await unless(409, this.#handle(stored).update(priorityFieldsOf(priority, stored.tags)))) {
+      throw new NotSupportedError("active", `\`changePriority\` of the job ${this.id} now`);
+    }
+    this.priority = priority || 0;
+  }
+
+  async retry(state: FinishedStatus = "failed", opts: RetryOptions = {}): Promise<void> {
+    if (opts.resetAttemptsMade || opts.resetAttemptsStarted) {
+      throw new NotSupportedError("reset-attempts", "resetting the attempts of a job");
+    }
+    const stored = await this.#stored(state);
+    const data = dataIn(stored.checkpoint);
+    if (stored.uniqueKey || priorityIn(stored.tags) > 0) warnOnce("retry");
+    await this.#handle(stored).retry(
+      state === "failed" ? {} : { fromStart: true, ...(data !== undefined && { payload: data }) },
+    );
+    const none = { failedReason: null, finishedOn: null, processedOn: null, returnvalue: null };
+    Object.assign(this, none);
+  }
+
+  /** Resolves with the job's result, or rejects with its `failedReason`. It needs no events. */
+  async waitUntilFinished(_events?: unknown, ttl?: number): Promise<Result> {
+    const { client, queue } = this.#queue.link;
+    const isOwn = this.opts.jobId === this.id;
+    const id = isOwn ? storedIdOf(queue, this.id!) : (await this.#stored()).id;
+    const signal = ttl ? AbortSignal.timeout(ttl) : undefined;
+    const stored = await client.job(id).ended(signal && { signal }).catch((error) => {
+      if (error instanceof RefusedError && error.status === 404) warnOnce("removed-result");
+      if (!signal?.aborted) throw error;
+      throw new Error(`the wait for the job ${this.id} (${this.name}) timed out after ${ttl} ms`);
+    });
+    if (stored.state !== "completed") throw new Error(reasonOf(stored));
+    return stored.result as Result;
+  }
+
+  extendLock(_token: string, _duration: number): Promise<number> {
+    warnOnce("stalls");
+    return Promise.resolve(this.#run?.isOver === false ? 1 : 0);
+  }
+
+  clearLogs(_keepLogs?: number): Promise<void> {
+    return Promise.reject(new NotSupportedError("outside", "`clearLogs`"));
+  }
+
+  removeDeduplicationKey(): Promise<boolean> {
+    return Promise.reject(new NotSupportedError("deduplication-key", "`removeDeduplicationKey`"));
+  }
+
+  moveToCompleted(_result: Result, _token: string, _fetchNext?: boolean): Promise<Unchecked> {
+    return Promise.reject(new NotSupportedError("manual", "`moveToCompleted`"));
+  }
+
+  moveToFailed(_error: Error, _token: string, _fetchNext?: boolean): Promise<Unchecked> {
+    return Promise.reject(new NotSupportedError("manual", "`moveToFailed`"));
+  }
+
+  moveToWaitingChildren(_token: string, _opts?: object): Promise<boolean> {
+    return Promise.reject(new NotSupportedError("flows", "`moveToWaitingChildren`"));
+  }
+
+  getChildrenValues<Value = Unchecked>(): Promise<Record<string, Value>> {
+    return Promise.reject(new NotSupportedError("flows", "`getChildrenValues`"));
+  }
+
+  getDependencies(_opts?: object): Promise<Unchecked> {
+    return Promise.reject(new NotSupportedError("flows", "`getDependencies`"));
+  }
+
+  getDependenciesCount(_opts?: object): Promise<Unchecked> {
+    return Promise.reject(new NotSupportedError("flows", "`getDependenciesCount`"));
+  }
+
+  get #run(): Run | undefined {
+    return RUNS.get(this);
+  }
+
+  #running(used: string): Run {
+    if (this.#run?.isOver === false) return this.#run;
+    throw new NotSupportedError("outside", `${used} outside the processor of the job ${this.id}`);
+  }
+
+  #handle({ id }: StoredJob) {
+    return this.#queue.link.client.job(id);
+  }
+
+  async #stored(wanted?: JobState): Promise<StoredJob> {
+    const stored = await this.#queue.link.find(this.id);
+    if (stored === undefined) throw new Error(`the queue ${this.queueName} has no job ${this.id}`);
+    const state = stateOf(stored);
+    if (state === (wanted ?? state)) return stored;
+    throw new Error(`Job ${this.id} is not in the ${wanted} state, but ${state}`);
+  }
+}
+
+/** What is known of a job both in the API and in its attempt. */
+interface Facts {
+  readonly id: string;
+  readonly name: string;
+  readonly payload: unknown;
+  readonly checkpoint: unknown;
+  readonly metadata?: Readonly<Record<string, string>> | null | undefined;
+  readonly tags: readonly string[];
+  readonly createdAt: string | Date;
+  readonly maxAttempts: number;
+}
+
+/** The job after `ended` of its attempts in Orrery. */
+export function jobAfter(queue: QueueBase, facts: Facts, ended: number): Job {
+  const { maxAttempts, tags } = facts;
+  const origin: Origin = originOf(facts.name, facts.metadata) ??
+    { name: facts.name, opts: maxAttempts > 1 ? { attempts: maxAttempts } : {} };
+  const { opts, attemptsMade = 0 } = origin;
+  const changed = dataIn(facts.checkpoint);
+  const id = opts.jobId && storedIdOf(queue.link.queue, opts.jobId) === facts.id
+    ? opts.jobId
+    : shownIdOf(queue.link.queue, facts.id);
+  const job = new Job(
+    queue,
+    origin.name,
+    changed === undefined ? facts.payload : changed,
+    opts,
+    id,
+  );
+  if (origin.attemptsMade === undefined && tags.includes("import:bullmq")) warnOnce("plain-import");
+  job.timestamp = opts.timestamp || new Date(facts.createdAt).getTime();
+  job.priority = priorityIn(tags);
+  job.delay = 0;
+  job.attemptsMade = job.attemptsStarted = attemptsMade + ended;
+  return job;
+}
+
+export function jobOf(queue: QueueBase, stored: StoredJob): Job {
+  const { attempts = [], startedAt, finishedAt } = stored;
+  const isRunning = stored.state === "running";
+  const job = jobAfter(queue, stored, stored.attempt - Number(isRunning));
+  const errors = attempts.flatMap(({ outcome, error }) => outcome !== "interrupted" && error || []);
+  const last = attempts.at(-1);
+  job.attemptsStarted += attempts.filter((one) => one.outcome === "interrupted").length +
+    Number(isRunning);
+  job.progress = (stored.status ?? stored.progress ?? 0) as JobProgress;
+  job.returnvalue = stored.result;
+  for (const error of errors) {
+    // The node keeps the whole of the latest error only.
+    const whole = error === errors.at(-1) && stored.error?.name === error.name && stored.error;
+    if (!whole) warnOnce("stacktrace");
+    noteFailure(job, whole || { ...error, stack: `${error.name}: ${error.message}` });
+  }
+  if (stateOf(stored) === "failed") job.failedReason = reasonOf(stored);
+  // A retry by hand forgets the reason and the start.
+  const isAnew = stored.error === null && finishedAt === null && last?.outcome !== "interrupted";
+  if (isAnew) Reflect.deleteProperty(job, "failedReason");
+  if (stateOf(stored) === "delayed") {
+    job.delay = Date.parse(stored.runAt) - Date.parse(last?.finishedAt ?? stored.createdAt);
+  }
+  if (startedAt !== null && (isRunning || !isAnew)) job.processedOn = Date.parse(startedAt);
+  if (finishedAt !== null) job.finishedOn = Date.parse(finishedAt);
+  return job;
+}
+
+export function noteFailure(
+  job: Job,
+  { message, stack }: { readonly message: string; readonly stack?: string | undefined },
+): void {
+  job.failedReason = message;
+  if (stack) job.stacktrace.push(stack);
+  job.stacktrace.splice(0, job.stacktrace.length - (job.opts.stackTraceLimit ?? Infinity));
+}
+
+/** BullMQ has no cancelled jobs, so one that an operator has cancelled has failed. */
+export function stateOf(stored: StoredJob | undefined): JobState | "unknown" {
+  if (stored === undefined) return "unknown";
+  const { state, tags, runAt, waitingFor = [] } = stored;
+  if (state === "running") return "active";
+  if (state === "completed") return state;
+  if (state === "failed" || state === "cancelled") return "failed";
+  const isDue = state === "pending" || waitingFor.length === 0 && Date.parse(runAt) <= Date.now();
+  return !isDue ? "delayed" : priorityIn(tags) > 0 ? "prioritized" : "waiting";
+}
+
+export function reasonOf({ error }: StoredJob): string {
+  return error?.message ?? "the job was cancelled";
+}

@@ -1,0 +1,208 @@
+/**
+ * JobFields: a job's name and options as the fields of an Orrery job, and back.
+ *
+ * Intuition: the node gets what it must act on in its own terms. What a processor wants to read again, as it was
+ * written, goes into the job's metadata.
+ * @module
+ */
+import type { SubmitOptions } from "../client.ts";
+import { hashOf } from "../foreign.ts";
+import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
+import { handlerNameOf, storedIdOf } from "./names.ts";
+import type {
+  BackoffOptions,
+  DeduplicationOptions,
+  JobsOptions,
+  KeepJobs,
+  OrreryOptions,
+} from "./options.ts";
+
+/** The tag of the jobs that have a priority, which are counted apart. */
+export const PRIORITIZED = "prioritized";
+const PRIORITY_TAG = "priority:";
+const PRIORITY_FIRST = 9;
+const BULLMQ_PRIORITY_MAX = 2 ** 21 - 1;
+const ATTEMPTS_MAX = 100;
+const KEY_CHARS_MAX = 255;
+/** The longest duration of the API. BullMQ keeps jobs, and lets delays grow, without a limit. */
+const FOR_EVER_MS = 3_653 * 86_400_000;
+const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.attemptsMade"];
+
+type Metadata = Readonly<Record<string, string>>;
+
+/** What BullMQ knows of a job beside its data. */
+export interface Origin {
+  readonly name: string;
+  readonly opts: JobsOptions;
+  /** Before it was imported. */
+  readonly attemptsMade?: number;
+}
+
+type Template = OrreryOptions & Pick<SubmitOptions, "priority" | "retry" | "retention"> & {
+  readonly name: string;
+  readonly queue: string;
+};
+
+export type JobFields = Template & Pick<SubmitOptions, "id" | "delay" | "runAt" | "unique">;
+
+/** Throws if BullMQ would, or the options are refused; warns of those that are approximated. */
+export function checkOptions(opts: JobsOptions): void {
+  const { jobId, priority, backoff, deduplication = opts.debounce } = opts;
+  if (opts.lifo) throw new NotSupportedError("lifo", "`lifo`");
+  if (opts.parent) throw new NotSupportedError("flows", "`parent`");
+  if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
+    throw new Error(`the jobId ${jobId} must be text that isn't an integer: give it a prefix`);
+  }
+  checkPriority(priority);
+  if (deduplication && !deduplication.id) throw new Error("`deduplication` needs an `id`");
+  const { jitter = 0 } = backoffOf(backoff) ?? {};
+  if (jitter < 0 || jitter > 1) throw new Error("the `jitter` of a backoff must be from 0 to 1");
+  if (opts.attempts! > ATTEMPTS_MAX) warnOnce("attempts");
+  if (keepOf(opts.removeOnComplete).count || keepOf(opts.removeOnFail).count) {
+    warnOnce("keep-by-worker");
+  }
+  if (deduplication) warnOnce("deduplication");
+  warnOfOptions(opts, "logs", ["keepLogs"]);
+  warnOfOptions(opts, "tuning", ["telemetry"]);
+}
+
+export function checkPriority(priority: number | undefined): void {
+  if (!priority) return;
+  if (!Number.isInteger(priority) || priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
+    throw new Error(`\`priority\` must be a whole number from 0 to ${BULLMQ_PRIORITY_MAX}`);
+  }
+  if (priority > PRIORITY_FIRST) warnOnce("priority");
+}
+
+/** The fields that a job and the job of a schedule have in common. */
+export function templateOf(queue: string, origin: Origin): Template {
+  const { opts } = origin;
+  const name = handlerNameOf(origin.name);
+  const written = JSON.stringify({ ...opts, attempts: opts.attempts || undefined });
+  const isPlain = name === origin.name && written === "{}";
+  const metadata = isPlain ? undefined : {
+    ...opts.orrery?.metadata,
+    [NAME]: origin.name,
+    [OPTIONS]: written,
+    ...(origin.attemptsMade ? { [ATTEMPTS_MADE]: String(origin.attemptsMade) } : undefined),
+  };
+  const [completed, failed] = [retentionOf(opts.removeOnComplete), retentionOf(opts.removeOnFail)];
+  return {
+    ...opts.orrery,
+    name,
+    queue,
+    ...priorityFieldsOf(opts.priority, opts.orrery?.tags),
+    retry: retryOf(origin),
+    retention: {
+      ...(completed !== undefined && { completed }),
+      ...(failed !== undefined && { failed }),
+    },
+    ...(metadata && { metadata }),
+  };
+}
+
+/** The fields of one job, without its payload. */
+export function fieldsOf(queue: string, origin: Origin): JobFields {
+  const { jobId, delay = 0, timestamp, deduplication = origin.opts.debounce } = origin.opts;
+  return Object.assign(
+    templateOf(queue, origin),
+    jobId && { id: storedIdOf(queue, jobId) },
+    delay > 0 && (timestamp ? { runAt: new Date(timestamp + delay) } : { delay }),
+    deduplication && { unique: uniqueOf(queue, deduplication) },
+  );
+}
+
+/** Undefined: the job has no metadata of ours, or has only inherited that of the job that submitted it. */
+export function originOf(name: string, metadata: Metadata | null | undefined): Origin | undefined {
+  const own = metadata?.[NAME];
+  if (own === undefined || handlerNameOf(own) !== name) return undefined;
+  const attemptsMade = Number(metadata![ATTEMPTS_MADE] ?? 0);
+  return { name: own, opts: JSON.parse(metadata![OPTIONS] ?? "{}"), attemptsMade };
+}
+
+/** In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. */
+export function priorityFieldsOf(
+  priority: number | undefined,
+  tags: readonly string[] = [],
+): { readonly priority: number; readonly tags?: readonly string[] } {
+  const others = tags.filter((tag) => tag !== PRIORITIZED && !tag.startsWith(PRIORITY_TAG));
+  const all = priority ? [...others, PRIORITIZED, priorityTagOf(priority)] : others;
+  return {
+    priority: Math.max(0, PRIORITY_FIRST - (priority || 0)),
+    ...(all.length + tags.length > 0 && { tags: all }),
+  };
+}
+
+export function priorityTagOf(priority: number): string {
+  return PRIORITY_TAG + priority;
+}
+
+export function priorityIn(tags: readonly string[]): number {
+  const tag = tags.find((one) => one.startsWith(PRIORITY_TAG));
+  return tag !== undefined && tags.includes(PRIORITIZED) ? +tag.slice(PRIORITY_TAG.length) : 0;
+}
+
+export function backoffOf(backoff: JobsOptions["backoff"]): BackoffOptions | undefined {
+  return typeof backoff === "number" ? { type: "fixed", delay: backoff } : backoff || undefined;
+}
+
+export function isCustom({ type }: BackoffOptions): boolean {
+  return type !== "fixed" && type !== "exponential";
+}
+
+export function keepOf(remove: JobsOptions["removeOnComplete"]): KeepJobs {
+  const keep = typeof remove === "number"
+    ? { count: remove }
+    : remove === true
+    ? { count: 0 }
+    : remove;
+  return keep ? { age: keep.age, count: keep.count! >= 0 ? keep.count : undefined } : {};
+}
+
+export function uniqueKeyOf(queue: string, id: string): string {
+  const key = `${queue}:${id}`;
+  const hash = key.length > KEY_CHARS_MAX ? hashOf(key) : "";
+  return key.slice(0, KEY_CHARS_MAX - hash.length) + hash;
+}
+
+/** A rate's span is at least a second. */
+export function rateOf(max: number, durationMs: number): { limit: number; per: number } {
+  const spans = Math.ceil(1_000 / durationMs);
+  return { limit: max * spans, per: durationMs * spans };
+}
+
+function retentionOf(remove: JobsOptions["removeOnComplete"]): number | undefined {
+  const { age, count } = keepOf(remove);
+  if (count === 0) return 0;
+  if (age !== undefined) return Math.min(Math.round(age * 1_000), FOR_EVER_MS);
+  return count === undefined ? FOR_EVER_MS : undefined;
+}
+
+/** The delay of a custom backoff comes with each error. */
+function retryOf({ opts, attemptsMade = 0 }: Origin): NonNullable<JobFields["retry"]> {
+  const left = Math.ceil(opts.attempts || 1) - attemptsMade;
+  const attempts = Math.min(Math.max(left, 1), ATTEMPTS_MAX);
+  if (attempts === 1) return { attempts };
+  const backoff = backoffOf(opts.backoff);
+  const { type = "fixed", delay = 0, jitter = 0 } = backoff && !isCustom(backoff) ? backoff : {};
+  // BullMQ's jitter only shortens a delay; ours spreads it around the middle.
+  const middleMs = delay * (type === "fixed" ? 1 : 2 ** attemptsMade) * (1 - jitter / 2);
+  return {
+    attempts,
+    backoff: type as "fixed" | "exponential",
+    base: `${Math.min(Math.round(middleMs), FOR_EVER_MS)}ms`,
+    max: FOR_EVER_MS,
+    jitter: jitter / (2 - jitter),
+  };
+}
+
+function uniqueOf(
+  queue: string,
+  { id, ttl = 0, extend, replace, keepLastIfActive }: DeduplicationOptions,
+): NonNullable<JobFields["unique"]> {
+  const key = uniqueKeyOf(queue, id);
+  if (keepLastIfActive) return { key, onConflict: "queue-one" };
+  const hasWindow = ttl > 0 && !(extend && replace);
+  const onConflict = replace ? "replace" : "keep";
+  return { key, onConflict, ...(hasWindow && { window: `${Math.ceil(ttl)}ms` }) };
+}

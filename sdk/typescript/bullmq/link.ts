@@ -1,0 +1,169 @@
+/**
+ * Link: one of BullMQ's queues in Orrery: its address, and the requests that several classes make of its jobs.
+ * @module
+ */
+import process from "node:process";
+import {
+  type AnyHandlers,
+  type Client,
+  createClient,
+  type Job as StoredJob,
+  type QueryOf,
+  RefusedError,
+  type Schedule,
+} from "../client.ts";
+import { warnOnce } from "./differences.ts";
+import { rateOf } from "./job_fields.ts";
+import { candidatesOf, queueNameOf, SCHEDULE_PREFIX } from "./names.ts";
+import type { QueueBaseOptions, RateLimiterOptions, RedisOptions } from "./options.ts";
+
+const PAGE_JOBS = 200;
+
+export type Filter = Omit<QueryOf<"listJobs">, "queue" | "limit" | "cursor">;
+
+interface Address {
+  readonly url: string;
+  readonly key: string | undefined;
+}
+
+/** Queues of one address share a client, so that their calls share requests. */
+const clients = new Map<string, Client<AnyHandlers>>();
+/** BullMQ's name of each queue that this process has used. */
+const claimed = new Map<string, string>();
+/** Until when `rateLimit` holds each queue back. */
+const limits = new Map<string, number>();
+
+export class Link {
+  /** Its name in Orrery. */
+  readonly queue: string;
+  readonly client: Client<AnyHandlers>;
+  readonly #address: Address;
+  readonly #place: string;
+
+  /** Throws if there is no address, or another queue has the same name in Orrery. */
+  constructor(name: string, { connection, prefix }: QueueBaseOptions) {
+    const address = this.#address = addressOf(connection);
+    const id = JSON.stringify(address);
+    if (!clients.has(id)) clients.set(id, createClient(address));
+    this.client = clients.get(id)!;
+    this.queue = queueNameOf(name, prefix);
+    this.#place = `${address.url} ${this.queue}`;
+    const other = claimed.get(this.#place) ?? name;
+    if (other !== name) {
+      throw new Error(
+        `the queues "${other}" and "${name}" would both be "${this.queue}" in Orrery: rename one`,
+      );
+    }
+    claimed.set(this.#place, name);
+  }
+
+  get address(): Address {
+    return this.#address;
+  }
+
+  get limitedUntilMs(): number {
+    return limits.get(this.#place) ?? 0;
+  }
+
+  set limitedUntilMs(untilMs: number) {
+    limits.set(this.#place, untilMs);
+  }
+
+  /** The job that programs see as `id`. */
+  async find(id: string | undefined): Promise<StoredJob | undefined> {
+    for (const candidate of id ? candidatesOf(this.queue, String(id)) : []) {
+      const job = await this.read(candidate);
+      if (job?.queue === this.queue) return job;
+    }
+    return undefined;
+  }
+
+  /** A job past its retention is gone for BullMQ, although the node may show it for a moment longer. */
+  async read(storedId: string): Promise<StoredJob | undefined> {
+    const job = await unless(404, this.client.job(storedId).get());
+    return job && isKept(job) ? job : undefined;
+  }
+
+  /** The queue's jobs, a page at a time. */
+  async *pages(filter: Filter): AsyncGenerator<readonly StoredJob[], void> {
+    let cursor: string | undefined;
+    do {
+      const page = await this.client.jobs({
+        ...filter,
+        queue: this.queue,
+        limit: PAGE_JOBS,
+        cursor,
+      });
+      yield page.jobs;
+      cursor = page.cursor ?? undefined;
+    } while (cursor !== undefined);
+  }
+
+  /** The schedules that stand for its schedulers and repeatable jobs. */
+  async schedules(): Promise<Schedule[]> {
+    const all: Schedule[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = await this.client.schedules.list({ queue: this.queue, cursor });
+      all.push(...page.schedules.filter(({ id, job }) => job && id.startsWith(SCHEDULE_PREFIX)));
+      cursor = page.cursor ?? undefined;
+    } while (cursor !== undefined);
+    return all;
+  }
+
+  /** Deletes the job, unless it runs; tells whether it is gone. */
+  async remove(job: StoredJob): Promise<boolean> {
+    const handle = this.client.job(job.id);
+    let now: StoredJob | undefined = job;
+    if (job.finishedAt === null) now = await unless(404, handle.revoke());
+    if (now?.state === "running") return false;
+    // A job between two attempts has started, so it can't be revoked.
+    if (now?.finishedAt === null) now = await unless([404, 409], handle.cancel());
+    if (now?.state === "running") await handle.ended();
+    await unless(404, handle.purge());
+    return true;
+  }
+
+  /** Changes nothing if the queue has that rate, so that a key without the scope `admin` can ask for it. */
+  async limit({ max, duration }: RateLimiterOptions): Promise<void> {
+    warnOnce("limiter");
+    const rate = rateOf(max, duration);
+    const present = await this.rate();
+    if (present?.max === rate.limit && present.duration === rate.per) return;
+    await this.client.queues.put(this.queue, { rate: { ...rate, burst: max } });
+  }
+
+  async rate(): Promise<RateLimiterOptions | null> {
+    const { rate } = await this.client.queues.get(this.queue);
+    if (rate === null) return null;
+    const spans = { second: 1_000, minute: 60_000, hour: 3_600_000, day: 86_400_000 };
+    return { max: rate.limit, duration: typeof rate.per === "number" ? rate.per : spans[rate.per] };
+  }
+}
+
+/** The answer; undefined if the request is refused with such a status. */
+export function unless<Answer>(
+  status: number | readonly number[],
+  request: Promise<Answer>,
+): Promise<Answer | undefined> {
+  return request.catch((error) => {
+    if (error instanceof RefusedError && [status].flat().includes(error.status)) return undefined;
+    throw error;
+  });
+}
+
+export function isKept({ finishedAt, state, retention }: StoredJob): boolean {
+  const keptMs = retention?.[state === "completed" ? state : "failed"] ?? Infinity;
+  return finishedAt === null || keptMs > 0 && Date.parse(finishedAt) + keptMs > Date.now();
+}
+
+function addressOf(connection: QueueBaseOptions["connection"]): Address {
+  const { url, key } = (connection ?? {}) as RedisOptions;
+  const { ORRERY_URL, ORRERY_KEY } = process.env;
+  if (url !== undefined && /^https?:\/\//i.test(url)) return { url, key: key ?? ORRERY_KEY };
+  if (ORRERY_URL) return { url: ORRERY_URL, key: ORRERY_KEY };
+  throw new Error(
+    "orrery/bullmq has no address of a node: set ORRERY_URL, or give " +
+      '`connection: { url: "http://HOST:8080" }`',
+  );
+}

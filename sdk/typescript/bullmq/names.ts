@@ -1,0 +1,77 @@
+/**
+ * Names: what BullMQ's queues, jobs and schedulers are called in Orrery, and back.
+ *
+ * Intuition: BullMQ's ids belong to a queue and Orrery's don't, so they get the queue's name in front. Events have only
+ * the id, so the way back needs nothing else.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { hashOf, idOf, nameOf } from "../foreign.ts";
+
+export const PREFIX_DEFAULT = "bull";
+export const SCHEDULE_PREFIX = "bullmq:";
+/** A node would run such a job itself, and names may come from an application's users. */
+const NODES_OWN = /^(orrery\..*|amqp|command|echo|fail|http|kafka|noop|sleep|sqs)$/;
+const PLAIN_NAME = /^[A-Za-z0-9]([\w.:-]{0,98}[A-Za-z0-9])?$/;
+const ID_CHARS_MAX = 200;
+
+/** A prefix of its own becomes a namespace. */
+export function queueNameOf(name: string, prefix: string = PREFIX_DEFAULT): string {
+  const namespace = nameOf(prefix.replaceAll(":", "."));
+  const isDefault = prefix === "" || namespace === PREFIX_DEFAULT;
+  const queue = isDefault ? nameOf(name) : idOf(`${namespace}.${nameOf(name)}`);
+  return queue.startsWith("orrery.") ? idOf(`bullmq.${queue}`) : queue;
+}
+
+export function handlerNameOf(name: string): string {
+  const plain = PLAIN_NAME.test(name) ? name : nameOf(name);
+  return NODES_OWN.test(plain) ? idOf(`bullmq.${plain}`) : plain;
+}
+
+/** Other characters are written as `=` and their bytes. An id that is still too long ends in a hash. */
+export function storedIdOf(queue: string, id: string): string {
+  const escape = (text: string) => Buffer.from(text).toString("hex").replace(/../g, "=$&");
+  const stored = `${queue}:${id.replace(/[^\w.:+-]+/g, escape)}`;
+  if (stored.length <= ID_CHARS_MAX) return stored;
+  const hash = `~${hashOf(id)}`;
+  return stored.slice(0, ID_CHARS_MAX - hash.length) + hash;
+}
+
+/** The id that programs see. One that Orrery has generated stays as it is. */
+export function shownIdOf(queue: string, stored: string): string {
+  if (stored.startsWith(`${queue}:`) && !stored.includes("@")) {
+    const unescape = (text: string) => Buffer.from(text.replaceAll("=", ""), "hex").toString();
+    return stored.slice(queue.length + 1).replace(/(=[\da-f]{2})+/g, unescape);
+  }
+  const prefix = `${SCHEDULE_PREFIX}${queue}:`;
+  if (!stored.startsWith(prefix)) return stored;
+  const [, label, time] = /^(.*)@(\d.*Z)$/.exec(stored.slice(prefix.length)) ?? [];
+  return time === undefined ? stored : `repeat:${label}:${Date.parse(time)}`;
+}
+
+/** The ids under which the job that programs see as `id` may be stored, the likeliest first. */
+export function candidatesOf(queue: string, id: string): string[] {
+  const own = storedIdOf(queue, id);
+  const [, key, ms] = /^repeat:(.+):(\d{1,13})$/.exec(id) ?? [];
+  if (key !== undefined) return [fireIdOf(scheduleIdOf(queue, key), Number(ms)), own];
+  if (/^[\da-z]{26}$/.test(id)) return [id, own];
+  return /^\w[\w.:@~+=-]{0,199}$/.test(id) && shownIdOf(queue, id) === id ? [own, id] : [own];
+}
+
+export function fireIdOf(scheduleId: string, atMs: number): string {
+  return `${scheduleId}@${new Date(atMs).toISOString().replace(".000Z", "Z")}`;
+}
+
+/** `label` is a scheduler's id, or what {@link labelOf} has made of a key. */
+export function scheduleIdOf(queue: string, label: string): string {
+  return SCHEDULE_PREFIX + idOf(`${queue}:${label}`);
+}
+
+/** The key of a repeatable job is a hash, which tells people nothing. */
+export function labelOf(key: string, name: string): string {
+  return isHash(key) ? `${nameOf(name)}-${hashOf(key)}` : key;
+}
+
+export function isHash(key: string): boolean {
+  return /^[\da-f]{32}$/.test(key);
+}

@@ -1,0 +1,216 @@
+/**
+ * Options: the types of BullMQ that programs name. Fields mean what they mean there; differences.ts has the exceptions.
+ * @module
+ */
+import type { SubmitOptions } from "../client.ts";
+import type { Unchecked } from "../client/handler_types.ts";
+
+/** All fields may be left out, or be undefined. */
+type Optional<Fields> = { [Name in keyof Fields]?: Fields[Name] | undefined };
+
+/** Without an HTTP `url`, the variables `ORRERY_URL` and `ORRERY_KEY` apply, and the options of Redis aren't used. */
+export interface RedisOptions extends
+  Optional<{
+    /** A node or its load balancer, as in `http://127.0.0.1:8080`. */
+    url: string;
+    /** An API key. */
+    key: string;
+    host: string;
+    port: number;
+    retryStrategy: (times: number) => unknown;
+    reconnectOnError: (error: Error) => unknown;
+  }> {
+  [option: string]: Unchecked;
+}
+
+export type ClusterOptions = RedisOptions;
+export type ConnectionOptions = RedisOptions | { readonly duplicate: unknown };
+export type RedisClient = Unchecked;
+export type Telemetry<_Context = unknown> = object;
+
+export type FinishedStatus = "completed" | "failed";
+export type JobState =
+  | FinishedStatus
+  | "active"
+  | "delayed"
+  | "prioritized"
+  | "waiting"
+  | "waiting-children";
+export type JobType = JobState | "paused" | "repeat" | "wait";
+export type JobProgress = string | boolean | number | object;
+
+export interface BackoffOptions extends Optional<{ delay: number; jitter: number }> {
+  type: string;
+}
+
+/** Returns the delay of the retry in ms, or -1 for none. */
+export type BackoffStrategy = (
+  attemptsMade: number,
+  type?: string,
+  error?: Error,
+  job?: Unchecked,
+) => Promise<number> | number;
+
+/** `age` is in seconds. */
+export interface KeepJobs extends Optional<{ age: number; count: number; limit: number }> {}
+
+export interface DeduplicationOptions
+  extends Optional<{ ttl: number; extend: boolean; replace: boolean; keepLastIfActive: boolean }> {
+  id: string;
+}
+
+export interface RepeatOptions extends
+  Optional<{
+    pattern: string;
+    every: number;
+    key: string;
+    limit: number;
+    immediately: boolean;
+    offset: number;
+    tz: string;
+    utc: boolean;
+    startDate: Date | string | number;
+    endDate: Date | string | number;
+    jobId: string;
+    count: number;
+  }> {}
+
+/** What Orrery has beyond BullMQ, as in `client.submit`. */
+export type OrreryOptions = Pick<
+  SubmitOptions,
+  "concurrencyKey" | "delivery" | "expires" | "metadata" | "sla" | "tags" | "timeout"
+>;
+
+export interface DefaultJobOptions extends
+  Optional<{
+    timestamp: number;
+    priority: number;
+    delay: number;
+    attempts: number;
+    backoff: number | BackoffOptions;
+    lifo: boolean;
+    removeOnComplete: boolean | number | KeepJobs;
+    removeOnFail: boolean | number | KeepJobs;
+    keepLogs: number;
+    stackTraceLimit: number;
+    sizeLimit: number;
+    orrery: OrreryOptions;
+  }> {}
+
+export interface BaseJobOptions extends
+  DefaultJobOptions,
+  Optional<{
+    jobId: string;
+    repeat: RepeatOptions;
+    repeatJobKey: string;
+    prevMillis: number;
+    parent: { id: string; queue: string };
+  }> {}
+
+export interface JobsOptions extends
+  BaseJobOptions,
+  Optional<{
+    deduplication: DeduplicationOptions;
+    debounce: DeduplicationOptions;
+    telemetry: { metadata?: string; omitContext?: boolean };
+  }> {}
+
+export type BulkJobOptions = Omit<JobsOptions, "repeat">;
+export type JobSchedulerTemplateOptions = Omit<
+  JobsOptions,
+  "jobId" | "repeat" | "delay" | "deduplication" | "debounce"
+>;
+
+export interface JobSchedulerJson<Data = Unchecked> extends
+  Optional<{
+    id: string | null;
+    iterationCount: number;
+    limit: number;
+    startDate: number;
+    endDate: number;
+    tz: string;
+    pattern: string;
+    every: number;
+    next: number;
+    offset: number;
+    template: { data?: Data; opts?: JobSchedulerTemplateOptions };
+  }> {
+  key: string;
+  name: string;
+}
+
+export interface RepeatableJob {
+  key: string;
+  name: string;
+  id?: string | null;
+  endDate: number | null;
+  tz: string | null;
+  pattern: string | null;
+  every?: string | null;
+  next?: number | undefined;
+}
+
+export interface AdvancedRepeatOptions
+  extends Optional<{ repeatStrategy: unknown; repeatKeyHashAlgorithm: string }> {}
+
+export interface AdvancedOptions
+  extends AdvancedRepeatOptions, Optional<{ backoffStrategy: BackoffStrategy }> {}
+
+export interface QueueBaseOptions extends
+  Optional<{
+    connection: ConnectionOptions;
+    /** Any other than `bull` becomes the queue's namespace. */
+    prefix: string;
+    telemetry: Telemetry;
+    blockingConnection: boolean;
+    skipVersionCheck: boolean;
+    skipWaitingForReady: boolean;
+  }> {}
+
+export interface QueueOptions extends
+  QueueBaseOptions,
+  Optional<{
+    defaultJobOptions: DefaultJobOptions;
+    streams: { events: { maxLen: number } };
+    skipMetasUpdate: boolean;
+    settings: AdvancedRepeatOptions;
+  }> {}
+
+export interface QueueEventsOptions
+  extends
+    QueueBaseOptions,
+    Optional<{ autorun: boolean; lastEventId: string; blockingTimeout: number }> {}
+
+export interface RateLimiterOptions {
+  max: number;
+  duration: number;
+}
+
+export interface WorkerOptions extends
+  QueueBaseOptions,
+  Optional<{
+    name: string;
+    autorun: boolean;
+    concurrency: number;
+    limiter: RateLimiterOptions;
+    lockDuration: number;
+    removeOnComplete: KeepJobs;
+    removeOnFail: KeepJobs;
+    settings: AdvancedOptions;
+    metrics: { maxDataPoints?: number };
+    maximumRateLimitDelay: number;
+    maxStartedAttempts: number;
+    maxStalledCount: number;
+    stalledInterval: number;
+    skipStalledCheck: boolean;
+    skipLockRenewal: boolean;
+    lockRenewTime: number;
+    drainDelay: number;
+    runRetryDelay: number;
+    useWorkerThreads: boolean;
+  }> {}
+
+export interface ObliterateOpts extends Optional<{ force: boolean; count: number }> {}
+
+export interface RetryOptions
+  extends Optional<{ resetAttemptsMade: boolean; resetAttemptsStarted: boolean }> {}

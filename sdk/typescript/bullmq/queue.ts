@@ -1,0 +1,322 @@
+/**
+ * Queue: adds jobs and schedulers, changes the queue's settings, and acts on many jobs at once.
+ * @module
+ */
+import type { Job as StoredJob, JobCommand, JobFilter, QueueUpdate } from "../client.ts";
+import type { Unchecked } from "../client/handler_types.ts";
+import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
+import { Job, jobOf } from "./job.ts";
+import { unless } from "./link.ts";
+import type {
+  BulkJobOptions,
+  FinishedStatus,
+  JobProgress,
+  JobSchedulerJson,
+  JobSchedulerTemplateOptions,
+  JobsOptions,
+  JobType,
+  ObliterateOpts,
+  QueueOptions,
+  RepeatableJob,
+  RepeatOptions,
+} from "./options.ts";
+import type { QueueBase } from "./queue_base.ts";
+import { QueueGetters, rangeOf } from "./queue_getters.ts";
+import * as schedulers from "./schedulers.ts";
+
+/** The events of this object's own calls. */
+export interface QueueListener<Added extends Job = Job> {
+  cleaned: (jobs: string[], type: string) => void;
+  error: (error: Error) => void;
+  paused: () => void;
+  progress: (jobId: string, progress: JobProgress) => void;
+  removed: (jobId: string) => void;
+  resumed: () => void;
+  waiting: (job: Added) => void;
+  "ioredis:close": () => void;
+}
+
+/** The first type argument of a queue is the type of its data, or of its jobs. */
+type Parts<First, Result, Name> = 0 extends 1 & First ? [First, Result, Name]
+  : [First] extends [Job<infer Data, infer OwnResult, infer OwnName>] ? [Data, OwnResult, OwnName]
+  : [First, Result, Name];
+
+export class Queue<
+  DataOrJob = Unchecked,
+  DefaultResult = Unchecked,
+  DefaultName extends string = string,
+  Data = Parts<DataOrJob, DefaultResult, DefaultName>[0],
+  Result = Parts<DataOrJob, DefaultResult, DefaultName>[1],
+  Name extends string = Parts<DataOrJob, DefaultResult, DefaultName>[2] & string,
+> extends QueueGetters<Job<Data, Result, Name>, QueueListener<Job<Data, Result, Name>>> {
+  jobsOpts: JobsOptions;
+
+  constructor(name: string, opts: QueueOptions = {}) {
+    super(name, opts);
+    warnOfOptions(opts, "tuning", ["streams"]);
+    this.jobsOpts = opts.defaultJobOptions ?? {};
+  }
+
+  get defaultJobOptions(): JobsOptions {
+    return { ...this.jobsOpts };
+  }
+
+  async add(name: Name, data: Data, given?: JobsOptions): Promise<Job<Data, Result, Name>> {
+    const { repeat, ...opts } = this.#withDefaults(given);
+    if (repeat) {
+      const { cron, ...rest } = repeat as RepeatOptions & { cron?: string };
+      const rule = { ...rest, pattern: repeat.pattern ?? cron, jobId: opts.jobId ?? repeat.jobId };
+      const key = schedulers.repeatKeyOf(name, rule);
+      const template = { ...opts, jobId: undefined };
+      return await this.#upsert({ key, name, data, opts: template, repeat: rule, isAligned: true });
+    }
+    const job = await Job.create<Data, Result, Name>(this as QueueBase, name, data, opts);
+    this.emit("waiting", job);
+    return job;
+  }
+
+  addBulk(
+    jobs: readonly { name: Name; data: Data; opts?: BulkJobOptions | undefined }[],
+  ): Promise<Job<Data, Result, Name>[]> {
+    const list = jobs.map(({ name, data, opts }) => ({
+      name,
+      data,
+      opts: this.#withDefaults(opts),
+    }));
+    return Job.createBulk(this as QueueBase, list);
+  }
+
+  upsertJobScheduler(
+    id: Name,
+    repeat: Omit<RepeatOptions, "key">,
+    template?: { name?: Name; data?: Data; opts?: JobSchedulerTemplateOptions },
+  ): Promise<Job<Data, Result, Name>> {
+    const [name, data] = [template?.name ?? id, template?.data ?? {}];
+    const opts = this.#withDefaults(template?.opts);
+    return this.#upsert({ key: id, name, data, opts, repeat, isAligned: false });
+  }
+
+  async getJobScheduler(id: string): Promise<JobSchedulerJson<Data> | undefined> {
+    const schedule = await schedulers.find(this.link, id);
+    return schedule && schedulers.schedulerJsonOf(this.link.queue, schedule);
+  }
+
+  /** By the time of their next run. */
+  async getJobSchedulers(
+    start: number = 0,
+    end: number = -1,
+    asc: boolean = false,
+  ): Promise<JobSchedulerJson<Data>[]> {
+    const all = (await this.link.schedules())
+      .map((schedule) => schedulers.schedulerJsonOf(this.link.queue, schedule))
+      .sort((one, other) => (one.next ?? 0) - (other.next ?? 0) || (one.key < other.key ? -1 : 1));
+    return rangeOf(asc ? all : all.reverse(), start, end);
+  }
+
+  async getJobSchedulersCount(): Promise<number> {
+    return (await this.link.schedules()).length;
+  }
+
+  async getRepeatableJobs(start?: number, end?: number, asc?: boolean): Promise<RepeatableJob[]> {
+    return (await this.getJobSchedulers(start, end, asc)).map((
+      { key, name, endDate = null, tz = null, pattern = null, every, next },
+    ) => ({ key, name, endDate, tz, pattern, every: every ? String(every) : null, next }));
+  }
+
+  removeJobScheduler(id: string): Promise<boolean> {
+    return schedulers.remove(this.link, id);
+  }
+
+  removeRepeatableByKey(key: string): Promise<boolean> {
+    return schedulers.remove(this.link, key);
+  }
+
+  removeRepeatable(name: Name, repeat: RepeatOptions, jobId?: string): Promise<boolean> {
+    return schedulers.remove(this.link, schedulers.repeatKeyOf(name, { ...repeat, jobId }));
+  }
+
+  async pause(): Promise<void> {
+    await this.#set({ paused: true });
+    this.emit("paused");
+  }
+
+  async resume(): Promise<void> {
+    await this.#set({ paused: false });
+    this.emit("resumed");
+  }
+
+  /** Asks first, so that a key without the scope `admin` can repeat what is configured. */
+  async setGlobalConcurrency(concurrency: number): Promise<number> {
+    const before = await this.getGlobalConcurrency();
+    if (before !== concurrency) await this.#set({ concurrency });
+    return Number(before === null);
+  }
+
+  async removeGlobalConcurrency(): Promise<number> {
+    if (await this.getGlobalConcurrency() === null) return 0;
+    await this.#set({ concurrency: null });
+    return 1;
+  }
+
+  async setGlobalRateLimit(max: number, duration: number): Promise<number> {
+    const before = await this.link.rate();
+    await this.link.limit({ max, duration });
+    return before === null ? 2 : 0;
+  }
+
+  async removeGlobalRateLimit(): Promise<number> {
+    if (await this.link.rate() === null) return 0;
+    await this.#set({ rate: null });
+    return 2;
+  }
+
+  /** Takes effect when a processor throws a `RateLimitError`. */
+  rateLimit(ms: number): Promise<void> {
+    warnOnce("rate-limit");
+    this.link.limitedUntilMs = Date.now() + ms;
+    return Promise.resolve();
+  }
+
+  /** Resolves with 0 if the job runs, and so stays. */
+  async remove(jobId: string, _options?: { removeChildren?: boolean }): Promise<number> {
+    const stored = await this.link.find(jobId);
+    if (stored !== undefined && !await this.link.remove(stored)) return 0;
+    this.emit("removed", jobId);
+    return 1;
+  }
+
+  /** Removes the jobs that wait, except those of schedulers. */
+  async drain(delayed: boolean = false): Promise<void> {
+    const states = ["pending", ...delayed ? ["scheduled", "retrying"] as const : []] as const;
+    for (const state of states) {
+      for await (const jobs of this.link.pages({ state, order: "oldest" })) {
+        await this.#removeAll(jobs.filter(({ scheduleId }) => scheduleId === null));
+      }
+    }
+  }
+
+  /** Removes up to `limit` jobs (0: all) that are older than `grace` ms; resolves with their ids. */
+  async clean(
+    grace: number,
+    limit: number,
+    type: Exclude<JobType, "repeat" | "waiting-children"> = "completed",
+  ): Promise<string[]> {
+    if (type === "active") throw new NotSupportedError("active", "`clean` of active jobs");
+    const untilMs = Date.now() - grace;
+    const ids: string[] = [];
+    const most = limit || Infinity;
+    const isOld = ({ finishedOn, processedOn, timestamp }: Job) =>
+      grace <= 0 || (finishedOn ?? processedOn ?? timestamp) <= untilMs;
+    const finishedTo = grace > 0 && (type === "completed" || type === "failed")
+      ? new Date(untilMs + 1).toISOString()
+      : undefined;
+    for await (const page of this.pagesOf(type, { order: "oldest", finishedTo })) {
+      const shown = new Map(page.map((stored) => [stored, jobOf(this as QueueBase, stored)]));
+      const old = page.filter((stored) => isOld(shown.get(stored)!)).slice(0, most - ids.length);
+      for (const stored of await this.#removeAll(old)) ids.push(shown.get(stored)!.id!);
+      if (ids.length >= most) break;
+    }
+    this.emit("cleaned", ids, type === "waiting" ? "wait" : type);
+    return ids;
+  }
+
+  /** Deletes the queue's jobs, schedulers and settings. While jobs run, it only pauses the queue, unless forced. */
+  async obliterate({ force }: ObliterateOpts = {}): Promise<void> {
+    const { client } = this.link;
+    await this.pause();
+    if (await this.getActiveCount() > 0) {
+      if (!force) throw new Error(`the queue ${this.name} has active jobs: wait, or use \`force\``);
+      warnOnce("force");
+    }
+    for (const { id } of await this.link.schedules()) {
+      await unless(404, client.schedules.delete(id));
+    }
+    await this.#apply("cancel", {});
+    for await (const jobs of this.link.pages({ state: "running" })) {
+      await Promise.all(jobs.map(({ id }) => unless(404, client.job(id).ended())));
+    }
+    await this.#apply("purge", {});
+    await this.#set({ paused: false, concurrency: null, rate: null });
+  }
+
+  /** Runs the jobs again that had ended by `timestamp`. */
+  async retryJobs(
+    { state = "failed", timestamp }: {
+      count?: number;
+      state?: FinishedStatus;
+      timestamp?: number;
+    } = {},
+  ): Promise<void> {
+    const finishedTo = timestamp === undefined ? undefined : new Date(timestamp + 1).toISOString();
+    warnOnce("retry");
+    if (state === "completed") {
+      return await this.#apply("retry", { state, finishedTo, fromStart: true });
+    }
+    await this.#apply("retry", { state, finishedTo });
+    await this.#apply("retry", { state: "cancelled", finishedTo });
+  }
+
+  async promoteJobs(_options?: { count?: number }): Promise<void> {
+    await this.#apply("run", { state: "scheduled", waitingFor: "nothing" });
+    await this.#apply("run", { state: "retrying" });
+  }
+
+  trimEvents(_maxLength: number): Promise<number> {
+    warnOnce("tuning");
+    return Promise.resolve(0);
+  }
+
+  getVersion(): Promise<string> {
+    return Promise.reject(new NotSupportedError("redis", "`getVersion`"));
+  }
+
+  removeOrphanedJobs(_count?: number, _limit?: number): Promise<number> {
+    return Promise.reject(new NotSupportedError("redis", "`removeOrphanedJobs`"));
+  }
+
+  updateJobProgress(_jobId: string, _progress: JobProgress): Promise<void> {
+    return Promise.reject(new NotSupportedError("outside", "`updateJobProgress`"));
+  }
+
+  addJobLog(_jobId: string, _line: string, _keepLogs?: number): Promise<number> {
+    return Promise.reject(new NotSupportedError("outside", "`addJobLog`"));
+  }
+
+  removeDeduplicationKey(_id: string): Promise<number> {
+    return Promise.reject(new NotSupportedError("deduplication-key", "`removeDeduplicationKey`"));
+  }
+
+  removeDebounceKey(_id: string): Promise<number> {
+    return Promise.reject(new NotSupportedError("deduplication-key", "`removeDebounceKey`"));
+  }
+
+  /** A job's `orrery` options add to the queue's, so that a tenant doesn't take away a timeout. */
+  #withDefaults(opts: JobsOptions | undefined): JobsOptions {
+    const { orrery, jobId: _, ...defaults } = this.jobsOpts;
+    return { ...defaults, ...opts, ...(orrery && { orrery: { ...orrery, ...opts?.orrery } }) };
+  }
+
+  async #upsert(scheduler: schedulers.Scheduler): Promise<Job<Data, Result, Name>> {
+    const { key, name, data, opts, repeat } = scheduler;
+    const next = await schedulers.upsert(this.link, scheduler);
+    // BullMQ's types hide this case too.
+    if (next === undefined) return undefined as never;
+    const delay = Math.max(0, next.atMs - Date.now());
+    const all = { ...opts, repeat, repeatJobKey: key, delay, prevMillis: next.atMs };
+    return new Job(this as QueueBase, name as Name, data as Data, all, next.id);
+  }
+
+  async #set(settings: QueueUpdate): Promise<void> {
+    await this.link.client.queues.put(this.link.queue, settings);
+  }
+
+  async #apply(command: JobCommand, filter: JobFilter): Promise<void> {
+    await this.link.client.matching({ ...filter, queue: this.link.queue }).apply(command);
+  }
+
+  /** Resolves with those that are gone. One that has started meanwhile stays. */
+  async #removeAll(jobs: readonly StoredJob[]): Promise<StoredJob[]> {
+    const isGone = await Promise.all(jobs.map((job) => this.link.remove(job)));
+    return jobs.filter((_, at) => isGone[at]);
+  }
+}

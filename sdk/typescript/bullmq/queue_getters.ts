@@ -1,0 +1,297 @@
+/**
+ * QueueGetters: counts and lists a queue's jobs by BullMQ's states.
+ *
+ * Intuition: Orrery's pending jobs are BullMQ's `prioritized` ones if they have that tag, and otherwise `waiting`, or
+ * `paused` while the queue is.
+ * @module
+ */
+import type { Job as StoredJob } from "../client.ts";
+import type { Unchecked } from "../client/handler_types.ts";
+import { NotSupportedError, warnOnce } from "./differences.ts";
+import { Job, jobOf, stateOf } from "./job.ts";
+import { PRIORITIZED, priorityIn, priorityTagOf, uniqueKeyOf } from "./job_fields.ts";
+import { type Filter, isKept } from "./link.ts";
+import { shownIdOf } from "./names.ts";
+import type { JobState, JobType, QueueOptions, RateLimiterOptions } from "./options.ts";
+import { QueueBase } from "./queue_base.ts";
+
+/** So many jobs of one state are read to sort them, even for a short range. */
+const SORTED_JOBS_MAX = 1_000;
+const ALL_TYPES: readonly JobType[] = [
+  "active",
+  "completed",
+  "delayed",
+  "failed",
+  "paused",
+  "prioritized",
+  "waiting",
+  "waiting-children",
+];
+const FILTERS = {
+  "active": [{ state: "running" }],
+  "completed": [{ state: "completed" }],
+  "delayed": [{ state: "scheduled" }, { state: "retrying" }],
+  "failed": [{ state: "failed" }, { state: "cancelled" }],
+  "paused": [{ state: "pending" }],
+  "prioritized": [{ state: "pending", tag: PRIORITIZED }],
+  "wait": [{ state: "pending" }],
+  "waiting": [{ state: "pending" }],
+  "waiting-children": [],
+  "repeat": [],
+} as const satisfies Record<JobType, readonly Filter[]>;
+
+export class QueueGetters<Found extends Job = Job, Events = unknown>
+  extends QueueBase<Events, QueueOptions> {
+  async getJob(jobId: string): Promise<Found | undefined> {
+    return await Job.fromId(this as QueueBase, jobId) as Found | undefined;
+  }
+
+  async getJobState(jobId: string): Promise<JobState | "unknown"> {
+    return stateOf(await this.link.find(jobId));
+  }
+
+  async getDeduplicationJobId(id: string): Promise<string | null> {
+    const { client, queue } = this.link;
+    const job = await client.findUnique(uniqueKeyOf(queue, id), { queue });
+    return job && shownIdOf(queue, job.id);
+  }
+
+  getDebounceJobId(id: string): Promise<string | null> {
+    return this.getDeduplicationJobId(id);
+  }
+
+  async isPaused(): Promise<boolean> {
+    const { paused, pausedBy } = await this.link.client.queues.get(this.link.queue);
+    return paused || pausedBy !== undefined;
+  }
+
+  async isMaxed(): Promise<boolean> {
+    const { concurrency, inUse } = await this.link.client.queues.get(this.link.queue);
+    return concurrency !== null && inUse.running >= concurrency;
+  }
+
+  async getGlobalConcurrency(): Promise<number | null> {
+    return (await this.link.client.queues.get(this.link.queue)).concurrency;
+  }
+
+  getGlobalRateLimit(): Promise<RateLimiterOptions | null> {
+    return this.link.rate();
+  }
+
+  async getMeta(): Promise<
+    { paused: boolean; concurrency?: number } & Partial<RateLimiterOptions>
+  > {
+    const [paused, concurrency, rate] = await Promise.all([
+      this.isPaused(),
+      this.getGlobalConcurrency(),
+      this.link.rate(),
+    ]);
+    return { paused, ...(concurrency !== null && { concurrency }), ...rate };
+  }
+
+  async getJobCounts(...types: JobType[]): Promise<Record<string, number>> {
+    const { client, queue } = this.link;
+    const asked = completed(types);
+    const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
+    const { states } = await client.counts({ queue });
+    const asksWaiting = asks("wait", "waiting", "paused", "prioritized");
+    const [prioritized, isPaused] = await Promise.all([
+      asksWaiting && states.pending > 0 ? this.#countTagged(PRIORITIZED) : 0,
+      asksWaiting && states.pending + states.scheduled > 0 && this.isPaused(),
+    ]);
+    const plain = Math.max(0, states.pending - prioritized);
+    const isRough = isPaused && states.scheduled > 0 ||
+      states.retrying > 0 && asks("wait", "waiting", "delayed") ||
+      states.completed + states.failed > 0 && asks("completed", "failed");
+    if (isRough) warnOnce("counts");
+    const counts: Record<JobType, number> = {
+      "active": states.running,
+      "completed": states.completed,
+      "delayed": states.scheduled + states.retrying,
+      "failed": states.failed + states.cancelled,
+      "paused": isPaused ? plain : 0,
+      prioritized,
+      "wait": isPaused ? 0 : plain,
+      "waiting": isPaused ? 0 : plain,
+      "waiting-children": 0,
+      "repeat": asks("repeat") ? (await this.link.schedules()).length : 0,
+    };
+    return Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0]));
+  }
+
+  async getJobCountByTypes(...types: JobType[]): Promise<number> {
+    return Object.values(await this.getJobCounts(...types)).reduce((sum, one) => sum + one, 0);
+  }
+
+  /** The jobs that have yet to start. */
+  count(): Promise<number> {
+    return this.getJobCountByTypes("waiting", "delayed", "prioritized");
+  }
+
+  async getCountsPerPriority(priorities: number[]): Promise<Record<string, number>> {
+    const counts = priorities.map(async (one) => [
+      one,
+      await (one === 0 ? this.getWaitingCount() : this.#countTagged(priorityTagOf(one))),
+    ]);
+    return Object.fromEntries(await Promise.all(counts));
+  }
+
+  getActiveCount(): Promise<number> {
+    return this.getJobCountByTypes("active");
+  }
+
+  getCompletedCount(): Promise<number> {
+    return this.getJobCountByTypes("completed");
+  }
+
+  getDelayedCount(): Promise<number> {
+    return this.getJobCountByTypes("delayed");
+  }
+
+  getFailedCount(): Promise<number> {
+    return this.getJobCountByTypes("failed");
+  }
+
+  getPrioritizedCount(): Promise<number> {
+    return this.getJobCountByTypes("prioritized");
+  }
+
+  getWaitingCount(): Promise<number> {
+    return this.getJobCountByTypes("waiting");
+  }
+
+  getWaitingChildrenCount(): Promise<number> {
+    return this.getJobCountByTypes("waiting-children");
+  }
+
+  /** The range applies to each type by itself. It includes `end`, and negative places count from the back. */
+  async getJobs(
+    types?: JobType[] | JobType,
+    start: number = 0,
+    end: number = -1,
+    asc: boolean = false,
+  ): Promise<Found[]> {
+    const lists = await Promise.all(
+      completed([types ?? []].flat()).map((type) => this.#range(type, { start, end, asc })),
+    );
+    const jobs = new Map(lists.flat().map((stored) => [stored.id, stored]));
+    return Array.from(jobs.values(), (stored) => jobOf(this as QueueBase, stored) as Found);
+  }
+
+  getActive(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("active", start, end, true);
+  }
+
+  getCompleted(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("completed", start, end);
+  }
+
+  getDelayed(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("delayed", start, end, true);
+  }
+
+  getFailed(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("failed", start, end);
+  }
+
+  getPrioritized(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("prioritized", start, end, true);
+  }
+
+  getWaiting(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("waiting", start, end, true);
+  }
+
+  getWaitingChildren(start?: number, end?: number): Promise<Found[]> {
+    return this.getJobs("waiting-children", start, end, true);
+  }
+
+  async getJobLogs(
+    jobId: string,
+    start: number = 0,
+    end: number = -1,
+    asc: boolean = true,
+  ): Promise<{ logs: string[]; count: number }> {
+    warnOnce("logs");
+    const stored = await this.link.find(jobId);
+    const logs: string[] = [];
+    for (let after = 0; stored !== undefined;) {
+      const { lines, next } = await this.link.client.job(stored.id).logs({ after });
+      if (lines.length === 0) break;
+      // Each line begins with its time.
+      logs.push(...lines.map(({ text }) => text.slice(text.indexOf(" ") + 1)));
+      after = next;
+    }
+    return { logs: rangeOf(asc ? logs : logs.reverse(), start, end), count: logs.length };
+  }
+
+  getWorkers(): Promise<Record<string, string>[]> {
+    return Promise.reject(new NotSupportedError("monitoring", "`getWorkers`"));
+  }
+
+  getWorkersCount(): Promise<number> {
+    return Promise.reject(new NotSupportedError("monitoring", "`getWorkersCount`"));
+  }
+
+  getQueueEvents(): Promise<Record<string, string>[]> {
+    return Promise.reject(new NotSupportedError("monitoring", "`getQueueEvents`"));
+  }
+
+  getRateLimitTtl(_maxJobs?: number): Promise<number> {
+    return Promise.reject(new NotSupportedError("monitoring", "`getRateLimitTtl`"));
+  }
+
+  getMetrics(_type: "completed" | "failed", _start?: number, _end?: number): Promise<Unchecked> {
+    return Promise.reject(new NotSupportedError("monitoring", "`getMetrics`"));
+  }
+
+  exportPrometheusMetrics(_labels?: Record<string, string>): Promise<string> {
+    return Promise.reject(new NotSupportedError("monitoring", "`exportPrometheusMetrics`"));
+  }
+
+  /** The stored jobs of a type, a page at a time, in the order of their creation within each of Orrery's states. */
+  protected async *pagesOf(type: JobType, more: Filter): AsyncGenerator<StoredJob[], void> {
+    const isPlain = type === "wait" || type === "waiting" || type === "paused";
+    if (isPlain && await this.isPaused() !== (type === "paused")) return;
+    for (const filter of FILTERS[type] ?? []) {
+      for await (const jobs of this.link.pages({ ...filter, ...more })) {
+        if (jobs.some(({ state }) => state === "retrying")) warnOnce("counts");
+        yield jobs.filter((job) => isKept(job) && !(isPlain && priorityIn(job.tags) > 0));
+      }
+    }
+  }
+
+  async #range(
+    type: JobType,
+    { start, end, asc }: { start: number; end: number; asc: boolean },
+  ): Promise<StoredJob[]> {
+    const enough = start < 0 || end < 0 ? Infinity : Math.max(end + 1, SORTED_JOBS_MAX);
+    const jobs: StoredJob[] = [];
+    for await (const page of this.pagesOf(type, { order: asc ? "oldest" : "newest" })) {
+      if (jobs.push(...page) <= enough) continue;
+      warnOnce("long-list");
+      return rangeOf(jobs, start, end);
+    }
+    const timeOf = ({ finishedAt, startedAt, runAt }: StoredJob) =>
+      Date.parse(finishedAt ?? (type === "active" ? startedAt! : runAt));
+    const rankOf = ({ tags }: StoredJob) => type === "prioritized" ? priorityIn(tags) : 0;
+    jobs.sort((one, other) =>
+      (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other))
+    );
+    return rangeOf(jobs, start, end);
+  }
+
+  #countTagged(tag: string): Promise<number> {
+    return this.link.client.matching({ queue: this.link.queue, state: "pending", tag }).count();
+  }
+}
+
+export function rangeOf<Item>(items: readonly Item[], start: number, end: number): Item[] {
+  return items.slice(start, end === -1 ? undefined : end + 1);
+}
+
+/** No type means all, and `waiting` includes `paused`. */
+function completed(types: readonly JobType[]): readonly JobType[] {
+  if (types.length === 0) return ALL_TYPES;
+  return [...new Set<JobType>(types.includes("waiting") ? [...types, "paused"] : types)];
+}

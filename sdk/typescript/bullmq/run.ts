@@ -1,0 +1,70 @@
+/**
+ * Run: one call of a processor. What its job asks for meanwhile goes to the attempt's `ctx`.
+ * @module
+ */
+import type { HandlerContext } from "../worker.ts";
+import { NotSupportedError, warnOnce } from "./differences.ts";
+import type { JobProgress } from "./options.ts";
+
+const STATUS_CHARS_MAX = 1_024;
+const CHECKPOINT_CHARS_MAX = 64 * 1_024;
+const POSTPONED_MS_MIN = 1_000;
+
+interface Checkpoint {
+  readonly bullmq: { readonly data?: unknown };
+}
+
+/** The run of each job that a processor has got. */
+export const RUNS: WeakMap<object, Run> = new WeakMap();
+
+export class Run {
+  /** Set when the processor has put its job back. */
+  movedToMs: number | undefined;
+  isDiscarded: boolean = false;
+  /** The processor has taken `job.ctx`, so its errors may be Orrery's own. */
+  usesContext: boolean = false;
+  isOver: boolean = false;
+  #lines = 0;
+
+  constructor(readonly ctx: HandlerContext) {}
+
+  /** It is the job's `status`, which outlasts the attempt. A percentage also moves the dashboard's bar. */
+  async setProgress(progress: JobProgress): Promise<void> {
+    if (JSON.stringify(progress ?? null).length > STATUS_CHARS_MAX) {
+      throw new NotSupportedError("size", `progress of more than ${STATUS_CHARS_MAX} characters`);
+    }
+    const isPercent = typeof progress === "number" && progress >= 0 && progress <= 100;
+    if (isPercent) await this.ctx.progress(progress);
+    await this.ctx.status(asJson(progress));
+  }
+
+  log(line: string): number {
+    this.ctx.log(line);
+    return ++this.#lines;
+  }
+
+  /** A running job's payload can't change, so later runs find the data in its checkpoint. */
+  async setData(data: unknown): Promise<void> {
+    const text = JSON.stringify({ bullmq: { data } } satisfies Checkpoint);
+    if (text.length > CHECKPOINT_CHARS_MAX) {
+      throw new NotSupportedError("size", `\`updateData\` with ${text.length} characters`);
+    }
+    await this.ctx.checkpoint(JSON.parse(text));
+  }
+
+  moveTo(atMs: number): void {
+    // Callers compute the time from a moment ago.
+    if (atMs < Date.now() + POSTPONED_MS_MIN * 0.9) warnOnce("short-delay");
+    this.movedToMs = Math.max(0, atMs);
+  }
+}
+
+/** What a processor has given to `updateData`; undefined: none has. */
+export function dataIn(checkpoint: unknown): unknown {
+  return (checkpoint as Partial<Checkpoint> | null)?.bullmq?.data;
+}
+
+/** BullMQ drops what JSON can't hold, where Orrery would refuse it or write more. */
+export function asJson(value: unknown): unknown {
+  return typeof value === "string" ? value : JSON.parse(JSON.stringify(value) ?? "null");
+}

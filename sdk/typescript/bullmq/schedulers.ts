@@ -1,0 +1,153 @@
+/**
+ * Schedulers: BullMQ's job schedulers and repeatable jobs, as schedules.
+ *
+ * Intuition: applications upsert their schedulers at every start, so that must not move or repeat a run. A first run
+ * that is due at once is a job of its own, because a schedule only fires at later times.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import type { Schedule, ScheduleRequest } from "../client.ts";
+import { libraryCron } from "../foreign.ts";
+import { NotSupportedError, warnOnce } from "./differences.ts";
+import { checkOptions, type Origin, originOf, templateOf } from "./job_fields.ts";
+import { type Link, unless } from "./link.ts";
+import { fireIdOf, isHash, labelOf, SCHEDULE_PREFIX, scheduleIdOf, shownIdOf } from "./names.ts";
+import type { JobSchedulerJson, RepeatOptions } from "./options.ts";
+import { payloadOf, submit } from "./submission.ts";
+
+const EVERY_MS_MIN = 1_000;
+/** BullMQ adds a run when the one before starts, so runs never pile up while no worker takes them. */
+export const OVERLAP = "queue-one";
+
+export interface Scheduler extends Origin {
+  readonly key: string;
+  readonly data: unknown;
+  readonly repeat: RepeatOptions;
+  /** A repeatable job's `every` keeps to multiples of itself, and a scheduler's begins at once. */
+  readonly isAligned: boolean;
+}
+
+/** Resolves with the id and the time of the next run; with undefined if there is none. */
+export async function upsert(
+  link: Link,
+  scheduler: Scheduler,
+): Promise<{ id: string; atMs: number } | undefined> {
+  const { key, name, data, repeat } = scheduler;
+  const { client, queue } = link;
+  const nowMs = Date.now();
+  checkRepeat(repeat, nowMs);
+  checkOptions(scheduler.opts);
+  warnOnce("scheduler");
+  const { immediately: _, ...lasting } = repeat;
+  const opts = { ...scheduler.opts, repeat: lasting, repeatJobKey: key, delay: undefined };
+  const id = scheduleIdOf(queue, labelOf(key, name));
+  const before = await read(link, id);
+  const { runsNow, ...timing } = timingOf(scheduler, { before, nowMs });
+  const left = (repeat.limit ?? Infinity) - Number(runsNow);
+  const endMs = msOf(repeat.endDate);
+  const isOver = left <= 0 || Number(timing.startAt) > endMs!;
+  if (isOver && before !== undefined) await unless(404, client.schedules.delete(id));
+  const schedule = isOver ? undefined : await client.schedules.put(id, {
+    ...timing,
+    endAt: endMs === undefined ? undefined : new Date(endMs),
+    count: left === Infinity ? undefined : left + (before?.fired ?? 0),
+    overlap: OVERLAP,
+    job: { ...templateOf(queue, { name, opts }), payload: payloadOf(data, opts) },
+  });
+  if (runsNow && left >= 0) {
+    // Processes that create the scheduler together agree on this id.
+    const atMs = before === undefined && schedule ? Date.parse(schedule.createdAt) : nowMs;
+    const jobId = shownIdOf(queue, fireIdOf(id, atMs));
+    return { id: await submit(link, { name, data, opts: { ...opts, jobId } }), atMs: nowMs };
+  }
+  if (!schedule?.nextAt) return undefined;
+  const atMs = Date.parse(schedule.nextAt);
+  return { id: shownIdOf(queue, fireIdOf(id, atMs)), atMs };
+}
+
+/** The schedule of a scheduler's id, or of a repeatable job's key. */
+export async function find(link: Link, key: string): Promise<Schedule | undefined> {
+  if (!isHash(key)) return await read(link, scheduleIdOf(link.queue, key));
+  return (await link.schedules()).find(({ id, job }) =>
+    id ===
+      scheduleIdOf(link.queue, labelOf(key, originOf(job!.name, job!.metadata)?.name ?? job!.name))
+  );
+}
+
+/** Tells whether there was one. */
+export async function remove(link: Link, key: string): Promise<boolean> {
+  const schedule = await find(link, key);
+  return !!(schedule && await unless(404, link.client.schedules.delete(schedule.id)));
+}
+
+/** The key that BullMQ gives a repeatable job, which imported ones have too. */
+export function repeatKeyOf(name: string, repeat: RepeatOptions): string {
+  const { key, jobId, endDate, tz, pattern, every } = repeat;
+  const parts = [name, jobId, msOf(endDate), tz, pattern || every];
+  return key ?? createHash("md5").update(parts.join(":")).digest("hex");
+}
+
+export function schedulerJsonOf(queue: string, schedule: Schedule): JobSchedulerJson {
+  const { id, job, nextAt, fired, cron, every, timezone } = schedule;
+  const origin = originOf(job!.name, job!.metadata);
+  const { repeat, repeatJobKey, jobId: _, ...opts } = origin?.opts ?? {};
+  const rule: RepeatOptions = repeat ?? (cron ? { pattern: cron, tz: timezone } : { every });
+  const json = {
+    key: repeatJobKey ?? id.slice(`${SCHEDULE_PREFIX}${queue}:`.length),
+    name: origin?.name ?? job!.name,
+    next: nextAt === null ? undefined : Date.parse(nextAt),
+    iterationCount: fired + 1,
+    limit: rule.limit,
+    startDate: msOf(rule.startDate),
+    endDate: msOf(rule.endDate),
+    tz: rule.tz,
+    pattern: rule.pattern,
+    every: rule.every,
+    offset: rule.offset,
+    template: { data: job!.payload, opts },
+  };
+  return JSON.parse(JSON.stringify(json));
+}
+
+async function read({ client }: Link, id: string): Promise<Schedule | undefined> {
+  const schedule = await unless(404, client.schedules.get(id));
+  return schedule?.state === "deleted" ? undefined : schedule;
+}
+
+function checkRepeat(repeat: RepeatOptions, nowMs: number): void {
+  const { pattern, every, immediately, startDate, endDate } = repeat;
+  if (!pattern === !every) {
+    throw new Error("a job repeats by either `pattern` or `every`: give one");
+  }
+  if (immediately && startDate) throw new Error("`immediately` excludes `startDate`");
+  if (msOf(endDate)! < nowMs) throw new Error("the `endDate` has passed: give a later one");
+  if (every && every < EVERY_MS_MIN) throw new NotSupportedError("repeat", `\`every: ${every}\``);
+}
+
+function timingOf(
+  { repeat, isAligned }: Scheduler,
+  { before, nowMs }: { readonly before: Schedule | undefined; readonly nowMs: number },
+): Pick<ScheduleRequest, "cron" | "timezone" | "every" | "startAt"> & { runsNow: boolean } {
+  const { pattern, tz, utc, immediately = false, offset = 0 } = repeat;
+  const startMs = msOf(repeat.startDate) ?? 0;
+  if (pattern) {
+    return {
+      runsNow: immediately,
+      cron: libraryCron(pattern),
+      timezone: utc ? "UTC" : tz || new Intl.DateTimeFormat().resolvedOptions().timeZone,
+      startAt: startMs > nowMs ? new Date(startMs + 1) : undefined,
+    };
+  }
+  const every = Number(repeat.every);
+  const from = (atMs: number, runsNow = false) => ({ runsNow, every, startAt: new Date(atMs) });
+  if (startMs > nowMs) return from(startMs);
+  if (before?.every === every && before.state !== "ended") {
+    return from(Date.parse(before.startAt ?? before.createdAt));
+  }
+  if (immediately || !(isAligned || offset > 0)) return from(nowMs + every, true);
+  return from((Math.floor((nowMs - offset) / every) + 1) * every + offset);
+}
+
+function msOf(time: RepeatOptions["endDate"]): number | undefined {
+  return time ? new Date(time).getTime() : undefined;
+}

@@ -1,0 +1,391 @@
+/**
+ * Worker: runs the jobs of one queue, whatever their names, as the `fallback` of an Orrery worker.
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import type { Unchecked } from "../client/handler_types.ts";
+import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "../worker.ts";
+import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
+import { RateLimitError } from "./errors.ts";
+import { failureOf } from "./failure.ts";
+import { type Job, jobAfter, jobOf, noteFailure } from "./job.ts";
+import { keepOf } from "./job_fields.ts";
+import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
+import { QueueBase } from "./queue_base.ts";
+import { asJson, Run, RUNS } from "./run.ts";
+import { Trimmer } from "./trimmer.ts";
+
+const LOCK_MS = { standard: 30_000, min: 1_000, max: 3_600_000 };
+/** BullMQ waits for running jobs without a limit; a timer can't be longer than this. */
+const UNLIMITED = { timeout: "24d" };
+/** A fence counts the job's writes. Up to this one there were only its submission and this start. */
+const FIRST_FENCE_MAX = 2;
+const DRAINED_AFTER_MS = 250;
+const RETRY_START_MS = 5_000;
+const RATE_LIMITED = new RateLimitError().message;
+
+export type Processor<Data = Unchecked, Result = Unchecked, Name extends string = string> = (
+  job: Job<Data, Result, Name>,
+  token?: string,
+  signal?: AbortSignal,
+) => Promise<Result> | Result;
+
+export interface WorkerListener<
+  Data = Unchecked,
+  Result = Unchecked,
+  Name extends string = string,
+> {
+  active: (job: Job<Data, Result, Name>, prev: string) => void;
+  closed: () => void;
+  closing: (message: string) => void;
+  completed: (job: Job<Data, Result, Name>, result: Result, prev: string) => void;
+  drained: () => void;
+  error: (error: Error) => void;
+  /** After every failed attempt. */
+  failed: (job: Job<Data, Result, Name> | undefined, error: Error, prev: string) => void;
+  paused: () => void;
+  progress: (job: Job<Data, Result, Name>, progress: JobProgress) => void;
+  ready: () => void;
+  resumed: () => void;
+  stalled: (jobId: string, prev: string) => void;
+  lockRenewalFailed: (jobIds: string[]) => void;
+  locksRenewed: (renewed: { count: number; jobIds: string[] }) => void;
+  "ioredis:close": () => void;
+}
+
+/** A call of the processor, and how it ended. */
+interface Call {
+  readonly job: Job;
+  readonly run: Run;
+  readonly cancellation: AbortController | undefined;
+  result?: unknown;
+  error?: Error;
+}
+
+export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = string>
+  extends QueueBase<WorkerListener<Data, Result, Name>, WorkerOptions> {
+  readonly id: string = randomUUID();
+  readonly #processor: Processor | undefined;
+  readonly #worker: OrreryWorker;
+  readonly #trimmers: Readonly<Record<FinishedStatus, Trimmer>>;
+  readonly #calls = new WeakMap<HandlerContext, Call>();
+  readonly #running = new Set<HandlerContext>();
+  /** What the worker has logged in this turn. BullMQ logs no failures, so their events take them back. */
+  readonly #logged: string[] = [];
+  /** From `run()` until it is closed, or has failed to start. */
+  #life: { readonly ready: Promise<void>; readonly end: () => void } | undefined;
+  #isPaused = false;
+  /** It was closed by force, so what becomes of its jobs is no error. */
+  #isAbandoned = false;
+  #limitTimer: ReturnType<typeof setTimeout> | undefined;
+  #drainTimer: ReturnType<typeof setTimeout> | undefined;
+
+  static RateLimitError(): Error {
+    return new RateLimitError();
+  }
+
+  constructor(
+    name: string,
+    processor?: string | URL | null | Processor<Data, Result, Name>,
+    opts: WorkerOptions = {},
+  ) {
+    const { concurrency = 1, lockDuration = LOCK_MS.standard, autorun = true } = opts;
+    super(name, { ...opts, concurrency, lockDuration, autorun });
+    if (processor && typeof processor !== "function") {
+      throw new NotSupportedError("sandbox", "a file as the processor");
+    }
+    warnOfWorkerOptions(opts);
+    this.#processor = (processor || undefined) as Processor | undefined;
+    const fail = (error: unknown) => this.emit("error", error);
+    const log = (message: string) => {
+      if (this.#isAbandoned) return;
+      this.#logged.push(message);
+      queueMicrotask(() => this.#logged.splice(0).forEach((text) => fail(new Error(text))));
+    };
+    this.#trimmers = {
+      completed: new Trimmer(this.link, "completed", fail),
+      failed: new Trimmer(this.link, "failed", fail),
+    };
+    this.#worker = createWorker({
+      ...this.link.address,
+      name: opts.name ?? name,
+      queues: [this.link.queue],
+      handlers: [],
+      fallback: (ctx, payload) => this.#process(ctx, payload),
+      // The promise of a processor that waits with `job.ctx` never settles, but that of `next` does.
+      middleware: [(ctx, next) => next().finally(() => this.#left(ctx))],
+      concurrency: slotsOf(concurrency),
+      lease: Math.min(Math.max(Math.ceil(lockDuration), LOCK_MS.min), LOCK_MS.max),
+      strict: true,
+      logger: { warn: log, error: log },
+    })
+      .on("completed", ({ ctx }) => this.#ended(ctx, "completed"))
+      .on("retry", ({ ctx, error }) => this.#ended(ctx, "retrying", error))
+      .on("failed", ({ ctx, error }) => this.#ended(ctx, "failed", error));
+    this.on("newListener", (event: string) => {
+      if (event === "drained") warnOnce("drained");
+      if (/^(stalled$|lock)/.test(event)) warnOnce("silent-events");
+    });
+    if (processor && autorun) this.run().catch(fail);
+  }
+
+  get concurrency(): number {
+    return this.#worker.concurrency;
+  }
+
+  set concurrency(concurrency: number) {
+    this.#worker.setConcurrency(slotsOf(concurrency));
+  }
+
+  /** Resolves when the worker is closed. Rejects if the node refuses it. */
+  async run(): Promise<void> {
+    if (this.#processor === undefined) throw new Error("this Worker has no processor to run");
+    if (this.#life !== undefined) throw new Error("this Worker is already running");
+    if (this.closing !== undefined || this.#isPaused) return;
+    let end!: () => void;
+    const ended = new Promise<void>((resolve) => end = resolve);
+    const ready = this.#start(ended);
+    this.#life = { ready, end };
+    try {
+      await ready;
+      await ended;
+    } finally {
+      this.#life = undefined;
+    }
+  }
+
+  override async waitUntilReady(): Promise<RedisClient> {
+    await (this.#life?.ready ?? super.waitUntilReady());
+  }
+
+  isRunning(): boolean {
+    return this.#life !== undefined;
+  }
+
+  isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  async pause(doNotWaitActive?: boolean): Promise<void> {
+    if (this.#isPaused) return;
+    this.#isPaused = true;
+    this.#worker.pause();
+    // Only `stop` tells when the ends of the running jobs are stored.
+    if (!doNotWaitActive) await this.#worker.stop(UNLIMITED);
+    this.emit("paused");
+  }
+
+  resume(): void {
+    if (!this.#isPaused && this.#life !== undefined || this.closing !== undefined) return;
+    this.#isPaused = false;
+    if (this.#limitTimer === undefined) this.#worker.resume();
+    const started =
+      this.#life?.ready.then(() => this.#isWanted ? this.#worker.start() : undefined) ??
+        (this.#processor && this.run());
+    started?.catch((error) => this.emit("error", error));
+    this.emit("resumed");
+  }
+
+  /** Waits for the running jobs, unless it is forced. */
+  override close(force: boolean = false): Promise<void> {
+    return this.closing ??= this.#close(force);
+  }
+
+  /** Aborts the signal of the job's processor, if that takes one; tells whether it does. */
+  cancelJob(jobId: string, reason?: string): boolean {
+    const calls = Array.from(this.#running, (ctx) => this.#calls.get(ctx));
+    const cancellation = calls.find((call) => call?.job.id === jobId)?.cancellation;
+    cancellation?.abort(reason);
+    return cancellation !== undefined;
+  }
+
+  cancelAllJobs(reason?: string): void {
+    for (const ctx of this.#running) this.#calls.get(ctx)?.cancellation?.abort(reason);
+  }
+
+  /** Takes effect when the processor throws a `RateLimitError`. */
+  rateLimit(ms: number): Promise<void> {
+    warnOnce("rate-limit");
+    this.link.limitedUntilMs = Date.now() + ms;
+    return Promise.resolve();
+  }
+
+  getNextJob(_token: string, _options?: object): Promise<Job<Data, Result, Name> | undefined> {
+    return Promise.reject(new NotSupportedError("manual", "`getNextJob`"));
+  }
+
+  get #isWanted(): boolean {
+    return this.closing === undefined && !this.#isPaused;
+  }
+
+  async #start(ended: Promise<void>): Promise<void> {
+    const { limiter } = this.opts;
+    // No job may start without its limit, and a node that is down must not end the worker.
+    while (limiter !== undefined && this.closing === undefined) {
+      try {
+        await this.link.limit(limiter);
+        break;
+      } catch (error) {
+        const { status = 503 } = error as { status?: number };
+        if (status < 500 && status !== 429) throw error;
+        this.emit("error", error);
+        let timer;
+        await Promise.race([ended, new Promise((go) => timer = setTimeout(go, RETRY_START_MS))]);
+        clearTimeout(timer);
+      }
+    }
+    if (!this.#isWanted) return;
+    await this.#worker.start();
+    this.emit("ready");
+    this.#watchDrain();
+  }
+
+  async #close(force: boolean): Promise<void> {
+    this.#isAbandoned = force;
+    const stopped = this.#worker.stop(force ? { timeout: 0 } : UNLIMITED);
+    // Listeners may call `close` again, which must find `closing` set.
+    await undefined;
+    this.emit("closing", "closing queue");
+    if (force && this.#running.size > 0) warnOnce("force");
+    else await stopped;
+    clearTimeout(this.#limitTimer);
+    clearTimeout(this.#drainTimer);
+    await Promise.all(Object.values(this.#trimmers).map((trimmer) => trimmer.flush()));
+    this.#life?.end();
+    this.#life = undefined;
+    this.emit("closed");
+  }
+
+  async #process(ctx: HandlerContext, payload: unknown): Promise<unknown> {
+    this.#running.add(ctx);
+    clearTimeout(this.#drainTimer);
+    const isFirst = ctx.fence <= FIRST_FENCE_MAX;
+    const job = isFirst ? this.#jobOf(ctx, payload) : await this.#readAgain(ctx, payload);
+    if (job.repeatJobKey !== undefined) job.opts.prevMillis = ctx.scheduledFor.getTime();
+    const run = new Run(ctx);
+    const cancellation = this.#processor!.length > 2 ? cancellationOf(ctx) : undefined;
+    const call: Call = { job, run, cancellation };
+    this.#calls.set(ctx, call);
+    RUNS.set(job, run);
+    job.processedOn = Date.now();
+    if (this.opts.name !== undefined) job.processedBy = this.opts.name;
+    job.token = `${this.id}:${ctx.fence}`;
+    this.emit("active", job, "waiting");
+    try {
+      call.result = await this.#processor!(job, job.token, cancellation?.signal);
+      if (run.movedToMs === undefined) return asJson(call.result);
+    } catch (thrown) {
+      const isError = typeof (thrown as Error | undefined)?.message === "string";
+      const error = call.error = isError ? thrown as Error : new Error(String(thrown));
+      if (error.message === RATE_LIMITED) this.#holdBack(run);
+      if (run.movedToMs === undefined) {
+        job.failedReason = error.message;
+        throw await failureOf(error, { job, run, strategy: this.opts.settings?.backoffStrategy });
+      }
+    }
+    return ctx.postpone(new Date(run.movedToMs!));
+  }
+
+  #jobOf(ctx: HandlerContext, payload: unknown, checkpoint: unknown = null): Job {
+    const { jobId: id, name, metadata, tags, createdAt, maxAttempts } = ctx;
+    const facts = { id, name, payload, checkpoint, metadata, tags, createdAt, maxAttempts };
+    const job = jobAfter(this as QueueBase, facts, ctx.attempt - 1);
+    job.attemptsStarted++;
+    return job;
+  }
+
+  /**
+   * `ctx` lacks the progress and the errors of earlier runs, and once its checkpoint is read, every step needs a key.
+   * So it is used only if the job can't be read.
+   */
+  async #readAgain(ctx: HandlerContext, payload: unknown): Promise<Job> {
+    const stored = await this.link.read(ctx.jobId).catch((error) => void this.emit("error", error));
+    if (stored?.state === "running") return jobOf(this as QueueBase, stored);
+    return this.#jobOf(ctx, payload, ctx.lastCheckpoint);
+  }
+
+  #holdBack(run: Run): void {
+    const untilMs = Math.max(this.link.limitedUntilMs, Date.now());
+    this.#worker.pause();
+    clearTimeout(this.#limitTimer);
+    this.#limitTimer = setTimeout(() => {
+      this.#limitTimer = undefined;
+      if (!this.#isPaused) this.#worker.resume();
+    }, untilMs - Date.now());
+    run.moveTo(untilMs);
+  }
+
+  #left(ctx: HandlerContext): void {
+    const call = this.#calls.get(ctx);
+    if (call !== undefined) call.run.isOver = true;
+    this.#running.delete(ctx);
+    this.#watchDrain();
+  }
+
+  #watchDrain(): void {
+    if (this.#running.size > 0 || this.listenerCount("drained") === 0 || !this.#isWanted) return;
+    clearTimeout(this.#drainTimer);
+    this.#drainTimer = setTimeout(() => this.emit("drained"), DRAINED_AFTER_MS);
+  }
+
+  /** The node has stored the end of the attempt. */
+  #ended(ctx: HandlerContext, state: FinishedStatus | "retrying", reported?: Error): void {
+    const call = this.#calls.get(ctx);
+    if (call === undefined) return;
+    const { job, result } = call;
+    job.attemptsMade++;
+    if (state !== "retrying") {
+      job.finishedOn = Date.now();
+      const option = state === "completed" ? "removeOnComplete" : "removeOnFail";
+      const own = job.opts[option];
+      // The node applies a job's own age, and its count of 0.
+      const keep = own === undefined
+        ? keepOf(this.opts[option])
+        : { count: keepOf(own).count || undefined };
+      if ((keep.count ?? keep.age) !== undefined) {
+        this.#trimmers[state].ended(job.processedOn!, keep);
+      }
+    }
+    if (reported === undefined) {
+      job.returnvalue = result;
+      return void this.emit("completed", job, result, "active");
+    }
+    this.#logged.pop();
+    // The node or a timeout may have failed the attempt for another reason than the processor's.
+    const error = call.error?.message === reported.message ? call.error : reported;
+    noteFailure(job, error);
+    this.emit("failed", job, error, "active");
+  }
+}
+
+function slotsOf(concurrency: number): number {
+  if (Number.isFinite(concurrency) && concurrency >= 1) return Math.ceil(concurrency);
+  throw new Error(`\`concurrency\` must be a number of at least 1, but is ${concurrency}`);
+}
+
+function cancellationOf({ signal }: HandlerContext): AbortController {
+  const cancellation = new AbortController();
+  if (signal.aborted) cancellation.abort(signal.reason);
+  else signal.addEventListener("abort", () => cancellation.abort(signal.reason));
+  return cancellation;
+}
+
+function warnOfWorkerOptions(opts: WorkerOptions): void {
+  const { lockDuration = LOCK_MS.standard } = opts;
+  if (lockDuration < LOCK_MS.min || lockDuration > LOCK_MS.max) warnOnce("stalls");
+  warnOfOptions(opts, "keep-by-worker", ["removeOnComplete", "removeOnFail"]);
+  warnOfOptions(opts, "tuning", [
+    "drainDelay",
+    "runRetryDelay",
+    "maximumRateLimitDelay",
+    "metrics",
+  ]);
+  warnOfOptions(opts, "stalls", [
+    "maxStalledCount",
+    "stalledInterval",
+    "skipStalledCheck",
+    "skipLockRenewal",
+    "lockRenewTime",
+    "maxStartedAttempts",
+  ]);
+}
