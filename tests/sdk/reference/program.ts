@@ -332,6 +332,24 @@ export function withoutChance(block: Block): Block {
   });
 }
 
+/**
+ * The loser of a race may stay awaited (rule 6 of docs/strict.md). Its job is then suspended whenever no step runs, so by
+ * rule 1 it must await nothing else. This is a copy that keeps that rule.
+ */
+export function withoutUnseenWork(program: Program): Program {
+  const staysAwaited = statementsOf(program.body).some((one) =>
+    one.op === "collect" ||
+    one.op === "race" && (one.isWrapped || one.losers.some((loser) => "of" in loser))
+  );
+  const direct = (block: Block): Block =>
+    block.filter(({ op }) => op !== "linger").map((one) => {
+      if (one.op !== "all") return withParts(one, direct);
+      const { limiter: _, ...unlimited } = one;
+      return withParts(unlimited, direct);
+    });
+  return staysAwaited ? { ...program, body: direct(program.body) } : program;
+}
+
 /** The functions that a program consists of: its own, and those of its children. */
 export function functionsOf({ name, body }: Program): Program[] {
   const children = statementsOf(body).flatMap((one) =>

@@ -16,7 +16,13 @@ import { drawStrictProgram } from "./draw_strict.ts";
 import type { Runs } from "./judge.ts";
 import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
-import { needsRevision2, needsRevision3, type Program, withoutChance } from "./program.ts";
+import {
+  needsRevision2,
+  needsRevision3,
+  type Program,
+  withoutChance,
+  withoutUnseenWork,
+} from "./program.ts";
 import type { Answer, Payload, Question } from "./questions.ts";
 import { logOf, RealRun, type RealRunOptions } from "./real_run.ts";
 import { judge, type Judged } from "./verdict.ts";
@@ -54,7 +60,7 @@ export function drawPrograms(options: DrawOptions): Program[] {
   return [
     ...drawn(options.strictPrograms, drawStrictProgram),
     ...drawn(options.programs, drawLooseProgram),
-  ];
+  ].map((program) => keepsLosers ? withoutUnseenWork(program) : program);
 }
 
 /** Leaves out the programs that the release can't run. */
