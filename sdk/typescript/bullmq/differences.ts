@@ -60,6 +60,10 @@ export const APPROXIMATED = {
     "the event `drained` of a `Worker`",
     "It comes when the worker has had no job for 250 ms",
   ],
+  "waiting": [
+    "the event `waiting` of `QueueEvents`",
+    "A delayed job that becomes due may get only `active`",
+  ],
   "progress": [
     "the event `progress` of `QueueEvents`",
     "Progress is stored shortly after `updateProgress` resolves, and values in quick succession are skipped",

@@ -61,7 +61,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     super(name, opts);
     warnOfOptions(opts, "tuning", ["blockingTimeout"]);
     this.on("newListener", (event: string) => {
-      if (event === "progress") warnOnce("progress");
+      if (event === "progress" || event === "waiting") warnOnce(event);
       if (NEVER_EMITTED.test(event)) warnOnce("silent-events");
     });
     if (opts.autorun !== false) this.run().catch((error) => this.emit("error", error));

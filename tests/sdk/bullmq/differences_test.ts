@@ -57,6 +57,7 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   "silent-events": (scene) => scene.worker(() => 1, { autorun: false }).on("stalled", () => {}),
   "drained": (scene) =>
     new Promise<void>((resolve) => scene.worker(() => 1).on("drained", resolve)),
+  "waiting": async (scene) => (await scene.events()).on("waiting", () => {}),
   "progress": async (scene) => {
     const events = await scene.events();
     const told = new Promise((resolve) => events.on("progress", ({ data }) => resolve(data)));
