@@ -45,6 +45,9 @@ class _OpenTelemetry(Middleware):
             ) as span:
                 try:
                     yield
+                except Exception as raised:
+                    span.set_attribute("error.type", type(raised).__name__)
+                    raise
                 finally:
                     if (error := ctx._attempt.error) is not None:  # Such as its time-out.
                         span.set_attribute("error.type", type(error).__name__)
