@@ -23,7 +23,7 @@ export async function freeId(
   id: ActorId,
 ): Promise<boolean> {
   for (let looks = 0; looks < LOOKS_MAX; looks++) {
-    const found = await system.read(id);
+    const [found] = await system.readAll([id], { indexOnly: true });
     if (found === undefined) return true;
     const { expireAtMs } = found.index;
     if (found.kind !== JOB_KIND || expireAtMs === null) return false;

@@ -13,7 +13,10 @@ import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 
 /** What submissions need of the node. */
 export interface SubmissionDeps {
-  readonly system: Pick<ActorSystem, "create" | "createAll" | "read" | "ref" | "shardOf" | "sweep">;
+  readonly system: Pick<
+    ActorSystem,
+    "create" | "createAll" | "read" | "readAll" | "ref" | "shardOf" | "sweep"
+  >;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   readonly ids: { next(nowMs: number): ActorId };
   readonly feed: WritableJobFeed;

@@ -25,6 +25,7 @@ function setup() {
     create: fake.create.bind(fake),
     createAll: fake.createAll.bind(fake),
     read: fake.read.bind(fake),
+    readAll: fake.readAll.bind(fake),
     ref: fake.ref.bind(fake),
     shardOf: fake.shardOf.bind(fake),
     sweep: fake.sweep.bind(fake),

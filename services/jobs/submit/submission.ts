@@ -200,6 +200,7 @@ export function withJobDrafts<Deps extends SubmissionDeps>(
   const inner = deps.system;
   const system: SubmissionDeps["system"] = {
     read: (id) => inner.read(id),
+    readAll: (ids, options) => inner.readAll(ids, options),
     ref: (kind, id) => inner.ref(kind, id),
     shardOf: (id) => inner.shardOf(id),
     sweep: (query) => inner.sweep(query),

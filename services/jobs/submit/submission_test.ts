@@ -65,8 +65,7 @@ Deno.test("submit() that the store did not take rejects, and tells no one (submi
 
 Deno.test("submitAll() answers each of a list by itself, and none waits for another (submit.L1)", async () => {
   const system = new FakeSystem(NOW_MS);
-  const read = system.read.bind(system);
-  system.read = (id) => id === "b" ? read(id) : new Promise(() => {});
+  system.read = () => new Promise(() => {});
   const { deps, published } = setup(system);
   const own = (id: string, spec = specOf()) => ({ spec, naming: { kind: "own", id } }) as const;
   const tooManyTags = specOf({ tags: Array.from({ length: TAGS_MAX + 1 }, (_, n) => `t${n}`) });
