@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .._client.default_client import default_client
-from .._errors import InvalidPayloadError, JobError
+from .._errors import InvalidPayloadError, JobError, OrreryError
 from .._handler.context.base import BaseContext, Parent
 from .._handler.definition import Handler
 from .._protocol.task_results import read_any_result
@@ -124,5 +124,12 @@ class Inputs:
     def _parent(self, key: str) -> Parent:
         if key not in self._omitted:
             return self._parents[key]
-        job = default_client().job(f"{self._flow_id}/{key}").get()
+        job_id = f"{self._flow_id}/{key}"
+        try:
+            job = default_client().job(job_id).get()
+        except OrreryError as error:
+            raise JobError(
+                f"the outcome of job {job_id} is too large to come with this job, and can't be"
+                f" read: {error}. The worker's default client needs a key with the scope read"
+            ) from error
         return Parent(job.state, job.result, job.error)
