@@ -34,7 +34,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [
     ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
-    ...["POST /schedule job metadata", "POST /schedule job traceContext"],
+    ...["GET /limits", "POST /schedule job metadata", "POST /schedule job traceContext"],
   ],
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],
   "another way to do what a command does": [

@@ -9,6 +9,7 @@
 import { eventFilterShape } from "./event_filter.ts";
 import { z } from "../deps.ts";
 import { BUDGET_MIB_DEFAULT } from "../runtime/memory/budget.ts";
+import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../actors/job/value_limit.ts";
 import { channels } from "./alerts/channels.ts";
 import { rules } from "./alerts/rules.ts";
 import { connections, sources } from "./brokers.ts";
@@ -72,7 +73,7 @@ const node = z.strictObject({
   }),
   memoryBudgetMiB: field(z.int().min(8).max(16_384).default(BUDGET_MIB_DEFAULT), {
     description:
-      "How much of large request bodies, answers and jobs' stored steps the node holds at once. " +
+      "How much of large request bodies, answers, payloads and stored steps the node holds at once. " +
       "Beyond it, requests and jobs wait; see docs/reference/capacity.md.",
     unit: "MiB",
   }),
@@ -313,6 +314,20 @@ const log = z.strictObject({
   }),
 }).prefault({});
 
+const limits = z.strictObject({
+  valueKiB: field(
+    z.int().min(SMALL_VALUE_BYTES_MAX / 1024).max(VALUE_BYTES_MAX / 1024).default(
+      VALUE_BYTES_MAX / 1024,
+    ),
+    {
+      description:
+        "The largest payload, result or result of a step, as JSON; see docs/reference/operations.md.",
+      unit: "KiB",
+      relation: "Use the same value on all nodes.",
+    },
+  ),
+}).prefault({});
+
 const telemetry = z.strictObject({
   metrics: field(z.boolean().default(true), {
     description: "Serve `GET /metrics`.",
@@ -339,7 +354,7 @@ export const SECTIONS = {
   webhooks,
   egress,
   retention,
-  limits: z.strictObject({}).prefault({}),
+  limits,
   timings,
   log,
   telemetry,

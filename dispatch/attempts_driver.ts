@@ -116,6 +116,8 @@ export interface AttemptsOptions {
   /** The same for the later revisions. */
   readonly hasHoldRevision?: (() => boolean) | undefined;
   readonly hasLatestRevision?: (() => boolean) | undefined;
+  /** As in an attempt's order. */
+  readonly valueBytesMax?: (() => number | undefined) | undefined;
   /** Bounds large payloads and results in memory; absent: nothing does. */
   readonly histories?: HistoryGate | undefined;
   /** Absent: they are only in the logs of their jobs. */
@@ -242,8 +244,9 @@ export class Attempts implements AttemptReports {
       this.#options.histories
         ?.began(key.jobId, { token: key.token, lane, inputChars, hasHistory: isCounted });
     }
-    if (!hasHistory) return execution.run({ ...order, steps: [], revision: this.#revision() });
-    void this.#runWithSteps(attempt, order);
+    if (hasHistory) return void this.#runWithSteps(attempt, order);
+    const valueBytesMax = this.#options.valueBytesMax?.();
+    execution.run({ ...order, steps: [], revision: this.#revision(), valueBytesMax });
   }
 
   progress({ token }: AttemptKey, percent: number): void {
@@ -525,7 +528,8 @@ export class Attempts implements AttemptReports {
     const steps = lines.length - (history.waits?.ended.length ?? 0);
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
-    attempt.execution.run({ ...order, ...history, revision: this.#revision() });
+    const valueBytesMax = this.#options.valueBytesMax?.();
+    attempt.execution.run({ ...order, ...history, revision: this.#revision(), valueBytesMax });
   }
 
   #revision(): AttemptOrder["revision"] {

@@ -9,7 +9,7 @@
  *   executor.E2. A handler is never called before `notBeforeMs`, and never after an abort that came before its call.
  *   executor.E3. An attempt affects no other: one that is stopped ends alone; neighbours of a spinning, leaking or
  *       crashing handler end as `interrupted` or `lost` and are not blamed.
- *   executor.E4. Outcomes and reports are bounded: results ≤ `RESULT_CHARS_MAX`, error texts and log lines are cut.
+ *   executor.E4. Outcomes and reports are bounded: results ≤ `VALUE_BYTES_MAX`, error texts and log lines are cut.
  * @module
  */
 import type { DefaultOptions } from "../actors/job/default_options.ts";

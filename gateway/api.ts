@@ -23,7 +23,7 @@ import type { BodyReader } from "./http/body.ts";
 import type { Deadlines } from "./http/deadlines.ts";
 import type { Lifecycle } from "./http/lifecycle.ts";
 import type { Route } from "./http/route.ts";
-import { GatewayLimits } from "./limits.ts";
+import { BATCH_BODIES_MAX, type GatewayLimits, jobBodyBytesMax } from "./limits.ts";
 import type { GatewayOptions, GatewayServices } from "./options.ts";
 import { unreadableRoute, withRepair } from "./records/unreadable_routes.ts";
 import { backupRoute } from "./routes/backup.ts";
@@ -36,6 +36,7 @@ import { uniqueRoutes } from "./jobs/unique_routes.ts";
 import { waitRoutes } from "./jobs/wait_routes.ts";
 import { jobActionRoutes } from "./jobs/job_action_routes.ts";
 import { jobListRoutes } from "./jobs/job_list_routes.ts";
+import { limitsRoute } from "./routes/limits_route.ts";
 import { operationRoutes } from "./routes/operations.ts";
 import { pauseRoutes } from "./queues/pause_routes.ts";
 import { queueRoutes } from "./queues/queue_routes.ts";
@@ -72,12 +73,12 @@ const NO_WEBHOOK_RULES = { allowHttp: false, secretFiles: false };
 /** Every route, and the pages that describe them. */
 export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
   const { alerts, webhooks, keys } = services;
-  const { clock } = parts;
+  const { clock, limits: { valueBytesMax } } = parts;
   const version = parts.version ?? manifest.version;
   const api = [
     ...jobsRoutes(services, parts),
     ...schedulesRoutes(services, parts),
-    ...flowRoutes(new FlowParser(defaultsOf(parts))),
+    ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), valueBytesMax),
     ...failureRoutes(alerts.settings, clock),
     ...alertSettingsRoutes(alerts, parts.webhooks ?? NO_WEBHOOK_RULES),
     ...alertRoutes({ alerts, clock }),
@@ -86,7 +87,13 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
     ...operationRoutes(services),
-    ...workerRoutes({ workers: services.workers, clock, lifecycle: parts.lifecycle }),
+    limitsRoute(valueBytesMax, parts.takesLargeValues),
+    ...workerRoutes({
+      workers: services.workers,
+      clock,
+      lifecycle: parts.lifecycle,
+      valueBytesMax,
+    }),
     ...pauseRoutes(services.workers, clock),
     ...replayRoutes(services.replays),
     connectionsRoute(services),
@@ -94,7 +101,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     unreadableRoute(services.records),
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),
-    graphqlRoute({ unexpected: parts.unexpected, dispatch: parts.dispatch }),
+    graphqlRoute({ unexpected: parts.unexpected, dispatch: parts.dispatch, valueBytesMax }),
   ].map((route) => withRepair(route, services.records));
   if (parts.pages === false) return api;
   const routes = [
@@ -111,19 +118,28 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
 
 function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
   const { clock, limits, streams, idle, lifecycle, unexpected, audit, traceOf, bodies } = parts;
-  const { bodyBytesMax, bulkBytesMax } = limits;
-  const submissions = new SubmissionParser(clock, defaultsOf(parts));
+  const { bodyBytesMax, bulkBytesMax, valueBytesMax } = limits;
+  const jobBytesMax = jobBodyBytesMax(valueBytesMax);
+  const batchBytesMax = Math.max(BATCH_BODIES_MAX * bodyBytesMax, jobBytesMax);
+  const submissions = new SubmissionParser(clock, { ...defaultsOf(parts), valueBytesMax });
   const reader = scheduleReader(schedules, parts);
   const order = new BatchOrder(clock);
-  const bulk = { bulkBytesMax, lineBytesMax: bodyBytesMax, idle, lifecycle, unexpected, audit };
+  const bulk = { bulkBytesMax, lineBytesMax: jobBytesMax, idle, lifecycle, unexpected, audit };
   return [
-    submitRoute({ clock, order, bodies, submissions, bodyBytesMax, schedules: reader }),
+    submitRoute({
+      clock,
+      order,
+      bodies,
+      submissions,
+      bodyBytesMax: jobBytesMax,
+      schedules: reader,
+    }),
     bulkRoute({ clock, bodies, submissions, ...bulk, traceOf }),
-    batchRoute({ order, bodies, submissions, bodyBytesMax, unexpected, audit }),
+    batchRoute({ order, bodies, submissions, bodyBytesMax: batchBytesMax, unexpected, audit }),
     waitRoute({ clock, streams, audit, unexpected }),
     ...jobListRoutes(clock),
     ...jobActionRoutes(clock),
-    ...jobRoutes(clock),
+    ...jobRoutes(clock, valueBytesMax),
     ...uniqueRoutes(clock),
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),

@@ -5,16 +5,16 @@
  * or 503 and never by growing.
  * @module
  */
-import { PAYLOAD_BYTES_MAX } from "../actors/job/spec.ts";
 import { invariant } from "../runtime/fault.ts";
 import { BATCH_BYTES_MAX, FIND_LIMIT_MAX, JOURNAL_LINES_MAX } from "../runtime/limits.ts";
 import { REMOTE_UNSUBSCRIBE_DELAY_MS } from "../services/limits.ts";
+import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../actors/job/value_limit.ts";
 
-/** Bytes of one request's body, and of one line of a stream: a full payload, even if it is written with escapes. */
+/** Bytes of one request's body, unless it may have a job's payload: see {@link jobBodyBytesMax}. */
 export const BODY_BYTES_MAX = 512 * 1024;
 /** Bytes of a JSON array of jobs, which is read as a whole. More than that should be streamed. */
 const BULK_BYTES_MAX = 16 * 1024 * 1024;
-/** Bytes of a flow: it is kept as a whole, and read whenever one of its jobs ends. */
+/** Bytes of a flow, or those of a job if that is more: it is kept as a whole, and read whenever one of its jobs ends. */
 export const FLOW_BODY_BYTES_MAX = 2 * 1024 * 1024;
 /** A large flow counts so many more times in the memory budget: it is written again while it creates its jobs. */
 export const FLOW_COPIES = 8;
@@ -35,7 +35,7 @@ export const BULK_ERRORS_LISTED_MAX = 1_000;
 
 /** Submissions of one `POST /jobs/batch`, all of which wait for the store at once. */
 export const BATCH_SUBMISSIONS_MAX = 1_000;
-/** The size of such a request, as a multiple of that of any other. */
+/** The size of such a request, as a multiple of that of any other; or that of a job, if that is more. */
 export const BATCH_BODIES_MAX = 4;
 /** How long a batch waits for the one that was sent before it, ms. */
 export const BATCH_WAIT_MS = 50;
@@ -82,10 +82,10 @@ export const WAIT_EVENTS_PER_ID = 16;
 export const WAIT_HOLD_MS = 50;
 
 export { JSON_DEPTH_MAX } from "../services/limits.ts";
-/** Values of one body that are parsed: ~35 MB. A flow of the largest size can have no more. */
-export const JSON_VALUES_MAX = FLOW_BODY_BYTES_MAX / 2;
-/** The same of one job of an array, whose payload can have no more. An array with more is parsed job by job. */
-export const JOB_VALUES_MAX = PAYLOAD_BYTES_MAX + 1_000;
+/** Values of one body that are parsed: ~50 MB. The largest payload has at most two in three bytes. */
+export const JSON_VALUES_MAX = VALUE_BYTES_MAX * 3 / 4;
+/** An array of jobs with more values is parsed job by job. */
+export const ARRAY_VALUES_MAX = 256 * 1024;
 /** Values of a request outside of its payloads, each of which a schema may find wrong: more than the largest flow has. */
 export const CHECKED_VALUES_MAX = 120_000;
 /** Problems named in one answer. */
@@ -159,14 +159,27 @@ export const RETRY_AFTER_S = 1;
 /** How long a stop waits for requests under way, ms. */
 export const STOP_GRACE_MS = 10_000;
 
-invariant(BODY_BYTES_MAX >= PAYLOAD_BYTES_MAX + 64 * 1024, "a full payload must fit in a body");
-invariant(BULK_BYTES_MAX >= BODY_BYTES_MAX, "an array must hold at least one full job");
+/** Bytes of a body or a line with one job: a full payload, even if it is written with escapes. */
+export function jobBodyBytesMax(valueBytesMax: number): number {
+  return 2 * valueBytesMax;
+}
+
+invariant(
+  BODY_BYTES_MAX >= jobBodyBytesMax(SMALL_VALUE_BYTES_MAX),
+  "a schedule must fit in a body",
+);
+invariant(
+  BULK_BYTES_MAX >= jobBodyBytesMax(VALUE_BYTES_MAX),
+  "an array must hold at least one full job",
+);
 invariant(EVENT_GAP_MS < EVENT_REREAD_MS, "a hole is looked into sooner than silence");
 invariant(REMOTE_UNSUBSCRIBE_DELAY_MS > 2 * EVENT_RETRY_MS, "who comes back finds what it missed");
 
 /** The bounds that an operator or a test may change. */
 export interface GatewayLimits {
   readonly bodyBytesMax: number;
+  /** `limits.valueKiB`. */
+  readonly valueBytesMax: number;
   readonly bulkBytesMax: number;
   readonly requestBodyMs: number;
   readonly streamIdleMs: number;
@@ -179,6 +192,7 @@ export interface GatewayLimits {
 /** What holds unless it is changed. */
 export const GATEWAY_LIMITS: GatewayLimits = {
   bodyBytesMax: BODY_BYTES_MAX,
+  valueBytesMax: VALUE_BYTES_MAX,
   bulkBytesMax: BULK_BYTES_MAX,
   requestBodyMs: REQUEST_BODY_MS,
   streamIdleMs: STREAM_IDLE_MS,

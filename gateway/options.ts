@@ -37,6 +37,8 @@ export interface GatewayOptions {
   readonly clock: Clock;
   /** The node's memory budget; absent: one of its own, of the usual size. */
   readonly memory?: MemoryBudget;
+  /** False while a node is too old for large values; absent: never. */
+  readonly takesLargeValues?: () => boolean;
   /** For jobs that say nothing about it. */
   readonly retention?: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */

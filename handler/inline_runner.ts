@@ -173,7 +173,7 @@ export class InlineRunner {
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
       const value = attempt.ending.result = await run(ctx, payload, text, job);
       const encode = (lost: (line: string) => void) =>
-        value instanceof JsonPart ? value.text : encodeResult(value, lost);
+        value instanceof JsonPart ? value.text : encodeResult(value, attempt.order, lost);
       const ending = attemptOf(ctx).returned(value, encode);
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
@@ -214,6 +214,7 @@ export class InlineRunner {
       checkpointFinal: attempt.order.checkpointFinal,
       checkpointNote: attempt.order.checkpointNote,
       revision: attempt.order.revision,
+      valueBytesMax: attempt.order.valueBytesMax,
       parents,
       idempotencyKey: idempotencyKeyOf(attempt.order),
     };

@@ -25,7 +25,12 @@ export interface ActorsOptions extends
   Omit<FeatureNode, "partsOf" | "isForWorkers">,
   Pick<
     AttemptsOptions,
-    "mayEndWithLog" | "whyNoWaits" | "hasRevision" | "hasHoldRevision" | "hasLatestRevision"
+    | "mayEndWithLog"
+    | "whyNoWaits"
+    | "hasRevision"
+    | "hasHoldRevision"
+    | "hasLatestRevision"
+    | "valueBytesMax"
   >,
   Pick<JobOptions, "failsOnMismatch" | "runsAtMostOnce">,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {

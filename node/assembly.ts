@@ -135,6 +135,8 @@ export function assemble(options: AssemblyOptions): Assembly {
     whyNoWaits: () => versions.refusal("waits")?.message ?? null,
     hasRevision: () => versions.allows("workflows-2"),
     hasHoldRevision: () => versions.allows("workflows-3"),
+    valueBytesMax: () =>
+      versions.allows("large-values") ? config.limits.valueKiB * 1024 : undefined,
     hasLatestRevision: () => versions.allows("workflows-4"),
   });
   const { features, workers, permits, isForWorkers } = actors;
@@ -171,7 +173,7 @@ export function assemble(options: AssemblyOptions): Assembly {
 
 /** What every gateway needs of its node. */
 export function gatewayOptionsOf(
-  { config, clock, log, memory, retries, declarations }: Assembly,
+  { config, clock, log, memory, versions, retries, declarations }: Assembly,
 ): GatewayOptions {
   const { queueOf, optionsOf, declaredRetry } = declarations;
   const retryOf = (name: string) => retries.get(name);
@@ -182,6 +184,8 @@ export function gatewayOptionsOf(
     log,
     memory,
     webhooks,
+    limits: { valueBytesMax: config.limits.valueKiB * 1024 },
+    takesLargeValues: () => versions.allows("large-values"),
     retention: config.retention,
     retryOf,
     queueOf,

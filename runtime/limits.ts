@@ -17,6 +17,8 @@ export const ATOMIC_INSERTS_MAX = 100;
 export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 /** A page of a search ends with the actor that brings its heads and bodies to so many bytes. */
 export const PAGE_BYTES_MAX = 4 * 1024 * 1024;
+/** The reading of an actor with more characters counts towards the next collection of garbage. */
+export const LARGE_ACTOR_CHARS = 512 * 1024;
 /** Writes waiting for a commit. Beyond it: `overloaded`, a 503 for the client. ~1 s of full load. */
 export const WRITES_PENDING_MAX = 20_000;
 /** Commits handed to a near store and unanswered: one being written, one ready behind it. */

@@ -119,6 +119,9 @@ export function subLaneName(lane: string): string | undefined {
 /** In a sub-lane's name, it tells that each of its actors may take megabytes, before any is read. */
 export const LARGE_MARK = "%2Blarge";
 
+/** The label of actors that may take megabytes, for stores that can't tell without reading them. */
+export const LARGE_LABEL = "size=large";
+
 export function isLargeLane(lane: string): boolean {
   return subLaneName(lane)?.includes(LARGE_MARK) === true;
 }

@@ -20,7 +20,7 @@ import { JOB_KIND } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import { isMissing, ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
-import { ReadPace } from "../../runtime/store/read_pace.ts";
+import { ReadPace } from "../../runtime/memory/read_pace.ts";
 import { flowAsMaker } from "./ids.ts";
 import type {
   ChildQuery,

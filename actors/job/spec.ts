@@ -54,7 +54,7 @@ export interface JobLimits {
 /** An accepted job. */
 export interface JobSpec {
   readonly name: string;
-  /** JSON text, at most `PAYLOAD_BYTES_MAX`. */
+  /** JSON text, at most `VALUE_BYTES_MAX`. */
   readonly payload: string;
   readonly queue: string;
   /** 0 to 9, 9 first. */
@@ -172,8 +172,6 @@ export const SPEC_DEFAULTS: Omit<JobSpec, "name" | "runAtMs"> = {
   fingerprint: null,
 };
 
-/** Largest payload, bytes of its JSON text in UTF-8. */
-export const PAYLOAD_BYTES_MAX = 256 * 1024;
 /** Most tags of one job: with the job's own labels they stay well within a snapshot's 40. */
 export const TAGS_MAX = 20;
 

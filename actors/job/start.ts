@@ -141,6 +141,7 @@ export function orderOf(
     submitter: submitterOf(job),
     steps: NO_STEPS,
     revision: undefined,
+    valueBytesMax: undefined,
   };
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };

@@ -31,18 +31,26 @@ export function largeInputChars(
 }
 
 /**
- * The end of a sentence about a handler's value; undefined: it fits. One that isn't large always does, because earlier
+ * Tells whether a handler may return or pass on this JSON text. One that isn't large always fits, because earlier
  * versions counted characters. `bytesMax`: as in an attempt's `valueBytesMax`.
  */
-export function whyTooLarge(text: string, bytesMax: number | undefined): string | undefined {
-  const fits = largeChars(text) === 0 || bytesMax !== undefined && !exceedsBytes(text, bytesMax);
-  return fits ? undefined : sizeRule(utf8Bytes(text), bytesMax);
+export function fitsLimit(text: string, bytesMax: number | undefined): boolean {
+  return largeChars(text) === 0 || bytesMax !== undefined && !exceedsBytes(text, bytesMax);
 }
 
-/** The same for a value that is known to be too large. */
-export function sizeRule(size: number | string, bytesMax: number | undefined): string {
-  const limit = bytesMax === undefined
-    ? `${SMALL_VALUE_BYTES_MAX} bytes of JSON until every node has version 0.6.0`
+/** That limit, for messages. */
+export function limitText(bytesMax: number | undefined): string {
+  return bytesMax === undefined
+    ? `${SMALL_VALUE_BYTES_MAX} bytes of JSON, the limit until every node has version 0.6.0`
     : `${bytesMax} bytes of JSON (${VALUE_SETTING})`;
-  return `must be at most ${limit}, but has ${size}`;
+}
+
+/** The end of a sentence about a value that is too large. */
+export function sizeRule(text: string, bytesMax: number): string {
+  return `must be at most ${limitText(bytesMax)}, but has ${utf8Bytes(text)}`;
+}
+
+/** Tells whether `value` is text that the highest setting allows. */
+export function isValueText(value: unknown): value is string {
+  return typeof value === "string" && !exceedsBytes(value, VALUE_BYTES_MAX);
 }

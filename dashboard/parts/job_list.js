@@ -21,6 +21,8 @@ import { Previews } from "../browse/previews.js";
 /** @import { Command } from "./job_actions.js" */
 
 const LIMIT = 50;
+/** A page of large jobs ends early, once they have so many characters: it is read again as they change. */
+const PAGE_CHARS = 8 * 1024 * 1024;
 const LIVE_MS = 2_000;
 /** Characters that are shown before a match, and of a text in all. */
 const LEAD_CHARS = 24;
@@ -201,12 +203,14 @@ async function* search(filter, { query, signal }) {
   const { order, cursor, before } = /** @type {api.Query<"GET", "/jobs">} */ (query);
   /** @param {api.Query<"GET", "/jobs">} place @param {number} limit */
   const ask = (place, limit) => get("/jobs", { ...filter, order, limit, ...place }, signal);
-  for (let found = await ask({ cursor, before }, LIMIT);;) {
-    const room = LIMIT - found.jobs.length;
+  let found = await ask({ cursor, before }, LIMIT);
+  for (let chars = JSON.stringify(found.jobs).length;;) {
+    const room = chars < PAGE_CHARS ? LIMIT - found.jobs.length : 0;
     const goesOn = room > 0 && (before ? found.previous : found.cursor) !== null;
     yield { ...found, goesOn };
     if (!goesOn) return;
     const next = await ask(before ? { before: found.previous } : { cursor: found.cursor }, room);
+    chars += JSON.stringify(next.jobs).length;
     found = before
       ? { ...found, jobs: [...next.jobs, ...found.jobs], previous: next.previous }
       : { ...found, jobs: [...found.jobs, ...next.jobs], cursor: next.cursor };

@@ -5,8 +5,8 @@ static_resources:
     - name: orrery
       address:
         socket_address: { address: 0.0.0.0, port_value: 443 }
-      # Only a request that fits can be sent again; a flow has up to 2 MiB.
-      per_connection_buffer_limit_bytes: 4194304
+      # Only a request that fits can be sent again; a worker's has up to 7 MiB.
+      per_connection_buffer_limit_bytes: 8388608
       filter_chains:
         - transport_socket:
             name: envoy.transport_sockets.tls

@@ -71,6 +71,7 @@ export interface HandedAttempt {
   readonly checkpointFinal: true | undefined;
   readonly checkpointNote: string | undefined;
   readonly revision: number | undefined;
+  readonly valueBytesMax?: number | undefined;
   readonly parents: string | undefined;
   readonly run: number | undefined;
   readonly traceparent: string | undefined;
@@ -111,6 +112,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     checkpointFinal: order.checkpointFinal,
     checkpointNote: order.checkpointNote,
     revision: order.revision,
+    valueBytesMax: order.valueBytesMax,
     parents: order.parents,
     run: order.run,
     traceparent: order.trace?.parent,

@@ -16,7 +16,6 @@ import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
 import { fitJson } from "../../handler/attempt/json.ts";
 import type { HandlerContext } from "../../handler/define.ts";
 import type { InlineRun } from "../../handler/inline_runner.ts";
-import { RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { isPublicAddress } from "../../runtime/http/addresses.ts";
 import type { ConnectionRules } from "../../runtime/http/connection.ts";
 import { type Answer, type Exchange, performExchange } from "../../runtime/http/http_request.ts";
@@ -28,6 +27,7 @@ import {
   readHttpPayload,
 } from "./http_rules.ts";
 import type { EgressSettings } from "../../runtime/http/proxy.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 const REDIRECTS_MAX = 5;
 /** Bytes of the answer's body that are read. */
@@ -165,7 +165,7 @@ function resultOf({ status, headers, text, truncated }: TextAnswer) {
     if (room < 0) break;
     kept[name] = value;
   }
-  const fitting = fitJson(text, RESULT_CHARS_MAX - HEADERS_CHARS_MAX - 100);
+  const fitting = fitJson(text, SMALL_VALUE_BYTES_MAX - HEADERS_CHARS_MAX - 100);
   const cut = truncated || fitting.length < text.length;
   return { status, headers: kept, body: fitting, ...(cut ? { truncated: true } : {}) };
 }

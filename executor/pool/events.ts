@@ -13,6 +13,7 @@ import {
   type StartingJob,
 } from "../../actors/job/attempt/attempt.ts";
 import type { WaitAnswer } from "../../actors/job/attempt/waits.ts";
+import { largeInputChars } from "../../actors/job/value_limit.ts";
 import type { HostExit } from "./host_process.ts";
 import type { AttemptReport, HostCommand, HostEvent, Profile, WireOrder } from "./protocol.ts";
 
@@ -102,7 +103,7 @@ export function wireOrderOf(
   order: AttemptOrder,
   { ticket, handler, profile }: { ticket: number; handler: PlacedHandler; profile: Profile },
 ): WireOrder {
-  const { historyChars = 0 } = order;
+  const historyChars = (order.historyChars ?? 0) + largeInputChars(order);
   const hasOwnKey = (order.run ?? order.idempotencyKey) !== undefined;
   return {
     ticket,
@@ -120,6 +121,7 @@ export function wireOrderOf(
     checkpointFinal: order.checkpointFinal,
     checkpointNote: order.checkpointNote,
     revision: order.revision,
+    valueBytesMax: order.valueBytesMax,
     steps: [...order.steps],
     begun: order.begun,
     stepKeys: order.stepKeys,

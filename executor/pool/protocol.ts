@@ -27,7 +27,6 @@ import type { RawHandler } from "../catalog/catalog.ts";
 import type { HookName } from "../file_hooks.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
 import { isErrorReport } from "../../handler/attempt/error_report.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
 import {
@@ -42,11 +41,11 @@ import {
   CHECKPOINT_NOTE_CHARS_MAX,
   type JobFacts,
   type KeptStep,
-  RESULT_CHARS_MAX,
   STATUS_CHARS_MAX,
   type StepEffects,
 } from "../../actors/job/attempt/attempt.ts";
 import { BEGUN_STEPS_MAX, type StepTimes } from "../../actors/job/attempt/step_starts.ts";
+import { isValueText, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 /** A host's exit code when memory outside of V8's bound ran out; V8's own abort is a signal. */
 export const EXIT_MEMORY = 86;
@@ -71,9 +70,10 @@ export interface WireOrder {
   readonly checkpointFinal?: AttemptOrder["checkpointFinal"];
   readonly checkpointNote?: AttemptOrder["checkpointNote"];
   readonly revision?: AttemptOrder["revision"];
+  readonly valueBytesMax?: AttemptOrder["valueBytesMax"];
   readonly steps: readonly KeptStep[];
   readonly waits?: StoredWaits | undefined;
-  /** The size of these two, characters; absent: it is small. */
+  /** The size of these two and of a large payload, characters; absent: it is small. */
   readonly historyChars?: number | undefined;
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
@@ -274,7 +274,7 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
         value.lines.every((line) => isText(line, TEXT_CHARS_MAX));
     case "step":
       return Number.isInteger(value.request) && isText(value.name, TEXT_CHARS_MAX) &&
-        isText(value.result, RESULT_CHARS_MAX) &&
+        isValueText(value.result) &&
         (value.turn === undefined || Number.isInteger(value.turn)) &&
         (value.effects === undefined || isStepEffects(value.effects)) &&
         (value.times === undefined || isStepTimes(value.times));
@@ -325,7 +325,7 @@ function isSubmitCall(value: unknown): value is SubmitCall {
   if (!isRecord(value)) return false;
   if (value.kind === "unfit") return isText(value.problem, TEXT_CHARS_MAX);
   return value.kind === "submit" && isText(value.request, SUBMIT_REQUEST_CHARS_MAX) &&
-    isText(value.payload, PAYLOAD_BYTES_MAX) &&
+    isValueText(value.payload) &&
     (value.number === undefined || isCount(value.number)) &&
     (value.step === undefined || isStepUse(value.step, 3));
 }
@@ -354,7 +354,7 @@ function isStepUse(value: unknown, length: number): boolean {
 function isOutcome(value: unknown): value is AttemptOutcome {
   if (!isRecord(value) || !isCount(value.runMs ?? 0)) return false;
   if (value.kind === "ok") {
-    return isText(value.result, RESULT_CHARS_MAX) && value.submissions === undefined &&
+    return isValueText(value.result) && value.submissions === undefined &&
       (value.continues === undefined ||
         isRecord(value.continues) && isHistoryList(value.continues.unread, isTakenSignal));
   }
@@ -380,7 +380,7 @@ function isOutcome(value: unknown): value is AttemptOutcome {
 
 function isTakenSignal(value: unknown): boolean {
   return isRecord(value) && typeof value.name === "string" && SIGNAL_NAME.test(value.name) &&
-    isText(value.body, RESULT_CHARS_MAX);
+    isText(value.body, SMALL_VALUE_BYTES_MAX);
 }
 
 /** Tells whether `value` is a list with at most one item for each step or wait of a job. */

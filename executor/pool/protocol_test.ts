@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { CHECKPOINT_CHARS_MAX, RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { isAttemptReport } from "./protocol.ts";
 
 const error = { name: "E", message: "m" };
@@ -35,7 +36,7 @@ Deno.test("isAttemptReport() accepts every report of a sandbox", () => {
 });
 
 Deno.test("isAttemptReport() refuses reports that a sandbox cannot send, and unbounded ones (executor.E4)", () => {
-  const long = "x".repeat(RESULT_CHARS_MAX + 1);
+  const long = "x".repeat(VALUE_BYTES_MAX + 1);
   const wrong: unknown[] = [
     null,
     "ended",

@@ -19,15 +19,12 @@ import {
   type WaitReport,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import { isValueText } from "../../actors/job/value_limit.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** The last payload may begin just below the bound. */
-const PAYLOADS_CHARS_MAX = WAIT_PAYLOAD_CHARS_MAX + PAYLOAD_BYTES_MAX;
 
 export function isWaitRequest(value: unknown): value is WaitRequest {
   const request = fieldsOf(value);
@@ -47,15 +44,15 @@ export function isWaitRequest(value: unknown): value is WaitRequest {
   const { payloads } = request;
   return request.kind === "items" && isKey(request) &&
     isText(request.request, SUBMIT_REQUEST_CHARS_MAX) &&
-    isList(payloads, ITEMS_PER_PAGE_MAX, (one) => isText(one, PAYLOAD_BYTES_MAX)) &&
-    payloads.length > 0 && charsOf(payloads) <= PAYLOADS_CHARS_MAX;
+    isList(payloads, ITEMS_PER_PAGE_MAX, isValueText) &&
+    payloads.length > 0 && arePayloadsBounded(payloads);
 }
 
 export function isWaitReport(value: unknown): value is WaitReport {
   const { known, begin, awaited, revision = REVISION } = fieldsOf(value);
   return revision === REVISION && isWhole(known, 0, 2 * JOURNAL_LINES_MAX) &&
     isList(begin, NEW_WAITS_MAX, isNewWait) &&
-    charsOf(begin.map((wait) => fieldsOf(wait).payload)) <= PAYLOADS_CHARS_MAX &&
+    arePayloadsBounded(begin.map((wait) => fieldsOf(wait).payload)) &&
     isList(awaited, 2 * JOURNAL_LINES_MAX, (id) => isText(id, 2 * WAIT_NAME_CHARS_MAX));
 }
 
@@ -78,7 +75,7 @@ function isNewWait(value: unknown): boolean {
 }
 
 function isChildCall({ request, payload }: Fields): boolean {
-  return isText(request, SUBMIT_REQUEST_CHARS_MAX) && isText(payload, PAYLOAD_BYTES_MAX);
+  return isText(request, SUBMIT_REQUEST_CHARS_MAX) && isValueText(payload);
 }
 
 function isKey({ name, turn }: Fields): boolean {
@@ -91,6 +88,11 @@ function fieldsOf(value: unknown): Fields {
 
 function isList(value: unknown, max: number, fits: (item: unknown) => boolean): value is unknown[] {
   return Array.isArray(value) && value.length <= max && Array.from(value).every(fits);
+}
+
+/** The last payload may begin just below the bound. */
+function arePayloadsBounded(payloads: readonly unknown[]): boolean {
+  return charsOf(payloads.slice(0, -1)) < WAIT_PAYLOAD_CHARS_MAX;
 }
 
 function charsOf(texts: readonly unknown[]): number {

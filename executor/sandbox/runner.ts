@@ -210,7 +210,10 @@ export class Runner {
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const value = await handler.run(ctx, payload);
-      const ending = attemptOf(ctx).returned(value, (lost) => encodeResult(value, lost));
+      const ending = attemptOf(ctx).returned(
+        value,
+        (lost) => encodeResult(value, attempt.order, lost),
+      );
       outcome = "then" in ending ? await ending : ending;
     } catch (error) {
       const { ctx } = attempt;

@@ -25,7 +25,7 @@ import {
   type Submission,
   type SubmissionScope,
   SUBMITTED_ACTORS_MAX,
-  SUBMITTED_CHARS_MAX,
+  SUBMITTED_BYTES_MAX,
   TOO_MANY_SUBMITTED,
 } from "../../actors/job/submitting/submission.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
@@ -40,6 +40,7 @@ import type {
 } from "../../actors/job/attempt/attempt.ts";
 import { withEnds } from "../reports.ts";
 import { cut, reportOf } from "../../handler/attempt/error_report.ts";
+import { utf8Bytes } from "../../runtime/json/text.ts";
 
 interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   readonly submitter: SubmissionScope | undefined;
@@ -47,7 +48,7 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   /** Calls outside of steps. Those that come through a node up to 0.4.0 have no `number`. */
   calls: number;
   actors: number;
-  chars: number;
+  bytes: number;
   readonly submissions: Map<string, Submission>;
   /** Ids of the submissions that steps of earlier attempts made; null: none. */
   restored: Set<string> | null;
@@ -190,8 +191,8 @@ export class Submissions {
     }
     if (call.restored) (attempt.restored ??= new Set()).add(submission.id);
     attempt.actors += draftCountOf(submission.job);
-    attempt.chars += call.payload.length + call.request.length;
-    if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.chars > SUBMITTED_CHARS_MAX) { // (executor.SU3)
+    attempt.bytes += utf8Bytes(call.payload) + utf8Bytes(call.request);
+    if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.bytes > SUBMITTED_BYTES_MAX) { // (executor.SU3)
       throw new SubmissionRefused(TOO_MANY_SUBMITTED);
     }
     return submission;
@@ -210,7 +211,7 @@ function noSubmissions(
     permissions,
     calls: 0,
     actors: 0,
-    chars: 0,
+    bytes: 0,
     restored: null,
     refusal: undefined,
     submissions: new Map(),

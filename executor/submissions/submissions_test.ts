@@ -8,7 +8,7 @@ import {
 } from "../../actors/job/submitting/submit_call.ts";
 import {
   SUBMITTED_ACTORS_MAX,
-  SUBMITTED_CHARS_MAX,
+  SUBMITTED_BYTES_MAX,
 } from "../../actors/job/submitting/submission.ts";
 import { NO_PERMISSIONS } from "../catalog/permissions.ts";
 import type {
@@ -112,9 +112,9 @@ Deno.test("an attempt's submissions fit into one commit (executor.SU3)", async (
   for (let at = 0; at < SUBMITTED_ACTORS_MAX / 2; at++) await levels.submit({ name: "a", sla });
   await assert.rejects(levels.submit({ name: "a" }), /counts twice/);
   const large = setup();
-  const payload = "1".repeat(SUBMITTED_CHARS_MAX / 4);
+  const payload = "1".repeat(SUBMITTED_BYTES_MAX / 4);
   for (let at = 0; at < 3; at++) await large.submit({ name: "a" }, payload);
-  await assert.rejects(large.submit({ name: "a" }, payload), /characters in total/);
+  await assert.rejects(large.submit({ name: "a" }, payload), /bytes in total/);
 });
 
 Deno.test("an attempt gets an error if its job's owner does not support submissions", async () => {

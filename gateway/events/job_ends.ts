@@ -18,7 +18,8 @@ import type { Problem } from "../http/problem.ts";
 import { failureProblem, missing, type Unexpected } from "../http/refusals.ts";
 import { jobText } from "../jobs/job_view.ts";
 import { EVENT_GAP_MS, EVENT_REREAD_MS, WAIT_EVENTS_PER_ID, WAIT_READS_MAX } from "../limits.ts";
-import { ReadPace } from "../../runtime/store/read_pace.ts";
+import { ReadPace } from "../../runtime/memory/read_pace.ts";
+import { largeInputChars } from "../../actors/job/value_limit.ts";
 import { message } from "./event_streams.ts";
 
 /** What a wait needs. */
@@ -46,6 +47,9 @@ export class JobEnds {
   #wake: (() => void) | undefined;
   /** Of the payloads and results of the latest reads, also of jobs that have not ended. */
   #readChars = 0;
+  #readCount = 0;
+  /** One of its jobs is large, so others may be. */
+  #hasLarge = false;
   #isOver = false;
   #lastEvent = "";
 
@@ -97,12 +101,14 @@ export class JobEnds {
       for (const id of this.#toRead) {
         if (this.#reads.size >= this.#pace.count) break;
         this.#toRead.delete(id);
-        if (this.#waiting.has(id) && !this.#reads.has(id)) this.#reads.set(id, this.#read(id));
+        if (!this.#waiting.has(id) || this.#reads.has(id)) continue;
+        this.#reads.set(id, this.#hasLarge ? this.#readIfEnded(id) : this.#read(id));
       }
       const reads = [...this.#reads.values()];
       this.#reads.clear();
       const text = (await Promise.all(reads)).join("");
-      this.#pace.measured(reads.length, this.#readChars);
+      this.#pace.measured(this.#readCount, this.#readChars);
+      this.#readCount = 0;
       this.#readChars = 0;
       const isAllowed = this.#isAllowed();
       if (this.#waiting.size === 0 || !isAllowed) this.close();
@@ -146,13 +152,23 @@ export class JobEnds {
     });
   }
 
+  /** Asks the store's index first, so that a backlog of large jobs isn't read whole with every request. */
+  async #readIfEnded(id: string): Promise<string> {
+    const counts = await this.#options.caller.jobs.matches({ id, filter: {} }).catch(() => null);
+    const [state] = counts?.states.keys() ?? [];
+    if (state === undefined || isFinal(state)) return await this.#read(id);
+    return "";
+  }
+
   /** The event that reports the job (events.JE1); empty while it has not ended. */
   async #read(id: string): Promise<string> {
     const { caller, clock, unexpected } = this.#options;
     let event: string;
     try {
       const record = await caller.jobs.get(id);
+      this.#readCount++;
       this.#readChars += record ? record.job.spec.payload.length + record.job.result.length : 0;
+      this.#hasLarge ||= record !== undefined && largeInputChars(record.job.spec) > 0;
       if (record !== undefined && !isFinal(record.job.state)) return "";
       event = record === undefined
         ? problemEvent(id, missing("job", id))

@@ -68,7 +68,7 @@ Deno.test("readFile() refuses the jobs that POST /job refuses, and columns that 
     [`name,payload\nnoop,${nested(64)}`, /must be nested at most 64 levels deep/],
     [`name,payload${".a".repeat(63)}\nnoop,1`, /^$/],
     [`name,payload${".a".repeat(63)}\nnoop,[]`, /must be nested at most 64 levels deep/],
-    [`name,text\nnoop,${"x".repeat(300_000)}`, /^payload: must be at most/],
+    [`name,text\nnoop,${"x".repeat(2_100_000)}`, /^payload: must be at most/],
     [`name,timeout\nnoop,${TIMEOUT_MS_MAX + 1}ms`, /^timeout: /],
     ["name,id\nnoop,a@deadline", /^id: /],
     ["name,payload.a.b,payload.a\nnoop,1,2", /both set payload\.a:/],

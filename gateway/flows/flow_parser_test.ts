@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { FLOW_EDGES_MAX, FLOW_NODES_MAX } from "../../actors/flow/spec.ts";
-import { PAYLOAD_BYTES_MAX, RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
+import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { Problem } from "../http/problem.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { FlowParser, type FlowSubmission } from "./flow_parser.ts";
 
 const reader = new FlowParser({
+  valueBytesMax: VALUE_BYTES_MAX,
   retention: RETENTION_DEFAULT,
   retryOf: (name) => name === "patient" ? { ...RETRY_DEFAULT, attempts: 9 } : undefined,
 });
@@ -113,8 +115,10 @@ const REFUSED: [string, unknown, readonly string[]][] = [
     "400 callback.payload: must be an object, or omitted",
   ]],
   ["payloads that are too large", {
-    jobs: [{ job }, { key: "b", job: { ...job, payload: "x".repeat(PAYLOAD_BYTES_MAX) } }],
-  }, [`413 jobs[1].job.payload: must be at most ${PAYLOAD_BYTES_MAX} bytes of JSON`]],
+    jobs: [{ job }, { key: "b", job: { ...job, payload: "x".repeat(VALUE_BYTES_MAX) } }],
+  }, [
+    `413 jobs[1].job.payload: must be at most ${VALUE_BYTES_MAX} bytes of JSON (limits.valueKiB), but has 2097154`,
+  ]],
 ];
 
 for (const [what, value, told] of REFUSED) {

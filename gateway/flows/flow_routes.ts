@@ -12,7 +12,12 @@ import { IDEMPOTENCY_KEY, TRACEPARENT } from "../http/request_headers.ts";
 import { RETRY_AGE, untraceable } from "../http/retry_age.ts";
 import { NO_MEMORY } from "../http/request_memory.ts";
 import { type Route, route } from "../http/route.ts";
-import { FLOW_BODY_BYTES_MAX, FLOW_COPIES, LIST_LIMIT_DEFAULT } from "../limits.ts";
+import {
+  FLOW_BODY_BYTES_MAX,
+  FLOW_COPIES,
+  jobBodyBytesMax,
+  LIST_LIMIT_DEFAULT,
+} from "../limits.ts";
 import { pageResult } from "../routes/page.ts";
 import { flowId, flowListQuery, flowRequestSchema } from "./flow_request.ts";
 import { flowWarnings } from "../schemas/request_warnings.ts";
@@ -30,11 +35,11 @@ const DONE = {
 };
 
 /** Every route of flows. */
-export function flowRoutes(reader: FlowParser): Route[] {
-  return [createRoute(reader), listRoute(), getRoute(), cancelRoute(), retryRoute()];
+export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
+  return [createRoute(reader, valueBytesMax), listRoute(), getRoute(), cancelRoute(), retryRoute()];
 }
 
-function createRoute(reader: FlowParser): Route {
+function createRoute(reader: FlowParser, valueBytesMax: number): Route {
   return route({
     method: "POST",
     path: "/flow",
@@ -52,7 +57,11 @@ function createRoute(reader: FlowParser): Route {
       traceparent: TRACEPARENT,
     },
     // The reader counts the jobs before it looks at each.
-    body: { schema: z.unknown(), shown: flowRequestSchema, bytesMax: FLOW_BODY_BYTES_MAX },
+    body: {
+      schema: z.unknown(),
+      shown: flowRequestSchema,
+      bytesMax: Math.max(FLOW_BODY_BYTES_MAX, jobBodyBytesMax(valueBytesMax)),
+    },
     responses: {
       200: { description: "The same request was accepted before", schema: flowResponseSchema },
       202: { description: "Accepted, and durable", schema: flowResponseSchema },

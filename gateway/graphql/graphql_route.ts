@@ -9,10 +9,12 @@ import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import type { Connection } from "../http/connection.ts";
 import { type Route, route } from "../http/route.ts";
+import { jobBodyBytesMax } from "../limits.ts";
 import type { Engine } from "./engine.ts";
 
 /** What the route needs. */
 export interface GraphqlDeps {
+  readonly valueBytesMax: number;
   readonly unexpected: (error: unknown, where: string) => void;
   /** Answers a request of the API that came over `connection`. */
   readonly dispatch: (request: Request, connection?: Connection) => Response | Promise<Response>;
@@ -31,7 +33,7 @@ const resultSchema = z.looseObject({
 }).meta({ id: "GraphqlResult" });
 
 /** `POST /graphql`. */
-export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
+export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDeps): Route {
   let engine: Promise<Engine> | undefined;
   return route({
     method: "POST",
@@ -46,7 +48,12 @@ export function graphqlRoute({ unexpected, dispatch }: GraphqlDeps): Route {
       "`Accept: text/event-stream`.",
     memoryKinds: { body: "documents", answer: "documents" },
     // A payload may be any variable, or a part of one.
-    body: { schema: documentSchema, readNumbers: parseExact },
+    body: {
+      schema: documentSchema,
+      readNumbers: parseExact,
+      bytesMax: jobBodyBytesMax(valueBytesMax),
+      hasPayload: true,
+    },
     responses: {
       200: { description: "The data and any errors", schema: resultSchema },
       400: {

@@ -13,6 +13,7 @@ import { parseWithParts } from "../../runtime/json/part.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { JSON_DEPTH_MAX, JSON_VALUES_MAX, VALUE_COUNTED_BYTES } from "../limits.ts";
+import { VALUE_SETTING } from "../../actors/job/value_limit.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
 import { NO_MEMORY, type RequestMemory } from "./request_memory.ts";
@@ -105,14 +106,19 @@ export class BodyReader {
   /** The whole body as JSON. */
   async json(
     request: BodySource,
-    { bytesMax, depthMax = JSON_DEPTH_MAX, readNumbers }: {
+    { bytesMax, hasPayload, depthMax = JSON_DEPTH_MAX, readNumbers }: {
       bytesMax: number;
+      /** `bytesMax` follows from the limit of payloads. */
+      hasPayload?: boolean | undefined;
       depthMax?: number;
       readNumbers?: ReadNumbers;
     },
   ): Promise<{ readonly value: unknown } | Problem> {
     const bytes = await this.bytes(request, bytesMax);
-    if (bytes instanceof Problem) return bytes;
+    if (bytes instanceof Problem) {
+      const declared = request.raw.headers.get("content-length");
+      return hasPayload && bytes.kind === "too-large" ? tooLarge(bytesMax, { declared }) : bytes;
+    }
     const text = decodeUtf8(bytes);
     if (text instanceof Problem) return text;
     const scan = scanJson(text);
@@ -129,6 +135,7 @@ export class BodyReader {
     request: BodySource,
     { optional = false, ...options }: {
       bytesMax: number;
+      hasPayload?: boolean | undefined;
       depthMax?: number;
       optional?: boolean;
       readNumbers?: ReadNumbers;
@@ -208,8 +215,11 @@ function measured(bytes: Uint8Array, bytesMax: number): Uint8Array | Problem {
   return bytes.length === 0 ? MISSING : bytes;
 }
 
-function tooLarge(bytesMax: number): Problem {
-  const message = `must be at most ${bytesMax} bytes`;
+/** `withPayload`: it is probably the payload that is too large. */
+function tooLarge(bytesMax: number, withPayload?: { readonly declared: string | null }): Problem {
+  const size = withPayload?.declared ? `, but has ${Number(withPayload.declared)}` : "";
+  const advice = withPayload ? `${size}; ${VALUE_SETTING} limits a payload` : "";
+  const message = `must be at most ${bytesMax} bytes${advice}`;
   return new Problem("too-large", `the body ${message}`, { errors: [{ path: "", message }] });
 }
 

@@ -33,6 +33,8 @@ export interface RouteBody<Schema extends z.ZodType = z.ZodType> {
   readonly optional?: boolean;
   /** Absent: as for all routes. */
   readonly bytesMax?: number;
+  /** That size follows from the limit of payloads, which a refusal then names. */
+  readonly hasPayload?: boolean;
   /** Absent: as for all routes. */
   readonly depthMax?: number;
   /** Absent: only payloads keep their numbers as they were written. */
@@ -217,11 +219,12 @@ function readQuery(schema: z.ZodObject, { url }: Request): unknown {
 }
 
 async function readBody(
-  { schema, optional = false, bytesMax, depthMax, readNumbers }: RouteBody,
+  { schema, optional = false, bytesMax, hasPayload, depthMax, readNumbers }: RouteBody,
   { request, bodies, bodyBytesMax }: BodyOptions & { readonly request: RouteRequest },
 ): Promise<RouteRequest | Problem> {
   const read = await bodies.typedJson(request, {
     bytesMax: bytesMax ?? bodyBytesMax,
+    hasPayload,
     optional,
     ...(depthMax && { depthMax }),
     ...(readNumbers && { readNumbers }),

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { purgedResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 import { setup } from "../testing/setup.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 async function withJob(request: Readonly<Record<string, unknown>> = {}) {
   const test = setup();
@@ -55,7 +55,7 @@ Deno.test("PATCH /job/{id} is refused with what is wrong, and changes nothing", 
     [{ retry: { attempts: 0 } }, 400, "retry.attempts"],
     [{ runAt: "2027-01-01T00:00:00Z", delay: 5 }, 400, "delay"],
     [{ runAt: "2027-01-01T00:00:00Z", expires: "2026-01-01T00:00:00Z" }, 400, "expires"],
-    [{ payload: "x".repeat(PAYLOAD_BYTES_MAX) }, 413, "payload"],
+    [{ payload: "x".repeat(VALUE_BYTES_MAX) }, 413, "payload"],
     [[], 400, ""],
   ];
   const { version } = jobs.records.get("job-1")!;

@@ -4,12 +4,7 @@
  * Not here: reading bodies (http/), what happens with the spec (service.ts).
  * @module
  */
-import {
-  type JobSpec,
-  type JobTemplate,
-  PAYLOAD_BYTES_MAX,
-  QUEUE_DEFAULT,
-} from "../../actors/job/spec.ts";
+import { type JobSpec, type JobTemplate, QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
 import type { DefaultOptions } from "../../actors/job/default_options.ts";
 import { asksForRetries, jobPolicy } from "../../actors/job/retry_policy.ts";
@@ -19,10 +14,11 @@ import { parseExact } from "../../runtime/json/numbers.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { checkExpires, duration, instant, jobId, userDefinedName } from "../schemas/fields.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
-import { exceedsBytes } from "../../runtime/json/text.ts";
+import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
+import { sizeRule, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 
@@ -34,7 +30,9 @@ const DELAY_RULE = "delay can't be used with schedule: remove it";
 /** All that a job may be asked for but its id and its time. */
 export const jobShape = {
   name: userDefinedName.meta({ description: "The handler's name.", examples: ["send-invoice"] }),
-  payload: z.unknown().optional().meta({ description: "Any JSON, at most 256 KiB." }),
+  payload: z.unknown().optional().meta({
+    description: "Any JSON, at most 2 MiB; in a schedule 256 KiB.",
+  }),
   ...jobOptionsShape,
   traceContext: namedTexts.optional().meta({
     description: "Tracing headers for the job's worker, such as `traceparent` and `baggage`.",
@@ -181,6 +179,8 @@ export interface JobDefaults {
   readonly optionsOf?: OptionsOf | undefined;
   /** The request may be a schedule as it was shown, where `at-least-once` is only the default (gateway.V4). */
   readonly mayBeShown?: boolean;
+  /** `limits.valueKiB`; absent: it is the job of a schedule. */
+  readonly valueBytesMax?: number | undefined;
   /** Who submits; absent: a caller without namespaces or a queue of its own. */
   readonly caller?: Submitter | undefined;
 }
@@ -248,7 +248,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   const merged = withDefaults(own, declared);
   if (!merged.ok) return merged;
   const request = merged.value;
-  const payload = payloadText(request.payload ?? null);
+  const payload = payloadText(request.payload ?? null, defaults.valueBytesMax);
   if (typeof payload !== "string") return payload;
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
   const retry = request.retry === undefined ? standard : jobPolicy(request.retry, standard);
@@ -294,11 +294,20 @@ function defaultQueue(name: string, { queueOf, caller }: JobDefaults): string {
 }
 
 /** A payload as JSON text, or why it can be none: it is too large. Its nesting must be bounded. */
-export function payloadText(value: unknown): string | Extract<SpecResult, { readonly ok: false }> {
+export function payloadText(
+  value: unknown,
+  valueBytesMax: number | undefined,
+): string | Extract<SpecResult, { readonly ok: false }> {
   const text = value instanceof JsonPart ? value.text : JSON.stringify(value);
-  if (!exceedsBytes(text, PAYLOAD_BYTES_MAX)) return text;
+  const bytesMax = valueBytesMax ?? SMALL_VALUE_BYTES_MAX;
+  if (!exceedsBytes(text, bytesMax)) return text;
   // A table of 1.000000 may fit as one of 1.
   const shorter = JSON.stringify(parseExact(text));
-  if (!exceedsBytes(shorter, PAYLOAD_BYTES_MAX)) return shorter;
-  return refused("payload", `must be at most ${PAYLOAD_BYTES_MAX} bytes of JSON`);
+  if (!exceedsBytes(shorter, bytesMax)) return shorter;
+  return refused(
+    "payload",
+    valueBytesMax === undefined
+      ? `must be at most ${bytesMax} bytes of JSON in a schedule, but has ${utf8Bytes(shorter)}`
+      : sizeRule(shorter, bytesMax),
+  );
 }

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { PAYLOAD_BYTES_MAX, RETRY_DEFAULT } from "../../actors/job/spec.ts";
+import { RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
 import { type JobRequest, jobRequestSchema, jobSpec } from "./job_request.ts";
 import { check } from "../schemas/validate.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 
@@ -102,8 +103,8 @@ Deno.test("jobSpec() keeps base and maximum of the backoff in order", () => {
 });
 
 Deno.test("jobSpec() measures the payload in bytes of its JSON", () => {
-  const full = "x".repeat(PAYLOAD_BYTES_MAX - 2);
-  assert.equal(spec({ payload: full }).payload.length, PAYLOAD_BYTES_MAX);
+  const full = "x".repeat(SMALL_VALUE_BYTES_MAX - 2);
+  assert.equal(spec({ payload: full }).payload.length, SMALL_VALUE_BYTES_MAX);
   const context = {
     nowMs: NOW_MS,
     retention: { completedMs: 1, failedMs: 2 },
@@ -111,7 +112,7 @@ Deno.test("jobSpec() measures the payload in bytes of its JSON", () => {
     fingerprint: null,
     retryOf: HANDLERS,
   };
-  for (const payload of [`${full}x`, "é".repeat(PAYLOAD_BYTES_MAX / 2)]) {
+  for (const payload of [`${full}x`, "é".repeat(SMALL_VALUE_BYTES_MAX / 2)]) {
     const made = jobSpec(request({ payload }), context);
     assert.deepEqual(made.ok || made.errors.map(({ path }) => path), ["payload"]);
   }

@@ -13,7 +13,7 @@ import { invalid, Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
-import { LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
+import { jobBodyBytesMax, LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 import { jobId } from "../schemas/fields.ts";
@@ -39,16 +39,16 @@ export const CANCELLED = {
 };
 
 /** `GET|PATCH|DELETE /job/{id}`, `POST /job/{id}/revoke|retry|run|purge`, `GET /job/{id}/logs|steps`. */
-export function jobRoutes(clock: Clock): Route[] {
+export function jobRoutes(clock: Clock, valueBytesMax: number): Route[] {
   return [
     getRoute(clock),
     cancelRoute(clock),
     revokeRoute(clock),
-    retryRoute(clock),
+    retryRoute(clock, valueBytesMax),
     runRoute(clock),
     logsRoute(),
     stepsRoute(),
-    updateRoute(clock),
+    updateRoute(clock, valueBytesMax),
     purgeRoute(),
   ].map(pointingToSchedules);
 }
@@ -131,7 +131,7 @@ function revokeRoute(clock: Clock): Route {
   });
 }
 
-function retryRoute(clock: Clock): Route {
+function retryRoute(clock: Clock, valueBytesMax: number): Route {
   return route({
     method: "POST",
     path: "/job/{id}/retry",
@@ -146,10 +146,15 @@ function retryRoute(clock: Clock): Route {
       "held job is tried at once, and takes only acceptChange or fromStep. For a dry run, give " +
       "the job's id to POST /jobs/retry.",
     params: jobParams,
-    body: { schema: retryRequestSchema, optional: true },
+    body: {
+      schema: retryRequestSchema,
+      optional: true,
+      bytesMax: jobBodyBytesMax(valueBytesMax),
+      hasPayload: true,
+    },
     responses: DONE,
     handle: async ({ params: { id }, body, raw }, { jobs }) => {
-      const edit = retryOptions(body);
+      const edit = retryOptions(body, valueBytesMax);
       if (edit instanceof Problem) return edit;
       if (edit.fromStep) noteForAudit(raw, { fromStep: edit.fromStep.step });
       const outcome = await jobs.command(id, "retry", edit);
@@ -162,12 +167,13 @@ function retryOptions(
   { payload, fromStart = false, acceptChange = false, ...rest }: z.output<
     typeof retryRequestSchema
   >,
+  valueBytesMax: number,
 ): RetryOptions | Problem {
   const fromStep = rerunWishOf(rest);
   if (fromStep !== undefined) return { fromStep };
   const terms = { ...(fromStart && { fromStart }), ...(acceptChange && { acceptChange }) };
   if (payload === undefined) return terms;
-  const text = payloadText(payload);
+  const text = payloadText(payload, valueBytesMax);
   return typeof text === "string" ? { ...terms, payload: text } : invalid(text.errors, "too-large");
 }
 
@@ -188,7 +194,7 @@ function runRoute(clock: Clock): Route {
   });
 }
 
-function updateRoute(clock: Clock): Route {
+function updateRoute(clock: Clock, valueBytesMax: number): Route {
   return route({
     method: "PATCH",
     path: "/job/{id}",
@@ -200,7 +206,7 @@ function updateRoute(clock: Clock): Route {
       "Omitted fields stay unchanged. The update is atomic: if the job has already started, " +
       "nothing changes and the response is 409.",
     params: jobParams,
-    body: { schema: jobUpdateSchema },
+    body: { schema: jobUpdateSchema, bytesMax: jobBodyBytesMax(valueBytesMax), hasPayload: true },
     responses: {
       200: { description: "Changed", schema: jobResponseSchema },
       409: {
@@ -209,7 +215,7 @@ function updateRoute(clock: Clock): Route {
     },
     handle: async ({ params: { id }, body, sent }, caller) => {
       const nowMs = clock.wallMs();
-      const changes = jobChangesOf(body, nowMs);
+      const changes = jobChangesOf(body, { nowMs, valueBytesMax });
       if ("errors" in changes) return invalid(changes.errors, "too-large");
       const outcome = await caller.jobs.update(id, changes);
       const warnings = "record" in outcome

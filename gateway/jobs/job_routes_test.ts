@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { logResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 import { setup } from "../testing/setup.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 async function withJob() {
   const test = setup();
@@ -58,7 +58,7 @@ Deno.test("POST /job/{id}/retry takes another payload, of the same bounds as a s
   const { ask, jobs } = await withJob();
   await ask("DELETE /job/job-1");
   const cases: [unknown, number, string][] = [
-    [{ payload: "x".repeat(PAYLOAD_BYTES_MAX) }, 413, "payload"],
+    [{ payload: "x".repeat(VALUE_BYTES_MAX) }, 413, "payload"],
     [{ payload: {}, name: "other" }, 400, "name"],
     [[], 400, ""],
     ["{", 400, ""],

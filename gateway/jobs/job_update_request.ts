@@ -35,10 +35,10 @@ export const jobUpdateSchema = z.strictObject({
 /** The changes that a validated request asks for, or why there can be none: its payload is too large. */
 export function jobChangesOf(
   request: z.output<typeof jobUpdateSchema>,
-  nowMs: number,
+  { nowMs, valueBytesMax }: { readonly nowMs: number; readonly valueBytesMax: number },
 ): JobChanges | { readonly errors: readonly FieldError[] } {
   const { runAt, delay, payload, retry, timeout, expires, ...same } = request;
-  const text = payload === undefined ? undefined : payloadText(payload);
+  const text = payload === undefined ? undefined : payloadText(payload, valueBytesMax);
   if (text !== undefined && typeof text !== "string") return text;
   const runAtMs = delay === undefined ? runAt : nowMs + delay;
   return given({

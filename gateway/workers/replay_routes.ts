@@ -13,6 +13,7 @@ import { openCursor, sealCursor } from "../routes/cursor.ts";
 import { BAD_CURSOR } from "../routes/page.ts";
 import { jobId, simpleName } from "../schemas/fields.ts";
 import { Refused } from "../../services/refused.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { readReport, WORK_BYTES_MAX } from "./work_request.ts";
 import { attemptView, workAnswerSchema } from "./worker_views.ts";
 
@@ -74,7 +75,7 @@ export function replayRoutes(replays: ReplayService | undefined): Route[] {
         const record = await jobs.get(body.token);
         if (record === undefined) return missing("job", body.token);
         assertHandler(principal, record.job.spec.name);
-        const report = readReport(body, 0);
+        const report = readReport(body, { nowMs: 0, valueBytesMax: VALUE_BYTES_MAX });
         if (typeof report === "string") return { verdict: "refused" as const, message: report };
         if (report.kind === "submit") return replays.submission(record, report.call);
         invariant(

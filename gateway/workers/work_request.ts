@@ -18,7 +18,6 @@ import {
   CHECKPOINT_CHARS_MAX,
   CHECKPOINT_NOTE_CHARS_MAX,
   LOG_LINE_CHARS_MAX,
-  RESULT_CHARS_MAX,
   STATUS_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
@@ -38,7 +37,6 @@ import {
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
 } from "../../actors/job/attempt/waits.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../dispatch/workers/limits.ts";
 import { type Report, scheduleQueueOf, type WorkerInfo } from "../../dispatch/workers/protocol.ts";
 import { z } from "../../deps.ts";
@@ -57,11 +55,13 @@ import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
 import { duration, userDefinedName, whole } from "../schemas/fields.ts";
 import { check, given } from "../schemas/validate.ts";
+import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { scheduleFields } from "./declared_payloads.ts";
+import { whyValueTooLarge } from "./reported_values.ts";
 import { boundedError, cutText, errorSchema } from "./reported_error.ts";
 
-/** Bytes of a request: with its envelope it fits into a message between nodes. */
-export const WORK_BYTES_MAX = 3 * 1024 * 1024;
+/** Bytes of a request: the largest value takes twice its size at most, and with its envelope it fits into a message between nodes. */
+export const WORK_BYTES_MAX = 7 * 1024 * 1024;
 /** Far more than a report may nest, so that one that is too deep is refused by itself. */
 export const WORK_DEPTH_MAX = 2_000;
 const REPORTS_MAX = 1_000;
@@ -144,11 +144,11 @@ function isJson(text: string): boolean {
 const DEPTH_RULE = `must be nested at most ${JSON_DEPTH_MAX} levels deep`;
 
 const stepName = z.string().min(1).max(200);
-const result = jsonText(RESULT_CHARS_MAX);
+const result = jsonText(VALUE_BYTES_MAX);
 
 const callSchema = z.strictObject({
   request: jsonText(SUBMIT_REQUEST_CHARS_MAX),
-  payload: jsonText(PAYLOAD_BYTES_MAX),
+  payload: jsonText(VALUE_BYTES_MAX),
   step: z.tuple([stepName, counter(1), counter(1)]).optional(),
   number: counter(1).optional(),
   restored: z.boolean().optional(),
@@ -181,7 +181,7 @@ const timeShape = {
 };
 const childShape = {
   request: jsonText(SUBMIT_REQUEST_CHARS_MAX),
-  payload: jsonText(PAYLOAD_BYTES_MAX),
+  payload: jsonText(VALUE_BYTES_MAX),
 };
 const PAYLOADS_RULE =
   `must end with the payload that brings them to ${WAIT_PAYLOAD_CHARS_MAX} characters`;
@@ -305,7 +305,7 @@ const reportSchema = z.discriminatedUnion(
       submitted: submittedSchema,
       unread: z.array(z.strictObject({
         name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE),
-        body: result,
+        body: jsonText(SMALL_VALUE_BYTES_MAX),
       })).max(JOURNAL_LINES_MAX).optional(),
     }),
     report("failed", {
@@ -482,8 +482,13 @@ function schemaOfReport(sent: unknown): z.ZodType<SentReport> {
 }
 
 /** The report, or what is wrong with it. Its JSON is put in one line: a line break would end a record of a stream. */
-export function readReport(sent: unknown, nowMs: number): Report | string {
+export function readReport(
+  sent: unknown,
+  { nowMs, valueBytesMax }: { readonly nowMs: number; readonly valueBytesMax: number },
+): Report | string {
   if (isDeeper(sent, JSON_DEPTH_MAX)) return `the report: ${DEPTH_RULE}`;
+  const tooLarge = whyValueTooLarge(sent, valueBytesMax);
+  if (tooLarge !== undefined) return tooLarge;
   const checked = check(schemaOfReport(sent), sent);
   if (!checked.ok) {
     return checked.errors.map(({ path, message }) => `${path || "the report"}: ${message}`).join(

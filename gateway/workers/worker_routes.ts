@@ -28,6 +28,7 @@ export interface WorkerRouteParts {
   readonly workers: WorkerService | undefined;
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
+  readonly valueBytesMax: number;
 }
 
 interface AnswerView extends Omit<WorkAnswer, "attempts"> {
@@ -63,7 +64,7 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
   ];
 }
 
-function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
+function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteParts): Route {
   const declarations = new DeclarationReader(workers?.digests);
   const waiting = new WaitingPolls(lifecycle, clock);
   return route({
@@ -100,7 +101,7 @@ function workRoute({ workers, clock, lifecycle }: WorkerRouteParts): Route {
       const isPollOnly = sent.length === 0 && heartbeat === undefined;
       if (isStopping && isPollOnly) return STOPPING;
       const nowMs = clock.wallMs();
-      const read = sent.map((report) => readReport(report, nowMs));
+      const read = sent.map((report) => readReport(report, { nowMs, valueBytesMax }));
       const reports = read.filter((report): report is Report => typeof report !== "string");
       const refusals = read.map((report) => typeof report === "string" ? report : null);
       const mayWait = isPollOnly || readsEarly && reports.length === sent.length;

@@ -56,6 +56,7 @@ export const workAnswerSchema = z.object({
     checkpointFinal: z.literal(true).optional(),
     checkpointNote: jsonText.optional(),
     revision: z.int().optional(),
+    valueBytesMax: z.int().optional(),
     steps: z.array(stepSchema).optional(),
     begun: z.array(z.object(useShape)).optional(),
     stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),

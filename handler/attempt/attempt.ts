@@ -18,7 +18,6 @@ import {
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
 import { type AttemptOutcome, STATUS_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
@@ -42,7 +41,7 @@ import { WaitFunctions } from "../waits/wait_functions.ts";
 import { endWatching, never } from "../waits/watched.ts";
 import { cut, reportOf } from "./error_report.ts";
 import { failureOf } from "./failure.ts";
-import { encodeJson } from "./json.ts";
+import { encodeJson, encodeValue } from "./json.ts";
 import { boundedLog } from "./log.ts";
 import { GRACE_MS } from "./outcomes.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
@@ -126,6 +125,10 @@ export class Attempt implements StepHost, CheckpointHost {
   /** What the handler reported before it was suspended is not reported again. */
   get isRepeated(): boolean {
     return this.steps.deliveries.isReplaying && !this.isInStep;
+  }
+
+  get valueBytesMax(): number | undefined {
+    return this.#facts.valueBytesMax;
   }
 
   get graceMs(): number {
@@ -247,6 +250,7 @@ export class Attempt implements StepHost, CheckpointHost {
       hold,
       hasRevision,
       hasLatestRevision: this.#hasLatestRevision,
+      valueBytesMax: this.valueBytesMax,
       mayUse: (feature) => this.mayUse(feature),
       signal,
       bigint,
@@ -383,8 +387,7 @@ export class Attempt implements StepHost, CheckpointHost {
     try {
       if (this.steps.current !== undefined) throw new Error("a step can't call it");
       if (this.#next !== undefined) throw new Error(`it was called twice: ${RETURN_IT}`);
-      const bounds = { charsMax: PAYLOAD_BYTES_MAX, what: "the payload", digits: true };
-      this.#next = encodeJson(payload, bounds);
+      this.#next = encodeValue(payload, this, { what: "the payload", digits: true });
       return CONTINUES;
     } catch (cause) {
       throw this.#refuseToContinue(reportOf(cause).message);

@@ -7,11 +7,16 @@
  * Not here: the rules, which the client shares (json_writer.ts).
  * @module
  */
-import { RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { errorValue } from "./error_report.ts";
 import { METHOD, pathOf, whyUnfit, writeValue } from "./json_writer.ts";
 import { JSON } from "./primordials.ts";
+import {
+  fitsLimit,
+  limitText,
+  SMALL_VALUE_BYTES_MAX,
+  VALUE_BYTES_MAX,
+} from "../../actors/job/value_limit.ts";
+import { utf8Bytes } from "../../runtime/json/text.ts";
 
 /** A value that cannot be kept: not JSON, or too long. Not retried: the same code would return the same. */
 export class UnserializableError extends Error {
@@ -23,6 +28,8 @@ export class UnserializableError extends Error {
 export interface EncodeOptions {
   readonly charsMax: number;
   readonly what: string;
+  /** What is said of a longer one, after `what`. */
+  readonly tooLong?: () => string;
   /** Gets one line on what JSON does not keep, which is then not refused. Cycles and typed arrays still are. */
   readonly lost?: ((line: string) => void) | undefined;
   /** True: BigInts are written as their digits; otherwise they are refused, because they would be read back as numbers. */
@@ -59,7 +66,8 @@ export function encodeJson(value: unknown, options: EncodeOptions): string {
       bound: {
         charsMax,
         exceeded() {
-          throw new UnserializableError(`${what} is longer than ${charsMax} characters of JSON`);
+          const rule = options.tooLong?.() ?? `is longer than ${charsMax} characters of JSON`;
+          throw new UnserializableError(`${what} ${rule}`);
         },
       },
       isReturned,
@@ -85,10 +93,36 @@ export function encodeJson(value: unknown, options: EncodeOptions): string {
   }
 }
 
-/** What a handler has returned, as by {@link encodeJson}. */
-export function encodeResult(value: unknown, lost: (line: string) => void): string {
-  const charsMax = RESULT_CHARS_MAX;
-  return encodeJson(value, { charsMax, what: "the result", digits: true, isReturned: true, lost });
+/** Who knows the limit of results and payloads, as an attempt's order has it. */
+export interface ValueLimit {
+  readonly valueBytesMax?: number | undefined;
+}
+
+/** A value that is too large is written up to this length, so that its refusal can tell its size. */
+const MEASURED_CHARS_MAX = 2 * VALUE_BYTES_MAX;
+
+/** A result or a payload, as by {@link encodeJson}. */
+export function encodeValue(
+  value: unknown,
+  { valueBytesMax }: ValueLimit,
+  { what, digits = false, isReturned = false, lost }: Omit<EncodeOptions, "charsMax" | "tooLong">,
+): string {
+  if (value === undefined || value === null) return "null";
+  const tooLong = (size: number | string = `more than ${MEASURED_CHARS_MAX}`) =>
+    `is longer than ${limitText(valueBytesMax)}: it has ${size}`;
+  const charsMax = MEASURED_CHARS_MAX;
+  const text = encodeJson(value, { charsMax, what, tooLong, digits, isReturned, lost });
+  if (fitsLimit(text, valueBytesMax)) return text;
+  throw new UnserializableError(`${what} ${tooLong(utf8Bytes(text))}`);
+}
+
+/** What a handler has returned. */
+export function encodeResult(
+  value: unknown,
+  limit: ValueLimit,
+  lost: (line: string) => void,
+): string {
+  return encodeValue(value, limit, { what: "the result", digits: true, isReturned: true, lost });
 }
 
 /** The option `lost` for a call that an earlier attempt has made, perhaps under version 0.3.0, which refused less. */
@@ -98,7 +132,7 @@ export function lostIfRepeated(isRepeated: boolean): EncodeOptions["lost"] {
 
 /** A handler's `schedule` as the node gets it. Its payload is written, or refused, like any other. */
 export function scheduleAsJson<Schedule>(schedule: Schedule): Schedule {
-  const options = { charsMax: 2 * PAYLOAD_BYTES_MAX, what: "the handler's schedule" };
+  const options = { charsMax: 2 * SMALL_VALUE_BYTES_MAX, what: "the handler's schedule" };
   return JSON.parse(encodeJson(schedule, options));
 }
 

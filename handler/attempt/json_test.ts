@@ -107,7 +107,7 @@ Deno.test("encodeJson() says what it refuses and where, or with `lost` what it h
   ];
   for (const [value, start] of cases) {
     const lines: string[] = [];
-    assert.equal(encodeResult(value, (line) => lines.push(line)), JSON.stringify(value));
+    assert.equal(encodeResult(value, {}, (line) => lines.push(line)), JSON.stringify(value));
     assert.deepEqual(lines.map((line) => line.split(", ")[0]), [start]);
     assert.throws(() => encode(value), ({ message }: Error) => message.startsWith(`${start}, `));
   }
@@ -115,11 +115,11 @@ Deno.test("encodeJson() says what it refuses and where, or with `lost` what it h
 
 Deno.test("encodeResult() tells of many losses in one line, and of methods in none", () => {
   const lines: string[] = [];
-  encodeResult(Array(8).fill(NaN), (line) => lines.push(line));
+  encodeResult(Array(8).fill(NaN), {}, (line) => lines.push(line));
   assert.match(lines.join("\n"), /^.*`\[0\]`.*`\[4\]`, which is written as null; and 3 more$/);
   const handle = { id: 1, cancel() {}, [Symbol.dispose]() {} };
-  assert.equal(encodeResult(handle, assert.fail), '{"id":1}');
-  assert.throws(() => encodeResult(() => {}, assert.fail), /the result is a function/);
+  assert.equal(encodeResult(handle, {}, assert.fail), '{"id":1}');
+  assert.throws(() => encodeResult(() => {}, {}, assert.fail), /the result is a function/);
 });
 
 Deno.test("encodeJson() calls the toJSON that an application gives to BigInts", () => {
@@ -140,7 +140,10 @@ Deno.test("encodeJson() keeps what libraries return: objects with functions, and
   assert.equal(encode(new Result()), '{"rows":[{"id":1}],"parsers":[null],"types":{}}');
   assert.equal(encode(new (class Empty {})()), "{}");
   const response = new Response(null, { status: 204 });
-  assert.equal(encodeResult([response], assert.fail), '[{"ok":true,"status":204,"statusText":""}]');
+  assert.equal(
+    encodeResult([response], {}, assert.fail),
+    '[{"ok":true,"status":204,"statusText":""}]',
+  );
   assert.throws(() => encode(response), /is an instance of Response/);
 });
 

@@ -37,6 +37,8 @@ export interface AttemptFacts {
   readonly checkpointNote?: string | undefined;
   /** Of the worker protocol; absent: the first. */
   readonly revision?: number | undefined;
+  /** The limit of results and payloads; absent: a node is too old for large ones. */
+  readonly valueBytesMax?: number | undefined;
   readonly steps: Iterable<KeptStep>;
   readonly begun?: readonly StepUse[] | undefined;
   readonly stepKeys?: readonly StepKey[] | undefined;

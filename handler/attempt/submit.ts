@@ -6,7 +6,6 @@
  * Not here: the rules (node/executor/handler_submission.ts), the further handling of the jobs (submissions.ts).
  * @module
  */
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import {
   SUBMIT_REQUEST_CHARS_MAX,
   type SubmitCall,
@@ -15,20 +14,20 @@ import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Attempt } from "./attempt.ts";
 import { reportOf } from "./error_report.ts";
-import { encodeJson, lostIfRepeated } from "./json.ts";
+import { encodeJson, encodeValue, lostIfRepeated, type ValueLimit } from "./json.ts";
 import { handlerName } from "./names.ts";
 
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `known` fits options to the node. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
-  attempt: Pick<Attempt, "warnOfUnit" | "isRepeated">,
+  attempt: Pick<Attempt, "warnOfUnit" | "isRepeated"> & ValueLimit,
   known: (options: unknown) => unknown = (options) => options,
 ): HandlerContext["submit"] {
   return (handler, payload, options) => {
     const name = handlerName(handler);
     attempt.warnOfUnit("the timeout of ctx.submit", options?.timeout);
     const submitted = submit(
-      callOf({ name, payload, options: known(options), isRepeated: attempt.isRepeated }),
+      callOf({ name, payload, options: known(options), isRepeated: attempt.isRepeated }, attempt),
     );
     submitted.catch(() => {}); // (handler.SU1)
     return submitted;
@@ -48,17 +47,13 @@ function callOf(
     readonly options: unknown;
     readonly isRepeated: boolean;
   },
+  limit: ValueLimit,
 ): SubmitCall {
   const lost = lostIfRepeated(isRepeated);
   try {
     return {
       kind: "submit",
-      payload: encodeJson(payload, {
-        charsMax: PAYLOAD_BYTES_MAX,
-        what: "the payload",
-        lost,
-        digits: true,
-      }),
+      payload: encodeValue(payload, limit, { what: "the payload", lost, digits: true }),
       request: encodeJson({ ...withWholeDelay(options) as object, ...keyAsText(options), name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",

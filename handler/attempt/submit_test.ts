@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import { isAttemptReport } from "../../executor/pool/protocol.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { createSubmit } from "./submit.ts";
 
 function setup(answer: () => Promise<string> = () => Promise.resolve("j/~1")) {
@@ -33,7 +33,7 @@ Deno.test("ctx.submit() passes its arguments on as JSON, and returns the new job
 Deno.test("ctx.submit() also reports values to the node that JSON cannot hold (handler.SU1)", async () => {
   const { calls, submit } = setup();
   await submit("mail", () => {});
-  await submit("mail", "x".repeat(PAYLOAD_BYTES_MAX));
+  await submit("mail", "x".repeat(SMALL_VALUE_BYTES_MAX));
   await submit("mail", 1, { key: new Uint8Array(1) } as never);
   const options = {
     get key(): string {

@@ -15,6 +15,7 @@ import type { Visit } from "../guesses/checkpoint_loops.ts";
 import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
 import type { Warn } from "../guesses/warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
+import type { ValueLimit } from "../attempt/json.ts";
 import type { BegunSteps } from "./begun.ts";
 import type { RunningParts } from "./running.ts";
 import type { StepScope } from "./scope.ts";
@@ -30,7 +31,8 @@ export interface Backoff {
 }
 
 /** What steps need of the rest of their attempt. */
-export interface StepHost extends Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
+export interface StepHost
+  extends ValueLimit, Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
   readonly checkpoints: {
     readonly submissions: KeptSubmissions;
     readonly maySkip: boolean;

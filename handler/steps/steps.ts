@@ -19,12 +19,11 @@
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StepOptions } from "../define.ts";
-import { type KeptStep, RESULT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { type KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { parseOwnJson } from "../attempt/bigint_json.ts";
 import { reportOf } from "../attempt/error_report.ts";
-import { encodeJson } from "../attempt/json.ts";
+import { encodeValue } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
@@ -521,8 +520,7 @@ export class Steps {
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
     try {
-      result = encodeJson(value, {
-        charsMax: RESULT_CHARS_MAX,
+      result = encodeValue(value, this.#parts.host, {
         what,
         digits: bigint === true,
         isReturned: true,
@@ -544,9 +542,10 @@ export class Steps {
   ): Promise<void> {
     const { host } = this.#parts;
     try {
-      const payload = payloadOf === undefined && result !== undefined ? result : encodeJson(
+      const payload = payloadOf === undefined && result !== undefined ? result : encodeValue(
         payloadOf === undefined ? given() : await payloadOf(given() as never),
-        { charsMax: PAYLOAD_BYTES_MAX, what: "its payload", digits: true },
+        host,
+        { what: "its payload", digits: true },
       );
       await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload });
     } catch (error) {

@@ -17,14 +17,19 @@ import {
   type WaitTime,
 } from "../../actors/job/attempt/waits.ts";
 import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
-import { encodeJson, type EncodeOptions, lostIfRepeated } from "../attempt/json.ts";
+import {
+  encodeJson,
+  type EncodeOptions,
+  encodeValue,
+  lostIfRepeated,
+  type ValueLimit,
+} from "../attempt/json.ts";
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
 import { withKey } from "../../actors/job/attempt/keys.ts";
 import { undoOf } from "../steps/options.ts";
@@ -35,7 +40,7 @@ import { formerText } from "./former_text.ts";
 import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
 import { Watched } from "./watched.ts";
 
-export interface WaitFunctionParts extends WaitParts {
+export interface WaitFunctionParts extends WaitParts, ValueLimit {
   readonly warnOfUnit: (path: string, value: unknown) => void;
   /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
   readonly mayUse: (feature: string) => boolean;
@@ -206,7 +211,7 @@ export class WaitFunctions {
   }
 
   #encode(value: unknown, what: string, lost?: EncodeOptions["lost"]): string {
-    return encodeJson(value, { charsMax: PAYLOAD_BYTES_MAX, what, digits: true, lost });
+    return encodeValue(value, this.#parts, { what, digits: true, lost });
   }
 }
 

@@ -25,7 +25,7 @@ const RELAYS_MAX = 16;
 export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 
 export interface SubmissionsOptions extends RelayDeps {
-  readonly config: Pick<Config, "retention">;
+  readonly config: Pick<Config, "retention" | "limits">;
   readonly quotas: Quotas;
   readonly versions: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
@@ -47,7 +47,14 @@ export function submissionsOf(
   readonly began: (order: AttemptOrder) => void;
 } {
   const { retention } = config;
-  const defaults = { retention, retryOf: (name: string) => retries.get(name), queueOf, optionsOf };
+  const valueBytesMax = config.limits.valueKiB * 1024;
+  const defaults = {
+    retention,
+    valueBytesMax,
+    retryOf: (name: string) => retries.get(name),
+    queueOf,
+    optionsOf,
+  };
   const read = readSubmission(defaults, quotas);
   return {
     defaults,

@@ -5,12 +5,7 @@
  * is trusted but the role's name and namespaces, which the database enforces.
  * @module
  */
-import {
-  type JobSpec,
-  PAYLOAD_BYTES_MAX,
-  QUEUE_DEFAULT,
-  SPEC_DEFAULTS,
-} from "../../actors/job/spec.ts";
+import { type JobSpec, QUEUE_DEFAULT, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import { type ActorId, actorId, isActorId } from "../../runtime/ids.ts";
 import { inOneLine, JsonPart } from "../../runtime/json/part.ts";
@@ -30,6 +25,7 @@ import { jobId, userDefinedName } from "../../gateway/schemas/fields.ts";
 import { traceIdOf } from "../../gateway/http/request_headers.ts";
 import { type JobDefaults, jobShape } from "../../gateway/jobs/job_request.ts";
 import { SubmissionParser } from "../../gateway/jobs/submit/submission_parser.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 /** What a row asks for. `id` is the one that its caller was given. */
 export type SqlSubmission =
@@ -135,7 +131,7 @@ function usableId({ id }: InboxRow): ActorId | null {
 function keptPayload(text: string): string {
   const isValid = !(parseJson(text, JSON_DEPTH_MAX - 1, JSON.parse) instanceof Problem);
   const kept = isValid ? inOneLine(text) : JSON.stringify(text);
-  return exceedsBytes(kept, PAYLOAD_BYTES_MAX) ? "null" : kept;
+  return exceedsBytes(kept, SMALL_VALUE_BYTES_MAX) ? "null" : kept;
 }
 
 /** See runtime/store/postgres/sql/metadata.sql. A trace context that can't be read costs no job. */

@@ -116,6 +116,11 @@ export class MemoryBudget {
     return this.#ofKind.of(kind);
   }
 
+  /** Large texts of this size were read without a claim, and are about to be garbage. */
+  passed(bytes: number): void {
+    this.#released(bytes);
+  }
+
   /** Calls `listener` whenever a claim has shrunk, after those that wait have had their turn. */
   onFreed(listener: () => void): void {
     this.#listeners.push(listener);

@@ -9,7 +9,7 @@
  * @module
  */
 import { deadline } from "../async.ts";
-import { FIRST_SHARDS_MS, HANDOVER_QUIET_MS } from "../limits.ts";
+import { FIRST_SHARDS_MS, HANDOVER_QUIET_MS, LARGE_ACTOR_CHARS } from "../limits.ts";
 import type { ActorRef, Behaviour } from "../actor/behaviour.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
@@ -29,6 +29,8 @@ import type { WakeAdmission } from "../wakeups/wake_admission.ts";
 import { WakeupsDriver } from "../wakeups/wakeups_driver.ts";
 import type { WindowBounds } from "../wakeups/window_events.ts";
 import { Adopter } from "./adoption.ts";
+import type { MemoryBudget } from "../memory/budget.ts";
+import { charsOf } from "./activation/snapshot_cache.ts";
 import { Directory, type Perform } from "./directory.ts";
 import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
 import { Inserter } from "./activation/inserter.ts";
@@ -49,6 +51,8 @@ import { Sweeper } from "./sweeper.ts";
 import { WakeMessages } from "../wakeups/wake_messages.ts";
 
 export interface SystemOptions extends CommitTiming {
+  /** Hears of large actors that were read; absent: nothing does. */
+  readonly memory?: Pick<MemoryBudget, "passed"> | undefined;
   readonly clock: Clock;
   /** What `clock` takes its time from; absent: that follows every jump of the machine's clock. */
   readonly checkedClock?: CheckedClock | undefined;
@@ -283,19 +287,29 @@ export class NodeSystem implements ActorSystem {
   }
 
   async read(id: ActorId): Promise<Snapshot | undefined> {
-    return (await this.#options.store.load([id]))[0];
+    return this.#noted(await this.#options.store.load([id]))[0];
   }
 
-  readAll(
+  async readAll(
     ids: readonly ActorId[],
     options?: ReadOptions,
   ): Promise<readonly (Snapshot | undefined)[]> {
-    return this.#options.store.load(ids, options);
+    return this.#noted(await this.#options.store.load(ids, options));
   }
 
   async find(query: FindQuery): Promise<ReadablePage> {
     const page = await this.#options.store.find(query);
+    this.#noted(page.snapshots);
     return query.indexOnly ? page : this.#unreadable.sorted(page);
+  }
+
+  /** What callers make of large actors is garbage that V8 would leave for long. */
+  #noted<Read extends readonly (Snapshot | undefined)[]>(snapshots: Read): Read {
+    for (const snapshot of snapshots) {
+      const chars = snapshot ? charsOf(snapshot) : 0;
+      if (chars > LARGE_ACTOR_CHARS) this.#options.memory?.passed(chars);
+    }
+    return snapshots;
   }
 
   readonly labelCounts = (query: LabelsQuery) => this.#options.store.labelCounts(query);

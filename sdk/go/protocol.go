@@ -59,6 +59,7 @@ type assignment struct {
 	CheckpointFinal bool              `json:"checkpointFinal"`
 	CheckpointNote  string            `json:"checkpointNote"`
 	Revision        int               `json:"revision"`
+	ValueBytesMax   int               `json:"valueBytesMax"` // 0: a node is older than 0.6.0
 	Steps           []storedStep      `json:"steps"`
 	Waits           *storedWaits      `json:"waits"`
 	Parents         string            `json:"parents"`

@@ -16,6 +16,7 @@ const (
 	batchReportsMax  = 1000
 	batchBytesMax    = 900 << 10 // nginx allows 1 MiB by default
 	requestBytesMax  = 3 << 20   // a node's limit
+	largeBytesMax    = 7 << 20   // that of nodes whose attempts have a ValueBytesMax
 	batchLinger      = time.Millisecond
 	reportRetryDelay = 250 * time.Millisecond
 
@@ -265,14 +266,14 @@ func (w *Worker) seal(r *report) (err error) {
 		r.text, err = encode(&r.body)
 	}
 	// A node may close the connection instead of answering a request that is far too large.
-	if len(r.text) > requestBytesMax {
+	if len(r.text) > largeBytesMax || len(r.text) > requestBytesMax && r.attempt.ValueBytesMax == 0 {
 		return errors.New(tooLarge(r))
 	}
 	return err
 }
 
 func tooLarge(r *report) string {
-	return fmt.Sprintf("the %q report is too large to send (%d bytes)", r.body.Kind, len(r.text))
+	return fmt.Sprintf("the %q report is too large to send (%d bytes): see limits.valueKiB, and the limit of any proxy", r.body.Kind, len(r.text))
 }
 
 // sendBatch returns when the reports have their verdicts. Their poll may go on waiting.

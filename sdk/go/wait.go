@@ -174,10 +174,13 @@ func (t JobType[P, R]) StartCall(ctx context.Context, payload P, options *CallOp
 	}
 }
 
+// valueBytesMax is the highest limits.valueKiB. A lower one is for the node to apply.
+const valueBytesMax = 2 << 20
+
 func childPayload(what string, payload any) (string, error) {
 	text, err := storable(what, payload)
-	if size := chars(text); size > payloadCharsMax {
-		return "", fmt.Errorf("%s has %d characters, but a job takes %d", what, size, payloadCharsMax)
+	if len(text) > valueBytesMax {
+		return "", fmt.Errorf("%s must be at most %d bytes of JSON (limits.valueKiB), but has %d", what, valueBytesMax, len(text))
 	}
 	return text, err
 }

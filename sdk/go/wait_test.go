@@ -99,9 +99,9 @@ func TestErrorAmongTheItemsFailsTheAttemptWithoutAFanOut(t *testing.T) {
 func TestChildPayloadThatIsTooLargeIsRefused(t *testing.T) {
 	node := newFakeNode(t)
 	node.run(assignment{}, func(ctx context.Context) (any, error) {
-		return testJob.Call(ctx, strings.Repeat("x", 300_000), nil)
+		return testJob.Call(ctx, strings.Repeat("x", 2_100_000), nil)
 	})
-	contains(t, node.expect("failed").Error.Message, "the payload has 300002 characters")
+	contains(t, node.expect("failed").Error.Message, "(limits.valueKiB), but has 2100002")
 }
 
 func TestLargeItemsAreSentInSeveralPages(t *testing.T) {

@@ -8,18 +8,14 @@
  * Invariant: broker.B5. Every message becomes a job, whatever its bytes are.
  * @module
  */
-import {
-  type JobSpec,
-  type JobTemplate,
-  PAYLOAD_BYTES_MAX,
-  RETRY_DEFAULT,
-} from "../../actors/job/spec.ts";
+import { type JobSpec, type JobTemplate, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Naming } from "../jobs/service.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { BrokerType, Incoming } from "./port.ts";
 import { unpacked } from "./unpack.ts";
 
@@ -44,7 +40,7 @@ export interface MessageJob {
 /** So much of an unreadable body is kept in its failed job. In Base64, it leaves room for the origin. */
 const KEPT_BYTES_MAX = 128 * 1024;
 /** JSON may shrink by its white space, but nothing larger is worth unpacking or parsing. */
-const BODY_BYTES_MAX = 4 * PAYLOAD_BYTES_MAX;
+const BODY_BYTES_MAX = 4 * SMALL_VALUE_BYTES_MAX;
 /** Keys that are valid as they are. `=` is left out, because it marks the hashes of the others. */
 const PLAIN_KEY = /^[A-Za-z0-9._:@/~+-]{1,100}$/;
 const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
@@ -86,7 +82,7 @@ function payloadOf(message: Incoming, rules: MessageRules): string {
   const bytes = rules.format === "base64" ? message.body : unpacked(message, BODY_BYTES_MAX);
   const body = bodyOf(bytes, rules.format);
   const payload = rules.payload === "body" ? body : envelopeOf(message, body);
-  if (exceedsBytes(payload, PAYLOAD_BYTES_MAX)) throw tooLarge(bytes);
+  if (exceedsBytes(payload, SMALL_VALUE_BYTES_MAX)) throw tooLarge(bytes);
   // Nesting takes two characters a level.
   if (payload.length > 2 * JSON_DEPTH_MAX && scanJson(payload).depth > JSON_DEPTH_MAX) {
     throw new Error(`it is nested more than ${JSON_DEPTH_MAX} levels deep`);
@@ -116,7 +112,7 @@ function bodyOf(body: Uint8Array | null, format: MessageRules["format"]): string
 function tooLarge(body: Uint8Array | null): Error {
   return new Error(
     `its body has ${body?.length ?? 0} bytes, and a payload can have at most ` +
-      `${PAYLOAD_BYTES_MAX} bytes of JSON`,
+      `${SMALL_VALUE_BYTES_MAX} bytes of JSON`,
   );
 }
 

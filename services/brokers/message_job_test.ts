@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { deflateSync, gzipSync } from "node:zlib";
-import { PAYLOAD_BYTES_MAX, TEMPLATE_DEFAULTS } from "../../actors/job/spec.ts";
+import { TEMPLATE_DEFAULTS } from "../../actors/job/spec.ts";
 import { isActorId } from "../../runtime/ids.ts";
 import { whyReserved } from "../jobs/submit/job_ids.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { jobOfMessage, type MessageRules } from "./message_job.ts";
 import type { Incoming } from "./port.ts";
 
@@ -42,7 +43,7 @@ Deno.test("a compressed body is unpacked, up to a limit, unless the format is Ba
   assert.equal(payloadOf(packed, "gzip", { format: "base64" }), `"${packed.toString("base64")}"`);
   for (const name of ["utf-8", "gzip"]) assert.equal(payloadOf(bytes("[1]"), name), "[1]");
   assert.match(payloadOf(packed.subarray(0, -4), "gzip"), /its body is not valid gzip data/);
-  const bomb = gzipSync(new Uint8Array(5 * PAYLOAD_BYTES_MAX));
+  const bomb = gzipSync(new Uint8Array(5 * SMALL_VALUE_BYTES_MAX));
   assert.match(payloadOf(bomb, "gzip"), /more than 1048576 bytes when it is unpacked/);
 });
 
@@ -72,7 +73,7 @@ Deno.test("an unreadable message becomes a failing job that names its origin and
     [bytes(""), /is not JSON/],
     [Uint8Array.of(34, 255, 34), /is not UTF-8/],
     [bytes("[".repeat(65) + "]".repeat(65)), /nested more than 64 levels/],
-    [bytes(JSON.stringify("é".repeat(PAYLOAD_BYTES_MAX / 2))), /has 262146 bytes/],
+    [bytes(JSON.stringify("é".repeat(SMALL_VALUE_BYTES_MAX / 2))), /has 262146 bytes/],
     [new Uint8Array(5_000_000), /has 5000000 bytes/],
   ];
   for (const [body, why] of cases) {
@@ -82,7 +83,7 @@ Deno.test("an unreadable message becomes a failing job that names its origin and
     assert.match(message, why);
     assert.match(message, /^the source orders .*\(topic "t", partition 2, offset 7\)$/);
     assert.deepEqual(Uint8Array.fromBase64(bodyBase64), body.subarray(0, 128 * 1024));
-    assert.ok(spec.payload.length <= PAYLOAD_BYTES_MAX);
+    assert.ok(spec.payload.length <= SMALL_VALUE_BYTES_MAX);
     assert.deepEqual(naming, { kind: "own", id: "kafka.orders.2.7" });
   }
 });

@@ -169,7 +169,7 @@ class Jobs implements JobService {
   }
 
   async #page(query: JobListQuery): Promise<JobPage> {
-    const { snapshots, cursor } = await findJobs(this.#system, query);
+    const { snapshots, cursor } = await findJobs(this.#system, query, this.#deps.clock);
     const context = this.#recordContext();
     const records = snapshots.flatMap((one) => recordOf(one, context) ?? []).map((one) =>
       this.#withDeclaredRules(one)
@@ -195,7 +195,7 @@ class Jobs implements JobService {
   }
 
   matches(query: MatchQuery): Promise<MatchCounts> {
-    return countMatches(this.#system, query);
+    return countMatches(this.#system, query, this.#deps.clock);
   }
 
   failures(query: FailureQuery): Promise<FailureGroups> {

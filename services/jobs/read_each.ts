@@ -5,7 +5,7 @@
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { ReadPace } from "../../runtime/store/read_pace.ts";
+import { ReadPace } from "../../runtime/memory/read_pace.ts";
 
 /** Jobs of one read, if they are small. */
 const READ_IDS_MAX = 32;

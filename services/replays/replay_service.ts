@@ -29,6 +29,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import type { JobRecord } from "../jobs/requests.ts";
 import type { JobService } from "../jobs/service.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { rewind } from "./rewind.ts";
 
 /** In the order in which a job that wakes meanwhile passes through them. A held one ends where it began. */
@@ -136,7 +137,10 @@ export class ReplayService {
     if (read === undefined) return "its history can't be read";
     if (read.history === undefined) return "it isn't at a wait, so a replay could do new work";
     if ((await this.system.read(id))?.version !== version) return "it changed while it was read";
-    const attempt = handedAttemptOf(order, { token, queue: job.spec.queue });
+    const attempt = handedAttemptOf({ ...order, valueBytesMax: VALUE_BYTES_MAX }, {
+      token,
+      queue: job.spec.queue,
+    });
     return {
       ...attempt,
       ...read.history,

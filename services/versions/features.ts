@@ -29,6 +29,8 @@ import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
 import { decodeUniqueKey, UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
+import { exceedsBytes } from "../../runtime/json/text.ts";
 
 /** One row of the table. Each test tells whether its argument uses the feature. */
 export interface Feature {
@@ -250,6 +252,11 @@ const TABLE = {
     },
   },
   "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
+  "large-values": {
+    since: "0.6.0",
+    title: "a payload of more than 256 KiB",
+    job: ({ payload = "" }) => exceedsBytes(payload, SMALL_VALUE_BYTES_MAX),
+  },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "schedule-problems": {
     since: "0.5.0",

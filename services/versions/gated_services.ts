@@ -93,6 +93,10 @@ export function withVersionGate(
         return requireUsed(deps, isUsed).then(() => submitOne(jobs, submission));
       }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
       command: async (id, command, terms) => {
+        const payload = terms?.payload;
+        if (payload !== undefined) {
+          await requireUsed(deps, ({ job }) => job?.({ payload }) === true);
+        }
         if (command === "revoke") await requireFeature(deps, "revoke");
         if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
         if (terms?.fromStep) await requireFeature(deps, "from-step");

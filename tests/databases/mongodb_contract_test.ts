@@ -10,6 +10,7 @@ import {
   ACTOR_BYTES_MAX,
   CALL_MS,
   FOLD_EVERY_COMMITS,
+  LARGE_VISITS_MAX,
   SEARCH_VISITS_MAX,
 } from "../../runtime/store/mongodb/limits.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
@@ -35,6 +36,7 @@ import { systemClock } from "../../runtime/system/system_clock.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { FAIL_POINTS, HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import { LONG } from "../support/test_length.ts";
+import { LARGE_LABEL } from "../../runtime/snapshot.ts";
 
 const server = HAS_MONGODB ? await MongoProcess.start(FAIL_POINTS) : undefined as never;
 const client = HAS_MONGODB ? await new MongoClient(server.url).connect() : undefined as never;
@@ -134,6 +136,16 @@ test("a journal may be larger than a document, and is deleted with its actor", a
   for (const id of "bcdef") await store.apply([insert(id, { expireAtMs: 1 }), append(id, full)]);
   assert.equal(await store.sweep({ nowMs: 1, limit: 10 }), 6);
   assert.equal(await collectionsOf(client.db()).lines.countDocuments(), 0);
+});
+
+test("a page of a search for a text reads only a few large actors (store.S7)", async (store) => {
+  const ids = Array.from({ length: 12 }, (_, at) => `large-${at}`);
+  await store.apply(ids.map((id) => insert(id, { labels: [LARGE_LABEL], body: "needle" })));
+  for (const order of ["oldest", "newest"] as const) {
+    const query: FindQuery = { kind: "job", labels: [], text: "needle", order, limit: 50 };
+    assert.equal((await store.find(query)).snapshots.length, LARGE_VISITS_MAX.text + 1);
+    assert.equal((await findAll(store, query)).length, ids.length);
+  }
 });
 
 test("no read visits or sorts all actors (store.S7)", async (store) => {

@@ -29,6 +29,22 @@ async function answers({ url, fetch }: Place, id: string): Promise<void> {
   assert.equal((await client.job(id).get()).id, id, "a slash in an id goes by every proxy");
 }
 
+/** The largest payload, and a worker's report of the largest result, pass even if every character is escaped. */
+async function carriesLargeValues({ url, fetch }: Place): Promise<void> {
+  const client = createClient({ url, fetch });
+  const text = '"'.repeat(1024 * 1024 - 1);
+  assert.ok(await (await client.submit("echo", text)).result() === text);
+  const response = await fetch(`${url}/work`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({
+      worker: { id: "large", handlers: [{ name: "other" }] },
+      reports: [{ kind: "completed", token: "gone.1/job", result: JSON.stringify(text) }],
+    }),
+  });
+  assert.equal((await response.json()).verdicts[0].verdict, "stale");
+}
+
 /** Events arrive one by one, through both APIs. */
 async function streams({ url, fetch }: Place): Promise<void> {
   const query = "subscription { jobEvents { jobId } }";
@@ -126,6 +142,8 @@ for (const program of PROXIES) {
         await test.step(`streams ${at}`, () => streams(place));
         await test.step(`uploads ${at}`, () => uploads(place));
       }
+      await test.step("large values", () =>
+        carriesLargeValues({ ...jobs[0]!, fetch: proxy.fetch }));
       await test.step("dashboard at both", () => shown(jobs));
     },
   );

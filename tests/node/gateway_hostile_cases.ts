@@ -2,8 +2,7 @@
  * HostileCases: requests that must be refused, one per line: the request, the status, and the invalid field.
  * @module
  */
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { BODY_BYTES_MAX } from "../../gateway/limits.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { HOSTILE_FLOWS } from "./gateway_hostile_flows.ts";
 import { HOSTILE_SCHEDULES } from "./gateway_hostile_schedules.ts";
 
@@ -210,19 +209,19 @@ const HTTP: readonly Hostile[] = [
   },
   {
     name: "a large payload",
-    body: `{"name":"mail","payload":"${"x".repeat(PAYLOAD_BYTES_MAX)}"}`,
+    body: `{"name":"mail","payload":"${"x".repeat(VALUE_BYTES_MAX)}"}`,
     status: 413,
     path: "payload",
   },
   {
     name: "a large body",
-    body: `{"name":"mail","payload":"${"x".repeat(BODY_BYTES_MAX)}"}`,
+    body: `{"name":"mail","payload":"${"x".repeat(2 * VALUE_BYTES_MAX)}"}`,
     status: 413,
     path: "",
   },
   {
     name: "a payload that is large in bytes only",
-    body: `{"name":"mail","payload":"${"€".repeat(PAYLOAD_BYTES_MAX / 3)}"}`,
+    body: `{"name":"mail","payload":"${"€".repeat(VALUE_BYTES_MAX / 3 + 1)}"}`,
     status: 413,
     path: "payload",
   },

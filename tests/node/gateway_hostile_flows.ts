@@ -3,8 +3,7 @@
  * @module
  */
 import { FLOW_NODES_MAX } from "../../actors/flow/spec.ts";
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
-import { FLOW_BODY_BYTES_MAX } from "../../gateway/limits.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { Hostile } from "./gateway_hostile_cases.ts";
 
 const flow = (name: string, body: string, path: string, status = 400): Hostile => ({
@@ -59,14 +58,14 @@ export const HOSTILE_FLOWS: readonly Hostile[] = [
   flow("a hundred thousand jobs", `{"jobs":[${Array(100_000).fill("{}")}]}`, "jobs", 422),
   flow(
     "a payload that is too large",
-    `{"jobs":[{"job":{"name":"mail","payload":"${"x".repeat(PAYLOAD_BYTES_MAX)}"}}]}`,
+    `{"jobs":[{"job":{"name":"mail","payload":"${"x".repeat(VALUE_BYTES_MAX)}"}}]}`,
     "jobs[0].job.payload",
     413,
   ),
   {
     name: "a flow that is too large",
     request: "POST /flow",
-    body: `{"jobs":["${"x".repeat(FLOW_BODY_BYTES_MAX)}"]}`,
+    body: `{"jobs":["${"x".repeat(2 * VALUE_BYTES_MAX)}"]}`,
     status: 413,
     path: null,
   },

@@ -2,8 +2,8 @@
  * HostileSchedules: requests about schedules that must be refused (see gateway_hostile_cases.ts).
  * @module
  */
-import { PAYLOAD_BYTES_MAX } from "../../actors/job/spec.ts";
 import type { Hostile } from "./gateway_hostile_cases.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 /** A schedule that is valid except for `fields`. */
 const schedule = (name: string, fields: string, path: string): Hostile => ({
@@ -68,7 +68,7 @@ export const HOSTILE_SCHEDULES: readonly Hostile[] = [
   {
     name: "a schedule's large payload",
     request: "POST /schedule",
-    body: `{"every":"1h","job":{"name":"a","payload":"${"x".repeat(PAYLOAD_BYTES_MAX)}"}}`,
+    body: `{"every":"1h","job":{"name":"a","payload":"${"x".repeat(SMALL_VALUE_BYTES_MAX)}"}}`,
     status: 413,
     path: "job.payload",
   },

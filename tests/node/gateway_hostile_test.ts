@@ -3,8 +3,8 @@
  * nothing is stored, and no unexpected error occurs.
  */
 import assert from "node:assert/strict";
-import { BODY_BYTES_MAX } from "../../gateway/limits.ts";
 import { problemResponseSchema } from "../../gateway/schemas/responses.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { HOSTILE, type Hostile } from "./gateway_hostile_cases.ts";
 import { type GatewayServer, rawExchange, startServer } from "./gateway_server.ts";
 
@@ -100,7 +100,7 @@ Deno.test("the gateway gives a client that sends its body slowly no more time th
 Deno.test("the gateway refuses an announced length before any of it is sent", async () => {
   await using server = startServer();
   const text = await rawExchange(server, {
-    send: head([`Content-Length: ${BODY_BYTES_MAX + 1}`]),
+    send: head([`Content-Length: ${2 * VALUE_BYTES_MAX + 1}`]),
     until: "too-large",
   });
   assert.match(text, /^HTTP\/1\.1 413 /);
@@ -110,7 +110,7 @@ Deno.test("the gateway stops counting chunks at the limit", async () => {
   await using server = startServer();
   const chunk = `10000\r\n${"x".repeat(0x10000)}\r\n`;
   const text = await rawExchange(server, {
-    send: head(["Transfer-Encoding: chunked"]) + chunk.repeat(16),
+    send: head(["Transfer-Encoding: chunked"]) + chunk.repeat(65),
     until: "too-large",
   });
   assert.match(text, /^HTTP\/1\.1 413 /);

@@ -316,7 +316,7 @@ Deno.test("a step whose result can't be stored is undone", async () => {
   const { node } = await start({
     undo,
     main: (ctx) =>
-      ctx.step("pay", () => ({ id: 7, text: "x".repeat(300_000) }), {
+      ctx.step("pay", () => ({ id: 7, text: "x".repeat(2_100_000) }), {
         retry: { attempts: 1 },
         undo: { name: "undo", payload: ({ id }) => id },
       }),

@@ -33,6 +33,7 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
     name: "greet",
     queue: "default",
     revision: 4,
+    valueBytesMax: 2_097_152,
     payload: '{"to":"Ada"}',
     attempt: 1,
     maxAttempts: 3,
@@ -265,7 +266,7 @@ Deno.test("malformed and oversized reports are refused one by one, and change no
     [{ kind: "completed", result: { a: 1 } }, /^result: must be JSON text in a string/],
     [{ kind: "completed", result: "{" }, /^result: must be JSON text/],
     [{ kind: "completed", result: "[".repeat(500) + "]".repeat(500) }, /nests at most/],
-    [{ kind: "completed", result: `"${"x".repeat(262_144)}"` }, /at most 262144 characters/],
+    [{ kind: "completed", result: `"${"x".repeat(2_097_151)}"` }, /^the result .* but has 2097153/],
     [{ kind: "completed", reslut: "1" }, /^reslut: unknown field/],
     [{ kind: "completed", submitted: [{ ...call, number: 2 }] }, /from number 1 on/],
     [{ kind: "checkpoint", value: `"${"x".repeat(65_536)}"` }, /at most 65536 characters/],
@@ -291,7 +292,7 @@ Deno.test("malformed and oversized reports are refused one by one, and change no
   assert.equal(await statusOf({ poll: { number: 2, free: 0 } }), 400);
   assert.equal(await statusOf({ worker: undefined }), 400);
   assert.equal(await statusOf({ worker: { ...one.worker, handlers: [] } }), 400);
-  assert.equal(await statusOf({ reports: [end, "x".repeat(4_000_000)] }), 413);
+  assert.equal(await statusOf({ reports: [end, "x".repeat(8_000_000)] }), 413);
   await one.beat([attempt]);
   assert.equal(await statusOf({ reports: [], poll: { number: 1, free: 1 } }), 409);
   assert.deepEqual(await job(id), before);

@@ -193,6 +193,7 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       ...SURFACE,
       "config/**",
+      "actors/job/value_limit.ts",
       "actors/alert/event.ts",
       "actors/queue/namespaces.ts",
       "actors/calendar/*.ts",

@@ -108,6 +108,8 @@ export interface AttemptOrder {
   readonly checkpointNote?: string | undefined;
   /** From the dispatcher: all nodes know this revision of the worker protocol. Absent: only the first. */
   readonly revision?: number | undefined;
+  /** From the dispatcher: the limit of results and payloads (../value_limit.ts). Absent: a node is too old for large ones. */
+  readonly valueBytesMax?: number | undefined;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
   readonly steps: Iterable<KeptStep>;
   /** The steps of which an earlier attempt has last reported a try that it hadn't stored. Some may be stored since. */
@@ -262,8 +264,6 @@ export interface StartingJob extends SandboxNeed {
   readonly jobId: string;
 }
 
-/** Longest result or step result, characters of JSON text. */
-export const RESULT_CHARS_MAX = 256 * 1024;
 /** What is stored with a checkpoint. */
 export interface CheckpointMarks {
   /** No other one is stored after it. */

@@ -7,6 +7,7 @@ import {
   baseLane,
   type Indexing,
   laneWithoutKey,
+  LARGE_LABEL,
   LARGE_MARK,
   subLane,
   subLaneName,
@@ -15,7 +16,7 @@ import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/
 import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
-import { largeInputChars } from "../value_limit.ts";
+import { largeChars, largeInputChars } from "../value_limit.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
 
 /** The prefix of jobs' lanes. */
@@ -305,6 +306,7 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
+  if (largeInputChars(spec) + largeChars(job.result) > 0) labels.push(LARGE_LABEL);
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {

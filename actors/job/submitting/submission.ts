@@ -47,12 +47,12 @@ export interface SubmissionScope {
 
 /** Actors that the submissions of one attempt may come to; beside them a commit has room for reports and news. */
 export const SUBMITTED_ACTORS_MAX = ATOMIC_INSERTS_MAX - 4;
-/** Characters of the submissions of one attempt: a commit shares its batch with others. */
-export const SUBMITTED_CHARS_MAX = 1024 * 1024;
+/** Bytes of the submissions of one attempt, which are in one commit with its result. */
+export const SUBMITTED_BYTES_MAX = 3 * 1024 * 1024;
 
 /** Why a submission beyond these bounds is refused. Handlers in every language get this text. */
 export const TOO_MANY_SUBMITTED: string =
   `an attempt can submit at most ${SUBMITTED_ACTORS_MAX} jobs (one with an sla or expires counts ` +
-  `twice) and ${SUBMITTED_CHARS_MAX} characters in total. For more, use ctx.callEach, which also ` +
+  `twice) and ${SUBMITTED_BYTES_MAX} bytes in total. For more, use ctx.callEach, which also ` +
   "waits for them, or a client's submitMany (in Python call_each and submit_many, in Go CallEach " +
   "and SubmitMany)";

@@ -10,7 +10,13 @@ import { scanJson } from "../../../runtime/json/scan.ts";
 import { isDeeper } from "../../../runtime/json/text.ts";
 import { depthProblem, parseScanned, syntaxProblem, valuesProblem } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
-import { BULK_DEPTH_MAX, BULK_ITEMS_MAX, JOB_VALUES_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
+import {
+  ARRAY_VALUES_MAX,
+  BULK_DEPTH_MAX,
+  BULK_ITEMS_MAX,
+  JSON_DEPTH_MAX,
+  JSON_VALUES_MAX,
+} from "../../limits.ts";
 import type { BulkItem } from "./bulk_run.ts";
 
 const NO_ARRAY = invalid([{ path: "", message: "must be an array of jobs" }]);
@@ -30,7 +36,7 @@ export function arrayItems(text: string): Iterable<BulkItem | Problem> | Problem
   if (tooDeep !== null) return tooDeep;
   const isArray = /^\s*\[/.test(text);
   if (scan.outerCommas >= BULK_ITEMS_MAX) return isArray ? TOO_MANY : NO_ARRAY;
-  if (scan.values > JOB_VALUES_MAX) return isArray ? oneAtATime(text) : NO_ARRAY;
+  if (scan.values > ARRAY_VALUES_MAX) return isArray ? oneAtATime(text) : NO_ARRAY;
   const parsed = parseScanned(text, scan);
   if (parsed instanceof Problem) return parsed;
   if (!Array.isArray(parsed.value)) return NO_ARRAY;
@@ -51,14 +57,14 @@ function oneAtATime(text: string): Iterable<BulkItem | Problem> | Problem {
   }
   for (const item of items) {
     const scan = scanJson(item);
-    const parsed = scan.values > JOB_VALUES_MAX ? null : parseScanned(item, scan, JSON.parse);
+    const parsed = scan.values > JSON_VALUES_MAX ? null : parseScanned(item, scan, JSON.parse);
     if (parsed instanceof Problem) return parsed;
   }
   return lazily(items, (item) => {
     const scan = scanJson(item);
     const parsed = scan.depth > JSON_DEPTH_MAX
       ? TOO_DEEP
-      : valuesProblem(scan, JOB_VALUES_MAX) ?? parseScanned(item, scan);
+      : valuesProblem(scan, JSON_VALUES_MAX) ?? parseScanned(item, scan);
     return parsed instanceof Problem ? parsed : { ...parsed, chars: item.length };
   });
 }

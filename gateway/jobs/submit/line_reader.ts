@@ -9,6 +9,7 @@ import { decodeUtf8, parseJson } from "../../http/body.ts";
 import type { Deadlines } from "../../http/deadlines.ts";
 import { Problem } from "../../http/problem.ts";
 import { JSON_DEPTH_MAX } from "../../limits.ts";
+import { VALUE_SETTING } from "../../../actors/job/value_limit.ts";
 import type { BulkItem, BulkRun } from "./bulk_run.ts";
 import { type Line, LineSplitter } from "./line_splitter.ts";
 
@@ -76,6 +77,6 @@ function parseLine(bytes: Uint8Array): BulkItem | Problem {
 }
 
 function tooLong(lineBytesMax: number): Problem {
-  const message = `must be at most ${lineBytesMax} bytes`;
+  const message = `must be at most ${lineBytesMax} bytes; ${VALUE_SETTING} limits a payload`;
   return new Problem("too-large", `the line ${message}`, { errors: [{ path: "", message }] });
 }

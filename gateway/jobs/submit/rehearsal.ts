@@ -26,6 +26,7 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
   const submissions = new parser.SubmissionParser({ wallMs: Date.now }, {
     retention: spec.RETENTION_DEFAULT,
     retryOf: () => undefined,
+    valueBytesMax: limits.GATEWAY_LIMITS.valueBytesMax,
   });
   return (job) => {
     const sent = body.parseJson(writeJson(job), limits.JSON_DEPTH_MAX);

@@ -75,6 +75,7 @@ export class SubmissionParser {
       nowMs,
       retention: this.defaults.retention,
       retryOf: this.defaults.retryOf,
+      valueBytesMax: this.defaults.valueBytesMax,
       queueOf: this.defaults.queueOf,
       optionsOf: this.defaults.optionsOf,
       caller,

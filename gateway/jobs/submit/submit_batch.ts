@@ -18,7 +18,7 @@ import { failureProblem, type Unexpected } from "../../http/refusals.ts";
 import { checkIdempotencyKey, traceIdOf, TRACEPARENT } from "../../http/request_headers.ts";
 import { RETRY_AGE } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
-import { BATCH_BODIES_MAX, BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
+import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
@@ -116,7 +116,8 @@ async function readBody(
     return invalid([{ path: "Idempotency-Key", message }]);
   }
   const body = await bodies.json(request, {
-    bytesMax: BATCH_BODIES_MAX * bodyBytesMax,
+    bytesMax: bodyBytesMax,
+    hasPayload: true,
     // A job is three levels deeper here than in a request of its own.
     depthMax: JSON_DEPTH_MAX + 3,
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../runtime/fault.ts";
-import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JOB_VALUES_MAX } from "../../limits.ts";
+import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JSON_VALUES_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
 import { flushPromises, setup, StreamReader } from "../../testing/setup.ts";
 
@@ -72,7 +72,7 @@ Deno.test("POST /jobs answers the fault when nothing was accepted because of it"
 });
 
 Deno.test("POST /jobs bounds a line and keeps its neighbours", async () => {
-  const { ask } = setup({ limits: { bodyBytesMax: 100 } });
+  const { ask } = setup({ limits: { valueBytesMax: 50 } });
   const body = `{"name":"a"}\n{"name":"b","payload":"${"x".repeat(500)}"}\n{"name":"c"}\n`;
   const answer = await ask("POST /jobs", { headers: NDJSON, body });
   const told = bulkResponseSchema.parse(answer.json);
@@ -175,7 +175,7 @@ Deno.test("POST /jobs counts the items of an array before it parses them", async
 
 Deno.test("POST /jobs takes an array with very many objects one job at a time", async () => {
   const { ask, jobs } = setup();
-  const huge = `{"name":"b","payload":[${"{},".repeat(JOB_VALUES_MAX)}{}]}`;
+  const huge = `{"name":"b","payload":[${"{},".repeat(JSON_VALUES_MAX)}{}]}`;
   const items = `{"name":"a","payload":[1.50,"],"]} , ${huge},\n7,{"name":"c"}`;
   for (
     const broken of [`[${items},]`, `[${items}`, `[${items}]]`, `[${items} 1]`, `[${items},{a}]`]

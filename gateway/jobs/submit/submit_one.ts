@@ -80,7 +80,10 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
     handle: async ({ headers, raw, memory }, caller) => {
       const type = mediaType(raw.headers, JSON_TYPES);
       if (type instanceof Problem) return type;
-      const body = await bodies.json({ raw, memory }, { bytesMax: deps.bodyBytesMax });
+      const body = await bodies.json({ raw, memory }, {
+        bytesMax: deps.bodyBytesMax,
+        hasPayload: true,
+      });
       if (body instanceof Problem) return body;
       if (headers["Batch-Name"] !== null) deps.order.begun(headers["Batch-Name"]);
       const sent = body.value;

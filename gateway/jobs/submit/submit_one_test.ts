@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Fault, type FaultCode } from "../../../runtime/fault.ts";
-import { PAYLOAD_BYTES_MAX } from "../../../actors/job/spec.ts";
 import { submitResponseSchema } from "../job_responses.ts";
 import { jobResponseSchema } from "../job_view.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import { setup } from "../../testing/setup.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../../actors/job/value_limit.ts";
 
 Deno.test("POST /job answers 202 with a Location and the whole job", async () => {
   const { ask, jobs, clock } = setup();
@@ -213,7 +213,7 @@ Deno.test("POST /job with a schedule refuses other times, ids of jobs, and what 
     [{ schedule: "0 2 * * *" }, 400, "schedule"],
     [{ schedule: { ...schedule, job: { name: "mail" } } }, 400, "schedule.job"],
     [{ schedule: { every: "1ms" } }, 400, "schedule.every"],
-    [{ schedule, payload: "x".repeat(PAYLOAD_BYTES_MAX) }, 413, "payload"],
+    [{ schedule, payload: "x".repeat(SMALL_VALUE_BYTES_MAX) }, 413, "payload"],
   ];
   for (const [fields, status, path] of cases) {
     const answer = await ask("POST /job", { body: { name: "mail", ...fields } });

@@ -29,6 +29,8 @@ export const FOLD_COMMITS_MAX = 256;
 export const SEARCH_VISITS_MAX = 4_000;
 /** The same for a search that reads their texts. */
 export const TEXT_VISITS_MAX = 1_000;
+/** Of either kind of page, the actors with `LARGE_LABEL`. */
+export const LARGE_VISITS_MAX = { search: 128, text: 4 } as const;
 /** Entries of the due index that one query reads to find the names of lanes. */
 export const LANE_ENTRIES_MAX = 64;
 /** A transaction of a sweep ends with the actor that brings its journal lines to so many: ~100 ms. */

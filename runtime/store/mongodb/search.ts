@@ -3,18 +3,18 @@
  *
  * A page walks the index of one label, and checks the other conditions on each actor. To bound its work (store.S7), it
  * first asks how far a fixed number of entries reach in each label's index, and takes the label that reaches furthest,
- * which is the rarest.
+ * which is the rarest. The page also ends after a few large actors.
  * @module
  */
 import { PAGE_BYTES_MAX } from "../../limits.ts";
-import type { Snapshot } from "../../snapshot.ts";
+import { LARGE_LABEL, type Snapshot } from "../../snapshot.ts";
 import { bytesOfDraft } from "../batch.ts";
 import { encodeCursor } from "../cursor.ts";
 import type { FindQuery, FoundPage } from "../port.ts";
 import type { Reader } from "./connection.ts";
 import type { Document } from "./deps.ts";
 import { type ActorDocument, ANY_LABEL, snapshotOf, WITHOUT_TEXTS } from "./documents.ts";
-import { SEARCH_VISITS_MAX, TEXT_VISITS_MAX } from "./limits.ts";
+import { LARGE_VISITS_MAX, SEARCH_VISITS_MAX, TEXT_VISITS_MAX } from "./limits.ts";
 import { type SerialRange, serialsBetween } from "./serials.ts";
 
 /** An actor must have one of these labels. */
@@ -40,7 +40,7 @@ export async function find(
   const conditions = conditionsOf(query);
   const { term, end } = terms.length === 1 && conditions.length === 0
     ? { term: terms[0] as Term, end: null }
-    : await furthestWalk(reader, { query, range, terms });
+    : await boundedWalk(reader, { query, range, terms });
 
   // As expressions, the other terms can't be taken for the bounds of the index.
   for (const other of terms.filter((one) => one !== term)) {
@@ -96,11 +96,34 @@ function inOrder({ order }: FindQuery) {
   return { hint: "labels", sort: { n: order === "newest" ? -1 : 1 } } as const;
 }
 
+interface WalkQuery {
+  readonly query: FindQuery;
+  readonly range: SerialRange;
+  readonly terms: readonly Term[];
+}
+
+async function boundedWalk(reader: Reader, asked: WalkQuery): Promise<Walk> {
+  const hasText = asked.query.text !== undefined;
+  const { term, end } = await furthestWalk(
+    reader,
+    asked,
+    hasText ? TEXT_VISITS_MAX : SEARCH_VISITS_MAX,
+  );
+  const large = await furthestWalk(
+    reader,
+    { ...asked, terms: [[LARGE_LABEL]] },
+    hasText ? LARGE_VISITS_MAX.text : LARGE_VISITS_MAX.search,
+  );
+  if (end === null || large.end === null) return { term, end: end ?? large.end };
+  return { term, end: (asked.query.order === "newest" ? Math.max : Math.min)(end, large.end) };
+}
+
+/** Of the term whose first `visits` entries reach furthest. */
 async function furthestWalk(
   { collections, options }: Reader,
-  { query, range, terms }: { query: FindQuery; range: SerialRange; terms: readonly Term[] },
+  { query, range, terms }: WalkQuery,
+  visits: number,
 ): Promise<Walk> {
-  const visits = query.text === undefined ? SEARCH_VISITS_MAX : TEXT_VISITS_MAX;
   const direction = inOrder(query).sort.n;
   let best = { term: terms[0] as Term, end: -direction * Infinity };
   for (const term of terms) {

@@ -88,8 +88,8 @@ def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None
         for options in mistakes:
             with pytest.raises(orrery.UnsendableError, match="would be refused"):
                 store.options(**options).delay_on_commit("")
-        with pytest.raises(orrery.UnsendableError, match="262144 bytes"):
-            store.delay_on_commit(secrets.token_urlsafe(250_000))
+        with pytest.raises(orrery.UnsendableError, match="2097152 bytes"):
+            store.delay_on_commit(secrets.token_urlsafe(2_000_000))
         with pytest.raises(orrery.UnsendableError, match="idempotency key"):
             store.options(idempotency_key="a\nb").delay_on_commit("")
     orrery_node.assert_not_submitted()

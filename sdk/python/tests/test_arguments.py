@@ -240,7 +240,7 @@ def test_a_result_never_fails_its_job(caplog: pytest.LogCaptureFixture) -> None:
 
 def test_a_result_beyond_the_limits_is_not_sent() -> None:
     task = task_of(Any)
-    longest, deepest = "x" * (256 * 1024 - 2), parse("[" * 64 + "]" * 64)
+    longest, deepest = "x" * (2 * 1024 * 1024 - 2), parse("[" * 64 + "]" * 64)
     assert [task._write_result(one) for one in (longest, deepest)] == [longest, deepest]
     for result in (longest + "x", "😀" * 140_000, [deepest]):
         stored = task._write_result(result)

@@ -120,7 +120,7 @@ def test_the_jobs_timeout_uses_up_a_try(ignored: Any, state: str) -> None:
     assert (run(handle)[0].state, tries) == (state, [1])
 
 
-@pytest.mark.parametrize("result", [[7, object()], [7, "x" * 300_000]], ids=["not JSON", "large"])
+@pytest.mark.parametrize("result", [[7, object()], [7, "x" * 2_100_000]], ids=["not JSON", "large"])
 def test_a_result_that_cannot_be_stored_fails_the_job_and_is_undone(result: object) -> None:
     undo = {"name": "unbook", "payload": lambda seat: seat[0]}
     job, undone, _ = run(lambda ctx, _: ctx.step("book", lambda: result, undo=undo))

@@ -133,10 +133,10 @@ def test_a_bare_number_and_a_wait_in_another_thread_are_refused() -> None:
 
 
 def test_a_payload_that_is_too_large_is_refused_by_name() -> None:
-    large = "x" * 300_000
+    large = "x" * 2_100_000
     error = Job(lambda ctx, _: ctx.call("child", large)).run()["error"]
     assert error["name"] == "WaitRefusedError"
-    assert "the payload has 300002 characters" in error["message"]
+    assert "(limits.valueKiB), but has 2100002" in error["message"]
     error = Job(lambda ctx, _: ctx.call_each("child", [1, large])).run()["error"]
     assert "item 1 has 300002 characters" in error["message"]
 

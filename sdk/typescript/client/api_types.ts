@@ -1427,6 +1427,23 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/limits": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** Get the size that a payload or a result can have now */
+        readonly get: operations["getLimits"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/work": {
         readonly parameters: {
             readonly query?: never;
@@ -2323,7 +2340,7 @@ export interface components {
              * @example send-invoice
              */
             readonly name: string;
-            /** @description Any JSON, at most 256 KiB. */
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
             readonly payload?: unknown;
             /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
@@ -2913,7 +2930,7 @@ export interface components {
             readonly descendants?: boolean;
         };
         readonly JobRetryRequest: {
-            /** @description Any JSON, at most 256 KiB. */
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
             readonly payload?: unknown;
             /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
             readonly fromStart?: boolean;
@@ -2946,7 +2963,7 @@ export interface components {
             readonly runAt?: components["schemas"]["Instant"];
             /** @description Measured from now. */
             readonly delay?: number | string;
-            /** @description Any JSON, at most 256 KiB. */
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
             readonly payload?: unknown;
             /** @description The queue. */
             readonly queue?: string;
@@ -3245,7 +3262,7 @@ export interface components {
              * @example send-invoice
              */
             readonly name: string;
-            /** @description Any JSON, at most 256 KiB. */
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
             readonly payload?: unknown;
             /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
@@ -3588,7 +3605,7 @@ export interface components {
              * @example send-invoice
              */
             readonly name: string;
-            /** @description Any JSON, at most 256 KiB. */
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
             readonly payload?: unknown;
             /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
@@ -4421,6 +4438,10 @@ export interface components {
             readonly id: string;
             readonly state: string;
         };
+        readonly Limits: {
+            /** @description Of a payload or a result, as JSON: `limits.valueKiB`, or 256 KiB while a node is older than 0.6.0. */
+            readonly valueBytesMax: number;
+        };
         readonly WorkAnswer: {
             readonly attempts: readonly {
                 readonly token: string;
@@ -4442,6 +4463,7 @@ export interface components {
                 /** @description JSON text. */
                 readonly checkpointNote?: string;
                 readonly revision?: number;
+                readonly valueBytesMax?: number;
                 readonly steps?: readonly {
                     readonly name: string;
                     readonly turn: number;
@@ -5016,6 +5038,7 @@ export interface components {
                 /** @description JSON text. */
                 readonly checkpointNote?: string;
                 readonly revision?: number;
+                readonly valueBytesMax?: number;
                 readonly steps?: readonly {
                     readonly name: string;
                     readonly turn: number;
@@ -5433,6 +5456,7 @@ export type Readiness = components['schemas']['Readiness'];
 export type Handlers = components['schemas']['Handlers'];
 export type Cluster = components['schemas']['Cluster'];
 export type Drain = components['schemas']['Drain'];
+export type Limits = components['schemas']['Limits'];
 export type WorkAnswer = components['schemas']['WorkAnswer'];
 export type WorkRequest = components['schemas']['WorkRequest'];
 export type WorkerDeclaration = components['schemas']['WorkerDeclaration'];
@@ -8735,6 +8759,35 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["Drain"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly getLimits: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The limit */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Limits"];
                 };
             };
             /** @description Refused */

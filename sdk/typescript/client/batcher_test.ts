@@ -190,8 +190,8 @@ Deno.test("each call of a batch gets the outcome and the audit line that it gets
     ["mail", 1, { idempotencyKey: "a b" }],
     ["mail", 1, { idempotencyKey: "k2", id: "c" }],
     ["mail", "kept", { unique: { key: "u", onConflict: "keep" } }],
-    ["mail", "x".repeat(300_000), { id: "large" }],
-    ["mail", "x".repeat(600_000), { id: "huge" }],
+    ["mail", "x".repeat(2_100_000), { id: "large" }],
+    ["mail", "x".repeat(4_200_000), { id: "huge" }],
     ["mail", 1, { id: "last" }],
   ];
   const run = async (batch: boolean, scopes: KeyEntry["scopes"]) => {

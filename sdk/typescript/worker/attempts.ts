@@ -168,6 +168,7 @@ export class Attempts {
       jobId,
       call,
       hasRevision: attempt.revision !== undefined,
+      takesLarge: attempt.valueBytesMax !== undefined,
       forgotten: false,
       ended: false,
       progress: undefined,

@@ -22,6 +22,7 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     checkpointFinal: attempt.checkpointFinal,
     checkpointNote: attempt.checkpointNote,
     revision: attempt.revision,
+    valueBytesMax: attempt.valueBytesMax,
     idempotencyKey: attempt.idempotencyKey,
     steps: attempt.steps?.map(keptStepOf) ?? [],
     begun: attempt.begun,

@@ -68,6 +68,7 @@ export interface Attempt {
   readonly checkpointFinal?: true;
   readonly checkpointNote?: string;
   readonly revision?: number;
+  readonly valueBytesMax?: number;
   readonly steps?: readonly Step[];
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];

@@ -27,6 +27,8 @@ const COMPARED_MAX = 100;
 const SLICE_CHARS = 128 * 1024;
 /** A call ends with the page that brings its jobs to so many bytes. */
 const FOUND_BYTES_MAX = 2 * PAGE_BYTES_MAX;
+/** The same for all that it has read, in characters: they are garbage afterwards. */
+const READ_CHARS_MAX = 4 * PAGE_BYTES_MAX;
 
 /**
  * Up to `limit` jobs; fewer, even none, before the end. A filter that needs comparing reads heads and
@@ -57,7 +59,7 @@ export async function findJobs(
   let next: string | null | undefined = cursor;
   let step = COMPARED_MAX;
   let pages = compares ? TEXT_PAGES_MAX : PAGES_MAX;
-  let bytes = 0;
+  let [bytes, readChars] = [0, 0];
   while (pages > 0 && bytes < FOUND_BYTES_MAX && snapshots.length < limit && next !== null) {
     const room = limit - snapshots.length;
     const page: FoundPage = await system.find({
@@ -75,7 +77,11 @@ export async function findJobs(
       snapshots.push(...found);
       bytes += found.reduce((sum, { head, body }) => sum + utf8Bytes(head) + utf8Bytes(body), 0);
       next = page.cursor;
-      pages--;
+      readChars += page.snapshots.reduce(
+        (sum, { head, body }) => sum + head.length + body.length,
+        0,
+      );
+      pages = readChars < READ_CHARS_MAX ? pages - 1 : 0;
     }
   }
   return { snapshots, cursor: next ?? null };

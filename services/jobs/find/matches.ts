@@ -51,19 +51,20 @@ export interface MatchCounts {
   readonly cursor: string | null;
 }
 
-type System = Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "read">;
+type System = Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "readAll">;
 
 /** Counts; `clock`: as for `findJobs`. Rejects with `Fault`. */
 export async function countMatches(
   system: System,
   asked: MatchQuery,
-  clock?: Clock,
+  clock?: Pick<Clock, "after">,
 ): Promise<MatchCounts> {
   const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
   const sums = new Sums(query);
   const { failure } = query.filter;
   if (query.id !== undefined) {
-    const one = isJobId(query.id) ? await system.read(query.id) : undefined;
+    const indexOnly = Object.keys(query.filter).length === 0;
+    const [one] = isJobId(query.id) ? await system.readAll([query.id], { indexOnly }) : [];
     if (one !== undefined && isOfFilter(one, query.filter)) sums.addJob(one.index);
   } else if (!isCountedByStore(query)) {
     return sums.upTo(await addPages(system, query, { sums, clock }));
@@ -93,7 +94,7 @@ function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolea
 async function addPages(
   system: System,
   query: MatchQuery,
-  { sums, clock }: { sums: Sums; clock: Clock | undefined },
+  { sums, clock }: { sums: Sums; clock: Pick<Clock, "after"> | undefined },
 ): Promise<string | null> {
   for (let steps = 1, next = query;; steps++) {
     const { snapshots, cursor } = await findJobs(system, {

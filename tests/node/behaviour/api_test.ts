@@ -9,10 +9,10 @@ nodeSuite("the API", { handlers: ["greet", "talkative"] }, {
   "refuses what is too large, of another type, or not there": async ({ client }) => {
     const post = (body: BodyInit, headers: HeadersInit) =>
       client.request<ProblemView>("/job", { method: "POST", headers, body });
-    const big = JSON.stringify({ name: "noop", payload: "x".repeat(300 * 1024) });
+    const big = JSON.stringify({ name: "noop", payload: "x".repeat(2_100 * 1024) });
     const cases = [
       [await post(big, JSON_TYPE), 413],
-      [await post("x".repeat(600 * 1024), JSON_TYPE), 413],
+      [await post("x".repeat(4_100 * 1024), JSON_TYPE), 413],
       [await post("name=noop", { "content-type": "application/x-www-form-urlencoded" }), 415],
       [await post("{", JSON_TYPE), 400],
       [await post(JSON.stringify({ name: "noop", surplus: 1 }), JSON_TYPE), 400],

@@ -30,7 +30,8 @@ interface Context {
   readonly parents: Readonly<Record<string, { readonly state: string; readonly result: unknown }>>;
 }
 
-const TOO_LARGE: Action = { op: "repeat", text: "x", times: 300_000 };
+const TOO_LARGE_RESULT = /the result .* 2097152 bytes of JSON \(limits\.valueKiB\).* has 2100004/;
+const TOO_LARGE: Action = { op: "repeat", text: "x", times: 2_100_000 };
 
 const texts = (worker: Program, id: string) => worker.said(id).map(({ text }) => text);
 
@@ -83,9 +84,21 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
   },
 
   async "a result that is too large fails the job at once"(scene) {
-    for (const times of [300_000, 4_000_000]) {
+    for (const times of [2_100_000, 8_000_000]) {
       const job = await scene.ends(await scene.script([{ ...TOO_LARGE, times }]), "failed");
       assert.deepEqual(outcomes(job), ["error"]);
+      assert.match(job.error!.message, times < 4e6 ? TOO_LARGE_RESULT : /limits\.valueKiB/);
+    }
+  },
+
+  async "large: a step's result, a child's payload and a result can have 2 MiB of quotes"(scene) {
+    const times = 1024 * 1024 - 200;
+    const text = '"'.repeat(times);
+    const stored = await scene.script([step("a", { op: "repeat", text: '"', times }), FAIL_FIRST]);
+    const child = { op: "wait", kind: "call", name: scene.name("echo"), queue: scene.queue };
+    const called = await scene.script([{ ...child, payload: text }]);
+    for (const id of [stored, called]) {
+      assert.ok(((await scene.ends(id)).result as unknown[]).flat()[0] === text, id);
     }
   },
 

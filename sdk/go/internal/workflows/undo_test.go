@@ -78,7 +78,7 @@ func TestStepThatOutlivesItsFailedHandlerIsUndone(t *testing.T) {
 }
 
 func TestStepWhoseResultCannotBeStoredRunsOnceAndIsUndone(t *testing.T) {
-	for name, result := range map[string]any{"no JSON": math.NaN(), "too large": strings.Repeat("x", 300_000)} {
+	for name, result := range map[string]any{"no JSON": math.NaN(), "too large": strings.Repeat("x", 2_100_000)} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
 			undo := orrery.UndoWith(s.child("undo"), func(any) string { return "seat" }, nil)

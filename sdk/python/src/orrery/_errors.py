@@ -36,7 +36,10 @@ class RefusedError(OrreryError):
 
     def __str__(self) -> str:
         text = f"{self.status} {self.problem.get('detail') or self.problem.get('title', '')}"
-        fields = (f"{e.get('path')}: {e.get('message')}" for e in self.problem.get("errors", ()))
+        fields = (
+            f"{e['path']}: {e.get('message')}" if e.get("path") else str(e.get("message"))
+            for e in self.problem.get("errors", ())
+        )
         return "; ".join([text, *(field for field in fields if field not in text)])
 
 

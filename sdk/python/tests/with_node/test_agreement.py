@@ -163,7 +163,7 @@ def test_refusals_fail_a_job_for_good(shared_rig: Rig, how: str, name: str) -> N
             await ctx.submit("echo", priority=10)
         elif how == "wrong child":
             await ctx.call("echo", queue="a queue")
-        return "x" * 300_000 if how == "large result" else None
+        return "x" * 2_100_000 if how == "large result" else None
 
     attempts, error = failure_of(shared_rig.start_async(run))
     assert (attempts, error.split(":")[0]) == (1, name)

@@ -296,7 +296,7 @@ def test_large_arguments_are_compressed() -> None:
     inboxes = {f"https://books-{n}.example/user/reader/inbox" for n in range(7000)}
     assert result_of(count.delay(inboxes)) == 7000
     with pytest.raises(orrery.RefusedError, match="413"):
-        count.delay({secrets.token_urlsafe(250_000)})
+        count.delay({secrets.token_urlsafe(2_000_000)})
     damaged = orrery.default_client().submit(count.name, {"$types": "zlib", "$data": "eJw="})
     assert "is cut off" in failure_of(damaged)[1]
     huge = base64.b64encode(zlib.compress(b'{"inboxes": []}'.ljust(9 << 20))).decode()

@@ -135,7 +135,7 @@ def test_the_node_decides_what_is_final() -> None:
         raise KeyError("plan")
 
     def return_too_much(*_: object) -> str:
-        return "x" * 300_000
+        return "x" * 2_100_000
 
     def submit_twice(ctx: orrery.Context, _: object) -> None:
         ctx.submit("echo", id=(same := uuid.uuid4().hex))

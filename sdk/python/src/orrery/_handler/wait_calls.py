@@ -15,6 +15,7 @@ from .._protocol.metadata import Metadata
 from .._protocol.options import JobSettings, Retention, Sla, child_job_request, payload_for
 from .._protocol.task_results import read_any_result
 from .._protocol.trace_context import untraced
+from .._protocol.value_limit import why_too_large
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._values.json_text import to_text
 from .._values.parsing import parse
@@ -119,8 +120,9 @@ def child_request(job: Handler[Any, Any] | str, options: ChildOptions) -> tuple[
 
 
 def payload_text(payload: object, what: str) -> str:
-    if (size := chars(text := to_text(payload, what))) > PAYLOAD_CHARS_MAX:
-        raise ValueError(f"{what} has {size} characters, but a job takes {PAYLOAD_CHARS_MAX}")
+    """A lower setting is for the node to apply."""
+    if why := why_too_large(text := to_text(payload, what)):
+        raise ValueError(f"{what} {why}")
     return text
 
 

@@ -11,24 +11,26 @@ from .._values.crossing import read, why_refused, write_exactly
 from .._values.problems import Misfit, Problem, Unwritable, name_of
 from .._values.shapes import ANY, Shape
 from .._values.writing import encode, to_data
-from .checks import chars
+from .value_limit import BYTES_MAX, why_result_too_large
 
 logger = logging.getLogger("orrery")
 
-_CHARS_MAX = 256 * 1024
 _DEPTH_MAX = 64
-"""The node's limits for a result."""
+"""The node's limit for a result."""
 _REASON_CHARS_MAX = 2_000
 _WRAPPERS = ({"$result", "$types"}, {"$result", "$unsent"})
 
 
-def write_task_result(result: object, shape: Shape, task: str) -> object:
+def write_task_result(
+    result: object, shape: Shape, task: str, bytes_max: int | None = BYTES_MAX
+) -> object:
+    """`bytes_max` is the attempt's `valueBytesMax`."""
     if result is None and shape is ANY:
         return None
     try:
         data, note = _written(result, shape)
         is_plain = note is None and not _is_wrapped(data)
-        return _within_limits(data if is_plain else {"$result": data, "$types": note})
+        return _within_limits(data if is_plain else {"$result": data, "$types": note}, bytes_max)
     except Problem as problem:
         reason = why_refused(problem, "the result", "result")
     except Exception as error:
@@ -36,7 +38,7 @@ def write_task_result(result: object, shape: Shape, task: str) -> object:
     logger.warning("The task %s has completed, but %s", task, reason)
     unsent = {"$result": None, "$unsent": reason[:_REASON_CHARS_MAX]}
     with contextlib.suppress(Exception):
-        return _within_limits(unsent | {"$result": to_data(result, True)})
+        return _within_limits(unsent | {"$result": to_data(result, True)}, bytes_max)
     return unsent
 
 
@@ -58,13 +60,10 @@ def _written(result: object, shape: Shape) -> tuple[object, object]:
         return data, note or "json"
 
 
-def _within_limits(data: object) -> object:
+def _within_limits(data: object, bytes_max: int | None) -> object:
     text = encode(data)
-    if (size := chars(text)) > _CHARS_MAX:
-        raise Unwritable(
-            f"has {size} characters, and at most {_CHARS_MAX} are stored. Store it elsewhere, and"
-            " return where it is"
-        )
+    if why := why_result_too_large(text, bytes_max):
+        raise Unwritable(f"{why}. Store it elsewhere, and return where it is")
     if text.count("[") + text.count("{") > _DEPTH_MAX and _depth(data) > _DEPTH_MAX:
         raise Unwritable(f"is nested more than {_DEPTH_MAX} levels deep")
     return data

@@ -8,6 +8,7 @@ from typing import Any
 
 from .._handler.step_options import RetryPolicy
 from .._protocol.options import SubmitOptions, camel_case
+from .._protocol.value_limit import why_too_large
 from .._values.durations import milliseconds, parse_time
 
 _FIELDS = {"name", "traceContext", *map(camel_case, SubmitOptions.__annotations__)}
@@ -74,8 +75,8 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
             raise Refusal(400, f"must be text of 1 to {_KEY_CHARS_MAX} characters", f"{kind}.key")
     if isinstance(tags := request.get("tags", ()), str) or len(tags) > _TAGS_MAX:
         raise Refusal(400, f"must be a list of at most {_TAGS_MAX} tags", "tags")
-    if len(payload.encode("utf-8", "backslashreplace")) > PAYLOAD_BYTES_MAX:
-        raise Refusal(413, f"must be at most {PAYLOAD_BYTES_MAX} bytes of JSON", "payload")
+    if why := why_too_large(payload):
+        raise Refusal(413, why, "payload")
     try:
         retry_policy(request.get("retry", {}))
         milliseconds(request.get("delay", "0s"), "delay")

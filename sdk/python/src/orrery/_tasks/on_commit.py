@@ -9,10 +9,11 @@ from typing import Any
 
 from .._client.default_client import default_client
 from .._compat import behaves_as, compat_hint
-from .._errors import RefusedError, UnsendableError
+from .._errors import RefusedError, UnreachableError, UnsendableError
 from .._handler.definition import Handler
 from .._protocol.http import check_header
 from .._protocol.options import job_request
+from .._protocol.value_limit import BYTES_MAX, why_too_large
 from .._values.json_text import to_text
 from .job_rules import Refusal, check
 from .submissions import TaskCall, announced
@@ -58,3 +59,15 @@ def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) 
         check(json.loads(to_text(request, "an option")), text, key)
     except Refusal as refusal:
         raise UnsendableError(f"the job of {job.name} would be refused: {refusal}") from None
+    if why_too_large(text, None) and (why := why_too_large(text, _limit_of_nodes())):
+        raise UnsendableError(f"the job of {job.name} would be refused: payload: {why}")
+
+
+def _limit_of_nodes() -> int | None:
+    """As an attempt's `valueBytesMax`. If no node tells it, the submission will show it."""
+    try:
+        return int(default_client().request("GET", "/limits")["valueBytesMax"])
+    except RefusedError as error:
+        return None if error.status == 404 else BYTES_MAX
+    except UnreachableError:
+        return BYTES_MAX

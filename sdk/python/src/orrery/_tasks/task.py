@@ -33,6 +33,7 @@ from .._client.sync_client import JobHandle
 from .._client.transaction import submit_in, submit_in_async
 from .._errors import JobError
 from .._handler.attempt import current_attempt
+from .._handler.context.base import value_bytes_max
 from .._handler.definition import Handler, Schedules, checked_defaults, declared_of
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
@@ -327,7 +328,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
     def _write_result(self, result: object) -> object:
         if result is None:
             return self._no_result
-        return write_task_result(result, self._result_shape, self.name)
+        return write_task_result(result, self._result_shape, self.name, value_bytes_max())
 
     @functools.cached_property
     def _no_result(self) -> object:

@@ -22,6 +22,8 @@ from .streaming import Streaming
 
 _EARLY_VERDICTS = {"prefer": "early-verdicts"}
 _REQUEST_BYTES_MAX = 3 << 20
+_LARGE_REQUEST_BYTES_MAX = 7 << 20
+"""Of nodes whose attempts have `valueBytesMax`."""
 _CONNECT_SECONDS_OF_SEVERAL = 4
 """A request can't be given up while it connects, so that must not take longer than a heartbeat."""
 _OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.(\w+)")
@@ -55,6 +57,7 @@ class Connection:
         self.turn = secrets.randbelow(len(urls))
         """Counts through the addresses. It only grows, so two processes can agree on the latest."""
         self.digest: str | None = None
+        self._bytes_max = _REQUEST_BYTES_MAX
         self._urls = urls
         self._id: str = worker["id"]
         self._worker = worker
@@ -143,14 +146,14 @@ class Connection:
         response, declared = None, self._worker
         if (digest := self.digest) is not None:
             worker = f'{{"id":"{self._id}","declaration":"{digest}"}}'.encode()
-            response = _post(transport, worker + fields, timeout, on_line)
+            response = self._post(transport, worker + fields, timeout, on_line)
         # With 400, the node doesn't know the digest, or is too old to read one. It applied nothing.
         if response is None or response.status == 400:
             self.digest = None
-            response = _post(transport, _declaration(declared) + fields, timeout, on_line)
+            response = self._post(transport, _declaration(declared) + fields, timeout, on_line)
             if "delivery" in _unknown_options(response):
                 older = _declaration(_without_delivery(declared))
-                response = _post(transport, older + fields, timeout, on_line)
+                response = self._post(transport, older + fields, timeout, on_line)
         if unknown := ", ".join(sorted(_unknown_options(response))):
             detail = f"this node is too old for a handler's or schedule's {unknown}: it needs 0.6.0"
             raise RefusedError(response.status, {**response.body, "detail": detail})
@@ -161,7 +164,20 @@ class Connection:
             raise UnreachableError(f"the response from {transport.url} isn't one of Orrery")
         with self._lock:
             self.digest = answer.get("declaration") if declared is self._worker else None
+        if attempts := answer.get("attempts"):
+            takes_large = "valueBytesMax" in attempts[0]
+            self._bytes_max = _LARGE_REQUEST_BYTES_MAX if takes_large else _REQUEST_BYTES_MAX
         return answer
+
+    def _post(
+        self, transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None
+    ) -> Response:
+        body = b'{"worker":%b}' % fields
+        if len(body) > self._bytes_max:
+            # A node may close the connection before its 413 is read, and that would be repeated.
+            detail = f"the request has {len(body)} bytes, but a node takes {self._bytes_max}"
+            raise RefusedError(413, {"status": 413, "detail": detail + "; see limits.valueKiB"})
+        return transport.send("POST", "/work", body, timeout, _EARLY_VERDICTS, on_line)
 
 
 class _FirstLine:
@@ -204,12 +220,3 @@ def _unknown_options(response: Response) -> set[str]:
         if found and error.get("message", "").startswith("unknown field"):
             unknown |= {found[2]} & {*_NEW_OPTIONS, "retry", "timeout", "delivery"}
     return unknown
-
-
-def _post(transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None) -> Response:
-    body = b'{"worker":%b}' % fields
-    if len(body) > _REQUEST_BYTES_MAX:
-        # A node may close the connection before its 413 is read, and that would be repeated.
-        detail = f"the request has {len(body)} bytes, but a node takes {_REQUEST_BYTES_MAX}"
-        raise RefusedError(413, {"status": 413, "detail": detail})
-    return transport.send("POST", "/work", body, timeout, _EARLY_VERDICTS, on_line)

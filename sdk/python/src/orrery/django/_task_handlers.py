@@ -18,7 +18,7 @@ from django.utils.json import normalize_json
 
 from .._errors import InvalidPayloadError, ReportRefusedError, Stopped
 from .._handler.context.async_context import AsyncContext
-from .._handler.context.base import BaseContext
+from .._handler.context.base import BaseContext, value_bytes_max
 from .._handler.context.sync_context import Context
 from .._handler.definition import Handler
 from .._handler.middleware import Middleware
@@ -62,7 +62,7 @@ class TaskHandler(Handler[Any, Any]):
 
     def _write_result(self, result: object) -> object:
         as_json = json.loads(json.dumps(result))  # Django leaves keys that aren't text.
-        return write_task_result(as_json, ANY, self.name)
+        return write_task_result(as_json, ANY, self.name, value_bytes_max())
 
     def _start(self, ctx: BaseContext) -> TaskResult[..., Any]:
         if call_in(ctx.payload) is None:

@@ -13,6 +13,7 @@ from .._client.calls import Call, End, Request
 from .._client.sync_client import Client
 from .._errors import JobNotCompletedError
 from .._protocol.http import Response
+from .._protocol.value_limit import BYTES_MAX
 from .._tasks.job_rules import Refusal, check
 from .._values.json_text import to_text
 from .._values.parsing import parse
@@ -103,6 +104,8 @@ class Api:
                 (flow := self._flows.find(flow_id)).cancel()
                 touched[flow.agenda] = None
                 return flow.view()
+            case ["GET", "limits"]:
+                return {"valueBytesMax": BYTES_MAX}
             case ["GET", "schedules"]:
                 return deepcopy(self._schedules.page(query))
             case ["POST", "schedule", schedule_id, "trigger"]:

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._handler.definition import Handler, allows_retries
+from .._protocol.value_limit import BYTES_MAX
 from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
 from ._stored_job import StoredJob
@@ -34,6 +35,7 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         "scheduledForMs": job.first_due_ms,
         "createdAtMs": job.created_ms,
         "revision": _REVISION,
+        "valueBytesMax": BYTES_MAX,
         **{
             name: job.request[name]
             for name in (*OF_CALLER, "concurrencyKey", "tags")

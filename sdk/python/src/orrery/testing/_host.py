@@ -13,12 +13,12 @@ from typing import Any
 from .._handler.attempt import Attempt
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
-from .._handler.wait_calls import PAYLOAD_CHARS_MAX
 from .._protocol.checks import chars
 from .._protocol.failure import OVERRUN
 from .._protocol.keys import BACKOFF_SUFFIX
 from .._protocol.outbox import Report, Verdict, pending_verdict
 from .._protocol.step_starts import begun_report
+from .._protocol.value_limit import why_too_large
 from .._tasks.job_rules import Refusal, check, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._history import wait_id
@@ -116,7 +116,7 @@ class Host:
                 _check_size(report["value"], "a checkpoint", _CHECKPOINT_CHARS_MAX)
                 history.store_checkpoint(report)
             case "step":
-                _check_size(report["result"], "the result of a step", PAYLOAD_CHARS_MAX)
+                _check_value(report["result"], f"the result of step {json.dumps(report['name'])}")
                 if history.size >= _HISTORY_MAX:
                     raise Refusal(422, _TOO_MANY)
                 history.store_step(report)
@@ -179,7 +179,7 @@ class Host:
         if "rerun" in end:
             job.history.rerun(end["rerun"])
         if kind == "completed":
-            _check_size(end["result"], "a result", PAYLOAD_CHARS_MAX)
+            _check_value(end["result"], "the result")
             self._create_submitted(end.get("submitted", []))
             job.counted, job.result, job.error = job.counted + 1, end["result"], None
             jobs.finish(job, "completed")
@@ -242,6 +242,11 @@ def _check_child(terms: Mapping[str, Any]) -> None:
     check(request, terms["payload"])
     for name in request.keys() & {"id", "unique", "debounce", "throttle"}:
         raise Refusal(422, "is not available for a child job", name)
+
+
+def _check_value(text: str, what: str) -> None:
+    if why := why_too_large(text):
+        raise Refusal(413, f"{what} {why}")
 
 
 def _check_size(text: str, what: str, most: int) -> None:

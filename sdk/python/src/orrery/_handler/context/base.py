@@ -14,6 +14,7 @@ from ..._protocol.keys import Key, stored_name
 from ..._protocol.options import JobOptions, child_text, for_revision
 from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import with_trace
+from ..._protocol.value_limit import BYTES_MAX
 from ..._values.durations import Duration, milliseconds, with_time_zone
 from ..._values.json_text import to_text
 from ..._values.parsing import parse
@@ -256,6 +257,12 @@ def current_context() -> BaseContext | None:
     """The `ctx` of the job that this code runs for, or `None` outside of jobs."""
     attempt = current_attempt.get()
     return None if attempt is None else context_of(attempt)
+
+
+def value_bytes_max() -> int | None:
+    """The limit for a result of the job that this code runs for; `None`: its nodes are older."""
+    attempt = current_attempt.get()
+    return BYTES_MAX if attempt is None else attempt.data.get("valueBytesMax")
 
 
 class JobLogHandler(logging.Handler):

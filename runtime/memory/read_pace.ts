@@ -9,7 +9,7 @@ import type { Snapshot } from "../snapshot.ts";
 /** What a read should come to, characters. */
 const READ_CHARS = 8 * 1024 * 1024;
 /** Actors of the first read. */
-export const FIRST_READ_MAX = 8;
+const FIRST_READ_MAX = 8;
 
 export class ReadPace {
   #count = FIRST_READ_MAX;

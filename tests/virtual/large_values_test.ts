@@ -1,0 +1,186 @@
+/**
+ * Payloads and results of up to `limits.valueKiB`, on the test node's virtual time.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
+import { only, protocolNode } from "../support/protocol_node.ts";
+import { fatal, start } from "../support/workflow_node.ts";
+
+/** Text whose JSON has so many bytes. */
+const textOf = (bytes: number) => "x".repeat(bytes - 2);
+const FULL = textOf(VALUE_BYTES_MAX);
+const LOWER = { limits: { valueKiB: 300 } };
+const rule = (bytesMax: number, size: number) =>
+  `must be at most ${bytesMax} bytes of JSON (limits.valueKiB), but has ${size}`;
+
+Deno.test("a handler passes the largest value to steps, children, other jobs, undos and its next run", async () => {
+  const got: string[] = [];
+  const { job, node } = await start({
+    take: (ctx, text: string) => (got.push(`${ctx.name} ${text === FULL}`), text),
+    undo: (_, text: string) => void got.push(`undo ${text === FULL}`),
+    async main(ctx, text: string | null) {
+      if (text === null) {
+        await ctx.submit("take", FULL, { id: "own-id", delay: "1h" });
+        return ctx.continueAsNew(FULL);
+      }
+      const kept = await ctx.step("keep", () => text, { undo: "undo" });
+      const called = await ctx.call("take", kept);
+      for await (const one of await ctx.callEach("take", [called, called])) {
+        assert.ok(one.state === "completed" && one.result === FULL);
+      }
+      throw fatal("declined");
+    },
+  });
+  await assert.rejects(job.result(), /declined/);
+  await node.pass("2h");
+  assert.deepEqual(got, ["take true", "take true", "take true", "undo true", "take true"]);
+});
+
+Deno.test("large jobs keep their keys, their order and their parents' results", async () => {
+  const ran: string[] = [];
+  const config = { queues: { lines: { perKey: { ordered: true } } } };
+  const { node } = await start({
+    main: () => {},
+    note: (_, { name }: { name: string }) => void ran.push(name),
+    first: (_, text: string) => text,
+    second: (ctx) => ctx.parents["a"]?.result === FULL,
+  }, { config });
+  const { client } = node;
+  const text = textOf(2_000_000);
+  const line = { queue: "lines", concurrencyKey: "k" };
+  await client.submit("note", { name: "a", text }, { ...line, delay: "1m" });
+  await client.submit("note", { name: "b" }, line);
+  await client.submit("note", { name: "c", text }, line);
+  const debounce = { key: "d", wait: "1h" };
+  for (const name of ["d", "e"]) await client.submit("note", { name, text }, { debounce });
+  const flow = await client.flows.submit({
+    jobs: [
+      { key: "a", job: { name: "first", payload: FULL } },
+      { key: "b", job: { name: "second" }, dependsOn: ["a"] },
+    ],
+  });
+  await node.pass("2h");
+  assert.deepEqual(ran, ["a", "b", "c", "e"]);
+  assert.equal(await client.job(`${flow.id}/b`).result(), true);
+});
+
+Deno.test("a refusal in a handler names the value, its size and the setting", async () => {
+  const large = textOf(307_201);
+  const { job, node } = await start({
+    main: () => large,
+    step: (ctx) => ctx.step("embed", () => large),
+    call: (ctx) => ctx.call("main", large),
+    submit: (ctx) => ctx.submit("main", large),
+    wide: () => "€".repeat(262_142),
+  }, { config: LOWER });
+  const failure = async (name: string) => {
+    const one = name === "main" ? job : await node.client.submit(name, null);
+    await assert.rejects(one.result());
+    return (await one.get()).error!.message;
+  };
+  const why = "is longer than 307200 bytes of JSON (limits.valueKiB): it has 307201";
+  assert.equal(await failure("main"), `the result ${why}`);
+  assert.equal(await failure("step"), `the result of step "embed" ${why}`);
+  for (const name of ["call", "submit"]) {
+    const message = await failure(name);
+    assert.ok(message.includes(`payload ${why}`), message);
+  }
+  // Earlier versions counted its characters.
+  await (await node.client.submit("wide", null)).result();
+});
+
+Deno.test("every route with a job's payload takes the setting's size, and refuses a byte more", async () => {
+  for (const [config, bytesMax] of [[{}, VALUE_BYTES_MAX], [LOWER, 307_200]] as const) {
+    const { send, until, submit, ask } = await protocolNode(config);
+    assert.deepEqual(await ask("GET /limits"), { valueBytesMax: bytesMax });
+    const [waiting, ended] = [await submit({ delay: "1d" }), await submit()];
+    await ask(`DELETE /job/${ended.id}`);
+    const query = "mutation($job: JobInput!) { submitJob(job: $job) { id } }";
+    const requests = (payload: unknown, job = { name: "greet", payload }) => ({
+      "POST /job": job,
+      "POST /jobs": [job],
+      "POST /jobs/batch": { submissions: [{ job }] },
+      "POST /flow": { jobs: [{ key: "a", job }] },
+      "POST /graphql": { query, variables: { job } },
+      [`PATCH /job/${waiting.id}`]: { payload },
+      [`POST /job/${ended.id}/retry`]: { payload },
+    });
+    for (const [line, body] of Object.entries(requests(textOf(bytesMax + 1)))) {
+      const answer = JSON.stringify((await until(send(line, body))).body);
+      assert.ok(answer.includes(rule(bytesMax, bytesMax + 1)), `${line}: ${answer.slice(0, 300)}`);
+    }
+    for (const [line, body] of Object.entries(requests(textOf(bytesMax)))) {
+      assert.doesNotMatch(
+        JSON.stringify(await ask(line, body)),
+        /must be at most|"errors":\[\{/,
+        line,
+      );
+    }
+    await submit({ payload: Array(Math.floor((bytesMax - 1) / 3)).fill([]) });
+    const far = await until(send("POST /job", { name: "greet", payload: textOf(3 * bytesMax) }));
+    assert.match(JSON.stringify(far), /413.*limits\.valueKiB limits a payload/);
+    const scheduled = { every: "1h", job: { name: "greet", payload: textOf(262_145) } };
+    assert.match(
+      JSON.stringify(await until(send("POST /schedule", scheduled))),
+      /413.*262144 bytes of JSON in a schedule, but has 262145/,
+    );
+  }
+});
+
+Deno.test("a worker learns the limit from its attempt, and its reports are held to it", async () => {
+  const { submit, workerOf } = await protocolNode(LOWER);
+  await submit();
+  const worker = workerOf("one");
+  const attempt = only(await worker.poll());
+  assert.equal(attempt.valueBytesMax, 307_200);
+  const [fitting, large] = [307_200, 307_201].map((bytes) => JSON.stringify(textOf(bytes)));
+  const verdicts = await worker.report(
+    attempt,
+    { kind: "step", name: "embed", turn: 1, result: large },
+    { kind: "continued", payload: large },
+    { kind: "completed", result: large },
+    { kind: "completed", result: fitting },
+  );
+  const why = rule(307_200, 307_201);
+  assert.deepEqual(verdicts.map(({ message, state }) => message ?? state), [
+    `the result of step "embed" ${why}`,
+    `the payload ${why}`,
+    `the result ${why}`,
+    "completed",
+  ]);
+});
+
+Deno.test("large jobs wait for memory, and hold up neither small ones nor other namespaces", async () => {
+  const { submit, workerOf, job } = await protocolNode({ node: { memoryBudgetMiB: 16 } });
+  const large = [];
+  for (let at = 0; at < 5; at++) large.push(await submit({ payload: FULL, queue: "a.one" }));
+  const worker = workerOf("one", { leaseMs: 600_000 });
+  const held = [];
+  for (let polls = 0; polls < 5; polls++) held.push(...await worker.poll(10));
+  assert.deepEqual(held.map(({ jobId }) => jobId), large.slice(0, 3).map(({ id }) => id));
+  assert.match(JSON.stringify((await job(large[4]!.id)).waiting), /payload waits for room/);
+  for (const other of [{ queue: "a.one" }, { queue: "b", payload: FULL }]) {
+    const { id } = await submit(other);
+    const attempt = only(await worker.poll(10));
+    assert.equal(attempt.jobId, id);
+    await worker.report(attempt, { kind: "completed" });
+  }
+  await worker.report(held[0]!, { kind: "completed" });
+  assert.equal(only(await worker.poll(10)).jobId, large[3]!.id);
+});
+
+Deno.test("the large results in one job's history are bounded", async () => {
+  let [steps, calls] = [0, 0];
+  const { job, node } = await start({
+    async main(ctx) {
+      for (steps = 0;; steps++) await ctx.step("load", () => FULL, { retry: { attempts: 1 } });
+    },
+    child: () => (calls++, FULL),
+    parent: (ctx) => Promise.all(Array.from({ length: 33 }, () => ctx.call("child", null))),
+  });
+  const why = /can have 67108864 characters together, but have 69206016/;
+  await assert.rejects(job.result(), why);
+  await assert.rejects((await node.client.submit("parent", null)).result(), why);
+  assert.deepEqual([steps, calls], [32, 33]);
+});
