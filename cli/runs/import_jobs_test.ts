@@ -193,7 +193,8 @@ Deno.test("import takes jobs that list prints, but for those that have begun", a
     [from, to].map(async ({ jobs }) => (await jobs.get("j1"))?.job.spec),
   );
   const [before, after] = specs.map((spec) => ({ ...spec, fingerprint: null, traceId: null }));
-  assert.deepEqual(after, before);
+  // The list has every option, so the new job has asked for its delivery.
+  assert.deepEqual(after, { ...before, hasOwnDelivery: true });
   assert.equal((await to.ask("GET /job/j2")).status, 404);
 });
 

@@ -108,6 +108,7 @@ export type JobOptions = z.output<z.ZodObject<typeof jobOptionsShape>>;
 /** The options in a handler's code, which outlasts any one job. */
 export const declaredOptionsShape = {
   ...jobOptionsShape,
+  priority,
   expires: expires.refine((expiry) => "afterMs" in expiry, "must be a duration, not a time")
     .optional(),
 };

@@ -4603,10 +4603,7 @@ export interface components {
                 readonly name: string;
                 /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
                 readonly queue?: string;
-                /**
-                 * @description Priority; 9 runs first.
-                 * @default 0
-                 */
+                /** @description Priority; 9 runs first. */
                 readonly priority?: number;
                 readonly retry?: components["schemas"]["RetryRequest"];
                 /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
