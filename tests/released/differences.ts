@@ -17,7 +17,38 @@ export interface Difference {
   readonly isOccasional?: true;
 }
 
+/** A test that expects the refusal of a value of some 300 kB. */
+function largeValue(test: string, failure: RegExp, releases: readonly Release[]): Difference {
+  return { releases, test, failure, reason: "lifted: payloads and results can have 2 MiB" };
+}
+
+const BOTH = ["0.4.0", "0.5.0"] as const;
+
 export const DIFFERENCES: readonly Difference[] = [
+  largeValue("refuses what is too large, of another type", /202 !== 413/, BOTH),
+  largeValue(
+    "a result that is too large fails the job at once",
+    /\+ 'completed'\n- 'failed'/,
+    BOTH,
+  ),
+  largeValue("a step that is too large throws in the handler", /\+ +'xxx.*- +'caught'/s, BOTH),
+  largeValue("a step whose result can't be stored is undone", /\+ \[\]\n.*- +'undo 7'/s, BOTH),
+  largeValue("malformed and oversized reports are refused", /case 4\s+'ok' !== 'refused'/, BOTH),
+  largeValue("-large result-ReportRefusedError]", /AssertionError: xxx/, BOTH),
+  largeValue("test_the_node_decides_what_is_final", /^> +assert job\.error is not None/m, BOTH),
+  largeValue(
+    "test_large_arguments_are_compressed",
+    /^> +with pytest\.raises\(orrery\.RefusedError, match="413"/m,
+    ["0.5.0"],
+  ),
+  largeValue("cannot_be_stored_fails_the_job_and_is_undone[large]", /\('completed', 1, \[\]\)/, [
+    "0.5.0",
+  ]),
+  largeValue(
+    "TestStepWhoseResultCannotBeStoredRunsOnceAndIsUndone",
+    /too_large.*the job is not failed/s,
+    ["0.5.0"],
+  ),
   {
     releases: ["0.4.0"],
     test: "a wrong option fails the job before the step runs",
@@ -27,7 +58,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.4.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 4\n- +revision: 2/,
+    failure: /\+ +revision: 4,\n\+ +valueBytesMax: 2097152\n- +revision: 2/,
     reason:
       "lifted: nodes take cursors and the undo of calls, and say so by the protocol's revision",
   },
@@ -77,13 +108,14 @@ export const DIFFERENCES: readonly Difference[] = [
     releases: ["0.5.0"],
     test: "test_in_django",
     failure:
-      /DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b1 failed, \d+ passed in /s,
-    reason: "lifted: a wait may roll back a transaction in which no step has written",
+      /"262144 bytes"\):\n[E ]+Failed: DID NOT RAISE.*::test_a_wait_that_would_roll_back_a_step_is_refused.*\b2 failed, \d+ passed in /s,
+    reason:
+      "lifted: a wait may roll back a transaction in which no step has written, and a payload may have 2 MiB",
   },
   {
     releases: ["0.5.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 4\n- +revision: 3/,
+    failure: /\+ +revision: 4,\n\+ +valueBytesMax: 2097152\n- +revision: 3/,
     reason:
       "lifted: nodes take the starts of steps and a status, and say so by the protocol's revision",
   },
