@@ -138,7 +138,7 @@ def test_a_payload_that_is_too_large_is_refused_by_name() -> None:
     assert error["name"] == "WaitRefusedError"
     assert "(limits.valueKiB), but has 2100002" in error["message"]
     error = Job(lambda ctx, _: ctx.call_each("child", [1, large])).run()["error"]
-    assert "item 1 has 300002 characters" in error["message"]
+    assert "item 1 must be at most 2097152 bytes" in error["message"]
 
 
 def test_an_error_of_the_items_fails_the_attempt_even_if_caught() -> None:
