@@ -245,7 +245,7 @@ def test_a_result_beyond_the_limits_is_not_sent() -> None:
     for result in (longest + "x", "😀" * 140_000, [deepest]):
         stored = task._write_result(result)
         assert len(to_text(stored, "the result")) < 300
-        with pytest.raises(ValueError, match=r"has completed, but .* (limits.valueKiB|levels deep)"):
+        with pytest.raises(ValueError, match=r"has completed, but .* (characters|levels deep)"):
             task.read_result(stored)
 
 
