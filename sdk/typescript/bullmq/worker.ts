@@ -72,7 +72,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   readonly #running = new Set<HandlerContext>();
   /** What the worker has logged in this turn. BullMQ logs no failures, so their events take them back. */
   readonly #logged: string[] = [];
-  /** From `run()` until it is closed, or has failed to start. */
+  /** From `run()` until it is closed or paused, or has failed to start. */
   #life: { readonly ready: Promise<void>; readonly end: () => void } | undefined;
   #isPaused = false;
   /** It was closed by force, so what becomes of its jobs is no error. */
@@ -137,7 +137,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#worker.setConcurrency(slotsOf(concurrency));
   }
 
-  /** Resolves when the worker is closed. Rejects if the node refuses it. */
+  /** Resolves when the worker is closed or paused. Rejects if the node refuses it. */
   async run(): Promise<void> {
     if (this.#processor === undefined) throw new Error("this Worker has no processor to run");
     if (this.#life !== undefined) throw new Error("this Worker is already running");
@@ -145,12 +145,12 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     let end!: () => void;
     const ended = new Promise<void>((resolve) => end = resolve);
     const ready = this.#start(ended);
-    this.#life = { ready, end };
+    const life = this.#life = { ready, end };
     try {
       await ready;
       await ended;
     } finally {
-      this.#life = undefined;
+      if (this.#life === life) this.#life = undefined;
     }
   }
 
@@ -159,7 +159,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   isRunning(): boolean {
-    return this.#life !== undefined;
+    return this.#life !== undefined && (!this.#isPaused || this.#running.size > 0);
   }
 
   isPaused(): boolean {
@@ -171,7 +171,10 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#isPaused = true;
     this.#worker.pause();
     // Only `stop` tells when the ends of the running jobs are stored.
-    if (!doNotWaitActive) await this.#worker.stop(UNLIMITED);
+    if (!doNotWaitActive) {
+      await this.#worker.stop(UNLIMITED);
+      if (this.#isPaused) this.#endLife();
+    }
     this.emit("paused");
   }
 
@@ -251,9 +254,13 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     clearTimeout(this.#limitTimer);
     clearTimeout(this.#drainTimer);
     await Promise.all(Object.values(this.#trimmers).map((trimmer) => trimmer.flush()));
+    this.#endLife();
+    this.emit("closed");
+  }
+
+  #endLife(): void {
     this.#life?.end();
     this.#life = undefined;
-    this.emit("closed");
   }
 
   async #process(ctx: HandlerContext, payload: unknown): Promise<unknown> {

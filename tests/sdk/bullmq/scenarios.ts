@@ -327,13 +327,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       running--;
     }, { concurrency: 3, autorun: false });
     const seen: unknown[] = [worker.isRunning()];
-    void worker.run();
+    const ran = worker.run();
     await until(() => running === 3);
     const paused = worker.pause();
     seen.push(worker.isRunning(), worker.isPaused(), most);
     gate.open();
-    await paused;
-    seen.push(await scene.queue.getCompletedCount());
+    await Promise.all([paused, ran]);
+    seen.push(await scene.queue.getCompletedCount(), worker.isRunning());
     [worker.concurrency, most] = [1, 0];
     worker.resume();
     await until(async () => await scene.queue.getCompletedCount() === 6);
