@@ -242,10 +242,10 @@ def test_a_result_beyond_the_limits_is_not_sent() -> None:
     task = task_of(Any)
     longest, deepest = "x" * (2 * 1024 * 1024 - 2), parse("[" * 64 + "]" * 64)
     assert [task._write_result(one) for one in (longest, deepest)] == [longest, deepest]
-    for result in (longest + "x", "😀" * 140_000, [deepest]):
+    for result in (longest + "x", "😀" * 530_000, [deepest]):
         stored = task._write_result(result)
         assert len(to_text(stored, "the result")) < 300
-        with pytest.raises(ValueError, match=r"has completed, but .* (characters|levels deep)"):
+        with pytest.raises(ValueError, match=r"has completed, but .* (bytes of JSON|levels deep)"):
             task.read_result(stored)
 
 

@@ -68,7 +68,7 @@ def test_a_task_that_exits_fails_with_that_class() -> None:
 
 
 def test_a_task_succeeds_although_its_value_is_too_large_to_store() -> None:
-    result = finished(echo.enqueue("x" * 150_000))
+    result = finished(echo.enqueue("x" * 1_100_000))
     assert (result.status, result.errors) == ("SUCCESSFUL", [])
     with pytest.raises(ValueError, match="at most 2097152 bytes"):
         _ = result.return_value
