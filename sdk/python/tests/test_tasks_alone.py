@@ -22,6 +22,11 @@ def resize(path: str, width: int = 100) -> str:
     return f"{path}@{width}"
 
 
+def test_delay_returns_what_a_mock_of_the_client_returns() -> None:
+    with mock.patch.object(orrery.Client, "submit", return_value=mock.sentinel.job):
+        assert resize.delay("a.png") is mock.sentinel.job
+
+
 def test_a_task_is_still_a_function() -> None:
     assert resize("a.png", width=7) == "a.png@7"
     assert (vars(resize)["__name__"], resize.__doc__) == ("resize", "Makes a thumbnail.")

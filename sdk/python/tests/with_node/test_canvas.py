@@ -290,6 +290,21 @@ def test_a_flow_takes_signatures_and_handlers() -> None:
         )
 
 
+@pytest.mark.parametrize(
+    "submit",
+    [add.delay, lambda a: asyncio.run(add.delay_async(a)), lambda a: add.s(a).delay()],
+    ids=["delay", "async", "signature"],
+)
+def test_a_submission_with_a_hook_can_be_repeated_safely(submit: Any) -> None:
+    seen: list[orrery.Submission] = []
+    orrery.configure_tasks(on_submit=[seen.append])
+    lost = mock.patch("orrery._client.calls.Calls._send", side_effect=orrery.UnreachableError())
+    with lost, pytest.raises(orrery.UnreachableError) as raised:
+        submit(1)
+    again = add.options(idempotency_key=raised.value.idempotency_key or "none")
+    assert again.delay(1).id == again.delay(1).id == seen[0].id
+
+
 def test_a_signature_is_still_the_dict_of_its_job() -> None:
     job = add.options(priority=1).s(1)
     plain = {"priority": 1, "name": add, "payload": {"a": 1}}

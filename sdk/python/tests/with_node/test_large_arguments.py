@@ -7,7 +7,7 @@ import zlib
 from typing import Any
 
 import pytest
-from rig import result_of
+from rig import result_of, until
 
 import orrery
 
@@ -56,3 +56,23 @@ def test_the_copy_does_not_take_a_payload_past_256_kib() -> None:
     payload = stored(17, noise, **named)
     assert 250_000 < len(json.dumps(payload, separators=(",", ":"))) <= 256 * 1024
     assert payload["customer"] == 17
+
+
+def test_arguments_that_compression_would_take_past_the_limit_stay_as_they_are() -> None:
+    noise = secrets.token_urlsafe(1_560_000)
+    assert stored(17, noise) == {"customer": 17, "more": [noise]}
+
+
+@orrery.task(queue="large")
+def close(rows: list[int], **more: Any) -> list[Any]:
+    return [len(rows), more["flow"]["state"]]
+
+
+def test_the_summary_for_a_callback_is_no_edit() -> None:
+    client = orrery.default_client()
+    with orrery.Worker([load, close]):
+        flow = client.submit_flow(
+            {"jobs": [{"key": "a", "job": load.s(1)}], "callback": close.s(ROWS)}
+        )
+        until(lambda: client.request("GET", f"/flow/{flow['id']}")["callbackJobId"])
+        assert result_of(client.job(f"{flow['id']}/~callback")) == [len(ROWS), "completed"]

@@ -150,6 +150,11 @@ def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
     return left
 
 
+def key_for_id(job_id: str) -> str:
+    """The idempotency key with which `submit` gives a job this generated id."""
+    return f"orrery-job-{job_id}"
+
+
 def _flow_job(job: dict[str, Any]) -> dict[str, Any]:
     """With a handler as its `name`, as from `task.s(…)`, it is a job of `submit_many`."""
     if hasattr(job.get("name"), "declaration"):
@@ -190,7 +195,7 @@ class Calls:
             return (yield from self._submit({**request, "id": job_id}, None, compares=False))
         except (RefusedError, UnreachableError) as error:
             if not _is_final(error):
-                error.idempotency_key = f"orrery-job-{job_id}"
+                error.idempotency_key = key_for_id(job_id)
             if not (isinstance(error, RefusedError) and _is_id_taken(error.problem)):
                 raise
             try:

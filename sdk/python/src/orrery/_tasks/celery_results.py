@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 from signal import Signals
-from typing import Any, Generic, Literal, TypeVar, overload
+from typing import Any, Generic, Literal, TypeVar, cast, overload
 from uuid import UUID
 
 from .._client.calls import Submitted
@@ -262,6 +262,8 @@ class GroupResult(list[Any]):
 
 def result_of_delay(job: JobHandle[R]) -> Any:
     """A `TaskHandle`, unless the settings ask for Celery's meanings."""
+    if not isinstance(cast(object, job), JobHandle):  # A test has replaced the client's `submit`.
+        return job
     return AsyncResult(job) if task_settings.calls == "celery" else TaskHandle(job)
 
 

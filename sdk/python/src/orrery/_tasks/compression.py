@@ -39,7 +39,8 @@ def compressed(payload: object) -> object:
     fields = payload.items() if isinstance(payload, dict) else ()
     arguments = {name: value for name, value in fields if name not in (NOTES, _DATA)}
     copy = _small_parts(arguments, room, _COPY_DEPTH_MAX)
-    return copy | packed if isinstance(copy, dict) else packed
+    whole = copy | packed if isinstance(copy, dict) else packed
+    return whole if len(to_bytes(whole)) < len(data) else payload
 
 
 def expanded(payload: object) -> object:

@@ -16,7 +16,7 @@ from .._protocol.options import job_request
 from .._protocol.value_limit import BYTES_MAX, why_too_large
 from .._values.json_text import to_text
 from .job_rules import Refusal, check
-from .submissions import TaskCall, announced
+from .submissions import TaskCall, announced_alone
 
 logger = logging.getLogger("orrery")
 
@@ -35,7 +35,8 @@ def submit_on_commit(
 
     def submit() -> None:
         try:
-            variables.run(lambda: default_client().submit(job, payload, **announced(call, options)))
+            told = variables.run(announced_alone, call, options)
+            variables.run(lambda: default_client().submit(job, payload, **told))
         except RefusedError as error:
             # If this raises, Django drops the transaction's later callbacks.
             if error.status not in _ABOUT_ONE_JOB or raises_refusals:

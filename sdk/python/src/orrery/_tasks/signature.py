@@ -15,7 +15,7 @@ from .celery_results import AsyncResult
 from .compression import compressed
 from .flow_plan import FlowPlan, Output
 from .inputs import ERROR_ARGUMENTS, with_input
-from .submissions import TaskCall, announced, warn_in_replay
+from .submissions import TaskCall, announced_alone, warn_in_replay
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -140,7 +140,7 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         options = self._as_job()
         task, payload = options.pop("name"), options.pop("payload", None)
         warn_in_replay(self.name, options)
-        options = announced(self._call_with((), {}), options)
+        options = announced_alone(self._call_with((), {}), options)
         return AsyncResult(default_client().submit(task, payload, **options))
 
     def _add_jobs(self, plan: FlowPlan, place: Place) -> Output:

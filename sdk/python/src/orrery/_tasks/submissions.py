@@ -6,6 +6,7 @@ import logging
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
+from .._client.calls import key_for_id
 from .._handler.attempt import current_attempt
 from .._protocol.ids import new_id
 from .._protocol.metadata import metadata_for
@@ -37,6 +38,15 @@ def announced(call: TaskCall, options: Mapping[str, Any]) -> Any:
         return options
     own = {**(options.get("metadata") or {}), **dict.fromkeys(before), **submission.metadata}
     return {**options, "metadata": own}
+
+
+def announced_alone(call: TaskCall, options: Mapping[str, Any]) -> Any:
+    """For `submit`. A new id becomes a key, so that an error tells how to try again safely."""
+    told = announced(call, options)
+    if told.get("id") == options.get("id"):
+        return told
+    told["idempotency_key"] = key_for_id(told.pop("id"))
+    return told
 
 
 def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:

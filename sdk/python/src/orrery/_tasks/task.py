@@ -51,7 +51,7 @@ from .inputs import CallWithInput, Inputs, has_input, without_input
 from .job_rules import SHARED_KEYS
 from .on_commit import submit_on_commit
 from .signature import Incomplete, Signature
-from .submissions import TaskCall, announced, warn_in_replay
+from .submissions import TaskCall, announced, announced_alone, warn_in_replay
 from .task_base import BaseEvents, TaskBase, base_for
 from .wrapped_arguments import WrappedArguments, arguments_of
 
@@ -99,7 +99,7 @@ class Submitter(Generic[A, R]):
         """As `delay`, without blocking the event loop."""
         payload = self._task.payload(*args, **kwargs)
         warn_in_replay(self._task.name, self._options)
-        options = await self._announced_async(args, kwargs, self._options)
+        options = await self._in_thread(announced_alone, self._call(args, kwargs), self._options)
         return await default_async_client().submit(self._task, payload, **options)
 
     def delay_on_commit(self, /, *args: A.args, **kwargs: A.kwargs) -> None:
@@ -138,7 +138,7 @@ class Submitter(Generic[A, R]):
     async def delay_in_async(self, connection: Any, /, *args: A.args, **kwargs: A.kwargs) -> str:
         """As `delay_in`, for the connections of `submit_in_async`."""
         payload = self._task.payload(*args, **kwargs)
-        options = await self._announced_async(args, kwargs, self._for_sql())
+        options = await self._in_thread(announced, self._call(args, kwargs), self._for_sql())
         return await submit_in_async(connection, self._task, payload, **options)
 
     # With all arguments; without the result before it; without the three of an error callback.
@@ -184,16 +184,16 @@ class Submitter(Generic[A, R]):
     def _submit(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> JobHandle[R]:
         payload = self._task.payload(*args, **kwargs)
         warn_in_replay(self._task.name, self._options)
-        options = announced(self._call(args, kwargs), self._options)
+        options = announced_alone(self._call(args, kwargs), self._options)
         return default_client().submit(self._task, payload, **options)
 
-    async def _announced_async(
-        self, args: Sequence[Any], kwargs: Mapping[str, Any], options: TaskOptions
+    async def _in_thread(
+        self, announce: Callable[[TaskCall, TaskOptions], Any], call: TaskCall, options: TaskOptions
     ) -> Any:
         """Hooks may block, as Django's queries do."""
         if not task_settings.on_submit:
             return options
-        return await asyncio.to_thread(announced, self._call(args, kwargs), options)
+        return await asyncio.to_thread(announce, call, options)
 
     def _with(self, options: Mapping[str, Any]) -> Submitter[..., R]:
         return Submitter(self._task, cast(TaskOptions, {**self._options, **from_celery(options)}))
@@ -267,7 +267,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
 
     def read_payload(self, value: object) -> Any:
         if not has_input(value):
-            return self._arguments.read(expanded(self._without_summary(value)))
+            return self._arguments.read(self._expanded(value))
         rest, input = without_input(value)
         call = CallWithInput(self._arguments.read_after(input["count"], expanded(rest)))
         call.input = input
@@ -306,14 +306,15 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         first = inputs.arguments(payload.input, self._arguments.first_shape)
         return (*first, *payload[0][len(first) :]), payload[1]
 
-    def _without_summary(self, value: object) -> object:
-        """A flow gives its callback the field `flow`, which a task needn't take."""
-        if not isinstance(value, dict) or "flow" not in value or self._arguments.takes("flow"):
-            return value
+    def _expanded(self, value: object) -> object:
+        """A flow adds the field `flow` to its callback's payload, which a task needn't take."""
+        if not isinstance(value, dict) or "flow" not in value:
+            return expanded(value)
         attempt = current_attempt.get()
         if attempt is None or not _CALLBACK_ID.fullmatch(attempt.data["jobId"]):
-            return value
-        return {name: one for name, one in value.items() if name != "flow"}
+            return expanded(value)
+        own: Any = expanded({name: one for name, one in value.items() if name != "flow"})
+        return {**own, "flow": value["flow"]} if self._arguments.takes("flow") else own
 
     def _write_payload(self, payload: object, what: str) -> object:
         if isinstance(payload, Incomplete):
