@@ -13,40 +13,52 @@ import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
+import { isOfKey } from "./names_driver.ts";
+
+type Settle = (settled: MessageOutcome<JobReply>) => void;
 
 export interface UniqueKeyDriverOptions {
   /** The committed snapshot of an actor. */
   readonly read: (id: ActorId) => Promise<Snapshot | undefined>;
   readonly send: (uniqueKey: ActorId, message: UniqueKeyMessage) => void;
-  readonly sendToJob: (
-    job: ActorId,
-    message: JobMessage,
-    settle: (settled: MessageOutcome<JobReply>) => void,
-  ) => void;
+  readonly sendToJob: (job: ActorId, message: JobMessage, settle: Settle) => void;
 }
 
 /** Performs the effects of unique keys. */
 export function performUniqueKeys(
   { read, send, sendToJob }: UniqueKeyDriverOptions,
 ): (effect: UniqueKeyEffect, snapshot: Snapshot) => void {
+  /** Undefined also if its id has gone to a job of another key. */
+  async function readOwn(job: ActorId, hash: string): Promise<Snapshot | undefined> {
+    const found = await read(job);
+    return found && isOfKey(found, hash) ? found : undefined;
+  }
+
   return (effect, { id }) => {
     const { jobId } = effect;
     const job = actorId(jobId);
+    const hash = id.slice(0, id.indexOf("@"));
+    const sendToOwn = (message: JobMessage, settle: Settle): void => {
+      if (jobId.startsWith(`${hash}@`)) return sendToJob(job, message, settle);
+      readOwn(job, hash)
+        .then((found) => found ? sendToJob(job, message, settle) : settle({ kind: "missing" }))
+        .catch(() => {});
+    };
     switch (effect.kind) {
       case "look":
-        return void read(job).then((found) => {
+        return void readOwn(job, hash).then((found) => {
           const startedAtMs = found && firstStartMs(decodeJob(found));
           const started = typeof startedAtMs === "number" && { startedAtMs };
           send(id, { kind: "looked", jobId, over: isOver(found), ...started });
         }).catch(() => {});
       case "watch":
-        return sendToJob(job, { kind: "observe", observer: id }, (settled) => {
+        return sendToOwn({ kind: "observe", observer: id }, (settled) => {
           // A job that refuses has ended, and so has a missing one. The others will report their end.
           const isRefused = settled.kind === "handled" && settled.reply?.kind === "refused";
           if (isRefused || settled.kind === "missing") send(id, { kind: "job-over", jobId });
         });
       case "free":
-        return sendToJob(job, { kind: "key-free" }, ({ kind }) => {
+        return sendToOwn({ kind: "key-free" }, ({ kind }) => {
           if (kind === "handled" || kind === "missing") send(id, { kind: "freed", jobId });
         });
       default:

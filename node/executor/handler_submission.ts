@@ -25,7 +25,7 @@ import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { covers } from "../../services/access/permissions.ts";
 import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
-import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { whyReserved } from "../../services/jobs/submit/job_ids.ts";
 import { JSON_DEPTH_MAX, SHARED_KEY_CHARS_MAX } from "../../gateway/limits.ts";
 import {

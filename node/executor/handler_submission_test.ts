@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { RETENTION_DEFAULT, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { specOf } from "../../actors/job/testing/samples.ts";
 import type { CallOrigin } from "../../actors/job/submitting/submit_call.ts";
-import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { readSubmission } from "./handler_submission.ts";
 
 const own = { ...RETRY_DEFAULT, attempts: 7 };

@@ -16,7 +16,7 @@ import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, OptionsOf, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
 import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
-import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 
 /** Relays that run at once on a node, besides its slots. */
 const RELAYS_MAX = 16;

@@ -15,7 +15,7 @@ import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
 import { covers } from "../../services/access/permissions.ts";
 import type { Naming } from "../../services/jobs/service.ts";
 import { whyOfKeys } from "../../services/jobs/submit/claimed_ids.ts";
-import { sharedKeyHash } from "../../services/jobs/submit/unique_ids.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { whyReserved } from "../../services/jobs/submit/job_ids.ts";
 import { idempotentJobId } from "../../services/jobs/submit/submission.ts";
 import { parseJson } from "../../gateway/http/body.ts";

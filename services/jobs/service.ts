@@ -46,8 +46,13 @@ export type JobNaming =
     /** For a named job from SQL: the row of the store's inbox that it replaces (store.I1). */
     readonly receipt?: number;
   }
-  /** `id`: the user's own, only with a unique key. */
-  | { readonly kind: "gated"; readonly gate: DedupRule; readonly id?: string };
+  /** `id`: the user's own, only with a unique key. `mayBeDeleted` is only for such an id. */
+  | {
+    readonly kind: "gated";
+    readonly gate: DedupRule;
+    readonly id?: string;
+    readonly mayBeDeleted?: true;
+  };
 
 /** Names a unique key. */
 export interface UniqueKeyQuery {

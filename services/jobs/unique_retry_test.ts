@@ -9,7 +9,7 @@ import { BufferedFeed } from "../events/buffered_feed.ts";
 import { VersionGate } from "../versions/version_gate.ts";
 import { QueueSettingsCache } from "./queue_settings_cache.ts";
 import { submitDeduplicated } from "./submit/deduplicated_submission.ts";
-import { sharedKeyHash } from "./submit/unique_ids.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { readSharedKey, RETRY_WAIT_MS } from "./submit/shared_key.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 

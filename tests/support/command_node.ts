@@ -19,6 +19,7 @@ export function commandNode(runs: Record<string, Run>, config: Record<string, un
   return {
     world,
     client,
+    send,
     /** Also deletes what has expired by then, as a real node does at once. */
     async pass(span: string) {
       await time.pass(span);

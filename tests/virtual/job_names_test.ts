@@ -137,3 +137,43 @@ Deno.test("a key doesn't hold for another job that has got the id of its holder"
   assert.equal(await client.cancelUnique(unique.key), null);
   assert.equal((await client.submit("post", 3, { id: "b", unique })).id, "b");
 });
+
+Deno.test("a job that takes an id within the same millisecond submits jobs of its own (submit.F2)", async () => {
+  const { client, pass, ran } = setup();
+  for (const _ of [1, 2]) {
+    await (await client.submit("send", {}, { id: "a", retention: { completed: 0 } })).result();
+  }
+  await pass("1s");
+  assert.deepEqual(ran, ["sent", "sent"]);
+});
+
+Deno.test("a key doesn't release the job of another key that has got the id of its follower", async () => {
+  const { client, pass, ran } = setup();
+  const following = (id: string, key: string) =>
+    ({ id, unique: { key, onConflict: "queue-one" }, retention: { failed: 0 } }) as const;
+  await client.submit("slow", "first", following("a", "one"));
+  await pass("30s");
+  await client.submit("slow", "second", following("x", "two"));
+  await pass("1s");
+  await (await client.submit("post", "cancelled", following("b", "one"))).cancel();
+  await client.submit("post", "third", following("b", "two"));
+  await pass("5m");
+  assert.deepEqual(ran, ["first", "second", "third"]);
+});
+
+Deno.test("a repeated request with an id and a key doesn't run a job that isn't kept again (submit.U2)", async () => {
+  const { client, pass, ran, send } = setup();
+  const job = { id: "a", unique, retention: { completed: 0 } };
+  await (await client.submit("post", 1, job)).result();
+  const repeat = async () => {
+    const response = await send("http://localhost/job", {
+      method: "POST",
+      headers: { "content-type": "application/json", "retry-age": "1" },
+      body: JSON.stringify({ name: "post", payload: 1, ...job }),
+    });
+    await response.body?.cancel();
+    await pass("1s");
+    return response.status;
+  };
+  assert.deepEqual([await repeat(), await repeat(), ran], [409, 504, [1]]);
+});

@@ -84,10 +84,10 @@ export class SubmissionParser {
     });
     if (!made.ok) return invalid(made.errors, "too-large");
     const { spec } = made;
-    if (gate !== null) {
-      return { spec, naming: { kind: "gated", gate, ...(id !== undefined && { id }) } };
-    }
-    const naming = namingOf(id, idempotencyKey, prints);
+    if (gate !== null && id === undefined) return { spec, naming: { kind: "gated", gate } };
+    const naming = gate !== null && id !== undefined
+      ? { kind: "gated", gate, id } as const
+      : namingOf(id, idempotencyKey, prints);
     return mayBeDeleted(spec.retention, { ageS, dueInMs: spec.runAtMs - nowMs })
       ? { spec, naming: { ...naming, mayBeDeleted: true } }
       : { spec, naming };

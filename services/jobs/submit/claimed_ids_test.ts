@@ -8,7 +8,7 @@ import { BufferedFeed } from "../../events/buffered_feed.ts";
 import type { JobNaming } from "../service.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { firstTakenId, TAKEN_BY_OTHERS, whyClaimed } from "./claimed_ids.ts";
-import { sharedKeyHash } from "./unique_ids.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";

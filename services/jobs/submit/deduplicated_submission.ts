@@ -35,7 +35,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { BUSY_MS_MAX, BUSY_PAUSE_MS, readSharedKey, type SharedKeyState } from "./shared_key.ts";
 import { admitNamed, type OwnId } from "./named_admission.ts";
-import { sharedKeyHash } from "./unique_ids.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** Looks at a key before the submission is given up: each time another one of the key was faster. */
 const TRIES_MAX = 50;

@@ -2,6 +2,7 @@
  * FreeId: a job that is past its retention gives up its id to a new one, without waiting for the next sweep.
  *
  * Invariant: submit.F1. The job's owner decides, so a job that has taken the id meanwhile is never deleted.
+ * submit.F2. The new job gets another time of creation, because that tells its children's ids from those of the old one.
  * @module
  */
 import { JOB_KIND, PURGED_EXPIRE_AT_MS } from "../../../actors/job/codec.ts";
@@ -38,6 +39,7 @@ export async function freeId(
         asked.snapshot.index.expireAtMs !== PURGED_EXPIRE_AT_MS;
       if (isKept) return false;
     }
+    if (found.createdAtMs === clock.wallMs()) await delay(1, { clock }); // (submit.F2)
     await sweepPurged(system);
   }
   return false;

@@ -28,6 +28,8 @@ import type { SharedKeyState } from "./shared_key.ts";
 /** The id that a submission with a unique key asks for. */
 export interface OwnId {
   readonly id: ActorId;
+  /** A repetition, which must find the job that it has made itself (submit.U2). */
+  readonly mayBeDeleted: boolean;
   /** Stores the job as one that waits for its key. */
   readonly insert: (spec: JobSpec) => Promise<SubmitOutcome>;
   /** The outcome if another job has the id. */
@@ -42,8 +44,10 @@ export async function admitNamed(
 ): Promise<SubmitOutcome | "outrun" | "busy"> {
   const { system, clock, ids, queues } = deps;
   const { id } = own;
-  const isFree = await freeId(deps, id);
+  const isFree = !own.mayBeDeleted && await freeId(deps, id);
   if (!isFree && !await isStranded(deps, id, spec)) return await own.taken();
+  // The job that it was to follow has ended since the key was read, and left it its id.
+  if (isFree && holder.after === id) return "outrun";
   const nowMs = clock.wallMs();
   if (!found.exists) await system.create(draftOfUniqueKey(uniqueKeyId(hash), nowMs));
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));

@@ -17,10 +17,11 @@ import { BufferedFeed } from "../../events/buffered_feed.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { submitOne } from "./lists.ts";
+import { admitNamed } from "./named_admission.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { RESERVATION_MS } from "./shared_key.ts";
 import { UnorderedSubmissions } from "./submission.ts";
-import { sharedKeyHash } from "./unique_ids.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 const gate: DedupRule = { mode: "unique", key: "post-7", windowMs: null, onConflict: "reject" };
 
@@ -51,7 +52,7 @@ function setup() {
   const released = () =>
     (system.effects as { kind: string; jobId: string }[])
       .filter(({ kind }) => kind === "free").map(({ jobId }) => jobId);
-  return { system, submit, tellKey, released };
+  return { system, deps, submit, tellKey, released };
 }
 
 function told(outcome: SubmitOutcome): string {
@@ -98,4 +99,19 @@ Deno.test("the key releases a job whose submitter died after storing it, until t
   await tellKey({ kind: "freed", jobId: "a" });
   await tellKey({ kind: "wake" });
   assert.deepEqual(released(), ["a", "a"]);
+});
+
+Deno.test("a job doesn't follow the holder whose id it has taken", async () => {
+  const { deps } = setup();
+  const fail = () => Promise.reject(new Error("it has gone on"));
+  const own = { id: actorId("a"), mayBeDeleted: false, insert: fail, taken: fail };
+  const outcome = await admitNamed(
+    deps,
+    { hash: sharedKeyHash(gate), spec: specOf(), own },
+    {
+      found: { exists: false, read: { instead: null }, holder: null, job: null },
+      holder: { dueAtMs: NOW_MS, untilMs: null, keptToMs: NOW_MS, after: "a" },
+    },
+  );
+  assert.equal(outcome, "outrun");
 });

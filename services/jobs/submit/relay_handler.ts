@@ -12,7 +12,7 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import { type OrderedSubmissionDeps, OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
-import { sharedKeyHash } from "./unique_ids.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** What relays need of the node. */
 export interface RelayDeps extends Omit<OrderedSubmissionDeps, "ids"> {

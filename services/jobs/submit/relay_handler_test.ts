@@ -9,7 +9,7 @@ import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
-import { sharedKeyHash } from "./unique_ids.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { relayHandler } from "./relay_handler.ts";

@@ -16,7 +16,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import { sharedKeyHash, uniqueHashOf } from "./unique_ids.ts";
+import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
 export const BUSY_MS_MAX = 5_000;
@@ -83,11 +83,8 @@ export async function storedKey(
   if (holder === null) return { exists, read, holder, job: null };
   const readJob = async (id: string) => {
     const found = await system.read(actorId(id));
-    if (found === undefined) return undefined;
-    const job = decodeJob(found);
-    // An id of the user's own may have gone to another job since.
-    const hasKey = id.startsWith(`${hash}@`) || uniqueHashOf(id, job.spec) === hash;
-    return hasKey && isOwn(job, onBehalfOf) ? found : undefined; // (submit.U4)
+    if (found === undefined || !isOfKey(found, hash)) return undefined;
+    return isOwn(decodeJob(found), onBehalfOf) ? found : undefined; // (submit.U4)
   };
   const job = await readJob(holder.jobId);
   const reserved = job === undefined && holder.stage === "reserved" &&

@@ -82,15 +82,16 @@ export class UnorderedSubmissions {
 
   #submitGated(
     spec: JobSpec,
-    { gate, id }: Extract<JobNaming, { readonly kind: "gated" }>,
+    { gate, id, mayBeDeleted }: Extract<JobNaming, { readonly kind: "gated" }>,
   ): Promise<SubmitOutcome> {
     const { deps } = this;
     if (id === undefined) return submitDeduplicated(deps, spec, gate);
     const refusal = refusalOfId(id, spec);
     if (refusal !== null) return Promise.resolve(refusal);
-    const naming = { kind: "own", id } as const;
+    const naming = { kind: "own", id, ...(mayBeDeleted && { mayBeDeleted }) } as const;
     const own: OwnId = {
       id: actorId(id),
+      mayBeDeleted: mayBeDeleted === true,
       insert: (spec) => this.#insertAlone(this.#prepare({ spec, naming, waitsForKey: true }, 1)),
       taken: () => takenOutcome(deps, actorId(id), { spec, naming }),
     };

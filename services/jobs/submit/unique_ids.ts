@@ -4,18 +4,12 @@
  * @module
  */
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import type { DedupRule } from "../../../actors/unique/spec.ts";
-import { sha256 } from "../../../runtime/builtin_module_driver.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** The hash of the key, and a name that a node has generated, or SQL. */
 const UNIQUE_JOB_ID = /^(u[\w-]{43})@(?:[0-9A-Za-z]{20}|s[0-9a-f]{27})$/;
 /** Stored as the fingerprint, which a job with an id of its own doesn't need. */
 const OWN_ID = "own id";
-
-/** Names a key: 44 characters, the same on every node. */
-export function sharedKeyHash({ mode, key }: Pick<DedupRule, "mode" | "key">): string {
-  return mode[0] + sha256(key, "base64url");
-}
 
 /** A key in a space of the queues' own (access.N3). No key holds a NUL. */
 export function keyWithin(key: string, queues: readonly string[]): string {

@@ -1,0 +1,20 @@
+/**
+ * Names of keys, and which jobs are theirs.
+ * @module
+ */
+import { sha256 } from "../../runtime/builtin_module_driver.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { decodeJob, JOB_KIND } from "../job/codec.ts";
+import type { DedupRule } from "./spec.ts";
+
+/** Names a key: 44 characters, the same on every node. */
+export function sharedKeyHash({ mode, key }: Pick<DedupRule, "mode" | "key">): string {
+  return mode[0] + sha256(key, "base64url");
+}
+
+/** Tells whether the job was submitted with this key. An id of the user's own may have gone to another job since. */
+export function isOfKey(job: Snapshot, hash: string): boolean {
+  if (job.id.startsWith(`${hash}@`)) return true;
+  const key = job.kind === JOB_KIND ? decodeJob(job).spec.uniqueKey : undefined;
+  return key !== undefined && sharedKeyHash({ mode: "unique", key }) === hash;
+}
