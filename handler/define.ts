@@ -434,7 +434,7 @@ export interface HandlerContext extends Submit {
   readonly fence: number;
   /**
    * The ends of the jobs that this one waited for in its flow, by their keys; empty outside of flows. Together at most
-   * 256 Ki characters: omitted results are marked, and available at `GET /job/{id}`.
+   * 2 MiB and 64 KiB: omitted results are marked, and available at `GET /job/{id}`.
    */
   readonly parents: Readonly<Record<string, ParentView>>;
   /** When the job was due, as requested. */

@@ -21,6 +21,7 @@ import { expiresAtMs } from "../job/deadlines/expiry.ts";
 import { deadlinesOf } from "../job/deadlines/sla.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
+import { largeInputChars } from "../job/value_limit.ts";
 import { draftOfEntry, type Outbox, type OutboxRoute } from "../outbox/outbox.ts";
 import { WHEN_PASSED } from "../outbox/timing.ts";
 
@@ -30,13 +31,13 @@ export const DEADLINES: Outbox = { kind: "deadline", title: "a deadline", timing
 const DEADLINE_MARK = "@deadline";
 const DEADLINE_ID = /@deadline(-[0-9a-z]*)?$/;
 
-/** A deadline tells its job the latest moment that has passed. */
-export const DEADLINE_ROUTE: OutboxRoute<null, number> = {
+/** A deadline tells its job the latest moment that has passed. Its content says whether the job had a large payload. */
+export const DEADLINE_ROUTE: OutboxRoute<"large" | null, number> = {
   outbox: DEADLINES,
   recipient: JOB_KIND,
-  items: (_, { id, atMs }) => {
+  items: (size, { id, atMs }) => {
     const job = actorId(id.slice(0, id.lastIndexOf(DEADLINE_MARK)));
-    return [{ to: job, item: atMs }];
+    return [{ to: job, item: atMs, isLarge: size === "large" }];
   },
   messageOf: (momentsMs): JobMessage => ({ kind: "deadline", atMs: Math.max(...momentsMs) }),
 };
@@ -51,7 +52,7 @@ export function isDeadlineId(id: string): boolean {
  * another spec; undefined for one without: it costs nothing more.
  */
 export function draftOfDeadline(
-  spec: Pick<JobSpec, "sla" | "runAtMs" | "expiry">,
+  spec: Pick<JobSpec, "sla" | "runAtMs" | "expiry" | "payload" | "parents">,
   { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
@@ -62,7 +63,7 @@ export function draftOfDeadline(
   const hash = (fnv1a(`${nowMs} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
   return draftOfEntry(DEADLINES, {
     id: actorId(`${id}${DEADLINE_MARK}-${hash}`),
-    content: null,
+    content: largeInputChars(spec) > 0 ? "large" : null,
     nowMs,
     momentsMs: [...new Set(moments)].sort((one, other) => one - other),
   });

@@ -29,6 +29,8 @@ export const ORPHAN_AFTER_MS = 10_000;
 
 /** Items of one message to a recipient. */
 export const ITEMS_PER_MESSAGE_MAX = 50;
+/** Recipients that may take megabytes, and are told at once: each is read for it. */
+export const LARGE_RECIPIENTS_MAX = 8;
 
 /** How entries of one kind are stored. `Content` is JSON, and never changes. */
 export interface Outbox {
@@ -65,6 +67,8 @@ export interface OutboxEffect<Content> {
 export interface OutboxItem<Item> {
   readonly to: ActorId;
   readonly item: Item;
+  /** The recipient may take megabytes. */
+  readonly isLarge?: boolean;
 }
 
 /** Who is told what, and after whom: all that differs between outboxes on the way. */

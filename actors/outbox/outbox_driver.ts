@@ -7,7 +7,7 @@
  *
  * Invariants: outbox.OD1. An entry hears that it was told only when each recipient has committed what it says.
  * outbox.OD2. One message at a time is on its way to one recipient. outbox.OD3. Nothing is told before the entry before
- * it is over (outbox.OB3).
+ * it is over (outbox.OB3). outbox.OD4. At most `LARGE_RECIPIENTS_MAX` large recipients are being told.
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
@@ -17,6 +17,7 @@ import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import {
   isTold,
   ITEMS_PER_MESSAGE_MAX,
+  LARGE_RECIPIENTS_MAX,
   type OutboxEffect,
   type OutboxItem,
   type OutboxMessage,
@@ -73,6 +74,9 @@ export class OutboxDriver<Content, Item> {
   readonly #mail = new Map<ActorId, Mail<Item>>();
   /** Entries at work here, and who waits for their end. */
   readonly #active = new Map<ActorId, ((over: boolean) => void)[]>();
+  /** Items for large recipients that are on their way, and those that wait for that (outbox.OD4). */
+  #largeUnderWay = 0;
+  readonly #largeWaiting: (() => void)[] = [];
 
   constructor(
     private readonly route: OutboxRoute<Content, Item>,
@@ -103,11 +107,13 @@ export class OutboxDriver<Content, Item> {
   deliver(items: readonly OutboxItem<Item>[], onTold: OnTold): void {
     let [open, worst]: [number, ToldOutcome] = [items.length, "committed"];
     if (open === 0) return onTold(worst);
-    for (const { to, item } of items) {
-      this.#enqueue(to, item, (outcome) => {
-        if (worst !== "failed" && outcome !== "committed") worst = outcome;
-        if (--open === 0) onTold(worst);
-      });
+    const told: OnTold = (outcome) => {
+      if (worst !== "failed" && outcome !== "committed") worst = outcome;
+      if (--open === 0) onTold(worst);
+    };
+    for (const { to, item, isLarge } of items) {
+      if (isLarge) this.#enqueueLarge(to, item, told);
+      else this.#enqueue(to, item, told);
     }
   }
 
@@ -128,6 +134,18 @@ export class OutboxDriver<Content, Item> {
   #signal(id: ActorId, message: OutboxMessage, settle: OnOutcome = () => {}): void {
     const { kind } = this.route.outbox;
     this.options.system.router.send({ kind, id }, { lane: "system", message }, settle);
+  }
+
+  #enqueueLarge(to: ActorId, item: Item, onTold: OnTold): void {
+    if (this.#largeUnderWay === LARGE_RECIPIENTS_MAX) {
+      return void this.#largeWaiting.push(() => this.#enqueueLarge(to, item, onTold));
+    }
+    this.#largeUnderWay++;
+    this.#enqueue(to, item, (outcome) => {
+      this.#largeUnderWay--;
+      this.#largeWaiting.shift()?.();
+      onTold(outcome);
+    });
   }
 
   #enqueue(to: ActorId, item: Item, onTold: OnTold): void {
