@@ -6,6 +6,7 @@
  * on until its time-out.
  * @module
  */
+import { handlerOfLane } from "../../actors/job/codec.ts";
 import { readCompat } from "../../runtime/compat_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
 import type { AnyJob } from "../../handler/define.ts";
@@ -60,6 +61,8 @@ export interface TestWorld {
   readonly endless: () => number;
   /** How often a running handler has got the outcome of a wait. */
   readonly wakings: () => number;
+  /** Tells whether the node has the handler of this lane, and that isn't paused. */
+  readonly serves: (lane: string) => boolean;
   /** True: nothing is under way until time passes. */
   readonly atRest: () => boolean;
 }
@@ -129,6 +132,8 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     working: () => executor.running,
     endless: () => executor.endless,
     wakings: () => executor.wakings,
+    serves: (lane) =>
+      node.dispatcher.hasHandler(handlerOfLane(lane) ?? "") && !node.dispatcher.isPaused(lane),
     atRest: () => {
       const { actors, writesPending } = system.load();
       return system.readiness().ready && actors + writesPending + slots.running === 0 &&

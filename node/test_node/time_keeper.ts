@@ -200,8 +200,8 @@ export class TimeKeeper {
         untilMs: Infinity,
         limit,
       });
-      const next = entries.find(({ lane, wakeAtMs }) =>
-        handlerOfLane(lane) === undefined || isLargeLane(lane) && wakeAtMs > this.nowMs
+      const next = entries.find(({ lane }) =>
+        handlerOfLane(lane) === undefined || isLargeLane(lane) && this.#world.serves(lane)
       );
       if (next !== undefined || entries.length < limit) return next?.wakeAtMs ?? Infinity;
     }

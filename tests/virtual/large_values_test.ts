@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
+import { LARGE_RECIPIENTS_MAX } from "../../actors/outbox/outbox.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 import { fatal, start } from "../support/workflow_node.ts";
 
@@ -183,4 +184,34 @@ Deno.test("the large results in one job's history are bounded", async () => {
   await assert.rejects(job.result(), why);
   await assert.rejects((await node.client.submit("parent", null)).result(), why);
   assert.deepEqual([steps, calls], [32, 33]);
+});
+
+Deno.test("large jobs whose deadlines come together are read a few at a time", async () => {
+  const { world: { store }, submit, pass, job } = await protocolNode();
+  const times = { runAt: "2027-01-01T00:59:59.900Z", expires: "2027-01-01T01:00:00Z" };
+  const ids = [];
+  for (let at = 0; at < 40; at++) {
+    ids.push((await submit({ payload: textOf(at % 4 ? 300_000 : 10), ...times })).id);
+  }
+  const load = store.load.bind(store);
+  let mostRead = 0;
+  store.load = async (...asked) => {
+    const read = await load(...asked);
+    mostRead = Math.max(mostRead, read.filter((one) => one && one.body.length > 300_000).length);
+    return read;
+  };
+  await pass(3_601_000);
+  assert.equal(mostRead, LARGE_RECIPIENTS_MAX);
+  for (const id of ids) assert.equal((await job(id)).state, "cancelled");
+});
+
+Deno.test("the test node's time doesn't skip large jobs that wait for their queue's rate", async () => {
+  const config = { queues: { slow: { rate: { limit: 1, per: "10s" } } } };
+  const { node } = await start({ main: () => {}, take: () => {} }, { config });
+  const jobs = [];
+  for (let at = 0; at < 3; at++) {
+    jobs.push(await node.client.submit("take", textOf(300_000), { queue: "slow" }));
+  }
+  await node.pass("1m");
+  for (const job of jobs) assert.equal((await job.get()).state, "completed");
 });
