@@ -149,7 +149,7 @@ function readSchedule(value: unknown) {
   if (!checked.ok) return checked;
   const { id: _, job, flow: __, ...timing } = checked.value;
   assert.ok(job);
-  const made = scheduleSpec({ timing, job }, JOB_DEFAULTS);
+  const made = scheduleSpec({ timing, job }, { ...JOB_DEFAULTS, mayBeShown: true });
   assert.ok(made.ok);
   return made;
 }

@@ -33,6 +33,7 @@ Deno.test("start() runs a due job under a token of its own", () => {
         spentBefore: 0,
         steps: [],
         revision: undefined,
+        valueBytesMax: undefined,
         fence: 2,
         checkpoint: "null",
         exclusive: false,

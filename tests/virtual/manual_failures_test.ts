@@ -29,6 +29,7 @@ const SCOPE = {
   payments: { charge: anything, refund: anything },
   invoices: { render: anything },
   mailer: { send: anything },
+  warehouse: { ship: anything },
   trace: { getTracer: () => ({ startActiveSpan: anything }) },
   fetch: () => Response.json({ id: 1 }),
   packed: "packed",
@@ -44,6 +45,7 @@ const EXAMPLES: readonly Example[] = [
   { page: "context.md", part: "step.cursor" },
   { page: "context.md", part: "ctx.status" },
   { page: "handlers.md", part: 'name: "charge"' },
+  { page: "migrating-bullmq.md", part: "job.ctx.step", payload: { order, coolingOff: "1d" } },
   { page: "nextjs.md", part: '"reserve"', payload: {}, signals: { packed: {} } },
   { page: "steps.md", part: "undo", signals: { confirmed: true } },
   { page: "steps.md", part: "limit(" },
@@ -61,10 +63,12 @@ const EXAMPLES: readonly Example[] = [
   { page: "workflows.md", part: "// order.mjs", payload: order, signals: { approval: {} } },
 ];
 
-/** The block's method `run`, or one with its statements. */
+/** The block's method `run`, or one with its processor or its statements. */
 async function runOf({ page, part }: Example): Promise<Run> {
   const block = new ManualExamples(page).block(part);
-  const method = /^( *)async run\([^]*?^\1\}/m.exec(block)?.[0] ?? `async run(ctx) {${block}}`;
+  const processor = /async \(job\) => \{[^]*?^\}/m.exec(block)?.[0];
+  const body = processor ? `await (${processor})({ ctx, data: arguments[1] });` : block;
+  const method = /^( *)async run\([^]*?^\1\}/m.exec(block)?.[0] ?? `async run(ctx) {${body}}`;
   const scope = page === "nextjs.md" ? { ...SCOPE, charge: "noop" } : SCOPE;
   return (await import(moduleUrl(`export default {${method}};`, { scope }))).default.run;
 }
