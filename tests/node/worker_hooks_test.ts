@@ -184,7 +184,9 @@ nodeSuite("the hooks of the worker library", {}, {
     assert.equal(app.lines.filter((line) => line.startsWith("error")).length, 4);
   },
 
-  "a suspended or cancelled job has no event, and stop() waits for listeners": async (context) => {
+  "a suspended or cancelled job is only released, and stop() waits for listeners": async (
+    context,
+  ) => {
     const seen: string[] = [];
     const note: Middleware = (ctx, next) =>
       next().then((result) => void seen.push(`${ctx.name} ${result}`), (error) => {
@@ -196,6 +198,8 @@ nodeSuite("the hooks of the worker library", {}, {
       defineJob({ name: "deaf", grace: 0, run: () => new Promise(() => {}) }),
     ];
     await using app = await connect(context, { handlers, middleware: [note], lease: "2s" });
+    const released: string[] = [];
+    app.worker.on("released", ({ ctx }) => released.push(ctx.name));
     app.worker.on("completed", async () => {
       await new Promise((resolve) => setTimeout(resolve, 100));
       seen.push("listened");
@@ -212,6 +216,7 @@ nodeSuite("the hooks of the worker library", {}, {
     await waits.result();
     await app.worker.stop();
     assert.deepEqual(seen, ["waits undefined", "deaf AbortError", "waits 7", "listened"]);
+    assert.deepEqual(released, ["waits", "deaf"]);
     assert.deepEqual([app.events.map(({ kind }) => kind), app.lines], [["completed"], []]);
   },
 

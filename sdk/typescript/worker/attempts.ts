@@ -123,6 +123,7 @@ export class Attempts {
       ended(outcome, ending) {
         const finishing = call.end(outcome, ending);
         if (finishing !== undefined) events.follow(finishing, "its middleware", attempt);
+        events.left(call);
       },
       timeoutMs,
       graceMs: handler?.description.graceMs ?? undefined,

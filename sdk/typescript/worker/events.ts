@@ -4,7 +4,7 @@
  * Intuition: only the node knows whether a failure is retried, so this happens when an end has its verdict.
  *
  * Invariant: worker.EV1. Every failure is logged, whatever the verdict, but listeners and Sentry hear only of ends
- * that are known to be stored. No listener's error reaches the worker.
+ * that are known to be stored; `released` tells of no end. No listener's error reaches the worker.
  * @module
  */
 import {
@@ -29,7 +29,12 @@ const WARNINGS_PER_HANDLER_MAX = 20;
 
 export class Events {
   readonly #settings: Settings;
-  readonly #listeners: Record<Name, readonly Listener[]> = { completed: [], retry: [], failed: [] };
+  readonly #listeners: Record<Name, readonly Listener[]> = {
+    completed: [],
+    retry: [],
+    failed: [],
+    released: [],
+  };
   /** Listeners, and the middleware of ended attempts, that have not finished. */
   readonly #running = new Set<Promise<unknown>>();
   /** By handler: the replay warnings that were logged. */
@@ -78,6 +83,13 @@ export class Events {
     const guess = mayRetry(end, attempt) ? "retrying" : "failed";
     const state = isStored ? verdict.state ?? guess : undefined;
     context.runInAsyncScope(() => this.#failed(attempt, state, { ctx, payload, error }));
+  }
+
+  /** The attempt has left its slot. */
+  left({ attempt, begun, ending = {} }: HandlerCall): void {
+    if (begun === undefined || "result" in ending || "thrown" in ending) return;
+    const { ctx, payload, context } = begun;
+    context.runInAsyncScope(() => this.#emit("released", { ctx, payload }, attempt));
   }
 
   /** Logs a try of a step that another one follows. */
@@ -155,8 +167,14 @@ export class Events {
 
   #emit<One extends Name>(name: One, event: WorkerEvents[One], attempt: Attempt): void {
     for (const listener of this.#listeners[name]) {
-      const running = new Promise((resolve) => resolve(listener(event as never)));
-      this.follow(running, `a listener of "${name}"`, attempt); // (worker.EV1)
+      let running: unknown;
+      try {
+        running = listener(event as never);
+      } catch (error) {
+        running = Promise.reject(error);
+      }
+      if (running === undefined) continue;
+      this.follow(Promise.resolve(running), `a listener of "${name}"`, attempt); // (worker.EV1)
     }
   }
 

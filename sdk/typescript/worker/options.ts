@@ -70,6 +70,11 @@ export interface WorkerEvents {
   readonly retry: FailureEvent;
   /** The job has failed for good. */
   readonly failed: FailureEvent;
+  /**
+   * The attempt has left its slot before its handler has returned or thrown, as when its job is suspended. It comes at
+   * once, whatever the node stores.
+   */
+  readonly released: AttemptEvent;
 }
 
 export interface StopOptions {
