@@ -7,7 +7,8 @@
  *
  * Invariants: job.J3. No attempt is ordered before `runAtMs`, none is recorded as started before it.
  * job.J23. Every attempt has a higher fence than all before it: the version that its start has made,
- * which leaps over those that the store may have lost (runtime/system/lost_versions.ts).
+ * which leaps over those that the store may have lost (runtime/system/lost_versions.ts). An attempt's end makes a
+ * version too, so only a first start has a fence below 3.
  * job.J4. A start that is refused changes nothing, so that its slot is free again.
  * @module
  */

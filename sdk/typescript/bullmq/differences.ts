@@ -22,7 +22,7 @@ export const APPROXIMATED = {
   ],
   "retry": [
     "`retry` of a job with a `priority` or `deduplication`, `retryJobs`",
-    "The job keeps its priority, and takes its deduplication id back. While another job has that id, it stays as it is, and `retry` rejects",
+    "The job keeps its priority, and takes its deduplication id back. While another job has that id, it stays as it is, and `retry` rejects. `retryJobs` gives completed jobs the data from before their processor's `updateData`",
   ],
   "scheduler": [
     "job schedulers and `repeat`",
@@ -33,8 +33,8 @@ export const APPROXIMATED = {
     "They set the queue's rate, which has a sliding window of at least 1 s, and stays until `removeGlobalRateLimit`",
   ],
   "rate-limit": [
-    "`rateLimit` with `RateLimitError`",
-    "It holds back only this process's workers. Set a `limiter` to hold back all",
+    "`rateLimit`",
+    "It holds back only a worker of this process whose processor then throws a `RateLimitError`. Set a `limiter` to hold back all",
   ],
   "short-delay": [
     "`moveToDelayed` by less than 1 s, `moveToWait`, `RateLimitError`",
@@ -70,7 +70,7 @@ export const APPROXIMATED = {
   ],
   "removed-result": [
     "`QueueEvents` for a job that is removed at its end",
-    "The event lacks `returnvalue` or `failedReason`, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
+    "The event lacks `returnvalue` or `failedReason`, has a very long `jobId` cut, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
   ],
   "logs": [
     "`getJobLogs`, `keepLogs`",
@@ -97,7 +97,7 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`",
+    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `QueueEventsProducer`",
     "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
   ],
   "flows": [

@@ -24,7 +24,7 @@ import type {
   RetryOptions,
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
-import { asJson, dataIn, type Run, RUNS } from "./run.ts";
+import { asJson, BEGIN, dataIn, type Run } from "./run.ts";
 import { submit, submitAll } from "./submission.ts";
 
 export class Job<Data = Unchecked, Result = Unchecked, Name extends string = string> {
@@ -48,6 +48,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   declare processedBy?: string;
   declare token?: string;
   readonly #queue: QueueBase;
+  /** Set if a processor has got it. */
+  #run: Run | undefined;
 
   constructor(
     queue: QueueBase,
@@ -242,7 +244,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   async waitUntilFinished(_events?: unknown, ttl?: number): Promise<Result> {
     const { client, queue } = this.#queue.link;
     const isOwn = this.opts.jobId === this.id;
-    const id = isOwn ? storedIdOf(queue, this.id!) : (await this.#stored()).id;
+    const found = isOwn ? undefined : await this.#queue.link.find(this.id);
+    const id = found?.id ?? storedIdOf(queue, String(this.id));
     const signal = ttl ? AbortSignal.timeout(ttl) : undefined;
     const stored = await client.job(id).ended(signal && { signal }).catch((error) => {
       if (error instanceof RefusedError && error.status === 404) warnOnce("removed-result");
@@ -290,8 +293,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.reject(new NotSupportedError("flows", "`getDependenciesCount`"));
   }
 
-  get #run(): Run | undefined {
-    return RUNS.get(this);
+  [BEGIN](run: Run): void {
+    this.#run = run;
   }
 
   #running(used: string): Run {

@@ -78,7 +78,9 @@ export function checkPriority(priority: number | undefined): void {
 export function templateOf(queue: string, origin: Origin): Template {
   const { opts } = origin;
   const name = handlerNameOf(origin.name);
-  const written = JSON.stringify({ ...opts, attempts: opts.attempts || undefined });
+  // JSON has no infinity.
+  const attempts = Math.min(opts.attempts ?? 0, Number.MAX_SAFE_INTEGER) || undefined;
+  const written = JSON.stringify({ ...opts, attempts });
   const isPlain = name === origin.name && written === "{}";
   const metadata = isPlain ? undefined : {
     ...opts.orrery?.metadata,

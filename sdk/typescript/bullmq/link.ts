@@ -14,7 +14,7 @@ import {
 } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
-import { candidatesOf, queueNameOf, SCHEDULE_PREFIX } from "./names.ts";
+import { candidatesOf, PREFIX_DEFAULT, queueNameOf, SCHEDULE_PREFIX } from "./names.ts";
 import type { QueueBaseOptions, RateLimiterOptions, RedisOptions } from "./options.ts";
 
 const PAGE_JOBS = 200;
@@ -28,7 +28,7 @@ interface Address {
 
 /** Queues of one address share a client, so that their calls share requests. */
 const clients = new Map<string, Client<AnyHandlers>>();
-/** BullMQ's name of each queue that this process has used. */
+/** BullMQ's prefix and name of each queue that this process has used. */
 const claimed = new Map<string, string>();
 /** Until when `rateLimit` holds each queue back. */
 const limits = new Map<string, number>();
@@ -41,20 +41,21 @@ export class Link {
   readonly #place: string;
 
   /** Throws if there is no address, or another queue has the same name in Orrery. */
-  constructor(name: string, { connection, prefix }: QueueBaseOptions) {
+  constructor(name: string, { connection, prefix = PREFIX_DEFAULT }: QueueBaseOptions) {
     const address = this.#address = addressOf(connection);
     const id = JSON.stringify(address);
     if (!clients.has(id)) clients.set(id, createClient(address));
     this.client = clients.get(id)!;
     this.queue = queueNameOf(name, prefix);
     this.#place = `${address.url} ${this.queue}`;
-    const other = claimed.get(this.#place) ?? name;
-    if (other !== name) {
+    const own = `${prefix}:${name}`;
+    const other = claimed.get(this.#place) ?? own;
+    if (other !== own) {
       throw new Error(
-        `the queues "${other}" and "${name}" would both be "${this.queue}" in Orrery: rename one`,
+        `the queues "${other}" and "${own}" would both be "${this.queue}" in Orrery: rename one`,
       );
     }
-    claimed.set(this.#place, name);
+    claimed.set(this.#place, own);
   }
 
   get address(): Address {

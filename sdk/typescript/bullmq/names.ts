@@ -37,6 +37,11 @@ export function storedIdOf(queue: string, id: string): string {
   return stored.slice(0, ID_CHARS_MAX - hash.length) + hash;
 }
 
+/** Such an id can't be read back from the stored one. */
+export function isCut(stored: string): boolean {
+  return stored.length === ID_CHARS_MAX && stored.includes("~");
+}
+
 /** The id that programs see. One that Orrery has generated stays as it is. */
 export function shownIdOf(queue: string, stored: string): string {
   if (stored.startsWith(`${queue}:`) && !stored.includes("@")) {

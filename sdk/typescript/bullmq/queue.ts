@@ -5,7 +5,8 @@
 import type { Job as StoredJob, JobCommand, JobFilter, QueueUpdate } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
-import { Job, jobOf } from "./job.ts";
+import { Job, jobOf, stateOf } from "./job.ts";
+import { originOf } from "./job_fields.ts";
 import { unless } from "./link.ts";
 import type {
   BulkJobOptions,
@@ -50,6 +51,7 @@ export class Queue<
   Name extends string = Parts<DataOrJob, DefaultResult, DefaultName>[2] & string,
 > extends QueueGetters<Job<Data, Result, Name>, QueueListener<Job<Data, Result, Name>>> {
   jobsOpts: JobsOptions;
+  readonly #adding = new Set<Promise<unknown>>();
 
   constructor(name: string, opts: QueueOptions = {}) {
     super(name, opts);
@@ -68,9 +70,13 @@ export class Queue<
       const rule = { ...rest, pattern: repeat.pattern ?? cron, jobId: opts.jobId ?? repeat.jobId };
       const key = schedulers.repeatKeyOf(name, rule);
       const template = { ...opts, jobId: undefined };
-      return await this.#upsert({ key, name, data, opts: template, repeat: rule, isAligned: true });
+      return await this.#track(
+        this.#upsert({ key, name, data, opts: template, repeat: rule, isAligned: true }),
+      );
     }
-    const job = await Job.create<Data, Result, Name>(this as QueueBase, name, data, opts);
+    const job = await this.#track(
+      Job.create<Data, Result, Name>(this as QueueBase, name, data, opts),
+    );
     this.emit("waiting", job);
     return job;
   }
@@ -83,7 +89,7 @@ export class Queue<
       data,
       opts: this.#withDefaults(opts),
     }));
-    return Job.createBulk(this as QueueBase, list);
+    return this.#track(Job.createBulk<Data, Result, Name>(this as QueueBase, list));
   }
 
   upsertJobScheduler(
@@ -93,7 +99,7 @@ export class Queue<
   ): Promise<Job<Data, Result, Name>> {
     const [name, data] = [template?.name ?? id, template?.data ?? {}];
     const opts = this.#withDefaults(template?.opts);
-    return this.#upsert({ key: id, name, data, opts, repeat, isAligned: false });
+    return this.#track(this.#upsert({ key: id, name, data, opts, repeat, isAligned: false }));
   }
 
   async getJobScheduler(id: string): Promise<JobSchedulerJson<Data> | undefined> {
@@ -133,6 +139,11 @@ export class Queue<
 
   removeRepeatable(name: Name, repeat: RepeatOptions, jobId?: string): Promise<boolean> {
     return schedulers.remove(this.link, schedulers.repeatKeyOf(name, { ...repeat, jobId }));
+  }
+
+  /** Waits for the jobs that are being added, because programs exit after it. */
+  override close(): Promise<void> {
+    return this.closing ??= Promise.allSettled(this.#adding).then(() => {});
   }
 
   async pause(): Promise<void> {
@@ -187,10 +198,12 @@ export class Queue<
 
   /** Removes the jobs that wait, except those of schedulers. */
   async drain(delayed: boolean = false): Promise<void> {
-    const states = ["pending", ...delayed ? ["scheduled", "retrying"] as const : []] as const;
+    const states = ["pending", "retrying", ...delayed ? ["scheduled"] as const : []] as const;
+    const isMeant = (job: StoredJob) =>
+      !isScheduled(job) && (delayed || stateOf(job) !== "delayed");
     for (const state of states) {
       for await (const jobs of this.link.pages({ state, order: "oldest" })) {
-        await this.#removeAll(jobs.filter(({ scheduleId }) => scheduleId === null));
+        await this.#removeAll(jobs.filter(isMeant));
       }
     }
   }
@@ -212,7 +225,10 @@ export class Queue<
       : undefined;
     for await (const page of this.pagesOf(type, { order: "oldest", finishedTo })) {
       const shown = new Map(page.map((stored) => [stored, jobOf(this as QueueBase, stored)]));
-      const old = page.filter((stored) => isOld(shown.get(stored)!)).slice(0, most - ids.length);
+      const old = page.filter((stored) => !isScheduled(stored) && isOld(shown.get(stored)!)).slice(
+        0,
+        most - ids.length,
+      );
       for (const stored of await this.#removeAll(old)) ids.push(shown.get(stored)!.id!);
       if (ids.length >= most) break;
     }
@@ -296,6 +312,15 @@ export class Queue<
     return { ...defaults, ...opts, ...(orrery && { orrery: { ...orrery, ...opts?.orrery } }) };
   }
 
+  async #track<Added>(adding: Promise<Added>): Promise<Added> {
+    this.#adding.add(adding);
+    try {
+      return await adding;
+    } finally {
+      this.#adding.delete(adding);
+    }
+  }
+
   async #upsert(scheduler: schedulers.Scheduler): Promise<Job<Data, Result, Name>> {
     const { key, name, data, opts, repeat } = scheduler;
     const next = await schedulers.upsert(this.link, scheduler);
@@ -319,4 +344,10 @@ export class Queue<
     const isGone = await Promise.all(jobs.map((job) => this.link.remove(job)));
     return jobs.filter((_, at) => isGone[at]);
   }
+}
+
+/** It is a scheduler's run that has yet to start. A first run belongs to no schedule. */
+function isScheduled({ scheduleId, name, metadata, startedAt, finishedAt }: StoredJob): boolean {
+  if (startedAt !== null || finishedAt !== null) return false;
+  return scheduleId !== null || originOf(name, metadata)?.opts.repeatJobKey !== undefined;
 }

@@ -8,11 +8,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient, type JobEvent, RefusedError } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
-import { warnOfOptions, warnOnce } from "./differences.ts";
+import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { jobOf, reasonOf } from "./job.ts";
+import { originOf } from "./job_fields.ts";
 import { unless } from "./link.ts";
-import { shownIdOf } from "./names.ts";
-import type { JobProgress, QueueEventsOptions, RedisClient } from "./options.ts";
+import { isCut, shownIdOf } from "./names.ts";
+import type { JobProgress, QueueBaseOptions, QueueEventsOptions, RedisClient } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 
 const RECONNECT_MS = 1_000;
@@ -47,6 +48,13 @@ export interface QueueEventsListener {
   stalled: OfJob;
   "waiting-children": OfJob;
   "ioredis:close": () => void;
+}
+
+/** Events of a program's own need Redis. */
+export class QueueEventsProducer {
+  constructor(_name: string, _opts?: QueueBaseOptions) {
+    throw new NotSupportedError("redis", "`QueueEventsProducer`");
+  }
 }
 
 type Emission = readonly [event: keyof QueueEventsListener, fields: object];
@@ -127,13 +135,24 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     change: JobEvent,
     id: string,
   ): Promise<void> {
+    const shownId = this.#shownIdOf(change.jobId);
     const emissions = await this.#emissionsOf(change)
       .catch((error): Emission[] => (this.emit("error", error), []));
     await earlier;
-    const jobId = shownIdOf(this.link.queue, change.jobId);
+    const jobId = await shownId;
     for (const [event, fields] of emissions) {
       if (!this.#stop.signal.aborted) this.emit(event, { jobId, ...fields }, id);
     }
+  }
+
+  /** Never rejects. */
+  async #shownIdOf(storedId: string): Promise<string> {
+    if (!isCut(storedId)) return shownIdOf(this.link.queue, storedId);
+    const stored = await this.link.client.job(storedId).get().catch(() =>
+      warnOnce("removed-result")
+    );
+    const own = stored && originOf(stored.name, stored.metadata)?.opts.jobId;
+    return own ?? shownIdOf(this.link.queue, storedId);
   }
 
   async #emissionsOf(change: JobEvent): Promise<Emission[]> {

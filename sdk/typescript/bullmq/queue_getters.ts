@@ -265,20 +265,23 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     type: JobType,
     { start, end, asc }: { start: number; end: number; asc: boolean },
   ): Promise<StoredJob[]> {
-    const enough = start < 0 || end < 0 ? Infinity : Math.max(end + 1, SORTED_JOBS_MAX);
-    const jobs: StoredJob[] = [];
-    for await (const page of this.pagesOf(type, { order: asc ? "oldest" : "newest" })) {
-      if (jobs.push(...page) <= enough) continue;
-      warnOnce("long-list");
-      return rangeOf(jobs, start, end);
-    }
+    const needed = start < 0 || end < 0 ? Infinity : Math.floor(end) + 1;
     const timeOf = ({ finishedAt, startedAt, runAt }: StoredJob) =>
       Date.parse(finishedAt ?? (type === "active" ? startedAt! : runAt));
     const rankOf = ({ tags }: StoredJob) => type === "prioritized" ? priorityIn(tags) : 0;
-    jobs.sort((one, other) =>
-      (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other))
-    );
-    return rangeOf(jobs, start, end);
+    const compare = (one: StoredJob, other: StoredJob) =>
+      (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other));
+    // Jobs may be large, so only those stay that can be in the range, in one order or the other.
+    const [listed, sorted]: [StoredJob[], StoredJob[]] = [[], []];
+    let read = 0;
+    for await (const page of this.pagesOf(type, { order: asc ? "oldest" : "newest" })) {
+      listed.push(...page.slice(0, needed - listed.length));
+      if (sorted.push(...page) > needed) sorted.sort(compare).length = needed;
+      if ((read += page.length) <= Math.max(needed, SORTED_JOBS_MAX)) continue;
+      warnOnce("long-list");
+      return rangeOf(listed, start, end);
+    }
+    return rangeOf(sorted.sort(compare), start, end);
   }
 
   #countTagged(tag: string): Promise<number> {

@@ -14,8 +14,8 @@ interface Checkpoint {
   readonly bullmq: { readonly data?: unknown };
 }
 
-/** The run of each job that a processor has got. */
-export const RUNS: WeakMap<object, Run> = new WeakMap();
+/** The key of the method that gives a job its run. */
+export const BEGIN: unique symbol = Symbol("begin");
 
 export class Run {
   /** Set when the processor has put its job back. */
@@ -66,5 +66,6 @@ export function dataIn(checkpoint: unknown): unknown {
 
 /** BullMQ drops what JSON can't hold, where Orrery would refuse it or write more. */
 export function asJson(value: unknown): unknown {
+  if (value === undefined) return null;
   return typeof value === "string" ? value : JSON.parse(JSON.stringify(value) ?? "null");
 }

@@ -40,8 +40,11 @@ export async function upsert(
   warnOnce("scheduler");
   const { immediately: _, ...lasting } = repeat;
   const opts = { ...scheduler.opts, repeat: lasting, repeatJobKey: key, delay: undefined };
-  const id = scheduleIdOf(queue, labelOf(key, name));
-  const before = await read(link, id);
+  const ownId = scheduleIdOf(queue, labelOf(key, name));
+  // The label of a hash has the job's name, which may have changed unless the key was made of it.
+  const mayDiffer = isHash(key) && (!scheduler.isAligned || repeat.key !== undefined);
+  const before = await (mayDiffer ? find(link, key) : read(link, ownId));
+  const id = before?.id ?? ownId;
   const { runsNow, ...timing } = timingOf(scheduler, { before, nowMs });
   const left = (repeat.limit ?? Infinity) - Number(runsNow);
   const endMs = msOf(repeat.endDate);
@@ -68,10 +71,11 @@ export async function upsert(
 /** The schedule of a scheduler's id, or of a repeatable job's key. */
 export async function find(link: Link, key: string): Promise<Schedule | undefined> {
   if (!isHash(key)) return await read(link, scheduleIdOf(link.queue, key));
-  return (await link.schedules()).find(({ id, job }) =>
-    id ===
-      scheduleIdOf(link.queue, labelOf(key, originOf(job!.name, job!.metadata)?.name ?? job!.name))
-  );
+  return (await link.schedules()).find(({ id, job }) => {
+    const { name, opts }: Origin = originOf(job!.name, job!.metadata) ??
+      { name: job!.name, opts: {} };
+    return opts.repeatJobKey === key || id === scheduleIdOf(link.queue, labelOf(key, name));
+  });
 }
 
 /** Tells whether there was one. */

@@ -12,13 +12,13 @@ import { type Job, jobAfter, jobOf, noteFailure } from "./job.ts";
 import { keepOf } from "./job_fields.ts";
 import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
-import { asJson, Run, RUNS } from "./run.ts";
+import { asJson, BEGIN, Run } from "./run.ts";
 import { Trimmer } from "./trimmer.ts";
 
 const LOCK_MS = { standard: 30_000, min: 1_000, max: 3_600_000 };
 /** BullMQ waits for running jobs without a limit; a timer can't be longer than this. */
 const UNLIMITED = { timeout: "24d" };
-/** A fence counts the job's writes. Up to this one there were only its submission and this start. */
+/** Up to this fence, a job has never started before (job.J23). */
 const FIRST_FENCE_MAX = 2;
 const DRAINED_AFTER_MS = 250;
 const RETRY_START_MS = 5_000;
@@ -62,14 +62,17 @@ interface Call {
   error?: Error;
 }
 
+/** A `ctx` carries its call. In a `WeakMap`, both would outlast the young generation. */
+const CALL = Symbol("call");
+type Context = HandlerContext & { [CALL]?: Call };
+
 export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = string>
   extends QueueBase<WorkerListener<Data, Result, Name>, WorkerOptions> {
   readonly id: string = randomUUID();
   readonly #processor: Processor | undefined;
   readonly #worker: OrreryWorker;
   readonly #trimmers: Readonly<Record<FinishedStatus, Trimmer>>;
-  readonly #calls = new WeakMap<HandlerContext, Call>();
-  readonly #running = new Set<HandlerContext>();
+  readonly #running = new Set<Context>();
   /** What the worker has logged in this turn. BullMQ logs no failures, so their events take them back. */
   readonly #logged: string[] = [];
   /** From `run()` until it is closed or paused, or has failed to start. */
@@ -77,6 +80,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   #isPaused = false;
   /** It was closed by force, so what becomes of its jobs is no error. */
   #isAbandoned = false;
+  #wasReady = false;
   #limitTimer: ReturnType<typeof setTimeout> | undefined;
   #drainTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -112,13 +116,12 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),
-      // The promise of a processor that waits with `job.ctx` never settles, but that of `next` does.
-      middleware: [(ctx, next) => next().finally(() => this.#left(ctx))],
       concurrency: slotsOf(concurrency),
       lease: Math.min(Math.max(Math.ceil(lockDuration), LOCK_MS.min), LOCK_MS.max),
       strict: true,
       logger: { warn: log, error: log },
     })
+      .on("released", ({ ctx }) => this.#left(ctx))
       .on("completed", ({ ctx }) => this.#ended(ctx, "completed"))
       .on("retry", ({ ctx, error }) => this.#ended(ctx, "retrying", error))
       .on("failed", ({ ctx, error }) => this.#ended(ctx, "failed", error));
@@ -127,6 +130,8 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       if (/^(stalled$|lock)/.test(event)) warnOnce("silent-events");
     });
     if (processor && autorun) this.run().catch(fail);
+    // Programs wait for this event before they call `run`.
+    else setTimeout(() => this.#life ?? this.#announceReady());
   }
 
   get concurrency(): number {
@@ -196,14 +201,14 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   /** Aborts the signal of the job's processor, if that takes one; tells whether it does. */
   cancelJob(jobId: string, reason?: string): boolean {
-    const calls = Array.from(this.#running, (ctx) => this.#calls.get(ctx));
+    const calls = Array.from(this.#running, (ctx) => ctx[CALL]);
     const cancellation = calls.find((call) => call?.job.id === jobId)?.cancellation;
     cancellation?.abort(reason);
     return cancellation !== undefined;
   }
 
   cancelAllJobs(reason?: string): void {
-    for (const ctx of this.#running) this.#calls.get(ctx)?.cancellation?.abort(reason);
+    for (const ctx of this.#running) ctx[CALL]?.cancellation?.abort(reason);
   }
 
   /** Takes effect when the processor throws a `RateLimitError`. */
@@ -239,8 +244,14 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     }
     if (!this.#isWanted) return;
     await this.#worker.start();
-    this.emit("ready");
+    this.#announceReady();
     this.#watchDrain();
+  }
+
+  #announceReady(): void {
+    if (this.#wasReady || this.closing !== undefined) return;
+    this.#wasReady = true;
+    this.emit("ready");
   }
 
   async #close(force: boolean): Promise<void> {
@@ -263,24 +274,34 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#life = undefined;
   }
 
-  async #process(ctx: HandlerContext, payload: unknown): Promise<unknown> {
+  async #process(ctx: Context, payload: unknown): Promise<unknown> {
     this.#running.add(ctx);
     clearTimeout(this.#drainTimer);
-    const isFirst = ctx.fence <= FIRST_FENCE_MAX;
-    const job = isFirst ? this.#jobOf(ctx, payload) : await this.#readAgain(ctx, payload);
+    try {
+      const isFirst = ctx.fence <= FIRST_FENCE_MAX;
+      const job = isFirst ? this.#jobOf(ctx, payload) : await this.#readAgain(ctx, payload);
+      return await this.#call(ctx, job);
+    } finally {
+      this.#left(ctx);
+    }
+  }
+
+  async #call(ctx: Context, job: Job): Promise<unknown> {
     if (job.repeatJobKey !== undefined) job.opts.prevMillis = ctx.scheduledFor.getTime();
     const run = new Run(ctx);
     const cancellation = this.#processor!.length > 2 ? cancellationOf(ctx) : undefined;
-    const call: Call = { job, run, cancellation };
-    this.#calls.set(ctx, call);
-    RUNS.set(job, run);
+    const call: Call = ctx[CALL] = { job, run, cancellation };
+    job[BEGIN](run);
     job.processedOn = Date.now();
     if (this.opts.name !== undefined) job.processedBy = this.opts.name;
     job.token = `${this.id}:${ctx.fence}`;
     this.emit("active", job, "waiting");
     try {
       call.result = await this.#processor!(job, job.token, cancellation?.signal);
-      if (run.movedToMs === undefined) return asJson(call.result);
+      // What `ctx.continueAsNew` returns is frozen, and a copy won't do.
+      const isOurs = run.usesContext && call.result instanceof Object &&
+        Object.isFrozen(call.result);
+      if (run.movedToMs === undefined) return isOurs ? call.result : asJson(call.result);
     } catch (thrown) {
       const isError = typeof (thrown as Error | undefined)?.message === "string";
       const error = call.error = isError ? thrown as Error : new Error(String(thrown));
@@ -313,20 +334,20 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   #holdBack(run: Run): void {
     const untilMs = Math.max(this.link.limitedUntilMs, Date.now());
+    run.moveTo(untilMs);
+    if (this.closing !== undefined) return;
     this.#worker.pause();
     clearTimeout(this.#limitTimer);
     this.#limitTimer = setTimeout(() => {
       this.#limitTimer = undefined;
       if (!this.#isPaused) this.#worker.resume();
     }, untilMs - Date.now());
-    run.moveTo(untilMs);
   }
 
-  #left(ctx: HandlerContext): void {
-    const call = this.#calls.get(ctx);
+  #left(ctx: Context): void {
+    const call = ctx[CALL];
     if (call !== undefined) call.run.isOver = true;
-    this.#running.delete(ctx);
-    this.#watchDrain();
+    if (this.#running.delete(ctx)) this.#watchDrain();
   }
 
   #watchDrain(): void {
@@ -336,8 +357,8 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   /** The node has stored the end of the attempt. */
-  #ended(ctx: HandlerContext, state: FinishedStatus | "retrying", reported?: Error): void {
-    const call = this.#calls.get(ctx);
+  #ended(ctx: Context, state: FinishedStatus | "retrying", reported?: Error): void {
+    const call = ctx[CALL];
     if (call === undefined) return;
     const { job, result } = call;
     job.attemptsMade++;

@@ -1,6 +1,7 @@
 /** What `orrery/bullmq` doesn't share with BullMQ: the table of differences, the guide, keys, and imported jobs. */
 import assert from "node:assert/strict";
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { APPROXIMATED, REFUSED } from "../../../sdk/typescript/bullmq/differences.ts";
@@ -250,6 +251,44 @@ Deno.test("orrery/bullmq on a node", async (test) => {
   await test.step("two queues can't share a name", () => {
     new layer.Queue("{one}", side);
     assert.throws(() => new layer.Queue("one", side), /would both be "one"/);
+    new layer.Queue("one", { ...side, prefix: "a:b" });
+    assert.throws(() => new layer.Queue("one", { ...side, prefix: "a.b" }), /both be "a.b.one"/);
+  });
+  await test.step("closing a queue waits for the jobs that are being added", async () => {
+    await using scene = new Scene(side);
+    const [one, other] = [scene.queueWith({}), scene.queueWith({})];
+    let added = 0;
+    void one.add("a", {}).then(() => added++);
+    await one.close().then(() => sleep(0));
+    assert.equal(added, 1);
+    void other.addBulk([{ name: "a", data: {} }]).then(() => added++);
+    await other.close().then(() => sleep(0));
+    assert.equal(added, 2);
+  });
+  await test.step("a job with endless attempts is retried", async () => {
+    await using scene = new Scene(side);
+    const job = await scene.queue.add("a", {}, { attempts: Infinity, backoff: HOUR_MS });
+    await scene.run(1, () => fail("no"));
+    assert.equal(await job.getState(), "delayed");
+  });
+  await test.step("only a job's first start has a fence below 3 (job.J23)", async () => {
+    await using scene = new Scene(side);
+    const fences: number[] = [];
+    const worker = scene.worker(({ ctx, data }) => {
+      fences.push(ctx.fence);
+      return fences.length === 1 ? fail("no") : data === 1 ? ctx.continueAsNew(2) : "done";
+    });
+    await worker.waitUntilReady();
+    const job = await scene.queue.add("a", 1, { attempts: 2 });
+    assert.equal(await job.waitUntilFinished(), "done");
+    assert.deepEqual(fences.map((fence) => fence < 3), [true, false, false]);
+  });
+  await test.step("a processor that waits with its ctx has left its worker", async () => {
+    await using scene = new Scene(side);
+    const { id } = await scene.queue.add("a", {});
+    const worker = scene.worker((job, _token, _signal) => job.ctx.sleep("1h"));
+    await until(() => scene.queue.getDelayedCount());
+    assert.equal(worker.cancelJob(id!), false);
   });
   await test.step("the guide's examples work", () => checkGuide(url));
   await test.step({

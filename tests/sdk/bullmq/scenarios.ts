@@ -237,6 +237,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       queue.getWaiting(),
       queue.getWaiting(1, 1),
       queue.getDelayed(),
+      queue.getDelayed(0, 0),
       queue.getPrioritized(),
       queue.getJobs(["waiting", "delayed", "active"]),
       queue.getJobs(["failed", "completed"], 0, 0, true),
@@ -273,6 +274,41 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await queue.isPaused(),
       await queue.getJobSchedulers(),
     ];
+  },
+  async "drain takes a retry that is due, and like clean leaves a scheduler's run"(scene) {
+    const { queue } = scene;
+    await queue.add("again", {}, { attempts: 2 });
+    await scene.run(1, () => queue.pause().then(() => fail("no")));
+    await queue.resume();
+    await queue.drain();
+    const left = await queue.count();
+    await queue.upsertJobScheduler("hourly", { every: HOUR_MS });
+    await queue.drain();
+    return [left, await queue.clean(0, 0, "wait"), namesOf(await queue.getJobs())];
+  },
+  async "a scheduler whose id looks like a hash stays one when its name changes"({ queue }) {
+    const id = "0123456789abcdef".repeat(2);
+    for (const name of ["a", "b", "c"]) {
+      await queue.upsertJobScheduler(id, { pattern: LEAP_DAY }, { name });
+    }
+    const listed = (await queue.getJobSchedulers()).map(({ key, name }) => [key, name]);
+    return [listed, await queue.removeJobScheduler(id), await queue.getJobSchedulersCount()];
+  },
+  async "a worker is ready once, also before it runs"(scene) {
+    let times = 0;
+    const worker = scene.worker(() => 1, { autorun: false }).on("ready", () => times++);
+    await until(() => times);
+    const job = await scene.queue.add("a", {});
+    void worker.run();
+    await until(() => job.isCompleted());
+    return times;
+  },
+  async "QueueEvents tell a long id whole"(scene) {
+    const events = await scene.events();
+    const told = new Promise((resolve) => events.on("completed", ({ jobId }) => resolve(jobId)));
+    await scene.queue.add("a", {}, { jobId: "注文".repeat(15) });
+    await scene.run(1, () => 1);
+    return await told;
   },
   async "failed jobs are retried by hand"(scene) {
     const { queue } = scene;
