@@ -48,6 +48,8 @@ export const TENANT_STEPS: Record<string, Step> = {
     await picture(page, "purge-descendants");
     assert.deepEqual(await faults(page, complaints, { name: "purge-descendants" }), []);
     await click("Delete them");
+    // The first deletion's notice may still be there.
+    await page.getByRole("dialog").waitFor({ state: "hidden" });
     await page.getByText("Deleted 1 job and 3 descendants").last().waitFor();
     assert.equal((await client.counts()).total, 0);
   },
