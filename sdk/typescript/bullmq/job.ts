@@ -24,8 +24,11 @@ import type {
   RetryOptions,
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
-import { asJson, BEGIN, dataIn, type Run } from "./run.ts";
+import { asJson, dataIn, type Run } from "./run.ts";
 import { submit, submitAll } from "./submission.ts";
+
+/** Gives a job the run of its processor, without a public method. */
+export let setRun: (job: Job, run: Run) => void;
 
 export class Job<Data = Unchecked, Result = Unchecked, Name extends string = string> {
   opts: JobsOptions;
@@ -293,8 +296,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.reject(new NotSupportedError("flows", "`getDependenciesCount`"));
   }
 
-  [BEGIN](run: Run): void {
-    this.#run = run;
+  static {
+    setRun = (job, run) => void (job.#run = run);
   }
 
   #running(used: string): Run {

@@ -14,9 +14,6 @@ interface Checkpoint {
   readonly bullmq: { readonly data?: unknown };
 }
 
-/** The key of the method that gives a job its run. */
-export const BEGIN: unique symbol = Symbol("begin");
-
 export class Run {
   /** Set when the processor has put its job back. */
   movedToMs: number | undefined;

@@ -8,11 +8,11 @@ import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { RateLimitError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
-import { type Job, jobAfter, jobOf, noteFailure } from "./job.ts";
+import { type Job, jobAfter, jobOf, noteFailure, setRun } from "./job.ts";
 import { keepOf } from "./job_fields.ts";
 import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
-import { asJson, BEGIN, Run } from "./run.ts";
+import { asJson, Run } from "./run.ts";
 import { Trimmer } from "./trimmer.ts";
 
 const LOCK_MS = { standard: 30_000, min: 1_000, max: 3_600_000 };
@@ -291,7 +291,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     const run = new Run(ctx);
     const cancellation = this.#processor!.length > 2 ? cancellationOf(ctx) : undefined;
     const call: Call = ctx[CALL] = { job, run, cancellation };
-    job[BEGIN](run);
+    setRun(job, run);
     job.processedOn = Date.now();
     if (this.opts.name !== undefined) job.processedBy = this.opts.name;
     job.token = `${this.id}:${ctx.fence}`;
