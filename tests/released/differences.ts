@@ -31,6 +31,7 @@ export const DIFFERENCES: readonly Difference[] = [
     /\+ 'completed'\n- 'failed'/,
     BOTH,
   ),
+  largeValue("although_its_value_is_too_large_to_store", /DID NOT RAISE/, ["0.5.0"]),
   largeValue("a step that is too large throws in the handler", /\+ +'xxx.*- +'caught'/s, BOTH),
   largeValue("a step whose result can't be stored is undone", /\+ \[\]\n.*- +'undo 7'/s, BOTH),
   largeValue("malformed and oversized reports are refused", /case 4\s+'ok' !== 'refused'/, BOTH),
