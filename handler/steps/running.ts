@@ -65,7 +65,7 @@ export class RunningSteps {
     if (scope.outer !== undefined) return () => {};
     let resolve: ((_?: unknown) => void) | undefined;
     const ended = new Promise((given) => resolve = given);
-    const running = { ...terms, scope, ended, failuresBefore: this.#failures };
+    const running = { scope, ended, failuresBefore: this.#failures, ...terms };
     this.#running.push(running);
     if (this.#neighbours) this.#neighbours.steps++;
     return () => {

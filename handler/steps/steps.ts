@@ -297,7 +297,8 @@ export class Steps {
       );
     }
     if (call.outer === undefined || (call.retry ?? call.undo) === undefined) {
-      return this.#take({ ...call, uses });
+      // V8 is slow to add fields to an object that begins with a spread.
+      return this.#take({ uses, item: undefined, ...call });
     }
     const why =
       `is inside the step ${JSON.stringify(call.outer.name)}, so it can have neither retry ` +
@@ -338,7 +339,7 @@ export class Steps {
       if (!isInStep) underWay = this.errors.stepBegins(name, call.listeners);
       call.item = underWay?.item;
       const position = kept && (isStored ? kept.position : Infinity);
-      const visit = { ...use, position, isInStep, comesAgain: uses.kept.has(turn + 1) };
+      const visit = { position, isInStep, comesAgain: uses.kept.has(turn + 1), ...use };
       const noted = this.#parts.host.checkpoints.before(visit);
       if (noted !== undefined) await noted;
       if (!isInStep && !this.mayBegin) return await this.unwinding.unlessEnded(name);
