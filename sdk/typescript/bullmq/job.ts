@@ -376,7 +376,10 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   const isAnew = stored.error === null && finishedAt === null && last?.outcome !== "interrupted";
   if (isAnew) Reflect.deleteProperty(job, "failedReason");
   if (stateOf(stored) === "delayed") {
-    job.delay = Date.parse(stored.runAt) - Date.parse(last?.finishedAt ?? stored.createdAt);
+    const delay = Date.parse(stored.runAt) - Date.parse(last?.finishedAt ?? stored.createdAt);
+    // A node counts the delay from a moment before it creates the job.
+    const { delay: asked = 0 } = job.opts;
+    job.delay = last === undefined && delay <= asked && asked - delay < 1_000 ? asked : delay;
   }
   if (startedAt !== null && (isRunning || !isAnew)) job.processedOn = Date.parse(startedAt);
   if (finishedAt !== null) job.finishedOn = Date.parse(finishedAt);
