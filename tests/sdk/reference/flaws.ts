@@ -13,7 +13,7 @@ import {
 } from "./program.ts";
 
 /** Its flaw is one of those that docs/reference/strict.md lists as looking like correct code. */
-export function mayGoUnnoticed({ flaw, body }: Program): boolean {
+export function mayGoUnnoticed({ flaw, body, isStrict }: Program): boolean {
   switch (flaw) {
     case undefined:
     case "a missing key":
@@ -21,7 +21,7 @@ export function mayGoUnnoticed({ flaw, body }: Program): boolean {
     case "patched after a checkpoint":
       return false;
     case "an edit without patched":
-      return mayHideEdit(body);
+      return mayHideEdit(body) || !isStrict && addsWait(body);
     default:
       // That holds for any decision: its worker may die before anything of its way is stored.
       return true;
@@ -57,6 +57,11 @@ export function groundOf(one: Statement): Ground | undefined {
       return one.losers.some(mayTakeSignal) ? "lost signal" : undefined;
     }
   }
+}
+
+/** The frozen guesses may miss that in a job whose worker has died before its first suspension. */
+function addsWait(body: Block): boolean {
+  return has(body.find((one) => one.op === "edit")!.yes, "call", "each", "sleep");
 }
 
 function mayHideEdit(body: Block): boolean {
