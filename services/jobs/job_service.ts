@@ -57,7 +57,8 @@ import { reserveChange } from "./reserve_quota.ts";
 import { type FailureGroups, type FailureQuery, Failures } from "./find/failures.ts";
 import { findJobs } from "./find/find_jobs.ts";
 import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.ts";
-import { type OrderedSubmissionDeps, OrderedSubmissions } from "./submit/ordered_submissions.ts";
+import type { SubmissionDeps } from "./submit/needs.ts";
+import { OrderedSubmissions } from "./submit/ordered_submissions.ts";
 import type {
   JobPage,
   JobService,
@@ -79,7 +80,7 @@ import { refusalOfUndoneChild } from "./undone_child.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 
 /** What the service needs of the node. */
-export interface JobServiceDeps extends OrderedSubmissionDeps {
+export interface JobServiceDeps extends SubmissionDeps {
   readonly system: ActorSystem;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];

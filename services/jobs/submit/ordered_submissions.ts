@@ -44,12 +44,9 @@ const JOIN_ANYWAY_AFTER_MS = 30_000;
 const JOIN_MS_MAX = 8_000;
 const JOIN_PAUSE_MS = 100;
 
-/** What ordered submissions need of the node. */
-export type OrderedSubmissionDeps = SubmissionDeps;
-
 /** A submission that waits for its round. */
 interface Request {
-  readonly deps: OrderedSubmissionDeps;
+  readonly deps: SubmissionDeps;
   readonly spec: JobSpec;
   readonly naming: JobNaming;
   readonly answer: PromiseWithResolvers<SubmitOutcome>;
@@ -70,7 +67,7 @@ export class OrderedSubmissions {
 
   /** As `JobService.submitAll`; a job of an ordered key also takes its place (submit.OS1). */
   submitAll(
-    deps: OrderedSubmissionDeps,
+    deps: SubmissionDeps,
     submissions: readonly Submission[],
     answer: SubmitAnswer,
   ): void {
@@ -82,7 +79,7 @@ export class OrderedSubmissions {
     layer(step, new UnorderedSubmissions(deps).submitAll)(submissions, answer);
   }
 
-  #enqueue(deps: OrderedSubmissionDeps, { spec, naming }: Submission): Promise<SubmitOutcome> {
+  #enqueue(deps: SubmissionDeps, { spec, naming }: Submission): Promise<SubmitOutcome> {
     const key = keyIdOf(spec);
     if (this.#failures.has(key)) return Promise.reject(this.#failures.get(key));
     const request = { deps, spec, naming, answer: withResolvers<SubmitOutcome>() };

@@ -10,13 +10,14 @@ import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/re
 import { actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
-import { type OrderedSubmissionDeps, OrderedSubmissions } from "./ordered_submissions.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** What relays need of the node. */
-export interface RelayDeps extends Omit<OrderedSubmissionDeps, "ids"> {
-  readonly system: OrderedSubmissionDeps["system"] & Pick<ActorSystem, "append">;
+export interface RelayDeps extends Omit<SubmissionDeps, "ids"> {
+  readonly system: SubmissionDeps["system"] & Pick<ActorSystem, "append">;
 }
 
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
