@@ -15,6 +15,16 @@ async function warningsOf(scene: Scene, id: string): Promise<string> {
   return (await scene.log(id)).filter((line) => line.startsWith("ReplayWarning: ")).join("\n");
 }
 
+/** A job's last lines may be stored after its end, if its shard moves or the store is away just then. */
+async function warns(scene: Scene, id: string, wanted: RegExp): Promise<void> {
+  const { attempts } = await scene.ends(id);
+  let warnings = "";
+  await until(
+    async () => wanted.test(warnings = await warningsOf(scene, id)),
+    () => `a warning ${wanted} in ${JSON.stringify({ warnings, attempts })}`,
+  );
+}
+
 export async function saidUpTo(worker: Program, id: string, last: string): Promise<string[]> {
   await worker.says(id, last);
   return worker.said(id).map(({ text }) => text);
@@ -26,7 +36,7 @@ export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Prom
     await Promise.all(
       [[...charge, sleep(1)], [sleep(1), ...charge, FAIL_FIRST]].map(async (rest) => {
         const id = await scene.script([CONTEXT, step("load"), ...rest, say("end")]);
-        assert.match(await warningsOf(scene, id), /"load" got a result that was stored before/);
+        await warns(scene, id, /"load" got a result that was stored before/);
         assert.deepEqual(await saidUpTo(worker, id, "end"), ["charge", "end"]);
       }),
     );
@@ -35,7 +45,7 @@ export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Prom
   async "a loop with one name goes back to its start, and says so"(scene, worker) {
     const first = [fresh(step("send", say("ann"))), fresh(CHECKPOINT)];
     const id = await scene.script([CONTEXT, ...first, step("send", FAIL_FIRST, say("bob"))]);
-    assert.match(await warningsOf(scene, id), /"send" seems to be in a loop/);
+    await warns(scene, id, /"send" seems to be in a loop/);
     assert.deepEqual(await saidUpTo(worker, id, "bob"), ["ann", "bob"]);
   },
 
@@ -50,7 +60,7 @@ export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Prom
   ) {
     for (const name of ["removed", "removed", "also removed"]) {
       const id = await scene.script([{ ...step(name), attempt: 1 }, FAIL_FIRST]);
-      assert.match(await warningsOf(scene, id), /removed" is stored, but the replay never came/);
+      await warns(scene, id, /removed" is stored, but the replay never came/);
     }
     await until(() => worker.errors.includes("also removed"), () => worker.errors);
     assert.equal(worker.errors.match(/ReplayWarning: the step \\?"removed/g)?.length, 1);
@@ -63,7 +73,7 @@ export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Prom
     const added = [{ ...sleep(1), attempt: 2 }, step("a"), sleep(1), FAIL_FIRST];
     const inserted = [{ ...step("new"), attempt: 2 }, step("a"), FAIL_FIRST];
     await Promise.all([removed, added, inserted].map(async (actions) => {
-      assert.match(await warningsOf(scene, await scene.script(actions)), /comes later than when/);
+      await warns(scene, await scene.script(actions), /comes later than when/);
     }));
   },
 
