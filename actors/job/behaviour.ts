@@ -280,6 +280,9 @@ function receive(
     case "hurry":
       return hurry(job, context, message.atMs);
     case "supersede":
+      if (message.ifKey !== undefined && message.ifKey !== job.spec.uniqueKey) {
+        return refused(job, "it doesn't have that unique key");
+      }
       return supersede(job, message.spec, context);
     case "update":
       return update(job, message.changes, context);

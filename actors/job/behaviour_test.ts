@@ -487,3 +487,12 @@ Deno.test("jobBehaviour() decodes what it encodes for every sequence of messages
     });
   }));
 });
+
+Deno.test("a replacement by unique key leaves alone another job that has got its id", () => {
+  const message = { kind: "supersede", spec: specOf(), ifKey: "post-7" } as const;
+  const replies = ["post-7", "post-8", undefined].map((uniqueKey) => {
+    const job = newJob({ ...specOf(), ...(uniqueKey && { uniqueKey }) }, NOW_MS);
+    return behaviour.receive(job, message, contextOf()).reply?.kind;
+  });
+  assert.deepEqual(replies, ["done", "refused", "refused"]);
+});

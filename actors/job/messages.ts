@@ -197,7 +197,12 @@ type JobOrder =
   /** The same for one of many, at `atMs` at the latest. It ends no sleep but a step's backoff. */
   | Signed & { readonly kind: "hurry"; readonly atMs?: number }
   /** A later submission with the same key replaces the spec. */
-  | { readonly kind: "supersede"; readonly spec: JobSpec };
+  | {
+    readonly kind: "supersede";
+    readonly spec: JobSpec;
+    /** The unique key that the job must have: an id of the user's own may have gone to another job. */
+    readonly ifKey?: string;
+  };
 
 /** The terms of a `retry`. */
 export type RetryWish = Omit<Extract<JobMessage, { readonly kind: "retry" }>, "kind">;

@@ -190,7 +190,7 @@ function admittedRecord(
 /** The holder's job gets the spec, unless it has started meanwhile. */
 async function merge(
   { system, clock, queues }: SubmissionDeps,
-  { gate, spec, onBehalfOf }: DedupSubmission,
+  { gate, spec, hash, onBehalfOf }: DedupSubmission,
   { found, dueAtMs }: { readonly found: SharedKeyState; readonly dueAtMs: number },
 ): Promise<SubmitAttempt> {
   if (found.holder === null) return "outrun";
@@ -204,7 +204,8 @@ async function merge(
     runAtMs: dueAtMs,
     ...(isOverdue && expiry && "afterMs" in expiry && { expiry: { atMs: nowMs + expiry.afterMs } }),
   };
-  const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf });
+  const condition = !found.holder.jobId.startsWith(`${hash}@`) && { ifKey: gate.key };
+  const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf, ...condition });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";
   const record = recordOf(outcome.snapshot, { nowMs: clock.wallMs(), queues });
