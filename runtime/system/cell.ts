@@ -403,6 +403,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       // Another write came since, perhaps over this one: a user's request must not be carried out twice.
       const unsure = (snapshot?.version ?? 0) > expectedVersion + 1;
       if (unsure && envelope.lane === "user") envelope.settle({ kind: "unknown" });
+      // This write may be why the actor is gone. In the mailbox it could get `busy`, which says that nothing was done.
+      else if (!snapshot && envelope.lane === "user") envelope.settle({ kind: "missing" });
       else this.#mailbox.putBack(envelope);
       if (this.#retiring) return this.drop();
       this.#status = "loading";

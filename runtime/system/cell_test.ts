@@ -190,12 +190,15 @@ Deno.test("an unknown outcome that another write has replaced stays unknown; sys
 });
 
 Deno.test("an unknown outcome of an actor that is gone ends as missing (system.C1, system.C3)", () => {
-  const { send, answer, loaded, settled, repairs } = setup();
-  send(ADD);
-  loaded();
-  answer(fault("timeout"));
-  repairs[0]!(undefined);
-  assert.deepEqual(settled, ["add missing"]);
+  for (const isRetiring of [false, true]) {
+    const { cell, send, answer, loaded, settled, repairs } = setup();
+    send(ADD);
+    loaded();
+    answer(fault("timeout"));
+    if (isRetiring) cell.retire();
+    repairs[0]!(undefined);
+    assert.deepEqual(settled, ["add missing"]);
+  }
 });
 
 Deno.test("a conflict reads again and handles the message on the committed state", () => {
