@@ -2,7 +2,7 @@
  * Keys: the promises about unique, debounced and throttled jobs, checked by their commits and the answers to
  * submitters.
  *
- * Intuition: ids of jobs with the same key are equal up to their `@`; the answers tell which key that is.
+ * Intuition: ids of jobs with the same key begin with its hash; the answers tell which key that is.
  * @module
  */
 import type { DedupRule } from "../../actors/unique/spec.ts";
@@ -10,8 +10,8 @@ import type { Commit } from "../record/events.ts";
 import type { Ledger } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";
 
-/** A job of a key: `<hash>@<id>`. */
-const KEYED = /^([udt][A-Za-z0-9_-]{43})@/;
+/** A job of a key: `<hash>@<id>`, or `<hash>.<number>` if the client has chosen its id. */
+const KEYED = /^([udt][A-Za-z0-9_-]{43})[@.]/;
 
 /** unique.Q1, unique.Q4. */
 export const unique: Checker = {
@@ -82,7 +82,7 @@ export const covered: Checker = {
       atRest: () => {
         for (const { hash, gate, sentAtMs } of taken) {
           const ran = [...ledger.jobs.values()].some(({ id, attempts }) =>
-            id.startsWith(`${hash}@`) &&
+            KEYED.exec(id)?.[1] === hash &&
             [...attempts.values()].some(({ begunAtMs }) => begunAtMs.some((ms) => ms >= sentAtMs))
           );
           if (!ran) fail(null, `${gate.key}: nothing ran after the submission at ${sentAtMs} ms`);
@@ -95,6 +95,6 @@ export const covered: Checker = {
 /** The latest commit of each job of a key. */
 function jobsOf(ledger: Ledger, hash: string): Commit[] {
   return [...ledger.jobs.values()].flatMap(({ id, commits }) =>
-    id.startsWith(`${hash}@`) ? commits.slice(-1) : []
+    KEYED.exec(id)?.[1] === hash ? commits.slice(-1) : []
   );
 }

@@ -42,6 +42,8 @@ export const transitions: Checker = {
           before.job.waiting === "key" && after.job.waiting === null ||
           before.job.turn?.isHeld === true && after.job.turn?.isHeld === false ||
           !isDeepStrictEqual(before.job.waits, after.job.waits) ||
+          // A new owner commits it as it is, if it has no group of failures.
+          state === "retrying" && isDeepStrictEqual(before.job, after.job) ||
           after.job.purged === true && FINAL.includes(state));
       // A child that is retried with its parent before it has started (waits.W12).
       const keepsTime = state === "cancelled" && after.job.state === "scheduled" && isChildId(id) &&

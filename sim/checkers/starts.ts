@@ -19,9 +19,12 @@ export const noEarlyStart: Checker = {
         event.kind === "moved" && event.before && !event.before.job.running &&
         event.after.job.running
       ) {
-        const { runAtMs } = event.before.job;
+        const { runAtMs, createdAtMs } = event.before.job;
         // The clock may have jumped back since the decision: it was right if the time had ever come.
-        const earlyMs = runAtMs - ARM_AHEAD_MS - wall.latestSince(event.before.atMs);
+        // A start in the commit that stores its job was decided before that commit.
+        const decidedMs = event.before.atMs === event.after.atMs ? createdAtMs : 0;
+        const latestMs = Math.max(decidedMs, wall.latestSince(event.before.atMs));
+        const earlyMs = runAtMs - ARM_AHEAD_MS - latestMs;
         if (earlyMs > 0) fail(event.id, `its start was committed ${earlyMs} ms too early`);
         if (event.after.job.running.startedAtMs < runAtMs) {
           fail(event.id, "recorded as started early");

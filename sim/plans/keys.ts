@@ -10,6 +10,8 @@ export interface PlannedKeyed {
   readonly atMs: number;
   readonly gate: DedupRule;
   readonly name: string;
+  /** Its job has an id of its own; only with a unique key. */
+  readonly hasId: boolean;
 }
 
 /** Handlers of short and of long runs, one that fails and one that dies. */
@@ -29,7 +31,7 @@ export function keyPlanOf(
     const bursts = Array.from({ length: 4 }, () => random.int(0, Math.floor(healAtMs * 0.8)));
     return Array.from({ length: random.int(8, 24) }, (): PlannedKeyed => {
       const atMs = random.pick(bursts) + random.int(0, BURST_MS);
-      return { atMs, gate, name };
+      return { atMs, gate, name, hasId: gate.mode === "unique" && atMs % 3 === 0 };
     });
   }).flat();
 }

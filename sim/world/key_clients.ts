@@ -3,7 +3,9 @@
  * @module
  */
 import { type JobSpec, RETRY_DEFAULT, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
-import { submitDeduplicated } from "../../services/jobs/submit/deduplicated_submission.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
+import { submitOne } from "../../services/jobs/submit/lists.ts";
+import { UnorderedSubmissions } from "../../services/jobs/submit/submission.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -34,7 +36,7 @@ export class KeyClients {
   }
 
   /** Submits once; a lost request is not repeated. */
-  submit({ gate, name }: PlannedKeyed): void {
+  submit({ gate, name, hasId }: PlannedKeyed): void {
     const { next, time, observe } = this.options;
     const { process, wall } = next();
     const sentAtMs = time.nowMs;
@@ -49,11 +51,14 @@ export class KeyClients {
         queues: new QueueSettingsCache(),
       };
       try {
-        const outcome = await submitDeduplicated(
-          deps,
-          specOf({ name, payload }, wall.nowMs()),
-          gate,
-        );
+        const outcome = await submitOne(new UnorderedSubmissions(deps), {
+          spec: specOf({ name, payload }, wall.nowMs()),
+          naming: {
+            kind: "gated",
+            gate,
+            ...(hasId && { id: `${sharedKeyHash(gate)}.${payload}` }),
+          },
+        });
         if (process.life.dead) return;
         const id = "record" in outcome ? outcome.record.id : null;
         observe({ kind: "keyed", gate, sentAtMs, payload, outcome: outcome.kind, job: id });
