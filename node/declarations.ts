@@ -123,9 +123,10 @@ export class NodeDeclarations {
 
   #declarers(): Declarer[] {
     const workers = this.#options.registry.all()
-      .map(({ worker: { handlers, key }, connectedAtMs }) => ({
+      .map(({ worker: { handlers, key, queues }, connectedAtMs }) => ({
         handlers,
         key,
+        queues,
         sinceMs: connectedAtMs,
       }));
     return [this.#own, ...this.#peers?.all() ?? [], ...workers];

@@ -101,15 +101,26 @@ export function decide(
   };
 }
 
+/** A version that nodes or workers have now. */
+export interface ServedVersion extends Version {
+  /** The queues that they take jobs from; null: all. */
+  readonly serves: ReadonlySet<string> | null;
+}
+
 /** A declaration in force, and whether its handler exists anywhere now. */
 export interface Standing extends Pick<Declaration, "namespaces" | "queue" | "createdAtMs"> {
   readonly isLive: boolean;
   readonly options?: DefaultOptions | undefined;
+  /** The one in force comes first. */
+  readonly served?: readonly ServedVersion[];
 }
 
-export function standingOf(declaration: Declaration, isLive: boolean): Standing {
-  const { namespaces, queue, createdAtMs, options, optionsVersion, version } = declaration;
-  return { namespaces, queue, createdAtMs, isLive, ...(optionsVersion === version && { options }) };
+export function standingOf(declaration: Declaration, live: readonly ServedVersion[]): Standing {
+  const { namespaces, queue, createdAtMs, optionsVersion, version } = declaration;
+  const options = optionsVersion === version ? declaration.options : undefined;
+  const rank = (one: Version) => Number(one.version !== version);
+  const served = live.toSorted((one, other) => rank(one) - rank(other));
+  return { namespaces, queue, createdAtMs, isLive: live.length > 0, options, served };
 }
 
 /**
@@ -126,7 +137,15 @@ export function declaredOptions(
     if (!covers(one.namespaces, queue)) continue;
     if (!best || (rank(one) - rank(best) || one.createdAtMs - best.createdAtMs) < 0) best = one;
   }
-  return best?.options;
+  return best && optionsIn(best, queue);
+}
+
+/** Workers of different queues may use one name for different jobs, so a queue gets the options of those that serve it. */
+function optionsIn(standing: Standing, queue: string): DefaultOptions | undefined {
+  if (standing.queue === queue) return standing.options;
+  const serving = standing.served?.find(({ serves }) => serves?.has(queue) ?? true);
+  if (serving !== undefined) return serving.options;
+  return standing.queue === null ? standing.options : undefined;
 }
 
 /**

@@ -73,7 +73,7 @@ Deno.test("a team's job options apply only in its queues, and those of a handler
 Deno.test("job options go with their version, also if an older node has changed that", () => {
   const options = { priority: 1 };
   const stored = decide(FIRST, { live: [{ version: "a", queue: null, options }] }, 5);
-  assert.equal(standingOf(stored, false).options, options);
-  assert.equal(standingOf(seen(stored, ["b"]), false).options, undefined);
-  assert.equal(standingOf({ ...stored, version: "b" }, false).options, undefined);
+  assert.equal(standingOf(stored, []).options, options);
+  assert.equal(standingOf(seen(stored, ["b"]), []).options, undefined);
+  assert.equal(standingOf({ ...stored, version: "b" }, []).options, undefined);
 });

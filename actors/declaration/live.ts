@@ -3,7 +3,7 @@
  * @module
  */
 import { fingerprint } from "../alert/ids.ts";
-import { NOTHING_DECLARED, type Owner, ownerKey, type Version } from "./declaration.ts";
+import { NOTHING_DECLARED, type Owner, ownerKey, type ServedVersion } from "./declaration.ts";
 import { scheduleList, type WorkerHandler, type WorkerKey } from "./worker_handler.ts";
 
 const VERSION_CHARS = 12;
@@ -20,11 +20,17 @@ export interface Declarer {
   readonly sinceMs: number;
   /** Absent for a node. */
   readonly key?: WorkerKey;
+  /** The queues that it takes jobs from; null or absent: all. */
+  readonly queues?: readonly string[] | null;
 }
 
 /** A version, with the handler of the declarer that has had it longest. */
-export interface LiveVersion extends Version, Omit<Declarer, "handlers"> {
+export interface LiveVersion extends ServedVersion, Pick<Declarer, "sinceMs" | "key"> {
   readonly handler: DeclaringHandler;
+}
+
+interface GatheredVersion extends LiveVersion {
+  serves: Set<string> | null;
 }
 
 export interface LiveDeclaration extends Owner {
@@ -40,8 +46,12 @@ export function liveDeclarations(declarers: readonly Declarer[]): Map<string, Li
   const ofNodes = new Set(
     declarers.flatMap(({ key, handlers }) => key ? [] : handlers.map(({ name }) => name)),
   );
-  const live = new Map<string, Owner & { readonly versions: LiveVersion[] }>();
-  for (const { handlers, ...declarer } of declarers.toSorted((a, b) => a.sinceMs - b.sinceMs)) {
+  const live = new Map<string, Owner & { readonly versions: GatheredVersion[] }>();
+  for (
+    const { handlers, queues = null, ...declarer } of declarers.toSorted((a, b) =>
+      a.sinceMs - b.sinceMs
+    )
+  ) {
     const namespaces = declarer.key?.namespaces?.toSorted() ?? null;
     for (const handler of handlers) {
       if (declarer.key !== undefined && ofNodes.has(handler.name)) continue;
@@ -49,9 +59,14 @@ export function liveDeclarations(declarers: readonly Declarer[]): Map<string, Li
       const entry = live.get(ownerKey(owner)) ?? { ...owner, versions: [] };
       live.set(ownerKey(owner), entry);
       const version = versionOf(handler, declarer.key);
-      if (entry.versions.some((one) => one.version === version)) continue;
-      const { queue = null, options } = handler;
-      entry.versions.unshift({ ...declarer, handler, version, queue, ...(options && { options }) });
+      let known = entry.versions.find((one) => one.version === version);
+      if (known === undefined) {
+        const { queue = null, options } = handler;
+        known = { ...declarer, handler, version, queue, options, serves: new Set() };
+        entry.versions.unshift(known);
+      }
+      if (queues === null) known.serves = null;
+      else for (const queue of queues) known.serves?.add(queue);
     }
   }
   return live;

@@ -173,13 +173,13 @@ export class Declarations {
     const byHandler = new Map<string, Standing[]>();
     const bySchedule = new Map<string, Owner[]>();
     for (const [key, stored] of this.#stored) {
-      if (!live.has(key)) append(byHandler, stored.handler, standingOf(stored, false));
+      if (!live.has(key)) append(byHandler, stored.handler, standingOf(stored, []));
     }
     for (const [key, one] of live) {
       const sinceMs = one.versions.at(-1)?.sinceMs ?? 0;
       const before = this.#stored.get(key) ?? firstDeclaration(one, sinceMs);
       const after = decide(before, { live: one.versions }, sinceMs);
-      append(byHandler, one.handler, standingOf(after, true));
+      append(byHandler, one.handler, standingOf(after, one.versions));
       const ids = one.versions.flatMap(({ handler }) => declaredScheduleIds(handler));
       for (const id of new Set(ids)) append(bySchedule, id, one);
     }
