@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/url"
@@ -196,4 +197,14 @@ func TestRevokeIsRepeatedAfterALostAnswer(t *testing.T) {
 	job := must(JobType[string, any]{Name: "mail"}.Submit(t.Context(), client, "", nil))
 	equal(t, must(job.Revoke(t.Context())).State, StateCancelled)
 	equal(t, api.requests[2].Method+" "+api.requests[2].URL.Path, "POST /api/job/j/revoke")
+}
+
+func TestSignalLogsTheWarningsOfTheNode(t *testing.T) {
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	client, _ := scripted(`202 {"id":"j"}`, `202 {"id":"j","warnings":["it names no key"]}`)
+	job := JobType[int, any]{Name: "order"}
+	equal(t, must(job.Submit(t.Context(), client, 1, nil)).Signal(t.Context(), "approval", true, nil), nil)
+	equal(t, strings.Contains(logged.String(), "accepted, but it names no key job=j"), true)
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"time"
@@ -22,6 +23,7 @@ type SignalOptions struct {
 }
 
 // Signal sends the job a signal for [WaitFor], and returns once that is durable. options may be nil.
+// Warnings about possible mistakes go to [slog.Default].
 func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, options *SignalOptions) error {
 	jobPath, err := pathOf("job", h.ID)
 	if err != nil {
@@ -45,7 +47,11 @@ func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, option
 	if req.body, err = encodeValue(body); err != nil {
 		return fmt.Errorf("orrery: the body of the signal %q can't be sent as JSON: %w", name, err)
 	}
-	_, err = h.client.send(ctx, req, nil)
+	res, err := h.client.send(ctx, req, nil)
+	accepted, _ := decode[Accepted](res.body) // The signal is durable, whatever the answer says.
+	for _, warning := range accepted.Warnings {
+		slog.WarnContext(ctx, "orrery: the signal was accepted, but "+warning, "job", h.ID)
+	}
 	return err
 }
 

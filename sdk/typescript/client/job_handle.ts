@@ -156,7 +156,14 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   ): Promise<void> {
     const path = withQuery(`${this.#path}/signal/${segment(signalName(name))}`, { key });
     const headers = { "idempotency-key": idempotencyKey };
-    await this.#requester.send({ method: "POST", path, json: body, headers, signal });
+    const answer = await this.#requester.send<
+      { readonly warnings?: readonly string[] } | undefined
+    >(
+      { method: "POST", path, json: body, headers, signal },
+    );
+    for (const warning of answer.body?.warnings ?? []) {
+      console.warn(`orrery: the signal for job ${this.id} was accepted, but ${warning}`);
+    }
   }
 
   /** Runs a scheduled or retrying job now. */
