@@ -19,6 +19,7 @@ import { builtins } from "./builtin/builtins.ts";
 import { ProcessReaper } from "./builtin/process_reaper.ts";
 import { neverBegan, stoppedBefore } from "../handler/attempt/outcomes.ts";
 import { type InlineRun, InlineRunner } from "../handler/inline_runner.ts";
+import { logLateCall } from "./handler_log.ts";
 import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
 import { maxAttemptsOf } from "../actors/job/retry_policy.ts";
@@ -91,7 +92,12 @@ class NodeExecutor implements Executor {
     this.#reaper = new ProcessReaper({ clock: env.clock });
     this.#builtins = builtins(options, { clock: env.clock, reaper: this.#reaper });
     this.#builtinInfos = Array.from(this.#builtins.keys(), builtinInfo);
-    this.#inline = new InlineRunner({ reports: heard, clock: env.clock, spans: env.spans });
+    this.#inline = new InlineRunner({
+      reports: heard,
+      clock: env.clock,
+      spans: env.spans,
+      onLateCall: (call) => logLateCall(env.log, call),
+    });
     const { sandboxes, dedicatedSandboxes, heapMiB } = options;
     const pool = new Pools({
       reports: heard,

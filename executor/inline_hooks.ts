@@ -5,7 +5,7 @@
  */
 import { reportOf } from "../handler/attempt/error_report.ts";
 import { FileHooks } from "./file_hooks.ts";
-import { logHookFailure } from "./hook_log.ts";
+import { logHookFailure } from "./handler_log.ts";
 import type { InlineModule, InlineModules } from "./modules/inline_modules.ts";
 import type { ExecutorEnv } from "./options.ts";
 

@@ -23,6 +23,7 @@ import type { CodeSpans } from "./attempt/spans.ts";
 import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
 import type { HandlerContext } from "./define.ts";
 import { Neighbours } from "./replay/patience.ts";
+import { type LateCall, LateCalls } from "./waits/late_calls.ts";
 import { endOf, GRACE_MS, interrupted, stopped, type StopReason } from "./attempt/outcomes.ts";
 import {
   type AttemptKey,
@@ -95,18 +96,21 @@ export class InlineRunner {
   readonly #spans: CodeSpans | undefined;
   readonly #stopwatch = new Stopwatch(() => this.#clock.monotonicMs());
   readonly #neighbours = new Neighbours();
+  readonly #lateCalls: LateCalls | undefined;
   readonly #attempts = new ChurnMap<string, InlineAttempt>();
   /** The async context in which the runner was made. A caller's may be that of another job. */
   readonly #root = new AsyncResource("OrreryRunner");
 
   constructor(
-    { reports, clock, spans }: {
+    { reports, clock, spans, onLateCall }: {
       readonly reports: ReportsWithSubmit;
       readonly clock: Clock;
       /** Absent: tracing is off. */
       readonly spans?: CodeSpans | undefined;
+      readonly onLateCall?: (call: LateCall) => void;
     },
   ) {
+    this.#lateCalls = onLateCall && new LateCalls(onLateCall);
     this.#reports = reports;
     this.#clock = clock;
     this.#spans = spans;
@@ -227,6 +231,7 @@ export class InlineRunner {
       retry,
       sha256,
       neighbours: this.#neighbours,
+      lateCalls: this.#lateCalls,
       now: () => this.#clock.wallMs(),
       after: (ms, run) => {
         const timer = this.#clock.after(ms, run);

@@ -136,7 +136,7 @@ export class SandboxLink {
   }
 
   #hearLife(event: LifeEvent): void {
-    if (event.kind === "hook-failed") this.#listener.told(event);
+    if (event.kind === "hook-failed" || event.kind === "late-call") this.#listener.told(event);
     else if (event.kind === "stopped") this.terminate();
     else if (event.kind === "has-stop-hook") {
       this.#stopUrl ??= event.url;

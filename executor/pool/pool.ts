@@ -13,7 +13,7 @@ import type { LogLine } from "../options.ts";
 import type { SandboxNeed, StartingJob } from "../../actors/job/attempt/attempt.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PlacedOrder, PoolEffect, PoolEvent } from "./events.ts";
-import { logHookFailure } from "../hook_log.ts";
+import { logHookFailure, logLateCall } from "../handler_log.ts";
 import { HostProcess } from "./host_process.ts";
 import type { Project } from "../project/project.ts";
 import type { Profile } from "./protocol.ts";
@@ -260,7 +260,10 @@ export class Pool {
       listener: {
         up: () => this.#step({ kind: "host-up", host }),
         reported: (batch) => {
-          for (const event of batch) if (event.kind === "hook-failed") logHookFailure(log, event);
+          for (const event of batch) {
+            if (event.kind === "hook-failed") logHookFailure(log, event);
+            else if (event.kind === "late-call") logLateCall(log, event);
+          }
           this.#step({ kind: "host-said", host, batch });
         },
         down: (exit) => {

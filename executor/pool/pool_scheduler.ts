@@ -297,6 +297,7 @@ export class PoolScheduler {
       case "pong":
       case "has-stop-hook":
       case "hook-failed":
+      case "late-call":
       case "describing":
       case "described":
       case "describe-ended":

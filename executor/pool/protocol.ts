@@ -11,6 +11,7 @@
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
 import type { StopReason } from "../../handler/attempt/outcomes.ts";
+import type { LateCall } from "../../handler/waits/late_calls.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
@@ -175,7 +176,10 @@ export type HostEvent =
   /** A sandbox has an `onStop`, so the host must be given time to end. */
   | { readonly kind: "has-stop-hook" }
   | HookFailure
+  | LateCallEvent
   | { readonly kind: "pong" };
+
+export type LateCallEvent = LateCall & { readonly kind: "late-call" };
 
 /** A hook of the handler file at `url` has thrown, or has not ended in time. */
 export interface HookFailure {

@@ -15,7 +15,7 @@ import { BEAT_EVERY_MS, ClaimTable } from "../pool/claims.ts";
 import { LastLines } from "../pool/last_lines.ts";
 import { definitionOf, fileExports } from "../catalog/file_exports.ts";
 import type { HookedFile, Starter } from "../file_hooks.ts";
-import type { Profile } from "../pool/protocol.ts";
+import type { LateCallEvent, Profile } from "../pool/protocol.ts";
 import { type FileImport, importFile, useCompiled } from "../modules/compiled_modules.ts";
 import { softenEnvironment } from "./environment.ts";
 import { hostPort } from "./host_port.ts";
@@ -46,7 +46,11 @@ export interface BootMessage {
 }
 
 /** What a sandbox tells its host apart from attempts. `stopped` answers the host's second message, `stop`. */
-export type LifeEvent = { readonly kind: "up" } | { readonly kind: "stopped" } | HookEvent;
+export type LifeEvent =
+  | { readonly kind: "up" }
+  | { readonly kind: "stopped" }
+  | HookEvent
+  | LateCallEvent;
 
 /** Serves the handlers of `files`. */
 export function boot(files: readonly FileImport[]): void {
@@ -55,7 +59,7 @@ export function boot(files: readonly FileImport[]): void {
   const hooks = new SandboxHooks(post);
   scope.addEventListener("message", ({ data }) => {
     if (data === "stop") void hooks.stop().then(() => post({ kind: "stopped" }));
-    else void start(data, { files, hooks }).then(() => post({ kind: "up" }));
+    else void start(data, { files, hooks, post }).then(() => post({ kind: "up" }));
   });
 }
 
@@ -70,14 +74,24 @@ interface DedicatedScope {
 
 async function start(
   message: BootMessage,
-  { files, hooks }: { readonly files: readonly FileImport[]; readonly hooks: SandboxHooks },
+  { files, hooks, post }: {
+    readonly files: readonly FileImport[];
+    readonly hooks: SandboxHooks;
+    readonly post: (event: LifeEvent) => void;
+  },
 ) {
   const { port, memory, lastLines, code, modules, variables } = message;
   const { setImmediate } = globalThis;
   const handlers = new Map<string, LoadedHandler>();
   const table = new ClaimTable(memory);
   const outbox = new ReportBuffer((flush) => setImmediate(flush), new LastLines(lastLines));
-  const runner = new Runner({ table, handlers, reports: outbox, spans: codeSpans() });
+  const runner = new Runner({
+    table,
+    handlers,
+    reports: outbox,
+    spans: codeSpans(),
+    onLateCall: (call) => post({ kind: "late-call", ...call }),
+  });
   const isBusy = () => runner.load > 0;
   const historyPassed = returnMemoryWhenIdle({ worked: () => runner.begun, isBusy });
   const serve = hostPort(port, { runner, outbox, historyPassed, wake: heartbeat(table, isBusy) });

@@ -24,6 +24,7 @@ import { type BigIntChoice, parseForeignJson } from "../../handler/attempt/bigin
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
 import { Neighbours } from "../../handler/replay/patience.ts";
+import { type LateCall, LateCalls } from "../../handler/waits/late_calls.ts";
 import { comesFromEnd } from "../../handler/steps/ended.ts";
 import { decodedUrl } from "../stack_url.ts";
 import type { HandlerContext, RetryWithClasses, Unwind } from "../../handler/define.ts";
@@ -94,6 +95,7 @@ export interface RunnerParts {
   readonly reports: ReportBuffer;
   /** Absent: tracing is off. */
   readonly spans?: CodeSpans | undefined;
+  readonly onLateCall?: (call: LateCall) => void;
 }
 
 /** Runs the attempts of one sandbox. */
@@ -106,11 +108,13 @@ export class Runner {
   /** By slot. Entries are overwritten: deleting would keep ended attempts in memory (churn_map.ts). */
   readonly #live = new Map<number, LiveAttempt | undefined>();
   readonly #neighbours = new Neighbours();
+  readonly #lateCalls: LateCalls | undefined;
   #load = 0;
   #begun = 0;
   readonly #context = new AsyncStorage<LiveAttempt>();
 
-  constructor({ table, handlers, reports: outbox, spans }: RunnerParts) {
+  constructor({ table, handlers, reports: outbox, spans, onLateCall }: RunnerParts) {
+    this.#lateCalls = onLateCall && new LateCalls(onLateCall);
     this.#table = table;
     this.#handlers = handlers;
     this.#reports = outbox;
@@ -238,6 +242,7 @@ export class Runner {
       unwind,
       retry,
       neighbours: this.#neighbours,
+      lateCalls: this.#lateCalls,
       sink: {
         progress: (percent) => attempt.over || outbox.progress(attempt, percent),
         news: (news) => attempt.over || outbox.news(attempt, news),

@@ -261,11 +261,21 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: sink.wait,
       end: (outcome) => {
         this.#logSubmitted(outcome);
+        this.#watchLateCalls(outcome);
         sink.end(outcome);
       },
       fail: (outcome) => this.endWith(this.#fate ?? outcome),
       fate: () => this.#fate,
     });
+  }
+
+  /** A handler that unwinds may rightly call further steps, in `catch` or `finally`. */
+  #watchLateCalls(outcome: AttemptOutcome): void {
+    const { lateCalls, unwind } = this.#parts;
+    if (outcome.kind !== "interrupted" || !outcome.waits || unwind === "always") return;
+    const { jobId, name: handler } = this.#facts;
+    this.steps.deliveries.onLateCall = (name) =>
+      lateCalls?.note({ jobId, handler, name }, this.#nowMs());
   }
 
   /** A job may be waiting for what it has submitted. */

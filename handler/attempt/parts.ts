@@ -15,6 +15,7 @@ import type { StoredWaits, WaitAnswer, WaitRequest } from "../../actors/job/atte
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { RetryWithClasses, Unwind } from "../define.ts";
 import type { Neighbours } from "../replay/patience.ts";
+import type { LateCalls } from "../waits/late_calls.ts";
 import type { BigIntChoice } from "./bigint_json.ts";
 import type { CodeSpans } from "./spans.ts";
 
@@ -83,6 +84,8 @@ export interface ContextParts {
   readonly sha256?: ((text: string) => string) | undefined;
   /** Absent: it shares nothing with other attempts. */
   readonly neighbours?: Neighbours;
+  /** Absent: nobody is warned of them. */
+  readonly lateCalls?: LateCalls | undefined;
   /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;

@@ -260,6 +260,7 @@ export class Steps {
     }
     const { deliveries, unwinding, scope: outer } = this;
     if (deliveries.isHalted || outer === undefined && !this.mayBegin) {
+      if (outer === undefined) deliveries.onLateCall?.(name);
       return Watched.of(unwinding.unlessEnded(name));
     }
     if (outer === undefined) {

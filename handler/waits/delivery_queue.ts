@@ -58,6 +58,8 @@ export class DeliveryQueue implements Watcher {
   onTurn: (() => void) | undefined;
   /** Called with the position of each result that the handler gets. */
   onGiven: ((position: number) => void) | undefined;
+  /** Called with the name of each further step or wait; set when the job is suspended. */
+  onLateCall: ((name: string) => void) | undefined;
   /** Positions below this one are stored, and wait for requests to the node, as they did the first time. */
   readonly #replayedBelow: number;
   /** The delivery from which on the handler's code is new; undefined: it is. */

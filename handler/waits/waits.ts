@@ -41,7 +41,7 @@ import { enterSection } from "../guesses/combinators.ts";
 import { type SignalWait, TakenSignals } from "../guesses/taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
 import { StraySignals } from "./stray_signals.ts";
-import { keyOf } from "../../actors/job/attempt/keys.ts";
+import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 import type { DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
@@ -150,6 +150,7 @@ export class Waits {
 
   #begin<Value>(call: WaitCall<Value>, listeners: Listeners): Promise<Value> {
     const { deliveries, guard, hold, warn } = this.#parts;
+    deliveries.onLateCall?.(withoutKey(call.name));
     if (deliveries.isHalted || deliveries.isClosed) return never();
     const { kind, name, check, backoff } = call;
     const key = backoff === undefined

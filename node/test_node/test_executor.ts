@@ -19,6 +19,7 @@ import {
   InlineRunner,
   type ReportsWithSubmit,
 } from "../../handler/inline_runner.ts";
+import { lateCallText } from "../../handler/waits/late_calls.ts";
 import type {
   AttemptKey,
   AttemptOrder,
@@ -109,7 +110,11 @@ export class TestExecutor implements Executor {
       if (answer.ended?.length) this.wakings++;
       return answer;
     };
-    this.#inline = new InlineRunner({ reports: { ...this.#reports, wait }, clock });
+    this.#inline = new InlineRunner({
+      reports: { ...this.#reports, wait },
+      clock,
+      onLateCall: (call) => console.warn(`orrery: ${lateCallText(call)}`),
+    });
   }
 
   /** Attempts whose handlers were called and have not ended. */

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { createClient } from "../../sdk/typescript/client.ts";
-import { createWorker } from "../../sdk/typescript/worker.ts";
+import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 import workflow from "../handlers/workflow.ts";
 import { eventually } from "../support/eventually.ts";
 import { nodeSuite, type SuiteContext } from "../support/suite.ts";
@@ -64,6 +64,29 @@ nodeSuite("jobs that wait", { handlers: ["workflow"], config: { node: { slots: 1
     await runWorkflow(context, "remote").finally(() => worker.stop({ timeout: 0 }));
   },
 
+  "the node's log names a step that comes after its job was suspended": async (context) => {
+    await context.workspace.writeHandler(
+      "late",
+      `const late = (isolation) => ({
+        name: isolation,
+        isolation,
+        async run(ctx) {
+          ctx.waitFor("approval").then(() => {});
+          for (let turn = 0; turn < 50; turn++) await new Promise((go) => setTimeout(go));
+          await ctx.step("ask", () => 1);
+        },
+      });
+      export default [late("worker"), late("inline")];`,
+    );
+    await context.restart("SIGTERM");
+    for (const name of ["worker", "inline"]) {
+      const { id } = await context.client.submit({ name });
+      const warning = new RegExp(`${id} .* "ask"`);
+      await context.node().line(({ message }) => warning.test(String(message)), { what: name });
+      await context.client.cancel(id);
+    }
+  },
+
   "a workflow runs in the sandbox, and goes on after its node was killed": async (context) => {
     await context.workspace.writeHandler(
       "parent",
@@ -74,6 +97,26 @@ nodeSuite("jobs that wait", { handlers: ["workflow"], config: { node: { slots: 1
       ];`,
     );
     await runWorkflow(context, "workflow", () => context.restart("SIGKILL"));
+  },
+
+  "the client warns of a signal that lacks the key of its wait": async ({ node, client }) => {
+    const { url } = node();
+    const approves = defineJob({
+      name: "approves",
+      run: (ctx) => Promise.race(["a", "b"].map((key) => ctx.waitFor("approval", { key }))),
+    });
+    const worker = createWorker({ url, handlers: [approves] });
+    await using stack = new AsyncDisposableStack();
+    stack.defer(() => worker.stop({ timeout: 0 }));
+    await worker.start();
+    const job = await createClient({ url }).submit(approves, null);
+    await client.reach(job.id, "scheduled");
+    const warnings: string[] = [];
+    stack.adopt(console.warn, (warn) => void (console.warn = warn));
+    console.warn = (text) => warnings.push(text);
+    await job.signal("approval", 1);
+    assert.match(warnings.join(), /was accepted, but the job waits for 2 signals/);
+    assert.equal(await job.result(), 1);
   },
 
   "a child may do only what its sandboxed parent may": async ({ node }) => {

@@ -158,6 +158,42 @@ nodeSuite("the worker library", {}, {
     assert.match(warnings[0]!, /"shows" declares the queue mail, but got job .* queue search/);
   },
 
+  "keeps apart the options of two queues' handlers of one name": async (context) => {
+    const serve = (queue: string, options: object) =>
+      connect(context, {
+        queues: [queue],
+        handlers: [defineJob({ name: "page-updated", queue, ...options, run() {} })],
+      });
+    await using search = await serve("search", { priority: 2 });
+    await using _ = await serve("mail", { priority: 5, delivery: "at-most-once" });
+    const optionsIn = async (queue: string) => {
+      const job = await search.client.submit("page-updated", null, { queue, delay: "1d" });
+      const { priority, delivery } = await job.cancel();
+      return [priority, delivery];
+    };
+    assert.deepEqual(await optionsIn("mail"), [5, "at-most-once"]);
+    assert.deepEqual(await optionsIn("search"), [2, "at-least-once"]);
+    assert.deepEqual(await optionsIn("unserved"), [0, "at-least-once"]);
+  },
+
+  "warns of a step that comes after its job was suspended": async (context) => {
+    const [gate, warning] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+    const asks = defineJob({
+      name: "asks",
+      run: (ctx) =>
+        Promise.all([ctx.waitFor("approval"), gate.promise.then(() => ctx.step("ask", () => 1))]),
+    });
+    await using app = await connect(context, { handlers: [asks], onWarning: warning.resolve });
+    const job = await app.client.submit(asks, null);
+    await eventually(async () => (await job.get()).state === "scheduled" || undefined, {
+      what: "the suspension",
+    });
+    gate.resolve();
+    assert.match(await warning.promise, new RegExp(`${job.id} .* suspended before .* "ask"`));
+    await job.signal("approval", 2);
+    assert.deepEqual(await job.result(), [2, 1]);
+  },
+
   "keeps steps, their submissions, checkpoints and logs over a retry": async (context) => {
     let charges = 0;
     const order = defineJob({

@@ -23,6 +23,7 @@ import type { AttemptNews, AttemptOutcome, KeptStep } from "../../../actors/job/
 import { failureOf } from "../../../handler/attempt/failure.ts";
 import { isMark } from "../../../handler/attempt/retry_classes.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
+import { lateCallText } from "../../../handler/waits/late_calls.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import type { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
@@ -81,6 +82,7 @@ export class Attempts {
   readonly #runner = new InlineRunner({
     clock: CLOCK,
     spans: APPLICATION_SPANS,
+    onLateCall: (call) => this.#parts.settings.warn(lateCallText(call)),
     reports: {
       progress: ({ token }, percent) => this.#sendLatest(token, { kind: "progress", percent }),
       news: ({ token }, news) => this.#news(token, news),

@@ -1,8 +1,9 @@
 /**
- * HookLog: writes the failure of a handler file's hook into the node's log.
+ * HandlerLog: writes what goes wrong in a handler's code outside of attempts into the node's log.
  * @module
  */
 import { fileURLToPath } from "node:url";
+import { type LateCall, lateCallText } from "../handler/waits/late_calls.ts";
 import type { HookFailure } from "./pool/protocol.ts";
 import type { LogLine } from "./options.ts";
 
@@ -14,4 +15,9 @@ export function logHookFailure(log: LogLine, { url, hook, error }: HookFailure):
     // The stack of a timeout only shows a timer.
     problem: error.name !== "HookTimeout" && error.stack || `${error.name}: ${error.message}`,
   });
+}
+
+export function logLateCall(log: LogLine, call: LateCall): void {
+  const { handler, jobId: job } = call;
+  log("warn", lateCallText(call), { event: "handlers.late-call", handler, job });
 }
