@@ -33,7 +33,7 @@ export interface HeavySuite {
   readonly asRoot?: string;
 }
 
-/** Each also has a task in `deno.json` and a line in `.ci/run`. */
+/** Each also has a task in `deno.json` and is a part in `.ci/run` and `.github/workflows/ci.yml`. */
 export const HEAVY_SUITES: readonly HeavySuite[] = [
   {
     name: "brokers",

@@ -20,13 +20,22 @@ Deno.test("planAll() has one run of all unit tests, and one for each file with r
   for (const { name, args } of real) assert.equal(args.at(-1), name);
 });
 
-Deno.test("planAll() leaves out the heavy suites, and each has a task and a line in CI", () => {
+Deno.test("planAll() leaves out the heavy suites, and each has a task", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync("deno.json"));
   for (const { name } of HEAVY_SUITES) {
     assert.equal(planAll([`tests/${name}/a_test.ts`], { unit: [] }).length, 1);
     assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
-    assert.ok(Deno.readTextFileSync(".ci/run").includes(`suite test:${name} `));
   }
+});
+
+Deno.test("every suite is a part of CI: by itself, in the whole run, and on GitHub", () => {
+  const wordsIn = (path: string, lines: RegExp) =>
+    Deno.readTextFileSync(path).match(lines)?.join(" ").split(/[ |]+/).sort();
+  const parts = ["gate", "test", "released", ...HEAVY_SUITES.map(({ name }) => name)].sort();
+  assert.deepEqual(wordsIn(".ci/run", /(?<=^PARTS=\()[a-z ]+/gm), parts);
+  assert.deepEqual(wordsIn(".ci/run", /(?<=^run_part\(\)[^}]*^ {4})[a-z |]+(?=\))/gm), parts);
+  assert.deepEqual(wordsIn(".ci/run", /(?<= run_part )[a-z ]+/g), parts);
+  assert.deepEqual(wordsIn(".github/workflows/ci.yml", /(?<=^ {10}- )[a-z]+$/gm), parts);
 });
 
 Deno.test("every test file is run by the test command or by a suite", () => {

@@ -1,0 +1,55 @@
+name: CI
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  part:
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: node:20-bookworm
+      # The tests make network namespaces and mounts, and kill processes that have children.
+      options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - gate
+          - test
+          - browser
+          - faults
+          - cluster
+          - drills
+          - databases
+          - brokers
+          - deploy
+          - sdk
+          - upgrades
+          - released
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Earlier releases are tested from git.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/orrery-ci
+          key: programs-${{ matrix.part }}-${{ hashFiles('.ci/run') }}
+      - name: Let git trust the clone
+        run: chown -R root:root .
+      - run: .ci/run ${{ matrix.part }}
