@@ -1,6 +1,6 @@
 /**
  * `deno task bench [--only NAME,…] [--store NAME,…] [--side NAME,…] [--pairs N] [--jobs N] [--seconds N]`
- * `[--minutes N] [--rate N] [--against COMMIT] [--shape NAME=N,…] [--profile FILE]`
+ * `[--minutes N] [--rate N] [--against COMMIT] [--shape NAME=N,…] [--profile FILE] [--chart FILE]`
  *
  * Packs this checkout, installs it into an application beside its peers, and prints Markdown tables. BENCHMARKS.md
  * describes the method. `--only` takes the cases of that page and the names below. `--side` takes `folder`, `worker`
@@ -9,9 +9,10 @@
  * `--against` adds the package of that commit as a further side to the cases, the fleets, `throttled`, `workflows`, `lag` and
  * `recovery`. The fleets and `throttled` run on the first store, and `--shape` changes their fields, which are those of
  * `FLEET` in application/program/fleet.ts. `--profile` records a fleet's first node with `perf` in each timed round, which
- * slows it down; the file keeps the last.
+ * slows it down; the file keeps the last. `--chart` draws the cases on the first store as SVG.
  * @module
  */
+import { cpus } from "node:os";
 import { CASE_JOBS, compare } from "./application/comparison.ts";
 import {
   measureBullMqClasses,
@@ -132,11 +133,16 @@ if (typeof options === "string") {
 }
 console.log(
   `Node.js ${(await run(["node", "--version"])).slice(1)}, Deno ${Deno.version.deno}, ` +
-    `${navigator.hardwareConcurrency} cores; medians of ${options.pairs} (lowest–highest)\n`,
+    `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model}; ` +
+    `medians of ${options.pairs} (lowest–highest)\n`,
 );
+const cases = caseNames.filter((name) => options.only.includes(name));
+if (options.chart !== undefined && cases.length === 0) {
+  console.error(`--chart needs one of these in --only: ${caseNames.join(", ")}`);
+  Deno.exit(2);
+}
 for (const build of buildsOf(options)) await installProject(build);
 await useInScenarios(CHECKOUT);
-const cases = caseNames.filter((name) => options.only.includes(name));
 if (cases.length > 0) console.log((await compare(cases, options)).join("\n"));
 for (const [name, measure] of Object.entries(BENCHMARKS)) {
   if (options.only.includes(name)) console.log((await measure(options)).join("\n"));

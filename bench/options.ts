@@ -29,6 +29,8 @@ export interface BenchOptions {
   readonly shape: Partial<Shape>;
   /** The file for a profile of a fleet's first node. */
   readonly profile: string | undefined;
+  /** The file for a chart of the cases on the first store. */
+  readonly chart: string | undefined;
   /** Tells whether `--side` leaves this program in. */
   readonly runs: (program: string) => boolean;
 }
@@ -45,6 +47,7 @@ const FLAGS = [
   "--against",
   "--shape",
   "--profile",
+  "--chart",
 ];
 /** `orrery` stands for the first two; the last two are the halves of the soak test. */
 const SIDES: readonly (ProgramName | "orrery" | "dbos" | "plain" | "snapshot")[] = [
@@ -109,8 +112,10 @@ export function parseOptions(
   const runs = (program: string) => sides?.includes(program) ?? true;
   const shape = parseShape(given.get("--shape"));
   if (typeof shape === "string") return shape;
-  const [against, profile] = [given.get("--against"), given.get("--profile")];
-  return { ...numbers, only, stores, store: stores.at(-1)!, runs, against, shape, profile };
+  const [against, profile, chart] = ["--against", "--profile", "--chart"].map((flag) =>
+    given.get(flag)
+  );
+  return { ...numbers, only, stores, store: stores.at(-1)!, runs, against, shape, profile, chart };
 }
 
 function parseShape(text: string | undefined): Partial<Shape> | string {

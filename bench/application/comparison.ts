@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { type Chart, drawChart } from "../chart.ts";
 import type { BenchOptions } from "../options.ts";
 import { describeRatio, short, table } from "../report.ts";
 import { median } from "../stats.ts";
@@ -93,6 +94,8 @@ export async function compare(
     return { store, ours: programs.flat(), peers, divisions, rows: [] as string[][] };
   });
   const contestants = new Set(tables.flatMap(({ ours, peers }) => [...ours, ...peers]));
+  const { ours: drawnOurs, peers: drawnPeers } = tables[0]!;
+  const bars: Chart["cases"][number][] = [];
   for (const name of cases) {
     const runs = new Map([...contestants].map((contestant) => [contestant, [] as Run[]]));
     for (let pair = 1; pair <= options.pairs; pair++) {
@@ -105,6 +108,8 @@ export async function compare(
       }
     }
     const ratesOf = (one: Contestant) => runs.get(one)!.map(({ rate }) => rate);
+    const rates = [...drawnOurs, ...drawnPeers].map(ratesOf);
+    bars.push({ name, rates: rates.map((all) => all.length === 0 ? undefined : median(all)) });
     for (const { ours, peers, divisions, rows } of tables) {
       rows.push([
         name,
@@ -112,6 +117,13 @@ export async function compare(
         ...divisions.map(({ one, by }) => describeRatio(ratesOf(one), ratesOf(by))),
       ]);
     }
+  }
+  if (options.chart !== undefined) {
+    const title = `Empty jobs a second, with Orrery on ${options.stores[0]} (more is better)`;
+    const programs = drawnOurs.map((one) => `Orrery, ${one.title}`).concat(
+      drawnPeers.map((one) => one.title),
+    );
+    await Deno.writeTextFile(options.chart, drawChart({ title, programs, cases: bars }));
   }
   return tables.flatMap(({ store, ours, peers, divisions, rows }) => [
     `Jobs a second, with Orrery on ${store}:\n`,
