@@ -1,4 +1,4 @@
-/** Follows docs/workflows.md and then docs/changing-workflows.md. One node answers for both addresses. */
+/** Follows docs/workflows.md and then docs/changing-workflows.md. */
 import assert from "node:assert/strict";
 import { createClient } from "../../sdk/typescript/client.ts";
 import type { Worker } from "../../sdk/typescript/worker.ts";
@@ -29,8 +29,8 @@ Deno.test("the manual's workflow runs in a worker, and is changed while a job wa
   }
 
   async function deploy(change: string): Promise<AsyncDisposable> {
-    const code = writing.block("// worker.mjs").replace("http://127.0.0.1:8081", url);
-    const scope = { process: { once() {} } };
+    const code = writing.block("// worker.mjs");
+    const scope = { process: { env: {}, once() {} } };
     const options = { scope, imports: importsWith(change), exports: ["worker"] };
     const { worker }: { worker: Worker } = await import(moduleUrl(code, options));
     return { [Symbol.asyncDispose]: () => worker.stop() };
