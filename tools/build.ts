@@ -1,5 +1,5 @@
 /**
- * Build: `deno task build [npm|python] [--out FOLDER]` builds the packages of a release, and prints their paths.
+ * Build: `deno task build [npm|python|bullmq] [--out FOLDER]` builds the packages of a release, and prints their paths.
  *
  * It runs `npm pack` and `pip wheel`, as users do. It imports no package, because a fresh clone has none.
  * @module
@@ -18,18 +18,17 @@ interface Builder {
 }
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const USAGE = "Usage: deno task build [npm|python] [--out FOLDER]";
+const USAGE = "Usage: deno task build [npm|python|bullmq] [--out FOLDER]";
+const NPM_PACK = ["npm", "pack", "--loglevel=warn", "--pack-destination"] as const;
+/** Scripts read the printed paths by their position, so a new package gets a new kind, at the end. */
 const BUILDERS: readonly Builder[] = [
-  {
-    kind: "npm",
-    command: ["npm", "pack", "--loglevel=warn", "--pack-destination"],
-    folders: ["sdk/npm", "sdk/npm-bullmq", "."],
-  },
+  { kind: "npm", command: NPM_PACK, folders: ["sdk/npm", "."] },
   {
     kind: "python",
     command: ["python3", "-m", "pip", "wheel", "--quiet", "--no-deps", ".", "--wheel-dir"],
     folders: ["sdk/python", "sdk/python-server"],
   },
+  { kind: "bullmq", command: NPM_PACK, folders: ["sdk/npm-bullmq"] },
 ];
 
 /** Builds the package in `folder`, and returns its path. `out` only ever gets complete files. */

@@ -6,8 +6,8 @@ import { VERSION_FILES, versionMismatches } from "./versions.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
-/** Runs a build that must fail, in a copy with `files` changed and only its `tools/` on the path. Returns the message. */
-async function failureOf(args: string[], files: Record<string, string> = {}): Promise<string> {
+/** Runs a build in a copy with `files` changed and only its `tools/` on the path. */
+async function build(args: string[], files: Record<string, string>) {
   const cwd = await Deno.makeTempDir();
   try {
     const paths = [
@@ -26,12 +26,28 @@ async function failureOf(args: string[], files: Record<string, string> = {}): Pr
       env: { PATH: `${cwd}/tools` },
     }).output();
     const left = globSync("artefacts/packages/{*,.*}", { cwd });
-    assert.deepEqual([code, stdout.length, left], [1, 0, []]);
-    return new TextDecoder().decode(stderr);
+    const text = new TextDecoder();
+    return { code, out: text.decode(stdout), err: text.decode(stderr), left };
   } finally {
     await Deno.remove(cwd, { recursive: true });
   }
 }
+
+/** Returns the message of a build that must fail. */
+async function failureOf(args: string[], files: Record<string, string> = {}): Promise<string> {
+  const { code, out, err, left } = await build(args, files);
+  assert.deepEqual([code, out, left], [1, "", []]);
+  return err;
+}
+
+Deno.test("the build prints the paths of each kind in a fixed order", async () => {
+  const pack = '#!/bin/sh\nfor out; do :; done\n[ -d tools ] && PWD=root\n: >"$out/${PWD##*/}"\n';
+  const foldersOf = async (...args: string[]) =>
+    (await build(args, { "tools/npm": pack, "tools/python3": pack })).out.match(/[\w-]+$/gm);
+  assert.deepEqual(await foldersOf(), ["npm", "root", "python", "python-server", "npm-bullmq"]);
+  assert.deepEqual(await foldersOf("npm"), ["npm", "root"]);
+  assert.deepEqual(await foldersOf("bullmq"), ["npm-bullmq"]);
+});
 
 Deno.test("all packages and libraries have the version of deno.json", () => {
   assert.deepEqual(versionMismatches(ROOT), []);

@@ -121,10 +121,8 @@ Deno.test({
       const tarball = `${clone}/artefacts/packages/orrery-${VERSION}.tgz`;
       const sdkTarball = `${clone}/artefacts/packages/orrery-sdk-${VERSION}.tgz`;
       const bullMqTarball = `${clone}/artefacts/packages/orrery-bullmq-${VERSION}.tgz`;
-      assert.equal(
-        await run(clone, ...BUILD, "npm"),
-        `${sdkTarball}\n${bullMqTarball}\n${tarball}\n`,
-      );
+      assert.equal(await run(clone, ...BUILD, "npm"), `${sdkTarball}\n${tarball}\n`);
+      assert.equal(await run(clone, ...BUILD, "bullmq"), `${bullMqTarball}\n`);
       await writeProject(dir);
       await run(dir, "npm", "install", ...INSTALL, tarball, "./greet");
       const installed = await stampsOf(machine, `${dir}/node_modules/orrery`);
