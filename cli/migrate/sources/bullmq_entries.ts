@@ -8,7 +8,7 @@
  * @module
  */
 import { parseAsWritten } from "../../../runtime/json/numbers.ts";
-import { rateOf } from "../../../sdk/typescript/bullmq/job_fields.ts";
+import { backoffOf, isCustom, rateOf, retryOf } from "../../../sdk/typescript/bullmq/job_fields.ts";
 import {
   labelOf as keyLabelOf,
   queueNameOf,
@@ -21,7 +21,7 @@ import { given, givenAny } from "../../command.ts";
 import { type Entry, entryOf, type JobFields, type StoreOptions, Unsupported } from "../entry.ts";
 import { idOf, libraryCron, nameOf } from "../../../sdk/typescript/foreign.ts";
 import { attemptsOf, instantOf, priorityOf, WEEK_MS, zoneOf } from "../fields.ts";
-import { keptFieldsOf, keptTemplateOf } from "./bullmq_kept.ts";
+import { attemptsMadeOf, keptFieldsOf, keptTemplateOf } from "./bullmq_kept.ts";
 
 /** A hash of Redis; empty where there is none. */
 export type Hash = Readonly<Record<string, string | undefined>>;
@@ -193,27 +193,21 @@ function fieldsOf(
     queue: nameOf(context.queue),
     payload: parseAsWritten(hash["data"] ?? "{}"),
     priority: priorityOf(urgencyOf(hash["priority"]), context.levels),
-    retry: retryOf(hash, notes),
+    retry: retryLeft(hash, notes),
     tags: ["import:bullmq", ...(context.name === undefined ? [] : [own])],
   };
 }
 
-function retryOf(hash: Hash, notes: string[]): Document {
-  const { attempts: all = 1, backoff } = optionsOf(hash);
-  const made = Number(hash["atm"] ?? hash["attemptsMade"] ?? 0);
-  const attempts = attemptsOf(all - made, notes);
-  if (attempts === 1) return { attempts };
-  const { type = "fixed", delay = 0, jitter = 0 } = typeof backoff === "number"
-    ? { type: "fixed", delay: backoff, jitter: 0 }
-    : backoff ?? {};
-  if (type !== "fixed" && type !== "exponential") {
+function retryLeft(hash: Hash, notes: string[]): Document {
+  const opts = optionsOf(hash);
+  const attemptsMade = attemptsMadeOf(hash);
+  const attempts = attemptsOf((opts.attempts ?? 1) - attemptsMade, notes);
+  const backoff = backoffOf(opts.backoff);
+  if (attempts > 1 && backoff && isCustom(backoff)) {
     notes.push(
-      `the backoff "${type}" is custom worker code: the handler's retry policy applies instead`,
+      `the backoff "${backoff.type}" is custom worker code: the handler's retry policy applies instead`,
     );
     return { attempts };
   }
-  // BullMQ's jitter only shortens a delay; ours spreads it around the middle.
-  const middleMs = delay * (type === "fixed" ? 1 : 2 ** made) * (1 - jitter / 2);
-  const base = `${Math.min(Math.round(middleMs), WEEK_MS)}ms`;
-  return { attempts, backoff: type, base, max: WEEK_MS, jitter: jitter / (2 - jitter) };
+  return { ...retryOf({ opts, attemptsMade }, WEEK_MS) };
 }

@@ -20,7 +20,7 @@ interface Target {
 export function keptFieldsOf(hash: Hash, target: Target & { readonly nowMs: number }): JobFields {
   const timestamp = Number(hash["timestamp"]);
   const opts = { ...optionsOf(hash), timestamp };
-  const attemptsMade = Number(hash["atm"] ?? hash["attemptsMade"] ?? 0);
+  const attemptsMade = attemptsMadeOf(hash);
   const { retention, ...fields } = fieldsOf(hash, { opts, attemptsMade, ...target });
   const { id, ttl } = opts.deduplication ?? {};
   const leftMs = ttl ? timestamp + ttl - target.nowMs : undefined;
@@ -38,6 +38,10 @@ export function keptTemplateOf(hash: Hash, target: Target): JobFields {
   const { jobId: _id, delay: _delay, timestamp: _time, prevMillis: _due, repeat, ...opts } =
     optionsOf(hash);
   return fieldsOf(hash, { opts: { ...opts, repeat: { ...repeat, count: undefined } }, ...target });
+}
+
+export function attemptsMadeOf(hash: Hash): number {
+  return Number(hash["atm"] ?? hash["attemptsMade"] ?? 0);
 }
 
 function fieldsOf(

@@ -45,7 +45,7 @@ async function wishesOf(
   if (isFinal) return { retryable: false };
   const backoff = backoffOf(given);
   if (backoff === undefined) return {};
-  const { type, delay = 0, jitter = 0 } = backoff;
+  const { type = "fixed", delay = 0, jitter = 0 } = backoff;
   if (!isCustom(backoff)) {
     const fullMs = delay * (type === "fixed" ? 1 : 2 ** (made - 1));
     job.delay = Math.round(fullMs * (1 - jitter * Math.random()));

@@ -148,7 +148,7 @@ export function backoffOf(backoff: JobsOptions["backoff"]): BackoffOptions | und
   return typeof backoff === "number" ? { type: "fixed", delay: backoff } : backoff || undefined;
 }
 
-export function isCustom({ type }: BackoffOptions): boolean {
+export function isCustom({ type = "fixed" }: BackoffOptions): boolean {
   return type !== "fixed" && type !== "exponential";
 }
 
@@ -181,7 +181,10 @@ function retentionOf(remove: JobsOptions["removeOnComplete"]): number | undefine
 }
 
 /** The delay of a custom backoff comes with each error. */
-function retryOf({ opts, attemptsMade = 0 }: Origin): NonNullable<JobFields["retry"]> {
+export function retryOf(
+  { opts, attemptsMade = 0 }: Omit<Origin, "name">,
+  delayMsMax: number = FOR_EVER_MS,
+): NonNullable<JobFields["retry"]> {
   const left = Math.ceil(opts.attempts || 1) - attemptsMade;
   const attempts = Math.min(Math.max(left, 1), ATTEMPTS_MAX);
   if (attempts === 1) return { attempts };
@@ -192,8 +195,8 @@ function retryOf({ opts, attemptsMade = 0 }: Origin): NonNullable<JobFields["ret
   return {
     attempts,
     backoff: type as "fixed" | "exponential",
-    base: `${Math.min(Math.round(middleMs), FOR_EVER_MS)}ms`,
-    max: FOR_EVER_MS,
+    base: `${Math.min(Math.round(middleMs), delayMsMax)}ms`,
+    max: delayMsMax,
     jitter: jitter / (2 - jitter),
   };
 }
