@@ -7,6 +7,22 @@ import process from "node:process";
 
 /** By code: what a program uses, and what happens instead. */
 export const APPROXIMATED = {
+  "queue-name": [
+    "a queue's name with a dot, or a name or `prefix` with characters such as braces and spaces",
+    "`{mail}` and `mail` are one queue, as are `a b` and `a-b`, or `a.b` and `b` with the prefix `a`. A process that uses both throws; make sure that different processes don't",
+  ],
+  "database": [
+    "a database of Redis other than 0 in `connection`",
+    "It doesn't keep queues of the same name apart. Use a `prefix`",
+  ],
+  "event-order": [
+    "the events `completed` and `failed` of a `Worker`",
+    "The worker may start its next job before it emits them. Do in the processor what the next job relies on",
+  ],
+  "bulk": [
+    "`addBulk` with a job that the node refuses",
+    "The call rejects, but the other jobs are added. Give them a `jobId` if you repeat the call",
+  ],
   "keep-by-worker": [
     "a `count` in `removeOnComplete` or `removeOnFail`, and these options on a `Worker`",
     "Each worker deletes the surplus a few seconds later, and counts only the jobs that it has ended itself. With a `count` and no `age`, the node's retention applies too",

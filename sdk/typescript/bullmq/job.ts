@@ -348,7 +348,7 @@ export function jobAfter(queue: QueueBase, facts: Facts, ended: number): Job {
     id,
   );
   if (origin.attemptsMade === undefined && tags.includes("import:bullmq")) warnOnce("plain-import");
-  job.timestamp = opts.timestamp || new Date(facts.createdAt).getTime();
+  job.timestamp = opts.timestamp || origin.timestamp || new Date(facts.createdAt).getTime();
   job.priority = priorityIn(tags);
   job.delay = 0;
   job.attemptsMade = job.attemptsStarted = attemptsMade + ended;

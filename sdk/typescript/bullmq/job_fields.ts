@@ -27,6 +27,7 @@ const KEY_CHARS_MAX = 255;
 /** The longest duration of the API. BullMQ keeps jobs, and lets delays grow, without a limit. */
 const FOR_EVER_MS = 3_653 * 86_400_000;
 const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.attemptsMade"];
+const TIMESTAMP = "bullmq.timestamp";
 
 type Metadata = Readonly<Record<string, string>>;
 
@@ -34,6 +35,8 @@ type Metadata = Readonly<Record<string, string>>;
 export interface Origin {
   readonly name: string;
   readonly opts: JobsOptions;
+  /** When the program made it, which is a moment before the node did. */
+  readonly timestamp?: number | undefined;
   /** Before it was imported. */
   readonly attemptsMade?: number;
 }
@@ -86,6 +89,7 @@ export function templateOf(queue: string, origin: Origin): Template {
     ...opts.orrery?.metadata,
     [NAME]: origin.name,
     [OPTIONS]: written,
+    ...(origin.timestamp ? { [TIMESTAMP]: String(origin.timestamp) } : undefined),
     ...(origin.attemptsMade ? { [ATTEMPTS_MADE]: String(origin.attemptsMade) } : undefined),
   };
   const [completed, failed] = [retentionOf(opts.removeOnComplete), retentionOf(opts.removeOnFail)];
@@ -119,7 +123,8 @@ export function originOf(name: string, metadata: Metadata | null | undefined): O
   const own = metadata?.[NAME];
   if (own === undefined || handlerNameOf(own) !== name) return undefined;
   const attemptsMade = Number(metadata![ATTEMPTS_MADE] ?? 0);
-  return { name: own, opts: JSON.parse(metadata![OPTIONS] ?? "{}"), attemptsMade };
+  const timestamp = Number(metadata![TIMESTAMP]) || undefined;
+  return { name: own, timestamp, opts: JSON.parse(metadata![OPTIONS] ?? "{}"), attemptsMade };
 }
 
 /** In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. */

@@ -14,7 +14,13 @@ import {
 } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
-import { candidatesOf, PREFIX_DEFAULT, queueNameOf, SCHEDULE_PREFIX } from "./names.ts";
+import {
+  candidatesOf,
+  isAmbiguous,
+  PREFIX_DEFAULT,
+  queueNameOf,
+  SCHEDULE_PREFIX,
+} from "./names.ts";
 import type { QueueBaseOptions, RateLimiterOptions, RedisOptions } from "./options.ts";
 
 const PAGE_JOBS = 200;
@@ -56,6 +62,8 @@ export class Link {
       );
     }
     claimed.set(this.#place, own);
+    if (isAmbiguous(name, prefix)) warnOnce("queue-name");
+    if (hasDatabase(connection)) warnOnce("database");
   }
 
   get address(): Address {
@@ -156,6 +164,12 @@ export function unless<Answer>(
 export function isKept({ finishedAt, state, retention }: StoredJob): boolean {
   const keptMs = retention?.[state === "completed" ? state : "failed"] ?? Infinity;
   return finishedAt === null || keptMs > 0 && Date.parse(finishedAt) + keptMs > Date.now();
+}
+
+/** A connection may be a client of ioredis, which has its `options`. */
+function hasDatabase(connection: RedisOptions | undefined): boolean {
+  const { db, url = "" }: RedisOptions = connection?.["options"] ?? connection ?? {};
+  return Number(db) > 0 || /^rediss?:\/\/[^/]*\/[1-9]/.test(url);
 }
 
 function addressOf(connection: QueueBaseOptions["connection"]): Address {

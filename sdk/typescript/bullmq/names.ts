@@ -15,12 +15,20 @@ const NODES_OWN = /^(orrery\..*|amqp|command|echo|fail|http|kafka|noop|sleep|sqs
 const PLAIN_NAME = /^[A-Za-z0-9]([\w.:-]{0,98}[A-Za-z0-9])?$/;
 const ID_CHARS_MAX = 200;
 
-/** A prefix of its own becomes a namespace. */
+/** A prefix of its own becomes a namespace. A colon ends the queue in a job's id, so it gives way to a dot and a hash. */
 export function queueNameOf(name: string, prefix: string = PREFIX_DEFAULT): string {
-  const namespace = nameOf(prefix.replaceAll(":", "."));
+  const namespace = nameOf(
+    prefix.includes(":") ? `${prefix.replaceAll(":", ".")}-${hashOf(prefix)}` : prefix,
+  );
   const isDefault = prefix === "" || namespace === PREFIX_DEFAULT;
   const queue = isDefault ? nameOf(name) : idOf(`${namespace}.${nameOf(name)}`);
   return queue.startsWith("orrery.") ? idOf(`bullmq.${queue}`) : queue;
+}
+
+/** If two queues get the same name, this holds for at least one of them. */
+export function isAmbiguous(name: string, prefix: string): boolean {
+  return name.includes(".") || nameOf(name) !== name ||
+    !prefix.includes(":") && nameOf(prefix) !== prefix;
 }
 
 export function handlerNameOf(name: string): string {

@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { type ItemProblem, RefusedError } from "../client.ts";
+import { warnOnce } from "./differences.ts";
 import { checkOptions, fieldsOf, type JobFields, type Origin } from "./job_fields.ts";
 import type { Link } from "./link.ts";
 import { shownIdOf } from "./names.ts";
@@ -33,6 +34,7 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
     if (outcome.kind === "accepted") return idOf(link, job, outcome.job.id);
     const holder = outcome.kind === "exists" ? request.id : holderOf(outcome.problem, request);
     if (holder !== undefined) return idOf(link, job, holder);
+    warnOnce("bulk");
     const detail = `jobs[${at}] (${job.name}): ${outcome.problem.detail}`;
     throw new RefusedError({ type: "about:blank", ...outcome.problem, detail });
   });
@@ -48,12 +50,15 @@ export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
   return JSON.parse(text);
 }
 
-function requestOf(link: Link, { name, data, opts }: NewJob): JobFields & { payload: unknown } {
+function requestOf(
+  link: Link,
+  { name, data, opts, timestamp }: NewJob,
+): JobFields & { payload: unknown } {
   checkOptions(opts);
   if (opts.repeat && !opts.repeatJobKey) {
     throw new Error("`repeat` works only in `queue.add`: use that, or `upsertJobScheduler`");
   }
-  const fields = fieldsOf(link.queue, { name: String(name), opts });
+  const fields = fieldsOf(link.queue, { name: String(name), opts, timestamp });
   return Object.assign(fields, { payload: payloadOf(data, opts) });
 }
 

@@ -126,6 +126,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       .on("retry", ({ ctx, error }) => this.#ended(ctx, "retrying", error))
       .on("failed", ({ ctx, error }) => this.#ended(ctx, "failed", error));
     this.on("newListener", (event: string) => {
+      if (event === "completed" || event === "failed") warnOnce("event-order");
       if (event === "drained") warnOnce("drained");
       if (/^(stalled$|lock)/.test(event)) warnOnce("silent-events");
     });

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { APPROXIMATED, REFUSED } from "../../../sdk/typescript/bullmq/differences.ts";
+import { isAmbiguous, queueNameOf } from "../../../sdk/typescript/bullmq/names.ts";
 import { createClient } from "../../../sdk/typescript/client.ts";
 import type { Worker as OrreryWorker } from "../../../sdk/typescript/worker.ts";
 import { isInstalled } from "../../../tools/programs.ts";
@@ -27,6 +28,14 @@ async function inProcessor(scene: Scene, use: (job: layer.Job) => Promise<unknow
 }
 
 const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
+  "queue-name": (scene) => scene.queueWith({}, "{mail}"),
+  "database": (scene) => scene.queueWith({ connection: { ...scene.side.connection, db: 1 } }),
+  "event-order": (scene) => scene.worker(() => 1, { autorun: false }).on("failed", () => {}),
+  "bulk": async ({ queue }) => {
+    const refused = { name: "a", data: 1, opts: { orrery: { timeout: "soon" } } };
+    await assert.rejects(queue.addBulk([refused, { name: "a", data: 2 }]), /jobs\[0\]/);
+    assert.equal(await queue.count(), 1);
+  },
   "keep-by-worker": async (scene) => {
     await scene.queue.add("a", {});
     await scene.run(1, () => 1, { removeOnComplete: { count: 0 } });
@@ -229,6 +238,16 @@ Deno.test("the manual has the table of differences", () => {
   ]);
 });
 
+Deno.test("queues that don't warn of their names have different ones, in any process", () => {
+  const names = ["bull", "{bull}", "", "a", "{a}", "a:b", "a.b", "a:b.c", "a.b:c"].flatMap((
+    prefix,
+  ) =>
+    ["c", "{c}", "b.c", "a.c", "b c", "b-c"].filter((name) => !isAmbiguous(name, prefix))
+      .map((name) => queueNameOf(name, prefix))
+  );
+  assert.deepEqual([names.length, new Set(names).size], [12, 12]);
+});
+
 Deno.test("orrery/bullmq on a node", async (test) => {
   await using workspace = await Workspace.create();
   const { url } = await workspace.start();
@@ -251,8 +270,11 @@ Deno.test("orrery/bullmq on a node", async (test) => {
   await test.step("two queues can't share a name", () => {
     new layer.Queue("{one}", side);
     assert.throws(() => new layer.Queue("one", side), /would both be "one"/);
-    new layer.Queue("one", { ...side, prefix: "a:b" });
-    assert.throws(() => new layer.Queue("one", { ...side, prefix: "a.b" }), /both be "a.b.one"/);
+  });
+  await test.step("a job with options keeps the timestamp that `add` has shown", async () => {
+    await using scene = new Scene(side);
+    const { id, timestamp } = await scene.queue.add("a", {}, { delay: HOUR_MS });
+    assert.equal((await scene.queue.getJob(id!))!.timestamp, timestamp);
   });
   await test.step("closing a queue waits for the jobs that are being added", async () => {
     await using scene = new Scene(side);
