@@ -23,6 +23,14 @@ export const APPROXIMATED = {
     "`addBulk` with a job that the node refuses",
     "The call rejects, but the other jobs are added. Give them a `jobId` if you repeat the call",
   ],
+  "lost-answer": [
+    "calls while a node dies",
+    "A job whose answer is lost is sent again, unless it is `at-most-once`. It runs twice if it had ended meanwhile, and was removed or had only a deduplication id. `retry`, `promote` and other changes may reject",
+  ],
+  "missed-events": [
+    "`QueueEvents` while a node dies or restarts, `lastEventId`",
+    "Events aren't stored. If some may be missing, `error` is emitted: read the jobs that you wait for, as `waitUntilFinished` does. An event id of Redis is an error",
+  ],
   "keep-by-worker": [
     "a `count` in `removeOnComplete` or `removeOnFail`, and these options on a `Worker`",
     "Each worker deletes the surplus a few seconds later, and counts only the jobs that it has ended itself. With a `count` and no `age`, the node's retention applies too",
@@ -42,7 +50,7 @@ export const APPROXIMATED = {
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "The next run is no job until it is due, and waits while the one before is unfinished. Runs have no `opts.repeat.count`",
+    "The next run is no job until it is due, and waits while the one before is unfinished. A run's `timestamp` is when it became a job, and it has no `opts.delay` or `opts.repeat.count`. One that is already due may outlast an upsert, with its old data",
   ],
   "limiter": [
     "`limiter`, `setGlobalRateLimit`",
@@ -57,15 +65,19 @@ export const APPROXIMATED = {
     "The job is delayed for at least 1 s, from the end of its processor",
   ],
   "stalls": [
-    "`maxStalledCount`, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`, `maxStartedAttempts`, `extendLock`",
-    'They have no effect. The jobs of a worker that is silent for `lockDuration` (1 s to 1 h) run again, and one that keeps killing workers fails. For jobs that must not repeat, set `orrery: { delivery: "at-most-once" }`',
+    "`maxStalledCount`, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`, `maxStartedAttempts`, `extendLock`, `startStalledCheckTimer`",
+    'They have no effect. The jobs of a worker that is silent for `lockDuration` (1 s to 1 h) run again, and one that keeps killing workers fails; `stalledCounter` stays 0. For jobs that must not repeat, set `orrery: { delivery: "at-most-once" }`',
+  ],
+  "pause": [
+    "`worker.pause(true)`",
+    "`isRunning()` is false as soon as no job runs, and `run()` doesn't resolve",
   ],
   "force": [
     "`worker.close(true)`, `obliterate({ force: true })`",
     "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then run again, without waiting for their lock",
   ],
   "tuning": [
-    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `trimEvents`, `metrics`, `telemetry`",
+    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `metrics`, `telemetry`",
     "They have no effect. Orrery has its own metrics and traces",
   ],
   "silent-events": [
@@ -86,7 +98,7 @@ export const APPROXIMATED = {
   ],
   "removed-result": [
     "`QueueEvents` for a job that is removed at its end",
-    "The event lacks `returnvalue` or `failedReason`, has a very long `jobId` cut, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
+    "The event lacks `returnvalue` or `failedReason` or has those of a later job with its id, has a very long `jobId` cut, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
   ],
   "logs": [
     "`getJobLogs`, `keepLogs`",
@@ -113,11 +125,11 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `QueueEventsProducer`",
+    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `removeRateLimitKey`, `QueueEventsProducer`",
     "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
   ],
   "flows": [
-    "`FlowProducer`, `parent`, `moveToWaitingChildren`, `getChildrenValues`, `getDependencies`, `getDependenciesCount`",
+    "`FlowProducer`, `parent`, `moveToWaitingChildren`, `getChildrenValues`, and the other methods for a job's children",
     "Use `job.ctx.call` in the parent, or a flow of `orrery/client`",
   ],
   "lifo": ["`lifo`", "Give the other jobs a `priority`, so that this one runs before them"],

@@ -25,6 +25,7 @@ import type {
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
 import { asJson, dataIn, type Run } from "./run.ts";
+import { checkRemovable } from "./schedulers.ts";
 import { submit, submitAll } from "./submission.ts";
 
 /** Gives a job the run of its processor, without a public method. */
@@ -102,6 +103,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   ): Promise<Job<Data, Result, Name> | undefined> {
     const stored = await queue.link.find(id);
     return stored && jobOf(queue, stored) as Job<Data, Result, Name>;
+  }
+
+  static addJobLog(_queue: QueueBase, _id: string, _line: string, _keep?: number): Promise<number> {
+    return Promise.reject(new NotSupportedError("outside", "`addJobLog`"));
   }
 
   get queue(): QueueBase {
@@ -203,6 +208,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   async remove(_options?: { removeChildren?: boolean }): Promise<void> {
     const stored = await this.#queue.link.find(this.id);
+    await checkRemovable(this.#queue.link, String(this.id), stored);
     if (stored !== undefined && !await this.#queue.link.remove(stored)) {
       throw new Error(`Job ${this.id} is locked by a worker: remove it when it has ended`);
     }
@@ -223,7 +229,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     if (lifo) throw new NotSupportedError("lifo", "`lifo`");
     checkPriority(priority);
     const stored = await this.#stored();
-    if (!await unless(409, this.#handle(stored).update(priorityFieldsOf(priority, stored.tags)))) {
+    // A new time puts it behind the jobs that have this priority.
+    const isInLine = stored.state === "pending" && !stored.waitingFor?.length;
+    const changes = { ...priorityFieldsOf(priority, stored.tags), ...(isInLine && { delay: 0 }) };
+    if (!await unless(409, this.#handle(stored).update(changes))) {
       throw new NotSupportedError("active", `\`changePriority\` of the job ${this.id} now`);
     }
     this.priority = priority || 0;
@@ -294,6 +303,22 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   getDependenciesCount(_opts?: object): Promise<Unchecked> {
     return Promise.reject(new NotSupportedError("flows", "`getDependenciesCount`"));
+  }
+
+  getIgnoredChildrenFailures(): Promise<Record<string, string>> {
+    return Promise.reject(new NotSupportedError("flows", "`getIgnoredChildrenFailures`"));
+  }
+
+  getFailedChildrenValues(): Promise<Record<string, string>> {
+    return Promise.reject(new NotSupportedError("flows", "`getFailedChildrenValues`"));
+  }
+
+  removeChildDependency(): Promise<boolean> {
+    return Promise.reject(new NotSupportedError("flows", "`removeChildDependency`"));
+  }
+
+  removeUnprocessedChildren(): Promise<void> {
+    return Promise.reject(new NotSupportedError("flows", "`removeUnprocessedChildren`"));
   }
 
   static {

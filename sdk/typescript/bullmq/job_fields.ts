@@ -28,6 +28,13 @@ const KEY_CHARS_MAX = 255;
 const FOR_EVER_MS = 3_653 * 86_400_000;
 const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.attemptsMade"];
 const TIMESTAMP = "bullmq.timestamp";
+/** Without a parent, one of them has no effect in BullMQ either, and two are an error. */
+const PARENT_RULES = [
+  "continueParentOnFailure",
+  "failParentOnFailure",
+  "ignoreDependencyOnFailure",
+  "removeDependencyOnFailure",
+];
 
 type Metadata = Readonly<Record<string, string>>;
 
@@ -53,6 +60,9 @@ export function checkOptions(opts: JobsOptions): void {
   const { jobId, priority, backoff, deduplication = opts.debounce } = opts;
   if (opts.lifo) throw new NotSupportedError("lifo", "`lifo`");
   if (opts.parent) throw new NotSupportedError("flows", "`parent`");
+  if (PARENT_RULES.filter((rule) => Reflect.get(opts, rule)).length > 1) {
+    throw new NotSupportedError("flows", "rules for a job's parent");
+  }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
     throw new Error(`the jobId ${jobId} must be text that isn't an integer: give it a prefix`);
   }

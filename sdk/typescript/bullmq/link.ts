@@ -11,6 +11,7 @@ import {
   type QueryOf,
   RefusedError,
   type Schedule,
+  UnreachableError,
 } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
@@ -24,6 +25,8 @@ import {
 import type { QueueBaseOptions, RateLimiterOptions, RedisOptions } from "./options.ts";
 
 const PAGE_JOBS = 200;
+/** Of a call whose outcome is unknown. Each has the client's own retries. */
+export const TRIES_MAX = 3;
 
 export type Filter = Omit<QueryOf<"listJobs">, "queue" | "limit" | "cursor">;
 
@@ -122,6 +125,21 @@ export class Link {
 
   /** Deletes the job, unless it runs; tells whether it is gone. */
   async remove(job: StoredJob): Promise<boolean> {
+    for (let tries = 1;; tries++) {
+      try {
+        return await this.#removeOnce(job);
+      } catch (error) {
+        const hasChanged = error instanceof RefusedError && error.status === 409;
+        if (tries === TRIES_MAX || !(hasChanged || isUnanswered(error))) throw error;
+        const now = await this.read(job.id);
+        // Another job may have the id by now.
+        if (now?.createdAt !== job.createdAt) return true;
+        job = now;
+      }
+    }
+  }
+
+  async #removeOnce(job: StoredJob): Promise<boolean> {
     const handle = this.client.job(job.id);
     let now: StoredJob | undefined = job;
     if (job.finishedAt === null) now = await unless(404, handle.revoke());
@@ -159,6 +177,12 @@ export function unless<Answer>(
     if (error instanceof RefusedError && [status].flat().includes(error.status)) return undefined;
     throw error;
   });
+}
+
+/** The request may or may not have taken effect. */
+export function isUnanswered(error: unknown): boolean {
+  if (!(error instanceof RefusedError)) return error instanceof UnreachableError;
+  return error.status === 502 || error.status === 504 || error.status >= 520;
 }
 
 export function isKept({ finishedAt, state, retention }: StoredJob): boolean {

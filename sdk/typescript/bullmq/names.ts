@@ -65,10 +65,16 @@ export function shownIdOf(queue: string, stored: string): string {
 /** The ids under which the job that programs see as `id` may be stored, the likeliest first. */
 export function candidatesOf(queue: string, id: string): string[] {
   const own = storedIdOf(queue, id);
-  const [, key, ms] = /^repeat:(.+):(\d{1,13})$/.exec(id) ?? [];
-  if (key !== undefined) return [fireIdOf(scheduleIdOf(queue, key), Number(ms)), own];
+  const run = runOf(queue, id);
+  if (run !== undefined) return [fireIdOf(run.scheduleId, run.atMs), own];
   if (/^[\da-z]{26}$/.test(id)) return [id, own];
   return /^\w[\w.:@~+=-]{0,199}$/.test(id) && shownIdOf(queue, id) === id ? [own, id] : [own];
+}
+
+/** Undefined: the job that programs see as `id` is no run of a scheduler. */
+export function runOf(queue: string, id: string): { scheduleId: string; atMs: number } | undefined {
+  const [, key, ms] = /^repeat:(.+):(\d{1,13})$/.exec(id) ?? [];
+  return key === undefined ? undefined : { scheduleId: scheduleIdOf(queue, key), atMs: Number(ms) };
 }
 
 export function fireIdOf(scheduleId: string, atMs: number): string {

@@ -191,6 +191,7 @@ export class Queue<
   /** Resolves with 0 if the job runs, and so stays. */
   async remove(jobId: string, _options?: { removeChildren?: boolean }): Promise<number> {
     const stored = await this.link.find(jobId);
+    await schedulers.checkRemovable(this.link, jobId, stored);
     if (stored !== undefined && !await this.link.remove(stored)) return 0;
     this.emit("removed", jobId);
     return 1;
@@ -288,6 +289,10 @@ export class Queue<
 
   removeOrphanedJobs(_count?: number, _limit?: number): Promise<number> {
     return Promise.reject(new NotSupportedError("redis", "`removeOrphanedJobs`"));
+  }
+
+  removeRateLimitKey(): Promise<number> {
+    return Promise.reject(new NotSupportedError("redis", "`removeRateLimitKey`"));
   }
 
   updateJobProgress(_jobId: string, _progress: JobProgress): Promise<void> {

@@ -11,7 +11,7 @@ import type { Unchecked } from "../client/handler_types.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { jobOf, reasonOf } from "./job.ts";
 import { originOf } from "./job_fields.ts";
-import { unless } from "./link.ts";
+import { isKept, unless } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
 import type { JobProgress, QueueBaseOptions, QueueEventsOptions, RedisClient } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
@@ -68,6 +68,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
   constructor(name: string, opts: QueueEventsOptions = {}) {
     super(name, opts);
     warnOfOptions(opts, "tuning", ["blockingTimeout"]);
+    warnOfOptions(opts, "missed-events", ["lastEventId"]);
     this.on("newListener", (event: string) => {
       if (event === "progress" || event === "waiting") warnOnce(event);
       if (NEVER_EMITTED.test(event)) warnOnce("silent-events");
@@ -109,6 +110,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
       try {
         for await (const event of client.events({ after, filter, signal })) {
           if (event.kind === "reset") {
+            warnOnce("missed-events");
             this.#active.clear();
             this.emit("error", new Error(`events of ${this.name} were missed: ${event.detail}`));
             continue;
@@ -174,8 +176,10 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     if (before !== undefined && before !== progress && data !== null) {
       emissions.push(["progress", { data }]);
     }
+    // Another job may have the id by now.
+    const ended = stored?.state === state ? stored : undefined;
     if (state === "completed" || state === "failed") {
-      if (mustRead && stored?.state !== state) warnOnce("removed-result");
+      if (mustRead && !(ended && isKept(ended))) warnOnce("removed-result");
     }
     const prev = "active";
     switch (state) {
@@ -192,11 +196,11 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
       case "scheduled":
         return [...emissions, ["delayed", { delay: Date.parse(stored?.runAt ?? change.at) }]];
       case "completed":
-        return [...emissions, [state, { returnvalue: stored?.result, prev }]];
+        return [...emissions, [state, { returnvalue: ended?.result, prev }]];
       case "failed":
         return [
           ...emissions,
-          [state, { failedReason: stored && reasonOf(stored), prev }],
+          [state, { failedReason: ended && reasonOf(ended), prev }],
           ["retries-exhausted", { attemptsMade: String(change.attempt) }],
         ];
       case "cancelled":

@@ -81,6 +81,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   async getMeta(): Promise<
     { paused: boolean; concurrency?: number } & Partial<RateLimiterOptions>
   > {
+    warnOnce("tuning");
     const [paused, concurrency, rate] = await Promise.all([
       this.isPaused(),
       this.getGlobalConcurrency(),
@@ -101,7 +102,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     ]);
     const plain = Math.max(0, states.pending - prioritized);
     const isRough = isPaused && states.scheduled > 0 ||
-      states.retrying > 0 && asks("wait", "waiting", "delayed") ||
+      states.retrying > 0 && (asksWaiting || asks("delayed")) ||
       states.completed + states.failed > 0 && asks("completed", "failed");
     if (isRough) warnOnce("counts");
     const counts: Record<JobType, number> = {
@@ -223,6 +224,10 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       after = next;
     }
     return { logs: rangeOf(asc ? logs : logs.reverse(), start, end), count: logs.length };
+  }
+
+  getDependencies(_id: string, _type: string, _start: number, _end: number): Promise<Unchecked> {
+    return Promise.reject(new NotSupportedError("flows", "`getDependencies`"));
   }
 
   getWorkers(): Promise<Record<string, string>[]> {

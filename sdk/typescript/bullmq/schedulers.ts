@@ -6,12 +6,20 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { Schedule, ScheduleRequest } from "../client.ts";
+import type { Job as StoredJob, Schedule, ScheduleRequest } from "../client.ts";
 import { libraryCron } from "../foreign.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { checkOptions, type Origin, originOf, templateOf } from "./job_fields.ts";
 import { type Link, unless } from "./link.ts";
-import { fireIdOf, isHash, labelOf, SCHEDULE_PREFIX, scheduleIdOf, shownIdOf } from "./names.ts";
+import {
+  fireIdOf,
+  isHash,
+  labelOf,
+  runOf,
+  SCHEDULE_PREFIX,
+  scheduleIdOf,
+  shownIdOf,
+} from "./names.ts";
 import type { JobSchedulerJson, RepeatOptions } from "./options.ts";
 import { payloadOf, submit } from "./submission.ts";
 
@@ -48,7 +56,7 @@ export async function upsert(
   const { runsNow, ...timing } = timingOf(scheduler, { before, nowMs });
   const left = (repeat.limit ?? Infinity) - Number(runsNow);
   const endMs = msOf(repeat.endDate);
-  const isOver = left <= 0 || Number(timing.startAt) > endMs!;
+  const isOver = left <= 0 || endMs !== undefined && await nextMsOf(link, timing) > endMs;
   if (isOver && before !== undefined) await unless(404, client.schedules.delete(id));
   const schedule = isOver ? undefined : await client.schedules.put(id, {
     ...timing,
@@ -61,7 +69,10 @@ export async function upsert(
     // Processes that create the scheduler together agree on this id.
     const atMs = before === undefined && schedule ? Date.parse(schedule.createdAt) : nowMs;
     const jobId = shownIdOf(queue, fireIdOf(id, atMs));
-    return { id: await submit(link, { name, data, opts: { ...opts, jobId } }), atMs: nowMs };
+    // It replaces the first run of an earlier upsert, if that still waits.
+    const unique = { key: id, onConflict: OVERLAP } as const;
+    const first = { name, data, opts: { ...opts, jobId } };
+    return { id: await submit(link, first, { unique }), atMs: nowMs };
   }
   if (!schedule?.nextAt) return undefined;
   const atMs = Date.parse(schedule.nextAt);
@@ -82,6 +93,19 @@ export async function find(link: Link, key: string): Promise<Schedule | undefine
 export async function remove(link: Link, key: string): Promise<boolean> {
   const schedule = await find(link, key);
   return !!(schedule && await unless(404, link.client.schedules.delete(schedule.id)));
+}
+
+/** Throws if `jobId` is a scheduler's next run, which has no `stored` job before it is due. */
+export async function checkRemovable(
+  link: Link,
+  jobId: string,
+  stored: StoredJob | undefined,
+): Promise<void> {
+  const run = runOf(link.queue, jobId);
+  if (run === undefined) return;
+  const isNext = stored ? (stored.startedAt ?? stored.finishedAt) === null : run.atMs > Date.now();
+  if (!isNext || await read(link, run.scheduleId) === undefined) return;
+  throw new Error(`the job ${jobId} is the next run of a scheduler: use \`removeJobScheduler\``);
 }
 
 /** The key that BullMQ gives a repeatable job, which imported ones have too. */
@@ -107,10 +131,15 @@ export function schedulerJsonOf(queue: string, schedule: Schedule): JobScheduler
     tz: rule.tz,
     pattern: rule.pattern,
     every: rule.every,
-    offset: rule.offset,
-    template: { data: job!.payload, opts },
+    offset: rule.offset ?? (rule.pattern ? 0 : undefined),
+    template: unlessEmpty({ data: unlessEmpty(job!.payload), opts: unlessEmpty(opts) }),
   };
   return JSON.parse(JSON.stringify(json));
+}
+
+async function nextMsOf({ client }: Link, timing: ScheduleRequest): Promise<number> {
+  const [next] = (await client.schedules.preview(timing)).next;
+  return next === undefined ? Infinity : Date.parse(next.at);
 }
 
 async function read({ client }: Link, id: string): Promise<Schedule | undefined> {
@@ -150,6 +179,10 @@ function timingOf(
   }
   if (immediately || !(isAligned || offset > 0)) return from(nowMs + every, true);
   return from((Math.floor((nowMs - offset) / every) + 1) * every + offset);
+}
+
+function unlessEmpty(value: unknown): unknown {
+  return JSON.stringify(value) === "{}" ? undefined : value;
 }
 
 function msOf(time: RepeatOptions["endDate"]): number | undefined {

@@ -6,38 +6,66 @@ import { Buffer } from "node:buffer";
 import { type ItemProblem, RefusedError } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import { checkOptions, fieldsOf, type JobFields, type Origin } from "./job_fields.ts";
-import type { Link } from "./link.ts";
-import { shownIdOf } from "./names.ts";
+import { isUnanswered, type Link, TRIES_MAX } from "./link.ts";
+import { shownIdOf, storedIdOf } from "./names.ts";
 import type { JobsOptions } from "./options.ts";
 
 interface NewJob extends Origin {
   readonly data: unknown;
 }
 
+type JobRequest = JobFields & { readonly payload: unknown };
+
 /** Resolves with the id of the job, or of the one that was there. */
-export async function submit(link: Link, job: NewJob): Promise<string> {
-  const { name, payload, ...options } = requestOf(link, job);
-  try {
-    return idOf(link, job, (await link.client.submit(name, payload, options)).id);
-  } catch (error) {
-    const holder = error instanceof RefusedError ? holderOf(error.problem, options) : undefined;
-    if (holder === undefined) throw error;
-    return idOf(link, job, holder);
-  }
+export async function submit(
+  link: Link,
+  job: NewJob,
+  more?: Pick<JobFields, "unique">,
+): Promise<string> {
+  const request = Object.assign(requestOf(link, job), more);
+  return idOf(link, job, await send(link, request));
 }
 
 /** Adds them in their order. If one is refused, it rejects; the others are added. */
 export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<string[]> {
   const requests = jobs.map((job) => requestOf(link, job));
-  return (await link.client.submitMany(requests)).map((outcome, at) => {
-    const [job, request] = [jobs[at]!, requests[at]!];
-    if (outcome.kind === "accepted") return idOf(link, job, outcome.job.id);
+  const outcomes = await link.client.submitMany(requests);
+  const ids = await Promise.all(outcomes.map((outcome, at) => {
+    const request = requests[at]!;
+    if (outcome.kind === "accepted") return outcome.job.id;
     const holder = outcome.kind === "exists" ? request.id : holderOf(outcome.problem, request);
-    if (holder !== undefined) return idOf(link, job, holder);
+    if (holder !== undefined) return holder;
+    const detail = `jobs[${at}] (${jobs[at]!.name}): ${outcome.problem.detail}`;
+    const error = new RefusedError({ type: "about:blank", ...outcome.problem, detail });
+    if (mayResend(request, error)) return send(link, request, 2);
     warnOnce("bulk");
-    const detail = `jobs[${at}] (${job.name}): ${outcome.problem.detail}`;
-    throw new RefusedError({ type: "about:blank", ...outcome.problem, detail });
-  });
+    return Promise.reject(error);
+  }));
+  return ids.map((id, at) => idOf(link, jobs[at]!, id));
+}
+
+/** Resolves with the stored id. */
+async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
+  const { name, payload, ...options } = request;
+  if (tries > 1) warnOnce("lost-answer");
+  try {
+    return (await link.client.submit(name, payload, options)).id;
+  } catch (error) {
+    const holder = error instanceof RefusedError ? holderOf(error.problem, options) : undefined;
+    if (holder !== undefined) return holder;
+    if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
+    return await send(link, request, tries + 1);
+  }
+}
+
+/**
+ * The client gives up where a job could run twice, but BullMQ's connection sends again whatever had no answer. A job
+ * with neither an id nor a key is sent again only if the node has said that it doesn't have it.
+ */
+function mayResend({ id, unique, delivery }: JobRequest, error: unknown): boolean {
+  if (delivery === "at-most-once" || !isUnanswered(error)) return false;
+  return (id ?? unique) !== undefined ||
+    error instanceof RefusedError && error.problem.repeatable === false;
 }
 
 /** The data as BullMQ would store it. Throws if it exceeds the job's own limit. */
@@ -53,7 +81,7 @@ export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
 function requestOf(
   link: Link,
   { name, data, opts, timestamp }: NewJob,
-): JobFields & { payload: unknown } {
+): JobRequest {
   checkOptions(opts);
   if (opts.repeat && !opts.repeatJobKey) {
     throw new Error("`repeat` works only in `queue.add`: use that, or `upsertJobScheduler`");
@@ -71,6 +99,6 @@ function holderOf(problem: ItemProblem, { id }: Pick<JobFields, "id">): string |
 
 /** An id that was cut can't be read back from the stored one. */
 function idOf({ queue }: Link, { opts }: NewJob, stored: string): string {
-  const isOwn = opts.jobId && !(opts.deduplication ?? opts.debounce);
+  const isOwn = opts.jobId && storedIdOf(queue, opts.jobId) === stored;
   return isOwn ? opts.jobId! : shownIdOf(queue, stored);
 }

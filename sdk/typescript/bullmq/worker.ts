@@ -180,7 +180,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     if (!doNotWaitActive) {
       await this.#worker.stop(UNLIMITED);
       if (this.#isPaused) this.#endLife();
-    }
+    } else warnOnce("pause");
     this.emit("paused");
   }
 
@@ -216,6 +216,11 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   rateLimit(ms: number): Promise<void> {
     warnOnce("rate-limit");
     this.link.limitedUntilMs = Date.now() + ms;
+    return Promise.resolve();
+  }
+
+  startStalledCheckTimer(): Promise<void> {
+    warnOnce("stalls");
     return Promise.resolve();
   }
 

@@ -36,6 +36,9 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await assert.rejects(queue.addBulk([refused, { name: "a", data: 2 }]), /jobs\[0\]/);
     assert.equal(await queue.count(), 1);
   },
+  "lost-answer": checkLostAnswers,
+  "missed-events": ({ name, side: { connection } }) =>
+    new layer.QueueEvents(name, { connection, lastEventId: "0", autorun: false }),
   "keep-by-worker": async (scene) => {
     await scene.queue.add("a", {});
     await scene.run(1, () => 1, { removeOnComplete: { count: 0 } });
@@ -53,6 +56,7 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   "rate-limit": ({ queue }) => queue.rateLimit(1),
   "short-delay": (scene) => inProcessor(scene, (job) => job.moveToWait()),
   "stalls": (scene) => scene.worker(() => 1, { maxStalledCount: 0, autorun: false }),
+  "pause": (scene) => scene.worker(() => 1, { autorun: false }).pause(true),
   "force": async (scene) => {
     const job = await scene.queue.add("a", {});
     const began = Promise.withResolvers<void>();
@@ -120,6 +124,41 @@ const REFUSALS: Record<keyof typeof REFUSED, Use> = {
   "repeat": ({ queue }) => queue.upsertJobScheduler("a", { every: 999 }),
   "monitoring": ({ queue }) => queue.getWorkers(),
 };
+
+/** The first write of each call gets the answer of a proxy whose node has died. */
+async function checkLostAnswers(scene: Scene): Promise<void> {
+  let isBroken = false;
+  await using proxy = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      const { method, headers } = request;
+      const body = method === "GET" ? null : await request.text();
+      if (isBroken && body !== null) {
+        isBroken = false;
+        return new Response(null, { status: 502 });
+      }
+      const { pathname, search } = new URL(request.url);
+      return await fetch(scene.queue.link.address.url + pathname + search, {
+        method,
+        headers,
+        body,
+      });
+    },
+  );
+  const queue = scene.queueWith({
+    connection: { url: `http://127.0.0.1:${proxy.addr.port}` },
+    defaultJobOptions: { removeOnComplete: true },
+  });
+  const broken = () => (isBroken = true, queue);
+  await broken().add("plain", {});
+  await broken().addBulk([{ name: "bulk", data: {} }]);
+  await broken().add("removed", {}, { jobId: "a" });
+  await queue.link.client.job(`${queue.link.queue}:a`).cancel();
+  await broken().remove("a");
+  const once = { orrery: { delivery: "at-most-once" } } as const;
+  await assert.rejects(broken().add("once", {}, once), { status: 504 });
+  assert.deepEqual((await queue.getJobs()).map(({ name }) => name).sort(), ["bulk", "plain"]);
+}
 
 async function checkWarnings(side: Side): Promise<void> {
   const codes: unknown[] = [];
@@ -337,6 +376,8 @@ Deno.test("orrery/bullmq works with a team's key that lacks the scope admin", as
   assert.equal(await queue.getDeduplicationJobId("key"), "one");
   scene.worker(() => "done", { prefix: "shop", limiter: { max: 5, duration: 1_000 } }, "mail");
   assert.equal(await job.waitUntilFinished(), "done");
+  const onlyOne = { every: HOUR_MS, startDate: "2150-01-01", endDate: "2150-01-01T00:30Z" };
+  assert.ok(await queue.upsertJobScheduler("a", onlyOne));
   await assert.rejects(queue.pause(), { status: 403 });
   await assert.rejects(scene.queue.add("a", {}), { status: 403 });
   await assert.rejects(scene.worker(() => 1, { autorun: false }).run(), { status: 403 });

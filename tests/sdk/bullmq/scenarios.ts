@@ -11,6 +11,11 @@ const namesOf = (jobs: readonly Job[]) => jobs.map(({ name }) => name);
 const hoursUntil = (ms: number | undefined) => Math.round((ms! - Date.now()) / HOUR_MS) + 0;
 const LEAP_DAY = "0 2 29 2 *";
 
+function nextMillisecond(): Promise<void> {
+  const nowMs = Date.now();
+  return until(() => Date.now() > nowMs + 1);
+}
+
 /** One job in each state, with the worker that holds the active one. */
 async function everyState(scene: Scene) {
   const { queue } = scene;
@@ -204,6 +209,17 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await (await scene.queue.add("raised", {}, { priority: 8 })).changePriority({ priority: 2 });
     return [await scene.queue.getCountsPerPriority([0, 2, 3, 8]), await scene.run(7, () => 1)];
   },
+  async "a job with a new priority is the last of that priority"(scene) {
+    const job = await scene.queue.add("changed", {}, { priority: 5 });
+    await scene.queue.add("other", {});
+    await nextMillisecond();
+    await job.changePriority({ priority: 0 });
+    return await scene.run(2, () => 1);
+  },
+  async "two rules for a parent are an error"({ queue }) {
+    const opts = { attempts: 1, failParentOnFailure: true, removeDependencyOnFailure: true };
+    return await outcomeOf(queue.add("a", {}, opts));
+  },
   async "a job scheduler runs at once, and not again at each upsert"(scene) {
     const { queue } = scene;
     const template = { name: "send digest", data: { to: 1 }, opts: { attempts: 2 } };
@@ -223,6 +239,26 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       [await queue.removeJobScheduler("leap"), await queue.removeJobScheduler("leap")],
       [await queue.getJobScheduler("leap"), await outcomeOf(queue.upsertJobScheduler("x", {}))],
     ];
+  },
+  async "an upsert replaces a first run that waits"({ queue }) {
+    for (const n of [1, 2, 3]) {
+      await nextMillisecond();
+      await queue.upsertJobScheduler("a", { every: n * HOUR_MS }, { data: { n } });
+    }
+    return (await queue.getWaiting()).map(({ data }) => data);
+  },
+  async "a scheduler's next run can't be removed"({ queue }) {
+    const due = await queue.upsertJobScheduler("due", { every: HOUR_MS });
+    const later = await queue.upsertJobScheduler("later", { pattern: LEAP_DAY, tz: "UTC" });
+    return [
+      await outcomeOf(due.remove()),
+      await outcomeOf(queue.remove(later.id!)),
+      await queue.getJobScheduler("later"),
+    ];
+  },
+  async "a scheduler has no run if its end comes first"({ queue }) {
+    const repeat = { pattern: LEAP_DAY, startDate: "2150-01-01", endDate: "2150-12-31" };
+    return [await queue.upsertJobScheduler("a", repeat), await queue.getJobSchedulersCount()];
   },
   async "a job scheduler ends at its limit"(scene) {
     await scene.queue.upsertJobScheduler("twice", { every: 1_000, limit: 2 });
