@@ -17,7 +17,7 @@ export const APPROXIMATED = {
   ],
   "event-order": [
     "the events `completed` and `failed` of a `Worker`",
-    "The worker may start its next job before it emits them. Do in the processor what the next job relies on",
+    "The worker may start its next job before it emits them. Do in the processor what the next job relies on. A `concurrency` that a listener sets may apply one job sooner",
   ],
   "bulk": [
     "`addBulk` with a job that the node refuses",
@@ -90,7 +90,7 @@ export const APPROXIMATED = {
   ],
   "waiting": [
     "the event `waiting` of `QueueEvents`",
-    "A delayed job that becomes due may get only `active`",
+    "A delayed job that becomes due may get it late, or get only `active`",
   ],
   "progress": [
     "the event `progress` of `QueueEvents`",

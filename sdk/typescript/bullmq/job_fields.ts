@@ -167,6 +167,11 @@ export function isCustom({ type = "fixed" }: BackoffOptions): boolean {
   return type !== "fixed" && type !== "exponential";
 }
 
+export function retriesAtOnce(opts: JobsOptions): boolean {
+  const backoff = backoffOf(opts.backoff);
+  return backoff === undefined || !isCustom(backoff) && !backoff.delay;
+}
+
 export function keepOf(remove: JobsOptions["removeOnComplete"]): KeepJobs {
   const keep = typeof remove === "number"
     ? { count: remove }

@@ -10,7 +10,7 @@ import { createClient, type JobEvent, RefusedError } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { jobOf, reasonOf } from "./job.ts";
-import { originOf } from "./job_fields.ts";
+import { originOf, retriesAtOnce } from "./job_fields.ts";
 import { isKept, unless } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
 import type { JobProgress, QueueBaseOptions, QueueEventsOptions, RedisClient } from "./options.ts";
@@ -191,7 +191,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
       case "pending":
         return [...emissions, ["waiting", before === undefined ? {} : { prev }]];
       case "retrying":
-        if (job && !job.opts.backoff) return [...emissions, ["waiting", { prev }]];
+        if (job && retriesAtOnce(job.opts)) return [...emissions, ["waiting", { prev }]];
         return [...emissions, ["delayed", { delay: Date.parse(stored?.runAt ?? change.at) }]];
       case "scheduled":
         return [...emissions, ["delayed", { delay: Date.parse(stored?.runAt ?? change.at) }]];

@@ -496,6 +496,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await until(() => job.isFailed());
     return [seen, fieldsOf(await scene.queue.getJob(job.id!))];
   },
+  async "in QueueEvents, a retry with a backoff of 0 isn't delayed"(scene) {
+    const seen: string[] = [];
+    const events = await scene.events();
+    for (const event of ["delayed", "failed"]) events.on(event, () => seen.push(event));
+    await scene.queue.add("a", {}, { attempts: 2, backoff: 0 });
+    await scene.run(2, () => fail("no"));
+    await until(() => seen.includes("failed"));
+    return seen;
+  },
   async "QueueEvents, and waitUntilFinished"(scene) {
     const events = await scene.events();
     const seen: Record<string, unknown[]> = { good: [], bad: [], late: [] };
