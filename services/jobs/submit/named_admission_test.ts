@@ -115,3 +115,26 @@ Deno.test("a job doesn't follow the holder whose id it has taken", async () => {
   );
   assert.equal(outcome, "outrun");
 });
+
+Deno.test("`replace` leaves a job alone that has got the holder's id since the key was read", async () => {
+  const { system, deps, submit } = setup();
+  const id = actorId("a");
+  await submit(id);
+  let isReused = false;
+  const read: FakeSystem["read"] = async (wanted) => {
+    const found = await system.read(wanted);
+    if (wanted !== id || isReused) return found;
+    isReused = true;
+    system.remove(id);
+    const other = { spec: specOf({ payload: "1" }), naming: { kind: "own", id } } as const;
+    assert.equal(told(await submitOne(new UnorderedSubmissions(deps), other)), "accepted a");
+    return found;
+  };
+  const slow = new UnorderedSubmissions({ ...deps, system: decorate(deps.system, { read }) });
+  const outcome = await submitOne(slow, {
+    spec: specOf({ payload: "2" }),
+    naming: { kind: "gated", gate: { ...gate, onConflict: "replace" }, id: "b" },
+  });
+  assert.equal(told(outcome), "accepted b");
+  assert.equal(decodeJob((await system.read(id))!).spec.payload, "1");
+});
