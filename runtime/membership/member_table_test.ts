@@ -275,3 +275,14 @@ Deno.test("shift() gives suspects the time in which this node was suspended (pro
   table.expire(SUSPICION_MIN_MS + 1_500);
   assert.equal(statusOf("b1"), "dead");
 });
+
+Deno.test("an accusation that a member has refuted doesn't shorten a later suspicion of it", () => {
+  const { update, endsAtMs, updates } = setup(["b1", "c1", "d1", "e1", "f1"]);
+  update("b1", "suspect", { incarnation: 2, by: bootOf("c1") });
+  const unconfirmedMs = endsAtMs("b1");
+  updates.length = 0;
+  update("b1", "suspect", { incarnation: 1, by: bootOf("d1") });
+  assert.deepEqual([endsAtMs("b1"), updates], [unconfirmedMs, []]);
+  update("b1", "suspect", { incarnation: 2, by: bootOf("d1") });
+  assert.ok(endsAtMs("b1") < unconfirmedMs);
+});

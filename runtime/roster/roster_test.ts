@@ -115,3 +115,15 @@ Deno.test("explain() names the setting that keeps nodes apart", () => {
     assert.match(explain(one, { reason: "unreachable", by: [member("b", "", {}, other)] }), advice);
   }
 });
+
+Deno.test("of two equal members that can't reach each other, the one that joined first stays", () => {
+  const [early, late] = [{ admittedMs: 1 }, { admittedMs: 2 }];
+  assert.equal(membersOf(member("a", "b", early), member("b", "a", late)), "a");
+  assert.equal(membersOf(member("a", "b", late), member("b", "a", early)), "b");
+});
+
+Deno.test("a member with a wrong clock steps out for another member, but not for a node on standby (roster.R1, roster.R4)", () => {
+  const wrong = member("a", "", { hasWrongClock: true });
+  assert.equal(membersOf(wrong, member("b")), "b");
+  assert.equal(membersOf(wrong, member("b", "", {}, { isStandby: true })), "a");
+});

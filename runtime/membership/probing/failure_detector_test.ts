@@ -164,3 +164,13 @@ Deno.test("stop() ends probing but not helping", () => {
   probing.relay({ target: B, to: "a1:1", seq: 7 }, clock.nowMs);
   assert.deepEqual(pass(5 * PROBE_EVERY_MS).map(({ kind }) => kind), ["nack"]);
 });
+
+Deno.test("a probe improves this node's health once, however many answer it", () => {
+  const { health, probing, pass, begin } = setup(["b1", "c1", "d1"]);
+  const { target, seq } = begin();
+  const [ask] = pass(PROBE_TIMEOUT_MS);
+  assert.ok(ask?.kind === "ask");
+  health.note(LOCAL_HEALTH_MAX);
+  for (const from of [target, ...ask.helpers]) assert.equal(probing.acked(seq, from).kind, "own");
+  assert.equal(health.score, LOCAL_HEALTH_MAX - 1);
+});
