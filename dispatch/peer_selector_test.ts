@@ -62,3 +62,11 @@ Deno.test("markFull() keeps a node from being chosen for a while (dispatch.PC1)"
   clock.advance(PEER_FULL_MS);
   assert.equal(choice.pick([peer("a", 0)])?.node, "a");
 });
+
+Deno.test("pick() compares nodes by the part of their slots that is taken", () => {
+  const peers = [peer("small", 3, { slots: 4 }), peer("large", 10, { slots: 100 })];
+  for (const draws of [[0, 0.5], [0.5, 0]]) {
+    const choice = new PeerSelector(new VirtualClock(), () => draws.shift()!);
+    assert.equal(choice.pick(peers)?.node, "large");
+  }
+});
