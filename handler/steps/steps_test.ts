@@ -37,7 +37,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
   const answer = (by: () => Promise<void>) => {
     durable = by;
   };
-  return { step, kept, logged, failed, controller, answer };
+  return { steps, step, kept, logged, failed, controller, answer };
 }
 
 /** A mailer that records its recipients; `bounces` are refused once each. */
@@ -193,4 +193,15 @@ Deno.test("ctx.step() begins nothing after the signal (handler.C2) nor beyond it
   await assert.rejects(step("s", 1 as unknown as () => number), /needs a function/);
   controller.abort(new Error("stop"));
   await assert.rejects(step("s", () => assert.fail("ran")), /stop/);
+});
+
+Deno.test("ctx.step() stores no result of a step that failed while it ran, although its function returns one", async () => {
+  const { steps, step, kept } = attempt();
+  const refusal = new StepRefusedError("its cursor was refused");
+  const result = step("import", () => {
+    steps.scope!.fail(refusal);
+    return "half of the rows";
+  });
+  await assert.rejects(result, refusal);
+  assert.deepEqual(kept, []);
 });
