@@ -74,3 +74,9 @@ Deno.test("a search for a field matches its whole number, and one for an id a wh
   assert.deepEqual(ids.filter((id) => has("Order-4711", { id })), ["order-4711"]);
   assert.deepEqual(ids.filter((id) => has("01J4711ABCDEF", { id })), ["01J4711ABCDEF"]);
 });
+
+Deno.test("a payload must meet every one of several conditions", () => {
+  const conditions = ["a", "b"].map((name) => ({ path: [name], value: "1", isText: false }));
+  const payloads = ['{"a":1,"b":1}', '{"a":1,"b":2}', '{"a":2,"b":1}', '{"a":1}'];
+  assert.deepEqual(payloads.filter((payload) => meetsAll(payload, conditions)), ['{"a":1,"b":1}']);
+});
