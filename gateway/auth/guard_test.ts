@@ -162,3 +162,17 @@ Deno.test("who may write but not read is told ids and states of what he wrote, n
   }
   assert.ok(jobs.records.size > 0);
 });
+
+Deno.test("a caller that was let in is refused at the next check once its key is revoked", async () => {
+  const clock = new VirtualClock(NOW_MS);
+  const revocation = new AbortController();
+  const holder = { ...new KeyRing([entry("root")]).find("root")!, revoked: revocation.signal };
+  const security = { keys: { find: () => holder }, limiter: new RateLimiter({ clock }) };
+  const { jobs, schedules } = setup();
+  const guard = new Guard({ jobs, schedules, flows: {} as never }, { security, clock });
+  const caller = await guard.authorize(new Headers({ "x-api-key": "root" }), "known");
+  assert.ok(!(caller instanceof DeniedCaller));
+  assert.equal(await caller.recheck(), null);
+  revocation.abort();
+  assert.equal((await caller.recheck())?.detail, "the API key is not recognized");
+});

@@ -100,3 +100,12 @@ Deno.test("whatever a limited key has made knows what it is held to (access.KL2)
   }
   assert.equal(jobs.records.get("free")?.job.spec.limits, undefined);
 });
+
+Deno.test("a key that is limited to handlers runs only their jobs in bulk (access.KL1)", async () => {
+  const { as } = guarded({ handlers: ["mail"] });
+  const statuses = [];
+  for (const body of [{ all: true }, { name: "web" }, { name: "mail" }]) {
+    statuses.push((await as("ci", "POST /jobs/run", { body })).status);
+  }
+  assert.deepEqual(statuses, [403, 403, 200]);
+});

@@ -263,3 +263,23 @@ Deno.test("keys that name jobs are each queue's own for who has namespaces (acce
   assert.doesNotMatch(taken.text, /red secret/);
   assert.ok(jobs.records.has("red-job"));
 });
+
+Deno.test("a flow whose callback goes to another team is hidden from both teams (access.N1, access.N2)", async () => {
+  const { as } = await teams();
+  const [job, callback] = ["red", "blue"].map((queue) => ({ name: "mail", queue }));
+  await as("root", "POST /flow", { body: { id: "both", jobs: [{ job }], callback } });
+  for (const request of ["GET /flow/both", "DELETE /flow/both"]) {
+    for (const team of ["red", "blue"]) assert.equal((await as(team, request)).status, 404, team);
+    assert.equal((await as("root", request)).status, 200);
+  }
+});
+
+Deno.test("a schedule whose flow has jobs of two teams is hidden from both (access.N1, access.N2)", async () => {
+  const { as } = await teams();
+  const jobs = ["red", "blue"].map((queue) => ({ key: queue, job: { name: "mail", queue } }));
+  await as("root", "PUT /schedule/both", { body: { every: "1h", flow: { jobs } } });
+  for (const request of ["GET /schedule/both", "DELETE /schedule/both"]) {
+    for (const team of ["red", "blue"]) assert.equal((await as(team, request)).status, 404, team);
+    assert.equal((await as("root", request)).status, 200);
+  }
+});
