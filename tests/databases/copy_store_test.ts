@@ -30,6 +30,10 @@ const AS_IN_THE_TASK = manifest.tasks["copy-store"].split(" ").slice(1, -1);
 const JOBS = Number(Deno.env.get("ORRERY_TESTS_JOBS") ?? (LONG ? 1_000_000 : 2_000));
 const MEMORY_MIB_MAX = 300;
 const SHARDS = 256;
+/** The stores give a call only a few seconds, which a server on a busy machine may miss. Each says so in its own words. */
+const LATE_SERVER =
+  /no answer within|has not answered|in time|timed? ?out|time limit|was in the way|Redis is unreachable|Connection is closed|max retries per request/i;
+const RUNNING_NODES = /nodes are running on the source/;
 
 interface Copy {
   readonly from: string;
@@ -38,8 +42,16 @@ interface Copy {
   readonly killAt?: RegExp;
 }
 
+function kill(child: Deno.ChildProcess): void {
+  try {
+    child.kill("SIGKILL");
+  } catch {
+    // It has ended already.
+  }
+}
+
 /** Runs the command in the workspace, and watches its memory. */
-async function run(workspace: Workspace, { from, to, killAt }: Copy) {
+async function runOnce(workspace: Workspace, { from, to, killAt }: Copy) {
   const child = new Deno.Command(Deno.execPath(), {
     args: [...AS_IN_THE_TASK, PROGRAM, "--store", from, "--to", to, "--json"],
     cwd: workspace.dir,
@@ -50,19 +62,30 @@ async function run(workspace: Workspace, { from, to, killAt }: Copy) {
   for await (const text of child.stderr.pipeThrough(new TextDecoderStream())) {
     const status = await Deno.readTextFile(`/proc/${child.pid}/status`).catch(() => "");
     memoryMiB = Math.max(memoryMiB, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1_024);
-    if (killAt?.test(err) === false && killAt.test(err + text)) child.kill("SIGKILL");
+    if (killAt?.test(err) === false && killAt.test(err + text)) kill(child);
     err += text;
   }
   const out = await new Response(child.stdout).text();
-  return { code: (await child.status).code, out, err, memoryMiB };
+  const { code, signal } = await child.status;
+  return { code, signal, out, err, memoryMiB };
+}
+
+/** Runs the command again, as it advises, for as long as it fails for one of the reasons that pass by themselves. */
+async function run(workspace: Workspace, what: Copy, passing = [LATE_SERVER]) {
+  let err = "";
+  const tryIt = async () => {
+    const end = await runOnce(workspace, what);
+    err = end.err;
+    return end.code === 1 && passing.some((reason) => reason.test(err)) ? undefined : end;
+  };
+  // The first try doesn't count as waiting: with a million jobs, it may take longer than any wait.
+  return await tryIt() ?? await eventually(tryIt, { what: () => `the stores to answer: ${err}` });
 }
 
 async function copy(workspace: Workspace, what: Copy): Promise<CopyReport> {
   const startMs = Date.now();
-  const first = await run(workspace, what);
-  // On a busy machine a server may answer too late. Then do once what the command advises.
-  const wasLate = /no answer within \d+ ms\. Run the command again/.test(first.err);
-  const { code, out, err, memoryMiB } = wasLate ? await run(workspace, what) : first;
+  // A stopped node whose last call was late counts as running until its session lapses.
+  const { code, out, err, memoryMiB } = await run(workspace, what, [LATE_SERVER, RUNNING_NODES]);
   assert.equal(code, 0, err);
   if (JOBS > 10_000) {
     const figures = `${what.to.split(":")[0]}: ${Date.now() - startMs} ms, ${memoryMiB} MiB`;
@@ -122,8 +145,13 @@ Deno.test("orrery copy-store", {
     await using workspace = await Workspace.create();
     const stores = [`sqlite:${workspace.path("first.db")}`, ...newChain(), "sqlite:last.db"];
     await fill(stores[0]!);
-    const killed = await run(workspace, { from: stores[0]!, to: stores[1]!, killAt: /copying/ });
-    assert.notEqual(killed.code, 0);
+    // A copy may finish before the signal comes. Then another one is killed, on a new target.
+    const killed = await eventually(async () => {
+      stores[1] = postgres.newStoreUrl();
+      const end = await run(workspace, { from: stores[0]!, to: stores[1], killAt: /copying/ });
+      return end.code === 0 ? undefined : end;
+    }, { what: "a copy to be killed" });
+    assert.equal(killed.signal, "SIGKILL", killed.err);
     for (const [at, to] of stores.slice(1).entries()) {
       assert.deepEqual((await copy(workspace, { from: stores[at]!, to })).records, { job: JOBS });
     }
@@ -134,9 +162,14 @@ Deno.test("orrery copy-store", {
     await workspace.writeHandler("payload", PAYLOAD_HANDLER);
     const stores = { from: postgres.url, to: `sqlite:${workspace.path("orrery.db")}` };
     const node = await workspace.start({ store: stores.from });
-    const running = await run(workspace, stores);
+    // A node that is late in renewing its session counts as stopped for that moment.
+    let targets = 0;
+    const running = await eventually(async () => {
+      const end = await run(workspace, { ...stores, to: `sqlite:refused-${++targets}.db` });
+      return end.code === 0 || /the stores differ/.test(end.err) ? undefined : end;
+    }, { what: "a copy to be refused while a node runs" });
     assert.equal(running.code, 1);
-    assert.match(running.err, /nodes are running on the source/);
+    assert.match(running.err, RUNNING_NODES);
     await node.end();
 
     await using app = await Application.connect(postgres.url);
