@@ -237,6 +237,14 @@ const calendars = field(z.record(name(), calendarFile).default({}), {
   relation: "Use the same value on all nodes.",
 });
 
+const schedules = z.strictObject({
+  pauseUndeclared: field(z.enum(["never", "removed", "always"]).default("never"), {
+    description:
+      "Pause a schedule that code no longer declares. `removed`: if its handler runs without it; `always`: also if the handler is gone.",
+    relation: "Use the same value on all nodes.",
+  }),
+}).prefault({});
+
 const alerts = z.strictObject({
   channels: field(channels.default({}), {
     description: "Channels for alerts, by name; see docs/reference/alerts.md.",
@@ -344,6 +352,7 @@ export const SECTIONS = {
   executors,
   queues,
   calendars,
+  schedules,
   security,
   namespaces,
   secrets,

@@ -21,7 +21,7 @@ import { ScheduleMonitor } from "../services/schedules/schedule_monitor.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 
 export interface NodeDeclarationsOptions {
-  readonly config: Pick<Config, "retention">;
+  readonly config: Pick<Config, "retention" | "schedules">;
   readonly host: ActorHost;
   readonly registry: WorkerRegistry;
   readonly calendars: { has(name: string): boolean };
@@ -63,6 +63,9 @@ export class NodeDeclarations {
       clock,
       system,
       whyUndeclared: (id, spec) => this.#declarations.whyUndeclared(id, spec),
+      pauses: (cause) =>
+        ["always", cause].includes(options.config.schedules.pauseUndeclared) &&
+        versions.allows("pause-undeclared"),
       mayTellAhead: () => versions.allows("schedules-ahead"),
       isOurs: () =>
         this.#isRunning && options.watchesForAll() && versions.allows("schedule-problems") &&

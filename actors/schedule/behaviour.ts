@@ -33,7 +33,8 @@ import type {
 } from "./messages.ts";
 import type { ScheduleContext, TimetableOf } from "./context.ts";
 import { NO_STREAK } from "./run/streak.ts";
-import { DECLARED_PAUSE_NOTE, type ScheduleState } from "./state.ts";
+import { undeclaredOf } from "./problems.ts";
+import { DECLARED_PAUSE_NOTE, type ScheduleState, UNDECLARED_PAUSE_NOTE } from "./state.ts";
 import { type ScheduleStep, ScheduleTransition } from "./transition.ts";
 
 /** The behaviour of schedules. */
@@ -98,6 +99,10 @@ function receive(
       return { state: { ...state }, reply: { kind: "done" }, effects: [] };
     case "undeclared":
       turn.set({ undeclared: message.mark });
+      if (message.mark === null && state.pauseNote === UNDECLARED_PAUSE_NOTE) resume(turn);
+      return turn.step();
+    case "pause-undeclared":
+      if (undeclaredOf(state)) pause(turn, UNDECLARED_PAUSE_NOTE, "was paused as undeclared");
       return turn.step();
     case "ahead":
       turn.foundAhead(message);
@@ -161,6 +166,7 @@ function replaced(
     turn.set({ state: "active", ...begun });
     countAnew(turn);
   } else if (state === "ended") turn.set({ state: "active" });
+  if (turn.state.pauseNote === UNDECLARED_PAUSE_NOTE) resume(turn);
   if (spec.declared?.paused) {
     if (turn.state.state === "active") {
       pause(turn, DECLARED_PAUSE_NOTE, "was paused by its handler");
@@ -224,7 +230,9 @@ function commanded(
 
 /** A user's pause takes the place of a declared one, so that it outlasts the declaration. */
 function noteOfUsers({ pauseNote }: ScheduleState): string | null {
-  return pauseNote === DECLARED_PAUSE_NOTE ? null : pauseNote;
+  return pauseNote === DECLARED_PAUSE_NOTE || pauseNote === UNDECLARED_PAUSE_NOTE
+    ? null
+    : pauseNote;
 }
 
 function deleted(turn: ScheduleTransition, nowMs: number): ScheduleStep {

@@ -13,7 +13,12 @@ import { label, queueOfTally, tallyOf } from "../job/codec.ts";
 import type { OnBehalfOf } from "../job/messages.ts";
 import { scheduleActorId } from "./ids.ts";
 import type { ScheduleSpec } from "./spec.ts";
-import { DECLARED_PAUSE_NOTE, type ScheduleState, type ScheduleStateName } from "./state.ts";
+import {
+  DECLARED_PAUSE_NOTE,
+  type ScheduleState,
+  type ScheduleStateName,
+  UNDECLARED_PAUSE_NOTE,
+} from "./state.ts";
 
 /** `Snapshot.kind` of a schedule. */
 export const SCHEDULE_KIND = "schedule";
@@ -41,7 +46,7 @@ export function jobNameLabel(name: string): string {
 export const LABEL_KEPT = "kept=yes";
 /** The label of schedules that have a problem (problems.ts). */
 export const LABEL_PROBLEM = "problem=yes";
-/** The label of those, and of the active ones that a handler has declared. */
+/** The label of those, of the active ones that a handler has declared, and of those paused as undeclared. */
 export const LABEL_MONITORED = "monitored=yes";
 
 /** Reads a schedule's snapshot; throws a `corrupt` fault. */
@@ -134,7 +139,7 @@ export function draftOfSchedule(
 }
 
 function indexingOf(
-  { state, spec, wakeAtMs, deletedAtMs, blockage, undeclared }: ScheduleState,
+  { state, spec, wakeAtMs, deletedAtMs, blockage, pauseNote, undeclared }: ScheduleState,
 ): Indexing {
   const isKept = state !== "deleted";
   const { name, queue } = spec.job;
@@ -142,6 +147,7 @@ function indexingOf(
   if (isKept) labels.push(LABEL_KEPT, jobNameLabel(name), label.queue(queue));
   if (blockage?.isProblem || undeclared) labels.push(LABEL_PROBLEM, LABEL_MONITORED);
   else if (state === "active" && spec.declared) labels.push(LABEL_MONITORED);
+  else if (pauseNote === UNDECLARED_PAUSE_NOTE) labels.push(LABEL_MONITORED);
   return {
     wakeAtMs,
     lane: SCHEDULE_LANE,

@@ -20,6 +20,8 @@ export type ScheduleMessage =
   | { readonly kind: "reindex" }
   /** No code declares it any more; null: some does again. */
   | { readonly kind: "undeclared"; readonly mark: Undeclared | null }
+  /** Pauses it, if it is still marked as undeclared. */
+  | { readonly kind: "pause-undeclared" }
   /** It has decided times that are still to come, or is marked so. */
   | ({ readonly kind: "ahead" } & AheadFinding)
   | ScheduleCommand;

@@ -77,6 +77,8 @@ export interface ScheduleState {
 
 /** The note of a pause that a declaration has begun, and that a later one ends. */
 export const DECLARED_PAUSE_NOTE = "its handler declares it as paused";
+/** The note of a pause that lasts until code declares the schedule again. */
+export const UNDECLARED_PAUSE_NOTE = "no handler declares it any more";
 
 /** Open jobs that one schedule tracks; beyond it the oldest count as ended. */
 export const OPEN_MAX = 100;

@@ -3,7 +3,7 @@
  *
  * Intuition: every node does this whenever the handlers change, and the first one's write makes the others' needless.
  * A schedule carries the revision of the declaration that made it, so a node that is behind can't undo a change.
- * The schedule of a handler that is gone is neither deleted nor paused: it may only be restarting.
+ * The schedule of a handler that is gone is neither deleted nor paused here: it may only be restarting.
  *
  * Invariant: declaration.W1. A schedule that was made through the API, or that another handler declares, is not changed.
  * Not here: which version is in force (actors/declaration/declaration.ts).

@@ -18,7 +18,11 @@ import { scheduleIdOf } from "../../actors/schedule/ids.ts";
 import type { ScheduleMessage } from "../../actors/schedule/messages.ts";
 import { isReported, PROBLEM_AFTER_MS, undeclaredOf } from "../../actors/schedule/problems.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
-import type { ScheduleState, Undeclared } from "../../actors/schedule/state.ts";
+import {
+  type ScheduleState,
+  type Undeclared,
+  UNDECLARED_PAUSE_NOTE,
+} from "../../actors/schedule/state.ts";
 import type { Timer } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -34,6 +38,8 @@ export interface ScheduleMonitorDeps extends AheadSearchDeps {
   readonly mayTellAhead: () => boolean;
   /** Null: it is declared. */
   readonly whyUndeclared: (id: string, spec: ScheduleSpec) => Undeclared["cause"] | null;
+  /** Tells whether a schedule that was reported with this cause is to be paused. */
+  readonly pauses: (cause: Undeclared["cause"]) => boolean;
   /** True while this node is the one that monitors, and knows the handlers of all others. */
   readonly isOurs: () => boolean;
 }
@@ -106,11 +112,18 @@ export class ScheduleMonitor {
   }
 
   async #checkDeclaration({ snapshot, schedule }: Found): Promise<void> {
-    const { clock, whyUndeclared } = this.deps;
+    const { clock, whyUndeclared, pauses } = this.deps;
     const revision = schedule.spec.declared?.revision;
     if (revision === undefined) return;
     const known = undeclaredOf(schedule);
     const cause = whyUndeclared(scheduleIdOf(snapshot.id), schedule.spec);
+    if (schedule.pauseNote === UNDECLARED_PAUSE_NOTE) {
+      if (cause === null) await this.#tell(snapshot, { kind: "undeclared", mark: null });
+      return;
+    }
+    if (cause === known?.cause && pauses(cause)) {
+      return void await this.#tell(snapshot, { kind: "pause-undeclared" });
+    }
     if (cause === (known?.cause ?? null)) return;
     if (cause === null) return void await this.#tell(snapshot, { kind: "undeclared", mark: null });
     const forMs = this.#missingForMs(`${snapshot.id} ${revision} ${cause}`);

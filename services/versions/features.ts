@@ -258,6 +258,7 @@ const TABLE = {
     job: ({ payload = "" }) => exceedsBytes(payload, SMALL_VALUE_BYTES_MAX),
   },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
+  "pause-undeclared": { since: "0.6.0", title: "pausing undeclared schedules" },
   "schedule-problems": {
     since: "0.5.0",
     title: "an alert rule for schedule.blocked or schedule.undeclared",

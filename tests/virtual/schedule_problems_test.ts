@@ -216,3 +216,40 @@ Deno.test("an undeclared schedule that an earlier version stored is found, and a
   await wait(1);
   assert.deepEqual(await told(), over("undeclared"));
 });
+
+async function declaredWith(pauseUndeclared: string) {
+  const node = await setup({ schedules: { pauseUndeclared } });
+  await (await node.start(DECLARING))();
+  const stateAfter = async (seconds: number) => {
+    await node.wait(seconds);
+    return (await node.ask<Schedule>("GET /schedule/report")).state;
+  };
+  return { ...node, stateAfter };
+}
+
+Deno.test("pauseUndeclared: a removed schedule is reported, and paused until it is declared again", async () => {
+  const { start, stateAfter, told } = await declaredWith("removed");
+  const stop = await start({ name: "report" });
+  assert.deepEqual([await stateAfter(45), await stateAfter(60)], ["active", "paused"]);
+  assert.deepEqual(await told(), over("undeclared"));
+  await stop();
+  await start({ name: "report", schedule: { cron: "0 3 * * *" } });
+  assert.equal(await stateAfter(1), "active");
+});
+
+Deno.test("pauseUndeclared: only `always` pauses a schedule whose handler is gone, until it is back", async () => {
+  for (const mode of ["never", "removed", "always"]) {
+    const { start, stateAfter } = await declaredWith(mode);
+    assert.equal(await stateAfter(360), mode === "always" ? "paused" : "active");
+    await start(DECLARING);
+    assert.equal(await stateAfter(20), "active");
+  }
+});
+
+Deno.test("pauseUndeclared: a pause by hand outlasts the handler's return", async () => {
+  const { ask, start, stateAfter } = await declaredWith("always");
+  assert.equal(await stateAfter(360), "paused");
+  await ask("POST /schedule/report/pause");
+  await start(DECLARING);
+  assert.equal(await stateAfter(20), "paused");
+});
