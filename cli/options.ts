@@ -111,6 +111,7 @@ export const OPTIONS = {
     "10m",
     "spread the starts over this period, so that new jobs don't wait behind them",
   ),
+  "keep-time": flag("jobs that were cancelled before they were due wait for their time"),
   "yes": flag("don't ask for confirmation"),
   "dismissed": flag("show dismissed failures instead of open ones"),
   "retrying": flag("show the errors of jobs that wait for a retry instead"),

@@ -55,6 +55,7 @@ export async function actOnAll(
   if (answer === null) return EXIT.refused;
   const text = body.dryRun ? textOf(command, answer) : countsText(answer);
   world.print(plan.json ? JSON.stringify(answer) : pageText(text, answer.cursor));
+  if (!asks && !plan.json) warn(answer, world);
   return body.dryRun || isSuccess(answer, action) ? EXIT.done : EXIT.refused;
 }
 
@@ -75,6 +76,7 @@ async function agreedDryRun(
     }
     if (agreed) world.complain("More jobs match now.");
     world.complain(textOf(command, answer));
+    warn(answer, world);
     if (!world.confirm!(question)) {
       world.complain("Nothing was changed.");
       return null;
@@ -83,6 +85,10 @@ async function agreedDryRun(
     if (command !== "cancel") return answer;
     agreed = answer;
   }
+}
+
+function warn({ warnings = [] }: JobActionAnswer, world: World): void {
+  for (const text of warnings) world.complain(`warning: ${text}`);
 }
 
 function isOnePage({ limit, cursor }: JobFilter): boolean {

@@ -70,7 +70,7 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
       ...["state", ...FILTER, "ids", "all"] as const,
       ...optionsOf(own),
       ...(own === "dismiss" ? ["undo"] as const : []),
-      ...(own === "retry" ? ["from-start"] as const : []),
+      ...(own === "retry" ? ["from-start", "keep-time"] as const : []),
       ...["limit", "cursor"] as const,
     ],
     meanings: {
@@ -97,6 +97,7 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
         ids,
         all,
         fromStart,
+        keepTime: values["keep-time"],
         cursor,
         limit,
       });

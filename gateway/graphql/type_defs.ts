@@ -225,7 +225,7 @@ const ROOTS = /* GraphQL */ `
     "Permanently deletes a finished job and returns its id."
     purgeJob(id: ID!): ID
     cancelJobs(${ACTION}): BulkAction
-    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, spread: Duration): BulkAction
+    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, spread: Duration, keepTime: Boolean): BulkAction
     runJobs(${ACTION}, spread: Duration): BulkAction
     purgeJobs(${ACTION}, descendants: Boolean): BulkAction
     dismissJobs(${ACTION}): BulkAction

@@ -95,7 +95,7 @@ function actionRoute(command: Command, clock: Clock): Route {
         limit,
         ...given({ ids, fromStart, acceptChange, descendants, dryRun, cursor }),
         ...(wish && { fromStep: { ...wish, isOneOfMany: true } }),
-        ...given({ asOfMs: body.asOf, spreadMs: body.spread }),
+        ...given({ asOfMs: body.asOf, spreadMs: body.spread, keepsTime: body.keepTime }),
       });
       noteForAudit(raw, { matched: result.matched, done: result.done, ids: first });
       if (result.descendants) noteForAudit(raw, { descendants: result.descendants.total });

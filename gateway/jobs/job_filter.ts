@@ -157,6 +157,9 @@ export const jobRetryActionSchema = z.strictObject({
   fromStart,
   acceptChange,
   ...rerunShape,
+  keepTime: z.boolean().optional().meta({
+    description: "Jobs that were cancelled before they were due wait for their time.",
+  }),
   spread,
 })
   .superRefine(checkAll).superRefine(checkRerun).meta({ id: "JobRetryAction" });

@@ -130,6 +130,9 @@ export const actionResponseSchema = z.strictObject({
       example: z.strictObject({ id: z.string(), reason: z.string() }).optional(),
     }).meta({ id: "RefusalGroup" }),
   ).optional().meta({ description: "Why jobs were refused." }),
+  warnings: z.array(z.string()).optional().meta({
+    description: "What may be unintended, such as retrying cancelled jobs.",
+  }),
   spared: z.int().optional().meta({ description: "Further jobs, left alone because of `asOf`." }),
   alreadyRerun: z.int().optional().meta({
     description: "With `fromStep`: further jobs, left alone because they have had this rerun.",

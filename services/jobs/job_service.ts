@@ -268,7 +268,7 @@ class Jobs implements JobService {
   /** Returns only why commands were not done: the other outcomes hold their jobs. */
   async #commandEach(
     jobs: readonly ChosenJob[],
-    { command, fromStart, acceptChange, fromStep, spreadMs, ...request }: BulkRequest,
+    { command, fromStart, acceptChange, fromStep, keepsTime, spreadMs, ...request }: BulkRequest,
   ): Promise<readonly (Unmet | undefined)[]> {
     if (command === "purge") {
       const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
@@ -280,6 +280,7 @@ class Jobs implements JobService {
         ...(fromStart && { fromStart }),
         ...(acceptChange && { acceptChange }),
         ...(fromStep && { fromStep }),
+        ...(keepsTime && { keepsTime }),
         ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
         // Its parent may have retried it, and it may have failed again.
         ...(command === "retry" && isChildId(id) && { ifVersion: version }),

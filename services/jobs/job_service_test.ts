@@ -295,6 +295,7 @@ Deno.test("bulk() applies a command to every job of the filter", async () => {
   const reason = "only a failed or cancelled job can be retried; this one is pending";
   const refusals = [{ reason, count: 1, unanswered: false, example: { id: "three", reason } }];
   assert.deepEqual(retried, {
+    warnings: ["this includes cancelled jobs; to leave them out, filter by the state failed"],
     matched: 3,
     done: 2,
     refused: 1,

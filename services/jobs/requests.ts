@@ -99,13 +99,15 @@ export interface RetryOptions extends RequestedBy {
   readonly fromStep?: RerunWish;
   /** It starts at this time instead of now. */
   readonly atMs?: number;
+  /** A job that never started, and is not due yet, waits for its time. */
+  readonly keepsTime?: boolean;
   /** Only if the stored job has this version. */
   readonly ifVersion?: number;
 }
 
 /** A command on all jobs of a filter. */
 export interface BulkRequest
-  extends RequestedBy, Pick<RetryOptions, "fromStart" | "acceptChange" | "fromStep"> {
+  extends RequestedBy, Pick<RetryOptions, "fromStart" | "acceptChange" | "fromStep" | "keepsTime"> {
   readonly filter: JobFilter;
   /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
   readonly ids?: readonly string[];

@@ -115,6 +115,7 @@ export function withVersionGate(
       bulk: async (request) => {
         if (request.acceptChange) await requireFeature(deps, "workflows-3");
         if (request.fromStep) await requireFeature(deps, "from-step");
+        if (request.keepsTime) await requireFeature(deps, "keep-time");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
         if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");

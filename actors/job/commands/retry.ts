@@ -37,13 +37,14 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   if (refusal !== undefined) return refusal;
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
-  const isEarly = wish.keepsTime && job.startedAtMs === null && job.runAtMs > nowMs;
+  const isEarly = wish.keepsTime && isBeforeItsTime(job, nowMs);
+  const runAtMs = isEarly ? job.runAtMs : Math.max(nowMs, atMs);
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
-  const spec = fromStart ? dueAt(lasting, Math.max(nowMs, atMs)) : lasting;
+  const spec = fromStart ? dueAt(lasting, runAtMs) : lasting;
   const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
     state: isEarly || atMs > nowMs ? "scheduled" : "pending",
-    runAtMs: isEarly ? job.runAtMs : Math.max(nowMs, atMs),
+    runAtMs,
     ...newBudget(job),
     ...(fromStart ? freshRun(job) : afterUndo(job, nowMs)),
   }, { nowMs });
@@ -52,6 +53,11 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   if (!fromStart && !isOther) return step;
   const carried = fromStart ? withTimes(step, context) : withBody(step);
   return withFormerPayload(carried, { job, why: "payload edited for a retry", nowMs });
+}
+
+/** Tells whether the job never started, and is not due yet. */
+export function isBeforeItsTime(job: JobState, nowMs: number): boolean {
+  return job.startedAtMs === null && job.runAtMs > nowMs;
 }
 
 /** What a job that runs again begins with. */

@@ -9,9 +9,11 @@ const EXAMPLES_MAX = 5;
 const LEFT_ALONE = ["spared", "alreadyRerun", "withoutStep"] as const;
 
 /** What became of a command on many jobs. */
-export interface ActionCounts
-  extends
-    Pick<JobActionAnswer, "refusals" | "preview" | "descendants" | typeof LEFT_ALONE[number]> {
+export interface ActionCounts extends
+  Pick<
+    JobActionAnswer,
+    "refusals" | "warnings" | "preview" | "descendants" | typeof LEFT_ALONE[number]
+  > {
   readonly matched: number;
   readonly done: number;
   readonly refused: number;
@@ -21,12 +23,14 @@ export const NO_COUNTS: ActionCounts = { matched: 0, done: 0, refused: 0 };
 
 export function sumOf(earlier: ActionCounts, next: ActionCounts): ActionCounts {
   const refusals = merged(earlier.refusals, next.refusals, ({ reason }) => reason);
+  const warnings = [...new Set([...earlier.warnings ?? [], ...next.warnings ?? []])];
   const leftAlone = LEFT_ALONE.map((name) => [name, (earlier[name] ?? 0) + (next[name] ?? 0)]);
   return {
     matched: earlier.matched + next.matched,
     done: earlier.done + next.done,
     refused: earlier.refused + next.refused,
     ...(refusals.length > 0 && { refusals }),
+    ...(warnings.length > 0 && { warnings }),
     ...Object.fromEntries(leftAlone.filter(([, count]) => count !== 0)),
     ...(next.preview && { preview: previewOf(earlier.preview, next.preview) }),
     ...(next.descendants && { descendants: descendantsOf(earlier.descendants, next.descendants) }),

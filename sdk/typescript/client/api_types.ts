@@ -2683,6 +2683,8 @@ export interface components {
             readonly refused: number;
             /** @description Why jobs were refused. */
             readonly refusals?: readonly components["schemas"]["RefusalGroup"][];
+            /** @description What may be unintended, such as retrying cancelled jobs. */
+            readonly warnings?: readonly string[];
             /** @description Further jobs, left alone because of `asOf`. */
             readonly spared?: number;
             /** @description With `fromStep`: further jobs, left alone because they have had this rerun. */
@@ -2804,6 +2806,8 @@ export interface components {
             readonly fromTurn?: number;
             /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
             readonly rerunId?: string;
+            /** @description Jobs that were cancelled before they were due wait for their time. */
+            readonly keepTime?: boolean;
             /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
             readonly spread?: number | string;
         };

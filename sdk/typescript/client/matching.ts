@@ -73,6 +73,7 @@ export class MatchingJobs {
       rerunId: _rerunId,
       descendants: _descendants,
       spread: _spread,
+      keepTime: _keepTime,
       dryRun: _dryRun,
       ...filter
     } = this.filter;

@@ -19,7 +19,14 @@ import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { readEach } from "../read_each.ts";
 import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { isDoneByParent, isPassedOver, isSpared, needlessOf, ownRefusalOf } from "./choice.ts";
+import {
+  isDoneByParent,
+  isPassedOver,
+  isSpared,
+  needlessOf,
+  ownRefusalOf,
+  warningsOf,
+} from "./choice.ts";
 import { DryRun, type Preview } from "./dry_run.ts";
 import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
 
@@ -42,6 +49,8 @@ export interface BulkResult extends Readonly<Partial<Record<Needless, number>>> 
   readonly refusals?: RefusalGroup[];
   /** Jobs that were left alone because of `asOfMs`; absent: none. */
   readonly spared?: number;
+  /** Absent: none. */
+  readonly warnings?: string[];
   /** Of a dry run. */
   readonly preview?: Preview;
   /** Of a purge with descendants: those that the filter doesn't have itself. */
@@ -123,6 +132,7 @@ class BulkCall {
   readonly #needless: Partial<Record<Needless, number>> = {};
   readonly #first: string[] = [];
   readonly #refusals = new Refusals();
+  readonly #warnings = new Set<string>();
   readonly #dryRun: DryRun | undefined;
 
   constructor(private readonly deps: BulkDeps, private readonly request: BulkRequest) {
@@ -181,8 +191,11 @@ class BulkCall {
   }
 
   async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
-    return ownRefusalOf(job, this.request, { id, nowMs: this.deps.clock.wallMs() }) ??
+    const nowMs = this.deps.clock.wallMs();
+    const refusal = ownRefusalOf(job, this.request, { id, nowMs }) ??
       await this.#dryRun?.take(id, job);
+    if (refusal !== undefined) return refusal;
+    for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
   }
 
   resultUpTo(cursor: string | null): BulkResult {
@@ -196,6 +209,7 @@ class BulkCall {
       ...(refused > 0 && { refusals }),
       ...(this.#spared > 0 && { spared: this.#spared }),
       ...this.#needless,
+      ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
       ...(this.#dryRun && { preview: this.#dryRun.preview() }),
       cursor,
       first: this.#first,

@@ -7,7 +7,7 @@
  */
 import { cancel, hurry } from "../../../actors/job/commands/commands.ts";
 import { purge } from "../../../actors/job/commands/purge.ts";
-import { retry } from "../../../actors/job/commands/retry.ts";
+import { isBeforeItsTime, retry } from "../../../actors/job/commands/retry.ts";
 import { setDismissed } from "../../../actors/job/failure/dismiss.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { type CommandContext, type JobStep, refused } from "../../../actors/job/step.ts";
@@ -38,6 +38,20 @@ export function isChosen(stored: Snapshot, job: JobState, request: BulkRequest):
 /** A rerun revives cancelled jobs only if it names them, by their state or their ids. */
 export function isPassedOver({ state }: JobState, { fromStep, filter, ids }: BulkRequest): boolean {
   return fromStep !== undefined && state === "cancelled" && (filter.state ?? ids) === undefined;
+}
+
+const REVIVES = "this includes cancelled jobs; to leave them out, filter by the state failed";
+const STARTS_EARLY = "this starts cancelled jobs that were not due yet; " +
+  "with keepTime (--keep-time), they wait for their time";
+
+/** What may surprise whoever asked, if the job takes the command. */
+export function warningsOf(job: JobState, request: BulkRequest, nowMs: number): string[] {
+  const { command, filter, ids, keepsTime } = request;
+  if (command !== "retry" || job.state !== "cancelled") return [];
+  return [
+    ...(filter.state ?? ids) === undefined ? [REVIVES] : [],
+    ...keepsTime === undefined && isBeforeItsTime(job, nowMs) ? [STARTS_EARLY] : [],
+  ];
 }
 
 /** Why a job that has refused a rerun doesn't count as refused; undefined: it does. */
