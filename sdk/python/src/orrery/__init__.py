@@ -50,7 +50,7 @@ from ._handler.context.sync_context import Context, Pending
 from ._handler.decorator import handler
 from ._handler.definition import Handler
 from ._handler.middleware import Middleware
-from ._handler.step_options import Undo
+from ._handler.step_options import StepWith, Undo
 from ._job import Job, JobState
 from ._protocol.metadata import job_metadata
 from ._protocol.options import NO_KEY, NewJob, Retry, SubmitOptions
@@ -120,6 +120,7 @@ __all__ = [
     "Signature",
     "StepRefusedError",
     "StepTimeoutError",
+    "StepWith",
     "Stopped",
     "Submission",
     "SubmitOptions",

@@ -203,3 +203,19 @@ def test_a_step_with_undo_can_lose_a_race(shared_rig: Rig, effects: Effects) -> 
         return slow.cancelled()
 
     assert result_of(shared_rig.start_async(run)) is True
+
+
+def test_step_with_leaves_all_keywords_to_the_function(rig: Rig, effects: Effects) -> None:
+    def get(**keywords: str) -> dict[str, str]:
+        effects.do("get", 1)
+        return keywords
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> dict[str, str]:
+        for key in (1, 2):  # A strict handler would be held without them.
+            step = orrery.StepWith("get", key=key, timeout="1h", retry=QUICKLY)
+            got = await ctx.step(step, get, key="a", timeout="b", undo="c")
+        return got
+
+    job = rig.start_strict(run)
+    assert result_of(job) == {"key": "a", "timeout": "b", "undo": "c"}
+    assert (job.get().attempt, len(effects)) == (1, 3)

@@ -4,7 +4,7 @@ import contextlib
 import math
 import random
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, dataclass
 from typing import Any, TypedDict
 
 from .._protocol.failure import OVERRUN, error_name
@@ -35,6 +35,28 @@ class StepOptions(TypedDict, total=False):
     undo: Named | str | Undo | None
     key: Key | None
     timeout: Duration | None
+
+
+@dataclass(frozen=True)
+class StepWith:
+    """A step's name with its options, for `ctx.step`. All keywords then go to the function."""
+
+    name: str
+    _: KW_ONLY
+    key: Key | None = None
+    retry: Retry | None = None
+    timeout: Duration | None = None
+    undo: Named | str | Undo | None = None
+
+
+def name_and_options(
+    name: str | StepWith, function: Callable[..., Any], kwargs: dict[str, Any]
+) -> tuple[str, dict[str, Any]]:
+    """Leaves in `kwargs` what is for the function."""
+    if not isinstance(name, StepWith):
+        return name, take_options(function, kwargs)
+    options = {key: value for key, value in vars(name).items() if value is not None}
+    return options.pop("name", ""), options
 
 
 def take_options(function: Callable[..., Any], kwargs: dict[str, Any]) -> dict[str, Any]:

@@ -27,7 +27,7 @@ from ..definition import Handler
 from ..replay.guard import Work
 from ..replay.step_runs import call_function
 from ..step_history import Step, Wait
-from ..step_options import StepOptions, Undo, undo_of_call
+from ..step_options import StepOptions, StepWith, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
 from .asyncio_internals import is_in_task_group
 from .base import BaseContext, HandlerSubmitOptions
@@ -57,7 +57,7 @@ class AsyncContext(BaseContext):
     @overload
     async def step(
         self,
-        name: str,
+        name: str | StepWith,
         function: Callable[A, Awaitable[Enum] | Enum],
         /,
         *args: A.args,
@@ -66,7 +66,7 @@ class AsyncContext(BaseContext):
     @overload
     async def step(
         self,
-        name: str,
+        name: str | StepWith,
         function: Callable[A, Awaitable[P] | P],
         /,
         *args: A.args,
@@ -75,7 +75,7 @@ class AsyncContext(BaseContext):
     @overload
     async def step(
         self,
-        name: str,
+        name: str | StepWith,
         function: Callable[A, Awaitable[Record] | Record],
         /,
         *args: A.args,
@@ -83,7 +83,12 @@ class AsyncContext(BaseContext):
     ) -> dict[str, Any]: ...
     @overload
     async def step(
-        self, name: str, function: Callable[A, object], /, *args: A.args, **kwargs: A.kwargs
+        self,
+        name: str | StepWith,
+        function: Callable[A, object],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
     ) -> Json: ...
     @overload
     async def step(
@@ -122,14 +127,15 @@ class AsyncContext(BaseContext):
         **options: Unpack[StepOptions],
     ) -> Json: ...
     async def step(  # type: ignore[misc]
-        self, name: str, function: Callable[..., Any], /, *args: Any, **kwargs: Any
+        self, name: str | StepWith, function: Callable[..., Any], /, *args: Any, **kwargs: Any
     ) -> Any:
         """Calls `function` once, awaits it if needed, and stores its result for later attempts.
 
         Returns the result as parsed from its JSON, so that every attempt sees the same. The option
         `retry` tries the function again before its error is raised. `undo` names a handler that
         gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
-        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead.
+        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead:
+        then give the options in a `StepWith`, in place of the name.
         """
         steps, deliveries = self._attempt.steps, self._deliveries
         with steps.use(name, function, kwargs) as step, deliveries.noting_errors():

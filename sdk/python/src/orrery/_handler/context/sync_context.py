@@ -26,7 +26,7 @@ from ..definition import Handler
 from ..replay.guard import Work
 from ..replay.step_runs import call_function
 from ..step_history import Step, Wait, current_step
-from ..step_options import StepOptions, Undo, undo_of_call
+from ..step_options import StepOptions, StepWith, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
 from .base import BaseContext, HandlerSubmitOptions
 from .current_step import CurrentStep
@@ -69,19 +69,34 @@ class Context(BaseContext):
 
     @overload
     def step(
-        self, name: str, function: Callable[A, Enum], /, *args: A.args, **kwargs: A.kwargs
+        self,
+        name: str | StepWith,
+        function: Callable[A, Enum],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
     ) -> Json: ...
     @overload
     def step(
-        self, name: str, function: Callable[A, P], /, *args: A.args, **kwargs: A.kwargs
+        self, name: str | StepWith, function: Callable[A, P], /, *args: A.args, **kwargs: A.kwargs
     ) -> P: ...
     @overload
     def step(
-        self, name: str, function: Callable[A, Record], /, *args: A.args, **kwargs: A.kwargs
+        self,
+        name: str | StepWith,
+        function: Callable[A, Record],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
     ) -> dict[str, Any]: ...
     @overload
     def step(
-        self, name: str, function: Callable[A, object], /, *args: A.args, **kwargs: A.kwargs
+        self,
+        name: str | StepWith,
+        function: Callable[A, object],
+        /,
+        *args: A.args,
+        **kwargs: A.kwargs,
     ) -> Json: ...
     @overload
     def step(
@@ -120,14 +135,15 @@ class Context(BaseContext):
         **options: Unpack[StepOptions],
     ) -> Json: ...
     def step(  # type: ignore[misc]
-        self, name: str, function: Callable[..., Any], /, *args: Any, **kwargs: Any
+        self, name: str | StepWith, function: Callable[..., Any], /, *args: Any, **kwargs: Any
     ) -> Any:
         """Calls `function` once and stores its result for later attempts.
 
         Returns the result as parsed from its JSON, so that every attempt sees the same. The option
         `retry` tries the function again before its error is raised. `undo` names a handler that
         gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
-        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead.
+        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead:
+        then give the options in a `StepWith`, in place of the name.
         """
         steps = self._attempt.steps
         with steps.use(name, function, kwargs) as step:

@@ -25,7 +25,7 @@ from ..guesses.checkpoint_loops import Visit
 from ..guesses.error_copies import copy_of_step_error, is_cancellation, step_error_report
 from ..guesses.warnings import result_of_later_use
 from ..step_history import Step, StepHistory, Wait, current_step
-from ..step_options import RetryPolicy, UndoCall, take_options, timeout_seconds
+from ..step_options import RetryPolicy, StepWith, UndoCall, name_and_options, timeout_seconds
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
 from .guard import ReplayGuard, entry_of
@@ -72,12 +72,12 @@ class Steps:
 
     @contextmanager
     def use(
-        self, name: str, function: Callable[..., Any], kwargs: dict[str, Any]
+        self, name: str | StepWith, function: Callable[..., Any], kwargs: dict[str, Any]
     ) -> Iterator[Step]:
         """Encloses all of `ctx.step`, and takes the step's options out of `kwargs`."""
         attempt = self._attempt
         with attempt.lock:
-            step = self._begin(name, take_options(function, kwargs))
+            step = self._begin(*name_and_options(name, function, kwargs))
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
                 self.errors.under_way[step] = use
