@@ -37,6 +37,7 @@ import type { StepScope } from "../steps/scope.ts";
 import type { Backoff, StepHost } from "../steps/parts.ts";
 import { Steps } from "../steps/steps.ts";
 import { wrapCombinators } from "../guesses/combinators.ts";
+import { SUBMISSION_AFTER_CHECKPOINT } from "../guesses/warnings.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
 import { endWatching, never } from "../waits/watched.ts";
 import { cut, reportOf } from "./error_report.ts";
@@ -261,6 +262,7 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: sink.wait,
       end: (outcome) => {
         this.#logSubmitted(outcome);
+        this.#warnOfSubmission();
         this.#watchLateCalls(outcome);
         sink.end(outcome);
       },
@@ -287,6 +289,13 @@ export class Attempt implements StepHost, CheckpointHost {
       `the job waits, but ${job} from ctx.submit is only created when the job completes. To start ` +
         "it now, use ctx.call, with detached if you don't need its result",
     );
+  }
+
+  /** The attempt ends without completing its job. Unlike `warn`, this also logs once it is halted. */
+  #warnOfSubmission(): void {
+    if (this.#checkpoints?.mayLoseSubmission && this.#isFirst(SUBMISSION_AFTER_CHECKPOINT)) {
+      this.#write(REPLAY_WARNING + SUBMISSION_AFTER_CHECKPOINT);
+    }
   }
 
   /** The attempt ends with `outcome`, however its code ends. */
@@ -465,6 +474,7 @@ export class Attempt implements StepHost, CheckpointHost {
 
   /** The attempt's end, with what it means for the steps that have thrown. */
   #judged(error: unknown, reached: AttemptOutcome): AttemptOutcome {
+    this.#warnOfSubmission();
     let outcome = this.#fate ?? reached;
     if (this.signal.aborted && this.#fate === undefined) return outcome;
     const decision = this.steps.judge(error, { isPostponed: outcome.kind === "interrupted" });

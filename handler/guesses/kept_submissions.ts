@@ -36,6 +36,8 @@ export class KeptSubmissions {
   /** The calls that no step has stored: those since the latest checkpoint, and those before. */
   #recent: SentCall[] = [];
   readonly #passed: SentCall[] = [];
+  /** The names of the jobs before the attempt's first checkpoint: their loop submits first, as it should. */
+  #leading: readonly (string | undefined)[] | undefined;
   #lastBatch = 0;
   #storing: Promise<void> | undefined;
 
@@ -54,6 +56,11 @@ export class KeptSubmissions {
   /** What earlier attempts have submitted. */
   get calls(): JobRequestCall[] {
     return this.#kept.map(({ call }) => call);
+  }
+
+  /** Tells whether a call that no step has stored seems to belong to the checkpoint before it. */
+  get hasLateCall(): boolean {
+    return this.#recent.some((one) => !this.#leading?.includes(jobOf(one)));
   }
 
   /** The call to send for `next()`, which gives the handler's call the next number each time. */
@@ -85,6 +92,7 @@ export class KeptSubmissions {
   /** It has written a checkpoint. */
   passed(): void {
     const calls = this.#recent.splice(0);
+    this.#leading ??= calls.map(jobOf);
     if (calls.length > 0 && behavesAs("0.4")) this.#parts.warn(SUBMISSION_NOT_KEPT);
     else this.#passed.push(...calls);
   }
@@ -110,6 +118,10 @@ function lookOf({ request, payload }: JobRequestCall) {
     hasKey: key !== undefined,
     look: JSON.stringify(key ?? [request, payload]),
   };
+}
+
+function jobOf({ call }: SentCall): string | undefined {
+  return call.kind === "submit" ? lookOf(call).job : undefined;
 }
 
 function placeOf({ step, number }: JobRequestCall): string {

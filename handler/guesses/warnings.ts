@@ -91,3 +91,7 @@ export function submissionAfterResuming(job: string): string {
 export const SUBMISSION_NOT_KEPT =
   "with ORRERY_COMPAT, a submitted job is lost if a later attempt " +
   "skips its ctx.submit because of a checkpoint. Submit it in a step of its own";
+
+export const SUBMISSION_AFTER_CHECKPOINT =
+  "the attempt ends with a ctx.submit after its last checkpoint, and a submitted job is lost if " +
+  "that checkpoint skips the call. If it does, submit first, and then store the checkpoint";

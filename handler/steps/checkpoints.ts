@@ -105,6 +105,12 @@ export class Checkpoints {
       this.#parts.host.steps.deliveries.isReplayBefore(this.#note?.position ?? 0);
   }
 
+  /** Tells whether the next attempt may skip a call of `ctx.submit` that is stored nowhere. */
+  get mayLoseSubmission(): boolean {
+    const hasMoved = this.#written !== this.#start && !this.#isFinal && !this.#isUnstored;
+    return hasMoved && this.#submissions?.hasLateCall === true;
+  }
+
   read(): unknown {
     this.#isUsed = true;
     const { host: { guard, steps: { scope, deliveries } }, bigint } = this.#parts;
@@ -145,7 +151,7 @@ export class Checkpoints {
     if (finding) return this.#act(finding), await never();
     if (text !== this.#written) this.#loopsOf04?.changed({ isInStep });
     this.#written = text;
-    this.#submissions?.passed();
+    if (this.#isGuessing) this.submissions.passed();
     if (this.#loops !== undefined) this.#loops.hasGoneOn = true;
     this.#isUnstored = host.isRepeated && !isStrict || this.#loopsOf04?.isHeldBack === true;
     if (!this.#isFinal && !this.#isUnstored) await this.#storeWithSubmissions(text);

@@ -166,6 +166,9 @@ func (a *attempt) settle(err error, isPostponed, continues bool) {
 	} else {
 		a.awaitUndoableSteps()
 	}
+	if isUnsuccessful || a.stopCause() != nil {
+		a.warnOfSubmission()
+	}
 }
 
 // end decides how the attempt ends, now that the handler has returned.

@@ -23,6 +23,9 @@ type keptSubmissions struct {
 
 	// The calls of this attempt that no step has stored: those since the latest checkpoint, and those before.
 	recent, passed []*submission
+
+	// The names of the jobs before its first checkpoint: their loop submits first, as it should.
+	leading map[string]bool
 }
 
 type keptSubmission struct {
@@ -98,12 +101,31 @@ func (k *keptSubmissions) hasPlaceOf(c *call) bool {
 // passRecentCalls is called when the handler writes a checkpoint.
 func (a *attempt) passRecentCalls() {
 	k := a.openKeptSubmissions()
+	if k.leading == nil {
+		k.leading = map[string]bool{}
+		for _, s := range k.recent {
+			job, _ := lookOf(s.call)
+			k.leading[job] = true
+		}
+	}
 	if len(k.recent) > 0 && a.behavesAs("0.4") {
 		a.warn(submissionNotKept)
 	} else {
 		k.passed = append(k.passed, k.recent...)
 	}
 	k.recent = nil
+}
+
+// warnOfSubmission is called when the attempt ends without completing its job.
+func (a *attempt) warnOfSubmission() {
+	c := &a.checkpoint
+	isLate := func(s *submission) bool {
+		job, _ := lookOf(s.call)
+		return !a.kept.leading[job]
+	}
+	if a.kept != nil && slices.ContainsFunc(a.kept.recent, isLate) && c.text != c.start && !c.isMuted && !a.CheckpointFinal {
+		a.warn(submissionAfterCheckpoint)
+	}
 }
 
 // noteStored takes the submissions of a completed step.

@@ -19,6 +19,8 @@ const (
 
 	submissionNotKept = "with ORRERY_COMPAT, a submitted job is lost if a later attempt skips its SubmitOnCompletion " +
 		"because of a checkpoint. Submit it in a step of its own"
+	submissionAfterCheckpoint = "the attempt ends with a SubmitOnCompletion after its last checkpoint, and a submitted job is lost if " +
+		"that checkpoint skips the call. If it does, submit first, and then store the checkpoint"
 )
 
 // warn logs a text once in an attempt, also during a replay. The caller may hold a.mu.

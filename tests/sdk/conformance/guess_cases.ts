@@ -77,6 +77,25 @@ export const GUESS_CASES: Record<string, (scene: Scene, worker: Program) => Prom
     }));
   },
 
+  async "a submission that its checkpoint may skip gets a warning"(scene) {
+    const submit = fresh({ op: "submit", name: scene.name("echo"), payload: 1 });
+    const script = (...actions: Action[]) => scene.script([CONTEXT, ...actions]);
+    const ends = [FAIL_FIRST, sleep(1), fresh({ op: "postpone", ms: 1 })];
+    await Promise.all(ends.map(async (end) => {
+      await warns(scene, await script(CHECKPOINT, submit, end), /after its last checkpoint/);
+    }));
+    const safe = [
+      [CHECKPOINT, submit],
+      [submit, FAIL_FIRST],
+      [submit, CHECKPOINT, FAIL_FIRST],
+      [submit, CHECKPOINT, submit, FAIL_FIRST],
+      [CHECKPOINT, step("send", submit), FAIL_FIRST],
+    ];
+    await Promise.all(safe.map(async (actions) => {
+      assert.doesNotMatch(await warningsOf(scene, await script(...actions)), /its last checkpoint/);
+    }));
+  },
+
   async "jobs that were submitted before a checkpoint are created once"(scene) {
     const submit = (payload: string) => ({ op: "submit", name: scene.name("echo"), payload });
     const actions = [

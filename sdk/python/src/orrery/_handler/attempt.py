@@ -305,6 +305,11 @@ class Attempt:
             self.warn_of_unreached(is_complete=False)
         if self._calls is not None and not only_for_backoffs:
             self._calls.explain_delay()
+        self._warn_of_submission()
+
+    def _warn_of_submission(self) -> None:
+        if self._calls is not None:
+            self.checkpoints.warn_of_submission()
 
     def returned(self, result: object) -> None:
         self.result = result
@@ -345,6 +350,7 @@ class Attempt:
             if self._waits is not None:
                 self._waits.on_change()
             self.warn_of_unreached(is_complete=False)
+            self._warn_of_submission()
             if self.stop_report is None and self.leaving is None:
                 self.error = error
                 self._judge(error, report)
@@ -366,6 +372,7 @@ class Attempt:
         with self.lock:
             report = {"kind": "postponed", **due}
             self.warn_of_unreached(is_complete=False)
+            self._warn_of_submission()
             if self.stop_report is None and self.leaving is None:
                 self._judge(None, report)
                 own = () if (step := current_step.get()) is None else [*step.outwards()]

@@ -51,6 +51,8 @@ class KeptSubmissions:
         # The calls that no step has stored: those since the latest checkpoint, and those before.
         self._recent: list[tuple[Call, Future[Verdict]]] = []
         self._passed: list[tuple[Call, Future[Verdict]]] = []
+        self._leading: set[str] | None = None
+        """The jobs before its first checkpoint: their loop submits first, as it should."""
         self._last_batch = 0
         for step in steps:
             if without_key(step["name"]) == SUBMITTED_MARKER and (key := key_of(step["name"])):
@@ -66,6 +68,11 @@ class KeptSubmissions:
     def calls(self) -> list[Call]:
         """What earlier attempts have submitted."""
         return [kept.call for kept in self._kept]
+
+    @property
+    def has_late_call(self) -> bool:
+        """Whether a call that no step has stored seems to belong to the checkpoint before it."""
+        return any(_look_of(call).job not in (self._leading or ()) for call, _ in self._recent)
 
     def has_place(self, place: Call) -> bool:
         """Whether a kept call has this `number` or `step`."""
@@ -91,6 +98,8 @@ class KeptSubmissions:
         self._recent.append((call, verdict))
 
     def note_checkpoint(self) -> None:
+        if self._leading is None:
+            self._leading = {_look_of(call).job for call, _ in self._recent}
         if self._recent and behaves_as("0.4"):
             self._warn(SUBMISSION_NOT_KEPT)
         else:

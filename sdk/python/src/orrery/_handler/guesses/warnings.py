@@ -18,6 +18,10 @@ SUBMISSION_NOT_KEPT = (
     "with ORRERY_COMPAT, a submitted job is lost if a later attempt skips its ctx.submit because of"
     " a checkpoint. Submit it in a step of its own"
 )
+SUBMISSION_AFTER_CHECKPOINT = (
+    "the attempt ends with a ctx.submit after its last checkpoint, and a submitted job is lost if"
+    " that checkpoint skips the call. If it does, submit first, and then store the checkpoint"
+)
 
 _PER_HANDLER_MAX = 20
 """Steps that are named after their items make ever new texts."""

@@ -18,7 +18,7 @@ from ..._values.json_text import to_text
 from ..guesses.checkpoint_loops import CheckpointLoops, Finding, Visit
 from ..guesses.kept_submissions import KeptSubmissions
 from ..guesses.loops_of_0_4 import LoopsOf04
-from ..guesses.warnings import checkpoint_given_up
+from ..guesses.warnings import SUBMISSION_AFTER_CHECKPOINT, checkpoint_given_up
 from ..step_history import current_step
 from .attempt_state import AttemptState
 from .rules import broken_by_checkpoint
@@ -137,6 +137,12 @@ class Checkpoints:
                 self._warn(use)
         elif loops and (finding := loops.visited(use, self._in_force, has_moved)):
             self._act(finding)
+
+    def warn_of_submission(self) -> None:
+        """The attempt ends without completing its job. Hold the lock."""
+        is_stored = not (self._is_final or self._is_unstored)
+        if self.submissions.has_late_call and is_stored and _differ(self._in_force, self._start):
+            self._attempt.warn(SUBMISSION_AFTER_CHECKPOINT)
 
     def _begin_guessing(self) -> None:
         attempt, has_resumed = self._attempt, self._start != "null"
