@@ -62,6 +62,7 @@ export const OPTIONS = {
   "from-step": text("NAME", "run this step again, and what came after it; keep earlier steps"),
   "from-turn": text("N", "with --from-step: the Nth use of a repeated name; default: 1"),
   "rerun-id": text("TEXT", "with --from-step: rerun each job only once for this id"),
+  "retry-inherit": flag("take the retry rules that aren't given from the handler"),
   "accept-change": flag("let a held job go on with its new code"),
   "state": text(JOB_STATES, "filter by state"),
   "states": text("STATE,…", "send events for these job states; default: all"),

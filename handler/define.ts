@@ -62,6 +62,8 @@ export interface HandlerRetry {
   readonly on?: readonly string[];
   /** These errors are never retried; names match as in `on`. */
   readonly notOn?: readonly string[];
+  /** Only for a job: the rules that it leaves out, or those of this list, are its handler's. */
+  readonly inherit?: boolean | readonly Exclude<keyof HandlerRetry, "inherit">[];
 }
 
 /** In `on` and `notOn`, it matches its instances, whatever its name is. */

@@ -3,7 +3,7 @@
  *
  * A job's own rules come first, then its handler's, then the default. A job may be accepted before its handler is
  * loaded, by a node with another version of it, or created by an older schedule; so a policy that is not the job's own
- * only counts until an attempt fails, when the handler's rules replace it.
+ * only counts until an attempt fails, when the handler's rules replace it. So do the inherited rules of an own policy.
  *
  * Invariant: job.RR1. Attempts that were made stay within those allowed, whatever the rules become (job.J10).
  * Not here: the delays that follow from a policy (backoff.ts).
@@ -12,21 +12,34 @@
 import { DURATION_MS_MAX, parseDuration } from "../../runtime/duration.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { AttemptOrder } from "./attempt/attempt.ts";
-import { RETRY_DEFAULT, type RetryPolicy } from "./spec.ts";
+import { RETRY_DEFAULT, RETRY_RULES, type RetryPolicy, type RetryRule } from "./spec.ts";
 import type { JobState } from "./state.ts";
 
 /** Rules as given by a job or a handler; durations in any form. */
 export type RetryRules = {
-  readonly [Field in keyof HandlerRetry]?: HandlerRetry[Field] | undefined;
+  readonly [Field in RetryRule]?: HandlerRetry[Field] | undefined;
 };
+
+/** A job's rules. It inherits those that are listed, or with `true` those that it leaves out. */
+export type JobRules = RetryRules & {
+  readonly inherit?: boolean | readonly RetryRule[] | undefined;
+};
+
+export function inheritedOf({ inherit, ...rules }: JobRules): readonly RetryRule[] {
+  if (!inherit) return [];
+  return RETRY_RULES.filter((rule) =>
+    inherit === true ? rules[rule] === undefined : inherit.includes(rule)
+  );
+}
 
 /**
  * The policy of a job with `rules`; without them it would have `standard`. An empty object counts as none, and so do
  * exactly the fields of `standard`, because they are shown for a job without rules, and may be sent back.
  */
-export function jobPolicy(rules: RetryRules, standard: RetryPolicy = RETRY_DEFAULT): RetryPolicy {
-  const policy = policyOf(rules);
-  const given = Object.values(rules).filter((rule) => rule !== undefined).length;
+export function jobPolicy(rules: JobRules, standard: RetryPolicy = RETRY_DEFAULT): RetryPolicy {
+  const [policy, inherited] = [policyOf(rules), inheritedOf(rules)];
+  if (inherited.length > 0) return inheriting({ ...policy, inherited }, standard);
+  const given = RETRY_RULES.filter((rule) => rules[rule] !== undefined).length;
   const isShown = given === Object.keys(policy).length && isSame(policy, standard);
   return given === 0 || isShown ? standard : withOrigin(policy, "job");
 }
@@ -39,31 +52,39 @@ export function handlerPolicy(rules: RetryRules): RetryPolicy {
 /** The rules of its handler that a job loses, because it has its own `policy`, and was `given` nothing for them. */
 export function droppedRules(
   handler: RetryRules,
-  given: RetryRules,
+  given: JobRules,
   policy: RetryPolicy = jobPolicy(given),
 ): (keyof RetryRules)[] {
   if (!isOwn(policy) || policy.attempts === 1) return [];
   const wanted = policyOf(handler);
   return (Object.keys(handler) as (keyof RetryRules)[]).filter((rule) => {
-    const field = rule === "base" || rule === "max" ? `${rule}Ms` as const : rule;
-    return given[rule] === undefined && `${wanted[field]}` !== `${policy[field]}`;
+    const field = fieldOf(rule);
+    return given[rule] === undefined && !followsHandler(policy, rule) &&
+      `${wanted[field]}` !== `${policy[field]}`;
   });
 }
 
-/** `policy` in place of `before`: from now on the job's own, unless it is the same. */
-export function changedPolicy(before: RetryPolicy, policy: RetryPolicy): RetryPolicy {
-  return isSame(before, policy) ? before : withOrigin(policy, "job");
+/** `policy` in place of `before`: from now on the job's own, unless it is the same. A rule in `changes` is no longer inherited. */
+export function changedPolicy(
+  before: RetryPolicy,
+  { inherited: all = [], ...policy }: RetryPolicy,
+  changes: Partial<RetryPolicy>,
+): RetryPolicy {
+  const inherited = changes.inherited ?? all.filter((rule) => !(fieldOf(rule) in changes));
+  if (isSame(before, policy) && `${inherited}` === `${before.inherited ?? []}`) return before;
+  return withOrigin({ ...policy, ...(inherited.length > 0 && { inherited }) }, "job");
 }
 
 /** `job` with the rules of the handler that just ran it, unless it has its own. */
 export function withHandlerRules(job: JobState, rules: RetryRules | undefined): JobState {
   const { spec, counted, maxAttempts } = job;
-  if (rules === undefined || isOwn(spec.retry)) return job;
-  const policy = handlerPolicy(rules);
+  const { inherited } = spec.retry;
+  if (rules === undefined || isOwn(spec.retry) && !inherited) return job;
+  const policy = inherited ? inheriting(spec.retry, policyOf(rules)) : handlerPolicy(rules);
   if (isSame(policy, spec.retry)) return job;
   const spentBefore = maxAttempts - spec.retry.attempts;
   const attempts = Math.max(policy.attempts, counted + 1 - spentBefore); // (job.RR1)
-  const retry = withOrigin({ ...policy, attempts }, "handler");
+  const retry = withOrigin({ ...policy, attempts }, inherited ? "job" : "handler");
   return { ...job, spec: { ...spec, retry }, maxAttempts: spentBefore + attempts };
 }
 
@@ -72,7 +93,7 @@ type Budget = Pick<AttemptOrder, "maxAttempts" | "spentBefore">;
 /** What the job knows about the end of its attempts, for the order of the attempt `number`. */
 export function budgetOf({ spec, maxAttempts }: JobState, number: number): Budget {
   if (spec.delivery === "at-most-once") return { maxAttempts: number };
-  if (isOwn(spec.retry)) return { maxAttempts };
+  if (!followsHandler(spec.retry, "attempts")) return { maxAttempts };
   return { maxAttempts, spentBefore: maxAttempts - spec.retry.attempts };
 }
 
@@ -107,7 +128,25 @@ function policyOf(rules: RetryRules): RetryPolicy {
 
 /** Tells whether the job itself has asked for more than one attempt. */
 export function asksForRetries(policy: RetryPolicy): boolean {
-  return policy.attempts > 1 && isOwn(policy);
+  return policy.attempts > 1 && !followsHandler(policy, "attempts");
+}
+
+function followsHandler(policy: RetryPolicy, rule: RetryRule): boolean {
+  return policy.inherited?.includes(rule) ?? !isOwn(policy);
+}
+
+/** `own` with its inherited rules from `handler`. If `base` then exceeds `max`, the inherited one gives way. */
+function inheriting(own: RetryPolicy, handler: RetryPolicy): RetryPolicy {
+  const { inherited = [] } = own;
+  const policy = { ...own };
+  for (const field of inherited.map(fieldOf)) Object.assign(policy, { [field]: handler[field] });
+  if (inherited.includes("max")) policy.maxMs = Math.max(policy.baseMs, policy.maxMs);
+  else policy.baseMs = Math.min(policy.baseMs, policy.maxMs);
+  return withOrigin(policy, "job");
+}
+
+function fieldOf(rule: RetryRule) {
+  return rule === "base" || rule === "max" ? `${rule}Ms` as const : rule;
 }
 
 /** Tells whether the policy is the job's own. By default it is if it differs from the default. */

@@ -29,7 +29,23 @@ export interface RetryPolicy {
    * job's own if it differs from the default.
    */
   readonly asked?: boolean;
+  /** The rules in which a job's own policy still follows its handler; absent: none. */
+  readonly inherited?: readonly RetryRule[];
 }
+
+/** The rules of a policy, as requests name them. */
+export const RETRY_RULES = [
+  "attempts",
+  "backoff",
+  "base",
+  "factor",
+  "max",
+  "jitter",
+  "on",
+  "notOn",
+] as const;
+
+export type RetryRule = typeof RETRY_RULES[number];
 
 /** The deadlines of a job, ms after `runAtMs`; null and absent: none. */
 export interface SlaSpec {

@@ -43,3 +43,10 @@ Deno.test("submit and schedules take an expiry", () => {
   const schedule = planned("schedule", "create", "mail", "--expires", "10m", ...cron).body;
   assert.equal(JSON.parse(schedule ?? "").job.expires, "10m");
 });
+
+Deno.test("submit and update take --retry-inherit", () => {
+  for (const command of ["submit", "update"]) {
+    const { body } = planned(command, "a", "--attempts", "5", "--retry-inherit");
+    assert.deepEqual(JSON.parse(body ?? "").retry, { attempts: 5, inherit: true });
+  }
+});

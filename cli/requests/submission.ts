@@ -12,7 +12,7 @@ export const TIME_OPTIONS = ["delay", "run-at"] as const satisfies readonly Opti
 
 /** The options that say how a job is to be run. */
 export const JOB_OPTIONS: readonly OptionName[] = (Object.keys(JOB_FIELD_OPTIONS) as OptionName[])
-  .filter((name) => !TIME_OPTIONS.some((one) => one === name));
+  .filter((name) => !TIME_OPTIONS.some((one) => one === name)).concat("retry-inherit");
 
 /** What they mean for a job, where that is not what they mean elsewhere. */
 export const JOB_MEANINGS = {
@@ -46,6 +46,7 @@ export function fieldsOf(values: Values): Record<string, unknown> {
     const [outer = "", inner] = field.split(".");
     job[outer] = inner === undefined ? read : { ...job[outer] as object, [inner]: read };
   }
+  if (values["retry-inherit"]) job["retry"] = { ...job["retry"] as object, inherit: true };
   return job;
 }
 

@@ -28,6 +28,8 @@ const OPTION_NAMES: Readonly<Record<string, string>> = {
 const OPERANDS: readonly string[] = ["name", "payload"];
 /** Columns with these names are about the payload. */
 const NO_COLUMNS: readonly string[] = ["payload", "metadata", "traceContext"];
+/** A table gives it within `retry`, and the command line has a flag for it. */
+const INHERIT = "retry.inherit";
 
 interface Field {
   readonly path: string;
@@ -57,7 +59,9 @@ export function jobFieldsText(): string {
       const field = { path, form, schema: { ...schema, ...one } } as const;
       return [field, ...isLeaf ? [] : fieldsOf(schema, `${path}.`)];
     });
-  const fields = fieldsOf(root, "").filter(({ path }) => !NO_COLUMNS.includes(path));
+  const fields = fieldsOf(root, "").filter(({ path }) =>
+    !NO_COLUMNS.includes(path) && path !== INHERIT
+  );
   const columns = fields.map(({ path, form }) => `  "${path}": "${form}",\n`);
   const options = fields.filter(isOption).map(optionText);
   return `${HEADER}

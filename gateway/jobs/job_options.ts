@@ -6,7 +6,7 @@
  * @module
  */
 import { DEFAULT_OPTIONS, type DefaultOptions } from "../../actors/job/default_options.ts";
-import { QUEUE_DEFAULT, TAGS_MAX } from "../../actors/job/spec.ts";
+import { QUEUE_DEFAULT, RETRY_RULES, TAGS_MAX } from "../../actors/job/spec.ts";
 import { z } from "../../deps.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import { duration, expires, tagText, userDefinedName, whole } from "../schemas/fields.ts";
@@ -33,6 +33,12 @@ const retrySchema = z.strictObject({
   }),
   on: errorNames.optional().meta({ description: "Retry only errors with these names." }),
   notOn: errorNames.optional().meta({ description: "Never retry errors with these names." }),
+  inherit: z.union(
+    [z.boolean(), z.array(z.enum(RETRY_RULES)).max(RETRY_RULES.length)],
+    "must be true, false or a list of retry rules",
+  ).optional().meta({
+    description: "Take the other retry rules from the handler. A list names the rules to take.",
+  }),
 }).superRefine((retry, context) => {
   if (retry.base !== undefined && retry.max !== undefined && retry.base > retry.max) {
     context.addIssue({ code: "custom", path: ["base"], message: "must not be longer than max" });

@@ -2,6 +2,7 @@
  * JobUpdate: what a user may change of a job that waits, and the changes that it becomes.
  * @module
  */
+import { inheritedOf } from "../../actors/job/retry_policy.ts";
 import type { JobChanges, RetryPolicy } from "../../actors/job/spec.ts";
 import { z } from "../../deps.ts";
 import { checkExpires, duration, expires, instant, userDefinedName } from "../schemas/fields.ts";
@@ -52,7 +53,9 @@ export function jobChangesOf(
 }
 
 function retryChanges(
-  { base: baseMs, max: maxMs, ...same }: NonNullable<JobRequest["retry"]>,
+  rules: NonNullable<JobRequest["retry"]>,
 ): Partial<RetryPolicy> {
-  return given({ ...same, baseMs, maxMs });
+  const { base: baseMs, max: maxMs, inherit, ...same } = rules;
+  const inherited = inherit === undefined ? undefined : inheritedOf(rules);
+  return given({ ...same, baseMs, maxMs, inherited });
 }

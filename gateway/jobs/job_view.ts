@@ -12,7 +12,7 @@ import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
-import type { JobTemplate } from "../../actors/job/spec.ts";
+import { type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
@@ -89,6 +89,9 @@ export const termsShape = {
     jitter: z.number(),
     on: z.array(z.string()),
     notOn: z.array(z.string()),
+    inherit: z.array(z.enum(RETRY_RULES)).optional().meta({
+      description: "The rules that follow the handler, beside the job's own.",
+    }),
   }),
   timeout: ms.nullable(),
   retention: z.strictObject({ completed: ms, failed: ms }),
@@ -98,7 +101,7 @@ export const termsShape = {
 
 /** The same of `job`. */
 export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsShape>> {
-  const { attempts, backoff, baseMs, factor, maxMs, jitter, on, notOn } = job.retry;
+  const { attempts, backoff, baseMs, factor, maxMs, jitter, on, notOn, inherited } = job.retry;
   return {
     delivery: job.delivery,
     retry: {
@@ -110,6 +113,7 @@ export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsSh
       jitter,
       on: [...on],
       notOn: [...notOn],
+      ...(inherited && { inherit: [...inherited] }),
     },
     timeout: job.timeoutMs,
     retention: { completed: job.retention.completedMs, failed: job.retention.failedMs },

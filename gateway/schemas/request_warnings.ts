@@ -103,7 +103,7 @@ function retryWarnings(
   if (dropped.length === 0) return NONE;
   return [
     `retry: a job's own rules replace all of its handler's, so this job doesn't get ${name}'s ` +
-    `${dropped.join(", ")}; repeat in retry what should still apply`,
+    `${dropped.join(", ")}; repeat in retry what should still apply, or add inherit: true`,
   ];
 }
 

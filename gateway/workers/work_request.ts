@@ -86,7 +86,10 @@ const handlerSchema = z.strictObject({
     (value) => value === undefined || JSON.stringify(value).length <= SCHEDULE_CHARS_MAX,
     `must be at most ${SCHEDULE_CHARS_MAX} characters of JSON`,
   ),
-}).superRefine(({ name, schedule }, context) => {
+}).superRefine(({ name, schedule, retry }, context) => {
+  if (retry?.inherit !== undefined) {
+    context.addIssue({ code: "custom", path: ["retry", "inherit"], message: "is only for jobs" });
+  }
   for (const { path, message } of declaredScheduleErrors({ name, schedule })) {
     // The name has its own check.
     if (path !== "name") context.addIssue({ code: "custom", path: path.split("."), message });

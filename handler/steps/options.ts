@@ -84,7 +84,8 @@ export function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
   if (payload !== undefined && typeof payload !== "function") {
     throw new TypeError("undo.payload must be a function, which gets the step's result");
   }
-  const [problem] = retryProblems(job.retry);
+  const { inherit, ...rules } = job.retry ?? {};
+  const [problem] = retryProblems(inherit === undefined ? job.retry : rules);
   if (problem !== undefined) throw new TypeError(`in undo, ${problem}`);
   const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the option undo", digits: true };
   return { request: encodeJson(withWholeDelay(job), bounds), payloadOf: payload };

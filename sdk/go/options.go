@@ -52,6 +52,7 @@ type Retry struct {
 	Jitter   *float64      // the random share of a wait, from 0 to 1
 	On       []string      // retries only errors of these names, or that wrap such errors; see Named
 	NotOn    []string      // never retries errors of these names, or that wrap such errors
+	Inherit  bool          // only for a job: a zero value means its handler's rule
 }
 
 // SLA has deadlines that count from when the job is due. A missed one raises an alert. Zero means none.
@@ -195,6 +196,7 @@ func (r *Retry) fields() object {
 	set(fields, "factor", r.Factor)
 	set(fields, "max", millis(r.Max))
 	set(fields, "jitter", r.Jitter)
+	set(fields, "inherit", r.Inherit)
 	if len(r.On) > 0 {
 		fields["on"] = r.On
 	}

@@ -124,3 +124,10 @@ func TestDelayBeforeTheNextTry(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyJobsInheritRetryRules(t *testing.T) {
+	retry := &Retry{Inherit: true}
+	if retry.fields()["inherit"] != true || retry.check() == nil {
+		t.Errorf("a job sends %v, and a step gets the error %v", retry.fields(), retry.check())
+	}
+}

@@ -239,6 +239,11 @@ const TABLE = {
     title: "a queue with perKey.inherit",
     queue: ({ perKey }) => perKey.inherit === true,
   },
+  "inherited-retry": {
+    since: "0.6.0",
+    title: "retry.inherit",
+    job: ({ retry }) => retry?.inherited !== undefined,
+  },
   "handler-options": { since: "0.6.0", title: "storing the job options that a handler declares" },
   "id-reuse": {
     since: "0.6.0",

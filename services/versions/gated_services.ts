@@ -122,7 +122,8 @@ export function withVersionGate(
         return await jobs.bulk(request);
       },
       update: async (id, changes, asked) => {
-        const { expiry, retry: _, ...rest } = changes;
+        const { expiry, retry, ...rest } = changes;
+        if (retry?.inherited) await requireFeature(deps, "inherited-retry");
         await requireUsed(
           deps,
           ({ job }) => job?.({ ...rest, ...(expiry && { expiry }) }) === true,

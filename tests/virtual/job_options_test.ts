@@ -111,6 +111,34 @@ Deno.test("a handler's options apply on every way to its jobs", async () => {
   }
 });
 
+Deno.test("with retry.inherit, every way to a job keeps its handler's other rules", async () => {
+  const handler = {
+    retry: { attempts: 2, notOn: ["RangeError"] },
+    run: () => Promise.reject(new RangeError("declined")),
+  };
+  for (const [name, place] of Object.entries(waysWith({ retry: { attempts: 9, inherit: true } }))) {
+    const { state, attempt, maxAttempts } = await jobFrom({ ...place, handler });
+    assert.deepEqual([state, attempt, maxAttempts], ["failed", 1, 9], name);
+  }
+});
+
+Deno.test("inherited retry rules come from a later worker, and outlast changes and copies", async () => {
+  const { ask } = await protocolNode();
+  const retryOf = async (id: string) => (await ask<Job>(`GET /job/${id}`)).retry!;
+  await ask("POST /job", { id: "a", name: "far", retry: { attempts: 3, inherit: true } });
+  await ask("POST /job", { id: "copy", name: "far", retry: await retryOf("a") });
+  await ask("POST /job", { id: "changed", name: "far" });
+  await ask("PATCH /job/changed", { retry: { max: 5, inherit: true } });
+  await ask("PATCH /job/a", { retry: { base: 90 } });
+  const retry = { attempts: 7, base: 10, max: 20, notOn: ["Declined"] };
+  await ask("POST /work", { worker: { id: "w", handlers: [{ name: "far", retry }] } });
+  const wanted = { a: [3, 90, 90], copy: [3, 10, 20], changed: [7, 5, 5] };
+  for (const [id, numbers] of Object.entries(wanted)) {
+    const { attempts, base, max, notOn } = await retryOf(id);
+    assert.deepEqual([attempts, base, max, notOn], [...numbers, ["Declined"]], id);
+  }
+});
+
 Deno.test("the other places have every option, or a reason", async () => {
   const { ask } = await protocolNode();
   const inputFields = async (type: string) => {

@@ -73,7 +73,7 @@ function retryWith(before: RetryPolicy, changes: Partial<RetryPolicy> = {}): Ret
   const delays = changes.maxMs === undefined
     ? { maxMs: Math.max(baseMs, maxMs) }
     : { baseMs: Math.min(baseMs, maxMs) };
-  return changedPolicy(before, { ...policy, ...delays });
+  return changedPolicy(before, { ...policy, ...delays }, changes);
 }
 
 /** The job's own time, and the resulting state. */

@@ -11,7 +11,7 @@
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
 import type { Expiry, JobLimits, JobSpec, NamedTexts, RetryPolicy } from "../spec.ts";
-import { QUEUE_DEFAULT, RETENTION_DEFAULT, RETRY_DEFAULT } from "../spec.ts";
+import { QUEUE_DEFAULT, RETENTION_DEFAULT, RETRY_DEFAULT, RETRY_RULES } from "../spec.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { corrupt, Fields } from "./fields.ts";
 
@@ -26,7 +26,7 @@ const WHAT = "job body";
  * L limits of the key that asked for it [waiting jobs, handlers].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
- * u unique key · o the delivery is its own.
+ * u unique key · o the delivery is its own · i inherited retry rules.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
 /**
@@ -73,6 +73,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     c: spec.keyOrigin,
     u: spec.uniqueKey,
     o: spec.hasOwnDelivery && 1,
+    i: retry.inherited,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
@@ -188,6 +189,7 @@ function decodeRetry(value: unknown, annotations: Fields): RetryPolicy {
   const asked = annotations.number("h", fields.number("h", 0)) === 1
     ? false
     : isEmpty(value) || undefined;
+  const inherited = filled(annotations.texts("i"));
   return {
     attempts: fields.number("a", RETRY_DEFAULT.attempts),
     backoff: fields.number("x", 0) === 1 ? "fixed" : "exponential",
@@ -198,6 +200,7 @@ function decodeRetry(value: unknown, annotations: Fields): RetryPolicy {
     on: fields.texts("o"),
     notOn: fields.texts("n"),
     ...(asked !== undefined && { asked }),
+    ...(inherited && { inherited: RETRY_RULES.filter((rule) => inherited.includes(rule)) }),
   };
 }
 

@@ -2051,6 +2051,8 @@ export interface components {
                 readonly jitter: number;
                 readonly on: readonly string[];
                 readonly notOn: readonly string[];
+                /** @description The rules that follow the handler, beside the job's own. */
+                readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
             };
             readonly timeout: number | null;
             readonly retention: {
@@ -2289,6 +2291,8 @@ export interface components {
                 readonly jitter: number;
                 readonly on: readonly string[];
                 readonly notOn: readonly string[];
+                /** @description The rules that follow the handler, beside the job's own. */
+                readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
             };
             /**
              * Format: int64
@@ -2444,6 +2448,8 @@ export interface components {
             readonly on?: readonly string[];
             /** @description Never retry errors with these names. */
             readonly notOn?: readonly string[];
+            /** @description Take the other retry rules from the handler. A list names the rules to take. */
+            readonly inherit?: boolean | readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
         };
         /**
          * Format: date-time

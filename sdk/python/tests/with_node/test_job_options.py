@@ -51,7 +51,12 @@ def by_setting() -> None:
     raise OSError("no")
 
 
-HANDLERS: list[Any] = [describe, parent, created, once, by_setting]
+@orrery.handler(retry={"attempts": 2, "base": "1ms", "not_on": [KeyError]})
+def picky(ctx: orrery.Context, payload: None) -> None:
+    raise OSError() if ctx.attempt < 3 else KeyError()
+
+
+HANDLERS: list[Any] = [describe, parent, created, once, by_setting, picky]
 DECLARED = ["declared", ["mail"], {"source": "code", "team": "a"}, "north"]
 client = orrery.Client()
 
@@ -166,3 +171,9 @@ def test_mistakes_in_a_declaration_are_refused() -> None:
         untyped(expires=datetime.now(timezone.utc))(lambda: None)
     with pytest.raises(orrery.RefusedError, match="priority: must be"):
         orrery.Worker([untyped(name="urgent", priority=10)(lambda: None)]).start()
+
+
+@on_both
+def test_a_job_can_inherit_the_retry_rules_that_it_leaves_out() -> None:
+    job = client.submit(picky, None, retry={"attempts": 5, "inherit": True})
+    assert failure_of(job) == (3, "KeyError: ")

@@ -163,7 +163,9 @@ class Handler(Generic[P, R]):
 
 
 def allows_retries(retry: object) -> bool:
-    return isinstance(retry, Mapping) and retry.get("attempts") != 1
+    if not isinstance(retry, Mapping) or (retry.get("inherit") and "attempts" not in retry):
+        return False
+    return retry.get("attempts") != 1
 
 
 def declared_of(**arguments: object) -> dict[str, Any]:

@@ -3,13 +3,13 @@
 import contextlib
 import math
 import random
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 from typing import Any, TypedDict
 
 from .._protocol.failure import OVERRUN, error_name
 from .._protocol.keys import Key
-from .._protocol.options import Named, Retry
+from .._protocol.options import RETRY_RULES, Named, Retry, without_inherit
 from .._values.annotations import signature_of
 from .._values.durations import Duration, milliseconds
 from .._values.parsing import parse
@@ -95,7 +95,7 @@ def _looks_like_option(key: str, value: object) -> bool:
         return False  # Any value may be meant for the function.
     if key == "undo":
         return isinstance(value, Handler | str) or (isinstance(value, Mapping) and "name" in value)
-    return isinstance(value, Mapping) and (not value or bool(Retry.__optional_keys__ & {*value}))
+    return isinstance(value, Mapping) and (not value or any(rule in value for rule in RETRY_RULES))
 
 
 def timeout_seconds(option: object) -> float:
@@ -111,7 +111,7 @@ class RetryPolicy:
     """The rules of a job's `retry`, for one step. Raises `ValueError` for wrong ones."""
 
     def __init__(self, option: object) -> None:
-        rules = _fields(option, Retry, "retry", '{"attempts": 5}')
+        rules = _fields(option, RETRY_RULES, "retry", '{"attempts": 5}')
         self._attempts = _number(rules, "attempts", 3, 1, 100)
         if self._attempts % 1:
             raise ValueError(f"retry.attempts must be a whole number, not {self._attempts!r}")
@@ -163,14 +163,14 @@ class UndoCall:
                 "undo must be a handler or its name, not a plain function, because it runs as a"
                 " job of its own: decorate the function with @orrery.handler"
             )
-        options: Any = _fields(given, Undo, "undo", '{"name": "unbook"}')
+        options: Any = _fields(given, Undo.__annotations__, "undo", '{"name": "unbook"}')
         job, payload_of = options.pop("name", None), options.pop("payload", None)
         if not isinstance(job, Handler | str) or not job:
             raise ValueError(f"undo.name must be a handler or its name, not {job!r}")
         if payload_of is not None and not callable(payload_of):
             raise ValueError("undo.payload must be a function that takes the step's result")
         if "retry" in options:
-            RetryPolicy(options["retry"])
+            RetryPolicy(without_inherit(options["retry"]))
         handler = job if isinstance(job, Handler) else None
         return UndoCall(child_request(job, options)[1], payload_of, handler)
 
@@ -214,10 +214,9 @@ def _misfit(handler: Handler[Any, Any], payload: str) -> str | None:
     return None
 
 
-def _fields(option: object, form: type, what: str, example: str) -> dict[str, Any]:
+def _fields(option: object, known: Collection[str], what: str, example: str) -> dict[str, Any]:
     if not isinstance(option, Mapping):
         raise ValueError(f"{what} must be a dict such as {example}, not {option!r}")
-    known = form.__annotations__
     for key in option:
         if key not in known:
             raise ValueError(f"{what} has no field {key!r}, only {', '.join(sorted(known))}")

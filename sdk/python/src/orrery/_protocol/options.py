@@ -41,6 +41,17 @@ class Retry(TypedDict, total=False):
     jitter: float
     on: Sequence[str | type[BaseException]]
     not_on: Sequence[str | type[BaseException]]
+    inherit: bool
+    """Only for a job: the rules that it leaves out are its handler's."""
+
+
+RETRY_RULES = tuple(key for key in Retry.__annotations__ if key != "inherit")
+
+
+def without_inherit(retry: Any) -> Any:
+    if not isinstance(retry, Mapping):
+        return retry
+    return {key: value for key, value in retry.items() if key != "inherit"}
 
 
 class Unique(TypedDict, total=False):

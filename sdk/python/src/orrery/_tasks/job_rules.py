@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._handler.step_options import RetryPolicy
-from .._protocol.options import SubmitOptions, camel_case
+from .._protocol.options import SubmitOptions, camel_case, without_inherit
 from .._protocol.value_limit import why_too_large
 from .._values.durations import milliseconds, parse_time
 
@@ -93,6 +93,7 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
 
 def retry_policy(rules: Mapping[str, Any]) -> RetryPolicy:
     """Without jitter, so that a test knows when the next attempt is due."""
+    rules = without_inherit(rules)
     return RetryPolicy({snake_case(key): value for key, value in rules.items()} | {"jitter": 0})
 
 

@@ -18,7 +18,7 @@ from django.utils.module_loading import import_string
 from .._client.default_client import configure, configured
 from .._handler.definition import Handler, allows_retries
 from .._handler.middleware import Middleware, hooks_of
-from .._protocol.options import Retry, for_api
+from .._protocol.options import RETRY_RULES, for_api
 from .._protocol.task_settings import CHOICES, Submission
 from .._tasks.discovery import load_middleware
 from .._values.durations import milliseconds
@@ -74,10 +74,10 @@ def _duration(value: Any) -> str | None:
 
 def _retry(value: Any) -> str | None:
     with contextlib.suppress(TypeError, ValueError):
-        if isinstance(value, Mapping) and value.keys() <= Retry.__annotations__.keys():
+        if isinstance(value, Mapping) and value.keys() <= set(RETRY_RULES):
             for_api({"retry": value})
             return None
-    return f'retry rules such as {{"attempts": 5}}, of the keys {", ".join(Retry.__annotations__)}'
+    return f'retry rules such as {{"attempts": 5}}, of the keys {", ".join(RETRY_RULES)}'
 
 
 def _zone(value: Any) -> str | None:

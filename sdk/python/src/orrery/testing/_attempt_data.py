@@ -18,7 +18,8 @@ def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
     declared = None if allows_retries(job.request.get("retry")) else handler._delivery_for()
     if job.request.get("delivery", declared) == "at-most-once":
         return {"attempts": 1}
-    return job.request.get("retry") or handler.declaration.get("retry", {})
+    own, of_handler = dict(job.request.get("retry") or {}), handler.declaration.get("retry", {})
+    return of_handler | own if own.pop("inherit", False) else own or of_handler
 
 
 def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
