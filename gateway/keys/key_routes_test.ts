@@ -137,6 +137,7 @@ Deno.test("a node that asks nobody asks from the first key on, which must be abl
   const first = (body: Readonly<Record<string, unknown>>) =>
     ask("POST /key", { body: { name: "root", ...body } });
   assert.equal((await first({ scopes: ["read"] })).status, 409);
+  assert.match(JSON.stringify(await first({ scopes: ["read"] })), /give it .*admin.*work/);
   assert.equal((await first({ scopes: ["admin"], namespaces: ["a"] })).status, 409);
   assert.equal((await ask("GET /jobs")).status, 200);
   assert.equal((await first({ scopes: ["admin", "read"] })).status, 201);
