@@ -96,3 +96,9 @@ def test_wrong_middleware_is_refused() -> None:
     for middleware, message in cases:
         with pytest.raises(TypeError, match=message):
             orrery.Worker([resize], middleware=[middleware])
+
+
+def test_a_task_without_a_file_has_a_name_that_nodes_take() -> None:
+    code = "import orrery\n@orrery.task\ndef add(): ...\nprint(add.name)"
+    source = Path(orrery.__file__).parent.parent
+    assert subprocess.check_output([sys.executable, "-c", code], cwd=source).strip() == b"main.add"

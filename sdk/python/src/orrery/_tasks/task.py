@@ -377,6 +377,8 @@ def _default_name(function: Callable[..., Any]) -> str:
             module = main.__spec__.name
         elif path := getattr(main, "__file__", None):
             module = Path(path).stem
+        else:
+            module = "main"  # Nodes refuse a name that begins with an underscore.
     return f"{module}.{_own_name(function) or function.__name__}"
 
 
