@@ -16,6 +16,7 @@ from rig import (
     log_of,
     mismatch_of,
     result_of,
+    until,
 )
 
 import orrery
@@ -207,3 +208,14 @@ def test_a_workers_strict_is_the_default_of_its_handlers(processes: int | None) 
     with orrery.Worker([plain, lax], strict=True, processes=processes), orrery.Client() as client:
         assert "a second time without a key" in mismatch_of(client.submit(plain, None))[1]
         assert result_of(client.submit(lax, None)) == ["a", "b"]
+
+
+@pytest.mark.test_node(runs=False)
+def test_a_held_job_is_not_logged_as_failed(rig: Rig, caplog: pytest.LogCaptureFixture) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        await ctx.step("pay", lambda: 1, key=1)
+        await ctx.step("pay", lambda: 1, key=1)
+
+    job = rig.start_strict(run)
+    until(lambda: "stopped in attempt 1, and the job is held" in caplog.text)
+    mismatch_of(job)

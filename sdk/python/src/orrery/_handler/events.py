@@ -83,14 +83,15 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
             "cancelled": (logging.WARNING, "and the job was cancelled", []),
             "unknown": (logging.WARNING, _UNCONFIRMED, []),
         }.get(state, (logging.WARNING, "and will be retried", hooks.on_retry))
+        ended = "failed"
         if attempt.is_mismatched and state not in ("failed", "cancelled", "unknown"):
-            message = "and the job is held until its code fits its history"
+            ended, message = "stopped", "and the job is held until its code fits its history"
         if kind == "timeout" and not attempt.has_revision_3 and _lists_overruns(attempt):
             message += " (retry rules know AttemptTimeoutError only on nodes of 0.5.0 or later)"
         if state == "failed":
             tell(hooks._before_failure_log, error)
         facts = (ctx.job_id, ctx.name, ctx.attempt)
-        message = f"Job %s (%s) failed in attempt %d, {message}"
+        message = f"Job %s (%s) {ended} in attempt %d, {message}"
         logger.log(level, message, *facts, exc_info=error, extra=job)
     tell(listeners, value)
 
