@@ -97,8 +97,7 @@ export class Membership {
 
   /** Asks those of these nodes that are not live members. */
   meet(addresses: readonly Address[]): void {
-    const unknown = addresses.filter((address) => !this.#isKnown(address));
-    if (unknown.length > 0) this.#feed({ kind: "join", addresses: unknown });
+    this.#discovery.join(addresses);
   }
 
   /** Asks a node for an answer, directly and whether it is a member or not. */

@@ -90,7 +90,7 @@ export class SeedDiscovery {
   }
 
   #ask(seed: Seed): void {
-    if (isIpAddress(seed.host)) return this.#join([seed.text]);
+    if (isIpAddress(seed.host)) return this.join([seed.text]);
     if (seed.resolving) return;
     seed.resolving = true;
     this.#options.resolve(seed.host).then((hosts) => {
@@ -98,11 +98,12 @@ export class SeedDiscovery {
       seed.addresses = hosts.slice(0, share).map((host) => addressOf(host, seed.port));
     }, () => {}).then(() => {
       seed.resolving = false;
-      this.#join(seed.addresses);
+      this.join(seed.addresses);
     });
   }
 
-  #join(addresses: readonly Address[]): void {
+  /** Asks those of these nodes that are not known. */
+  join(addresses: readonly Address[]): void {
     const unknown = addresses.filter((address) => !this.#options.isKnown(address));
     if (!this.#closed && unknown.length > 0) this.#options.join(unknown);
   }
