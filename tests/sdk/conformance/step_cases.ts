@@ -63,13 +63,11 @@ function reportsOf(balancer: Balancer, id: string, kind: string): Report[] {
 /** Starts a worker behind a balancer, which gives each attempt these fields. */
 async function watchedWorker(scene: Scene, fields?: object): Promise<Balancer> {
   const balancer = await scene.balancer();
-  const answer = (text: string) =>
-    text.split("\n").map((line) => {
-      if (!line.includes('"attempts"')) return line;
-      const given = JSON.parse(line);
-      const attempts = given.attempts.map((one: object) => ({ ...one, ...fields }));
-      return JSON.stringify({ ...given, attempts });
-    }).join("\n");
+  const answer = (text: string) => {
+    const given = JSON.parse(text);
+    const attempts = given.attempts?.map((one: object) => ({ ...one, ...fields }));
+    return JSON.stringify({ ...given, attempts });
+  };
   if (fields) balancer.edits = (body) => ({ body, answer });
   await scene.worker({ url: balancer.url });
   return balancer;
