@@ -77,6 +77,7 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
     name: "sdk",
     tests: "the installed packages, and the clients and workers for Node, Python and Go",
     programs: SDK_PROGRAMS,
+    runsPerCore: 2,
   },
   {
     name: "upgrades",

@@ -67,15 +67,6 @@ async function submitAndAwaitTogether(at: ClientScene, label: string): Promise<s
 }
 
 export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = {
-  async "large: a payload of 2 MiB comes back as a result, and a larger one is refused"(at) {
-    const text = "x".repeat(2 * 1024 * 1024 - 2);
-    assert.ok(await ok(at, { call: "result", id: await submit(at, "echo", text) }) === text);
-    for (const payload of [`${text}x`, text.repeat(3)]) {
-      const answer = await at.client.call({ call: "submit", ...job(at, "echo", payload) });
-      assert.deepEqual(answer, { error: "refused", status: 413 });
-    }
-  },
-
   async "the client submits a job and waits for its result"(at) {
     const id = await submit(at, "echo", AWKWARD);
     assert.deepEqual(await ok(at, { call: "result", id }), AWKWARD);

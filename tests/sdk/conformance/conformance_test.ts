@@ -10,6 +10,7 @@ import { FAULT_CASES } from "./fault_cases.ts";
 import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
+import { LARGE_CASES } from "./large_cases.ts";
 import { OPTION_CASES } from "./option_cases.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
 import { RULE_CASES } from "./rules/rule_cases.ts";
@@ -117,6 +118,17 @@ Deno.test("clients and workers of all languages", { ignore: !await hasRedis() },
     });
   }));
   await shown;
+  for (const [at, { name }] of LANGUAGES.entries()) {
+    const cases = Object.entries(LARGE_CASES).filter(([title]) => title.includes(WANTED));
+    if (cases.length === 0) break;
+    await using scene = new Scene(await stages[at]!, `${name}-large`);
+    const { url } = await scene.balancer();
+    await scene.worker({ url });
+    const client = scene.client({ url });
+    for (const [title, run] of cases) {
+      await test.step(`${name}: ${title}`, () => run(scene, client));
+    }
+  }
   const title = "idle and busy workers leave a frozen node with all their requests";
   if (!title.includes(WANTED)) return;
   await test.step(title, async () => {

@@ -91,17 +91,6 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     }
   },
 
-  async "large: a step's result, a child's payload and a result can have 2 MiB of quotes"(scene) {
-    const times = 1024 * 1024 - 200;
-    const text = '"'.repeat(times);
-    const stored = await scene.script([step("a", { op: "repeat", text: '"', times }), FAIL_FIRST]);
-    const child = { op: "wait", kind: "call", name: scene.name("echo"), queue: scene.queue };
-    const called = await scene.script([{ ...child, payload: text }]);
-    for (const id of [stored, called]) {
-      assert.ok(((await scene.ends(id)).result as unknown[]).flat()[0] === text, id);
-    }
-  },
-
   async "steps run once, also when a name is repeated"(scene, worker) {
     const id = await scene.script([
       step("send", say("one"), value(AWKWARD)),

@@ -96,16 +96,21 @@ export class Scene implements AsyncDisposable {
     return this.#program("client", { key: KEYS.user, ...settings });
   }
 
-  /** A request that must succeed, with all digits of its integers. */
-  async api<Body>(method: string, path: string, body?: unknown): Promise<Body> {
+  /** A request that must succeed, with all digits of its integers. With a key, it is repeated after an unknown outcome. */
+  async api<Body>(method: string, path: string, body?: unknown, key?: string): Promise<Body> {
     const { status, text } = await until(async () => {
       const response = await fetch(this.stage.nodes[0] + path, {
         method,
-        headers: { authorization: `Bearer ${KEYS.user}`, "content-type": "application/json" },
+        headers: {
+          authorization: `Bearer ${KEYS.user}`,
+          "content-type": "application/json",
+          ...(key && { "idempotency-key": key }),
+        },
         body: body === undefined ? null : writeJson(body),
       });
       const text = await response.text();
-      return response.status !== 503 && { status: response.status, text };
+      const isRepeated = response.status === 503 || response.status === 504 && key !== undefined;
+      return !isRepeated && { status: response.status, text };
     }, () => `an answer to ${method} ${path}`);
     assert.ok(status < 300, `${method} ${path}: ${status} ${text}`);
     return readJson(text, true) as Body;
@@ -113,8 +118,9 @@ export class Scene implements AsyncDisposable {
 
   /** Submits a job for a handler of the program, and returns its id. */
   async submit(handler: string, payload: unknown, options: object = {}): Promise<string> {
-    const job = { name: this.name(handler), payload, queue: this.queue, ...options };
-    return (await this.api<Job>("POST", "/job", job)).id;
+    const { idempotencyKey, ...fields }: { idempotencyKey?: string } = options;
+    const job = { name: this.name(handler), payload, queue: this.queue, ...fields };
+    return (await this.api<Job>("POST", "/job", job, idempotencyKey)).id;
   }
 
   script(actions: readonly Action[], options: object = {}): Promise<string> {
