@@ -174,6 +174,11 @@ export const LANES_PAGE_MAX = 64;
 export const WINDOW_RECENT_MS = 2_500;
 /** How many actors that are being woken a read of one of many lanes may skip. */
 export const LANE_AWAKE_MAX = 256;
+/**
+ * For a lane of large actors: the entries that are held, those of a glance, and the actors that a read may skip.
+ * MongoDB reads a whole actor for each entry.
+ */
+export const LARGE_LANE_MAX = { ready: 32, glance: 2, awake: 16 } as const;
 /** How often the store is asked for due actors that no wake-up announced, ms. */
 export const WINDOW_RESCAN_MS = 1_000;
 /** Starts are committed this long ahead of their due time, ms: somewhat more than a commit's usual latency. */
@@ -331,7 +336,10 @@ export const ROLES_MAX = 16;
 
 // Transport ---------------------------------------------------------------------------------------
 
-/** One packed body. Beyond it nothing is sent. It holds the end of an attempt with the largest result and submissions. */
+/**
+ * One packed body. Beyond it nothing is sent. The largest is a stored job of a flow: 2 MiB each of payload, parents'
+ * results and result, and escaping can double the last two. A step with its submissions is smaller.
+ */
 export const TRANSPORT_BODY_BYTES_MAX = 8 * 1024 * 1024;
 /** A batch of envelopes is closed at this size: large enough for few system calls, short enough to share a connection. */
 export const TRANSPORT_BATCH_BYTES = 64 * 1024;

@@ -311,7 +311,7 @@ export interface Store {
   lanes(query: LanesQuery): Promise<LanesPage>;
   /** The first `limit` actors of `lane` with `wakeAtMs <= untilMs`: highest rank first, then oldest wake time. */
   dueInLane(query: LaneQuery): Promise<readonly DueEntry[]>;
-  /** Due actors of all lanes in `[fromMs, untilMs)`; cut at `limit` by wake time, see `completeToMs`. */
+  /** Due actors of all lanes in `[fromMs, untilMs)`; cut by wake time, at `limit` or earlier: see `completeToMs`. */
   dueBetween(query: RangeQuery): Promise<DueRange>;
 
   /** Deletes up to `limit` actors with `expireAtMs <= nowMs`, with all that belongs to them; returns how many. */

@@ -60,7 +60,7 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
     readonly name: string,
     private readonly isLive: (entry: Entry) => boolean,
     /** How much it may hold; may change. */
-    private readonly bounds: { readonly readyMax: number },
+    readonly bounds: { readonly readyMax: number },
   ) {}
 
   /** Entries held, invalid ones included. */

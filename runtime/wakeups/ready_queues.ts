@@ -15,8 +15,8 @@
  * Not here: whose turn it is (matcher.ts).
  * @module
  */
-import { LANE_READS_MAX, LANES_PAGE_MAX } from "../limits.ts";
-import { baseLane, type DueEntry, hasKey, laneWithoutKey } from "../snapshot.ts";
+import { LANE_READS_MAX, LANES_PAGE_MAX, LARGE_LANE_MAX } from "../limits.ts";
+import { baseLane, type DueEntry, hasKey, isLargeLane, laneWithoutKey } from "../snapshot.ts";
 import { type Lanes, Matcher } from "./matcher.ts";
 import { ReadyLane } from "./ready_lane.ts";
 import type { DueActors, Reserved, Run } from "./wake_admission.ts";
@@ -79,10 +79,21 @@ class ReadyQueue {
 class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
   /** The matcher doesn't know of its latest change. */
   isChanged = false;
+  readonly glanceEntries: number;
 
   constructor(name: string, isLive: (entry: Entry) => boolean, readonly queue: ReadyQueue) {
-    super(name, isLive, queue);
+    const isLarge = isLargeLane(name);
+    super(name, isLive, isLarge ? largeBoundsIn(queue) : queue);
+    this.glanceEntries = isLarge ? LARGE_LANE_MAX.glance : GLANCE_ENTRIES;
   }
+}
+
+function largeBoundsIn(queue: ReadyQueue): Pick<ReadyQueue, "readyMax"> {
+  return {
+    get readyMax() {
+      return Math.min(queue.readyMax, LARGE_LANE_MAX.ready);
+    },
+  };
 }
 
 /** One per window. */
@@ -148,7 +159,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     for (const name of lanes) {
       const lane = this.#lanes.get(name);
       if (this.#evicted.get(baseLane(name))?.includes(name)) continue;
-      if (isRoutine && lane !== undefined && lane.size > GLANCE_ENTRIES) {
+      if (isRoutine && lane !== undefined && lane.size > lane.glanceEntries) {
         lane.askForGlance();
         this.#touch(lane);
       } else this.#named.set(name, !isRoutine || this.#named.get(name) === true);
@@ -274,7 +285,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#wanting.delete(lane);
       if (!lane.wantsScan || this.#reading.has(lane.name)) continue;
       const from = lane.knownTo;
-      const most = lane.wantsGlance ? GLANCE_ENTRIES : lane.queue.readyMax;
+      const most = lane.wantsGlance ? lane.glanceEntries : lane.bounds.readyMax;
       lane.scanSent();
       this.#reading.add(lane.name);
       begun.push({ lane: lane.name, most, ...from && { from } });

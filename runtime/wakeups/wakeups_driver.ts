@@ -23,6 +23,7 @@ import {
   ARM_AHEAD_MS,
   LANE_AWAKE_MAX,
   LANES_PAGE_MAX,
+  LARGE_LANE_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_BATCH_MAX,
   OVERDUE_EVERY_MS,
@@ -30,7 +31,7 @@ import {
   WINDOW_READ_MAX,
   WINDOW_RESCAN_MS,
 } from "../limits.ts";
-import { type DueEntry, hasKey } from "../snapshot.ts";
+import { type DueEntry, hasKey, isLargeLane } from "../snapshot.ts";
 import type { LanesPage, LanesQuery, Store } from "../store/port.ts";
 import { type WakeAdmission, type WakeDecision, WAKES_AT_ONCE_MAX } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
@@ -362,7 +363,8 @@ export class WakeupsDriver {
     }
     if (read.kind === "read-lane") {
       // The best entries may all be awake, with uncommitted starts, or unreachable: read as many more.
-      const awake = activeCount() + this.#unreached.size;
+      const activeMax = isLargeLane(read.lane) ? LARGE_LANE_MAX.awake : Infinity;
+      const awake = Math.min(activeCount(), activeMax) + this.#unreached.size;
       const query = {
         lane: read.lane,
         untilMs: clock.wallMs() + ARM_AHEAD_MS,

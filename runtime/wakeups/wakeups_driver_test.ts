@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { Fault } from "../fault.ts";
 import {
   ARM_AHEAD_MS,
+  LARGE_LANE_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_EVERY_MS,
   STORE_RETRY_MIN_MS,
   WINDOW_RESCAN_MS,
 } from "../limits.ts";
-import type { DueEntry } from "../snapshot.ts";
+import { type DueEntry, LARGE_MARK, subLane } from "../snapshot.ts";
 import { dueEntry, DueModel, forAllKinds } from "../testing/due_model.ts";
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { BACKLOGS_RESCAN_MAX } from "./lane_pager.ts";
@@ -349,4 +350,22 @@ Deno.test("an entry whose wake-up was put off keeps its place among those of equ
     end(id);
   }
   assert.equal(asked, 4);
+});
+
+Deno.test("a backlog of large actors is read a few entries at a time, and woken in its order", async () => {
+  const { clock, model, state, driver, woken, end } = setup();
+  const lane = subLane("job/default", `resize${LARGE_MARK}`);
+  const ids = Array.from({ length: 100 }, (_, at) => `large-${100 + at}`);
+  model.put(...ids.map((id) => ({ ...dueEntry(id, clock.wallMs() - 5), lane })));
+  const sizes = () => state.reads.flatMap((read) => read.kind === "read-lane" ? read.most : []);
+  state.room = 1;
+  driver.start();
+  await clock.pass(3 * WINDOW_RESCAN_MS);
+  assert.equal(sizes().at(-1), LARGE_LANE_MAX.glance);
+  for (const id of ids) {
+    end(id);
+    await settle();
+  }
+  assert.deepEqual(woken, ids);
+  assert.equal(Math.max(...sizes()), LARGE_LANE_MAX.ready);
 });

@@ -9,6 +9,7 @@ import { collectionsOf } from "../../runtime/store/mongodb/documents.ts";
 import {
   ACTOR_BYTES_MAX,
   CALL_MS,
+  DUE_VISITS_MAX,
   FOLD_EVERY_COMMITS,
   LARGE_VISITS_MAX,
   SEARCH_VISITS_MAX,
@@ -36,7 +37,7 @@ import { systemClock } from "../../runtime/system/system_clock.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { FAIL_POINTS, HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import { LONG } from "../support/test_length.ts";
-import { LARGE_LABEL } from "../../runtime/snapshot.ts";
+import { LARGE_LABEL, LARGE_MARK, subLane } from "../../runtime/snapshot.ts";
 
 const server = HAS_MONGODB ? await MongoProcess.start(FAIL_POINTS) : undefined as never;
 const client = HAS_MONGODB ? await new MongoClient(server.url).connect() : undefined as never;
@@ -146,6 +147,30 @@ test("a page of a search for a text reads only a few large actors (store.S7)", a
     assert.equal((await store.find(query)).snapshots.length, LARGE_VISITS_MAX.text + 1);
     assert.equal((await findAll(store, query)).length, ids.length);
   }
+});
+
+test("reads by time, and pages without texts, visit only some large actors (store.S7)", async (store) => {
+  const large = { labels: [LARGE_LABEL], lane: subLane("job/default", `resize${LARGE_MARK}`) };
+  const ids = Array.from({ length: 500 }, (_, at) => `job-${at}`);
+  await store.apply(ids.map((id, at) => insert(id, { wakeAtMs: at, ...at >= 100 && large })));
+  const span = { fromMs: 0, untilMs: 1_000, limit: 1_000 };
+  assert.equal((await store.dueBetween(span)).completeToMs, 100 + DUE_VISITS_MAX.large);
+  const due: string[] = [];
+  while (span.fromMs < span.untilMs) {
+    const { entries, completeToMs } = await store.dueBetween(span);
+    due.push(...entries.map(({ id }) => id));
+    span.fromMs = completeToMs;
+  }
+  assert.deepEqual(due, ids);
+  const query: FindQuery = {
+    kind: "job",
+    labels: [],
+    order: "newest",
+    limit: 500,
+    indexOnly: true,
+  };
+  assert.equal((await store.find(query)).snapshots.length, LARGE_VISITS_MAX.search + 1);
+  assert.equal((await findAll(store, query)).length, ids.length);
 });
 
 test("no read visits or sorts all actors (store.S7)", async (store) => {

@@ -1,14 +1,16 @@
 /**
  * Due: the reads of actors that have a wake time, by lane and by time.
+ *
+ * The indexes have no ids, so the server reads the whole actor of each entry, which may have megabytes.
  * @module
  */
 import type { ShardId } from "../../ids.ts";
-import { type DueEntry, hasKey } from "../../snapshot.ts";
+import { type DueEntry, hasKey, isLargeLane, LARGE_LABEL } from "../../snapshot.ts";
 import type { DueRange, LaneQuery, LanesPage, LanesQuery, RangeQuery } from "../port.ts";
 import type { Reader } from "./connection.ts";
 import type { Document } from "./deps.ts";
 import { dueEntryOf } from "./documents.ts";
-import { LANE_ENTRIES_MAX } from "./limits.ts";
+import { DUE_VISITS_MAX, LANE_ENTRIES_MAX } from "./limits.ts";
 
 const ORDERS = { lanes: { r: -1, w: 1, n: 1 }, wakes: { w: 1, n: 1 } } as const;
 
@@ -34,8 +36,38 @@ export async function dueBetween(reader: Reader, query: RangeQuery): Promise<Due
     w: { $gte: fromMs, $lt: untilMs },
     ...ofShards(shards),
   };
-  const found = await entries(reader, filter, { index: "wakes", limit: limit + 1 });
+  const first = async (most: number) =>
+    cutAt(most, await entries(reader, filter, { index: "wakes", limit: most + 1 }), untilMs);
+  const front = await first(Math.min(limit, DUE_VISITS_MAX.large));
+  if (front.completeToMs === untilMs || front.entries.length === limit) return front;
+  if (!await hasManyLarge(reader)) return await first(limit);
+
+  const most = Math.min(limit, DUE_VISITS_MAX.all);
+  const cursor = find(reader, filter, { index: "wakes", limit: most + 1 });
+  const found: DueEntry[] = [];
+  let large = 0;
+  for await (const actor of cursor.batchSize(DUE_VISITS_MAX.batch)) {
+    if (isLargeLane(actor.l) && ++large > DUE_VISITS_MAX.large) {
+      return { entries: found, completeToMs: dueEntryOf(actor).wakeAtMs };
+    }
+    found.push(dueEntryOf(actor));
+  }
+  return cutAt(most, found, untilMs);
+}
+
+function cutAt(limit: number, found: readonly DueEntry[], untilMs: number): DueRange {
   return { entries: found.slice(0, limit), completeToMs: found[limit]?.wakeAtMs ?? untilMs };
+}
+
+/** It reads only the index. */
+async function hasManyLarge({ collections, options }: Reader): Promise<boolean> {
+  const found = await collections.actors.findOne({ k: { $gte: "" }, a: LARGE_LABEL }, {
+    ...options,
+    hint: "labels",
+    projection: { _id: 0, n: 1 },
+    skip: DUE_VISITS_MAX.large,
+  });
+  return found !== null;
 }
 
 /** See `Store.lanes`. */
@@ -82,19 +114,23 @@ function ofShards(shards: readonly ShardId[] | undefined): Document {
   return shards === undefined ? {} : { s: { $in: shards } };
 }
 
-async function entries(
-  { collections, options }: Reader,
-  filter: Document,
-  { index, limit }: { readonly index: keyof typeof ORDERS; readonly limit: number },
-): Promise<DueEntry[]> {
-  if (limit === 0) return []; // To MongoDB, 0 means no limit.
-  const found = await collections.actors.find(filter, {
+interface Scan {
+  readonly index: keyof typeof ORDERS;
+  readonly limit: number;
+}
+
+async function entries(reader: Reader, filter: Document, scan: Scan): Promise<DueEntry[]> {
+  if (scan.limit === 0) return []; // To MongoDB, 0 means no limit.
+  return (await find(reader, filter, scan).toArray()).map(dueEntryOf);
+}
+
+function find({ collections, options }: Reader, filter: Document, { index, limit }: Scan) {
+  return collections.actors.find(filter, {
     ...options,
     hint: index,
     sort: ORDERS[index],
     projection: { w: 1, l: 1, r: 1 },
     limit,
     batchSize: limit + 1,
-  }).toArray();
-  return found.map(dueEntryOf);
+  });
 }

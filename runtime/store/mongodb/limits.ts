@@ -31,6 +31,11 @@ export const SEARCH_VISITS_MAX = 4_000;
 export const TEXT_VISITS_MAX = 1_000;
 /** Of either kind of page, the actors with `LARGE_LABEL`. */
 export const LARGE_VISITS_MAX = { search: 128, text: 4 } as const;
+/**
+ * A read of due actors by time, in a store with more than `large` large ones: the server reads `batch` actors at a
+ * time, until `large` large ones or `all` have come.
+ */
+export const DUE_VISITS_MAX = { large: 32, batch: 64, all: 1_024 } as const;
 /** Entries of the due index that one query reads to find the names of lanes. */
 export const LANE_ENTRIES_MAX = 64;
 /** A transaction of a sweep ends with the actor that brings its journal lines to so many: ~100 ms. */

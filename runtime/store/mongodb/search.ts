@@ -38,7 +38,9 @@ export async function find(
   if (query.anyOf !== undefined) terms.push(query.anyOf);
   if (terms.length === 0) terms.push([ANY_LABEL]);
   const conditions = conditionsOf(query);
-  const { term, end } = terms.length === 1 && conditions.length === 0
+  // Without their texts, the size of the answer doesn't bound the actors that the server reads.
+  const isShort = !query.indexOnly || query.limit <= LARGE_VISITS_MAX.search;
+  const { term, end } = terms.length === 1 && conditions.length === 0 && isShort
     ? { term: terms[0] as Term, end: null }
     : await boundedWalk(reader, { query, range, terms });
 
