@@ -340,7 +340,7 @@ export const ROLES_MAX = 16;
  * One packed body. Beyond it nothing is sent. The largest is a stored job of a flow: 2 MiB each of payload, parents'
  * results and result, and escaping can double the last two. A step with its submissions is smaller.
  */
-export const TRANSPORT_BODY_BYTES_MAX = 8 * 1024 * 1024;
+export const TRANSPORT_BODY_BYTES_MAX = 12 * 1024 * 1024;
 /** A batch of envelopes is closed at this size: large enough for few system calls, short enough to share a connection. */
 export const TRANSPORT_BATCH_BYTES = 64 * 1024;
 /** One message on the wire: a header and the largest body, or a batch. Larger ones end the connection. */
