@@ -17,6 +17,7 @@ import {
   type HostCommand,
   type HostEvent,
   type SandboxEvent,
+  subjectOf,
   type WireOrder,
 } from "../pool/protocol.ts";
 import { CHECK_IDLE_MS, CHECK_MS, checkInterval } from "./watchdog.ts";
@@ -185,6 +186,6 @@ export async function main(): Promise<never> {
   }
   if (settings.limits.lowPriority) (await import("node:os")).setPriority(LOW_NICENESS);
   const connection = await Deno.connect({ transport: "unix", path: settings.socketPath });
-  await new Host(settings, new Channel(connection)).serve();
+  await new Host(settings, new Channel<HostEvent, HostCommand>(connection, subjectOf)).serve();
   Deno.exit(0);
 }

@@ -3,6 +3,8 @@
  *
  * Intuition: the first message of a turn schedules one write at the turn's end; what is sent while a write
  * is under way gathers for the next. So a lone message goes out at once, and under load batches grow by themselves.
+ * A busy process reads only a part of a large message in each turn of its event loop. So large messages go one at a
+ * time, and small ones about other subjects pass those that wait.
  *
  * Bound: the sender's queue holds its callers' attempts and reports under way, which both ends bound; beyond
  * `QUEUE_CHARS_MAX` the peer counts as dead and the channel closes.
@@ -13,6 +15,12 @@ import { BATCH_CHARS_MAX, encodeFrame, FrameReader } from "./frames.ts";
 /** Characters waiting to be written beyond which the peer counts as dead. */
 const QUEUE_CHARS_MAX = 512 * 1024 * 1024;
 const READ_BYTES = 256 * 1024;
+/** A longer message is large, characters. */
+const SMALL_CHARS_MAX = 512 * 1024;
+const NOTHING = new Uint8Array(0);
+
+/** What a message is about. Those of one subject keep their order; one without keeps its place among all. */
+export type Subject = number | string | undefined;
 
 /** The part of `Deno.Conn` that a channel uses. */
 export interface Connection {
@@ -27,11 +35,17 @@ export class Channel<Out, In> {
   /** For one frame at a time: fresh memory costs more than writing to it. */
   readonly #buffer = new Uint8Array(READ_BYTES);
   #queue: string[] = [];
+  /** Large messages that are not in the queue yet, and those that may not pass them. */
+  readonly #held: { readonly text: string; readonly subject: Subject }[] = [];
+  #heldSubjects = new Set<Subject>();
   #queuedChars = 0;
   #writing = false;
   #closed = false;
 
-  constructor(connection: Connection) {
+  constructor(
+    connection: Connection,
+    private readonly subjectOf: (message: Out) => Subject = () => undefined,
+  ) {
     this.#connection = connection;
   }
 
@@ -39,7 +53,11 @@ export class Channel<Out, In> {
   send(message: Out): void {
     if (this.#closed) return;
     const text = JSON.stringify(message);
-    this.#queue.push(text);
+    if (text.length > SMALL_CHARS_MAX || !this.#mayPass(message)) {
+      const subject = this.subjectOf(message);
+      this.#held.push({ text, subject });
+      this.#heldSubjects.add(subject);
+    } else this.#queue.push(text);
     this.#queuedChars += text.length;
     if (this.#queuedChars > QUEUE_CHARS_MAX) this.close();
     else if (!this.#writing) {
@@ -71,6 +89,7 @@ export class Channel<Out, In> {
     if (this.#closed) return;
     this.#closed = true;
     this.#queue = [];
+    this.#held.length = 0;
     try {
       this.#connection.close();
     } catch {
@@ -78,10 +97,30 @@ export class Channel<Out, In> {
     }
   }
 
+  #mayPass(message: Out): boolean {
+    if (this.#held.length === 0) return true;
+    const subject = this.subjectOf(message);
+    return subject !== undefined && !this.#heldSubjects.has(subject) &&
+      !this.#heldSubjects.has(undefined);
+  }
+
+  /** Queues held messages until a batch is full, and the small ones right behind them. */
+  #release(): void {
+    let chars = 0;
+    const next = this.#held.findIndex(({ text: { length } }) =>
+      (chars += length) - length >= BATCH_CHARS_MAX && length > SMALL_CHARS_MAX
+    );
+    for (const { text } of this.#held.splice(0, next < 0 ? Infinity : next)) this.#queue.push(text);
+    this.#heldSubjects = new Set(this.#held.map(({ subject }) => subject));
+  }
+
   async #write(): Promise<void> {
     try {
-      while (this.#queue.length > 0) {
-        let bytes = encodeFrame(this.#nextBatch(), this.#buffer);
+      for (let turn = 0; this.#queue.length + this.#held.length > 0; turn++) {
+        const isEmpty = this.#queue.length === 0;
+        let bytes = isEmpty ? NOTHING : encodeFrame(this.#nextBatch(), this.#buffer);
+        // Every second frame is for held messages.
+        if (turn % 2 === 0 && this.#held.length > 0) this.#release();
         while (bytes.length > 0) bytes = bytes.subarray(await this.#connection.write(bytes));
       }
       this.#writing = false;

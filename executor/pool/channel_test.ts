@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Channel, type Connection } from "./channel.ts";
-import { encodeFrame, FrameReader } from "./frames.ts";
+import { BATCH_CHARS_MAX, encodeFrame, FrameReader } from "./frames.ts";
 
 /** A connection in memory, whose writes wait until the test lets them through. */
 function setup({ writeBytesMax = 7 } = {}) {
@@ -25,7 +25,7 @@ function setup({ writeBytesMax = 7 } = {}) {
     close: () => void closed++,
   };
   return {
-    channel: new Channel<unknown, unknown>(connection),
+    channel: new Channel<unknown, unknown>(connection, (message) => Object(message).subject),
     closed: () => closed,
     open: () => gate.resolve(),
     deliver(bytes: Uint8Array | null) {
@@ -60,6 +60,23 @@ Deno.test("Channel cuts batches by their size", async () => {
   for (let at = 0; at < 3; at++) channel.send("x".repeat(600_000));
   while (batches().length < 2) await settle();
   assert.deepEqual(batches().map((batch) => batch.length), [2, 1]);
+});
+
+Deno.test("Channel lets small messages pass large ones of other subjects, and nothing else", async () => {
+  const { channel, open, batches } = setup({ writeBytesMax: Infinity });
+  const text = "x".repeat(BATCH_CHARS_MAX);
+  for (const subject of [1, 2, 3]) channel.send({ name: `large ${subject}`, subject, text });
+  await settle();
+  for (const subject of [2, 4, undefined, 5]) channel.send({ name: `small ${subject}`, subject });
+  open();
+  await settle();
+  assert.deepEqual(batches().map((batch: { name: string }[]) => batch.map(({ name }) => name)), [
+    ["large 1"],
+    ["small 4"],
+    ["large 2"],
+    ["large 3"],
+    ["small 2", "small undefined", "small 5"],
+  ]);
 });
 
 Deno.test("Channel.listen passes batches on and ends with the connection", async () => {

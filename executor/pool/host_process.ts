@@ -21,7 +21,7 @@ import type { HostLimits, HostSettings } from "../host/events.ts";
 import { Channel } from "./channel.ts";
 import { logOutput, type OutputParts } from "./host_output.ts";
 import type { Project } from "../project/project.ts";
-import { EXIT_MEMORY, type HostCommand, type HostEvent } from "./protocol.ts";
+import { EXIT_MEMORY, type HostCommand, type HostEvent, subjectOf } from "./protocol.ts";
 
 /** How a host ended. */
 export interface HostExit {
@@ -179,7 +179,7 @@ export class HostProcess {
     const timer = this.#clock.after(CONNECT_MS_MAX, () => this.kill());
     try {
       const connection = await server.accept();
-      this.#channel = new Channel(connection);
+      this.#channel = new Channel<HostCommand, HostEvent>(connection, subjectOf);
     } catch {
       return null; // The process ended before it connected, and the listener was closed.
     } finally {

@@ -181,6 +181,13 @@ export type HostEvent =
 
 export type LateCallEvent = LateCall & { readonly kind: "late-call" };
 
+/** What a message is about, for its order in the channel: one attempt, the pings, or possibly anything. */
+export function subjectOf(message: HostCommand | HostEvent): number | "ping" | undefined {
+  if (message.kind === "run") return message.order.ticket;
+  if (message.kind === "ping" || message.kind === "pong") return "ping";
+  return "ticket" in message ? message.ticket : undefined;
+}
+
 /** A hook of the handler file at `url` has thrown, or has not ended in time. */
 export interface HookFailure {
   readonly kind: "hook-failed";
