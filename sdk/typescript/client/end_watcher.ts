@@ -3,7 +3,8 @@
  *
  * Intuition: the jobs that are awaited in one turn share a request. A request can't be added to, because a load balancer
  * may send the next one to another node. So later jobs get a request of their own, and when there are several, they
- * replace the smallest ones. The node ends each request after some seconds, and the next one takes over all others.
+ * replace the smallest ones. The node ends each request after some seconds, and the next one takes over all others,
+ * unless its jobs are large: the others would wait behind their megabytes.
  *
  * Invariants: client.W1. Every awaited job is in exactly one request, or about to be. client.W2. Apart from those that
  * are at least half full, at most {@link REQUESTS_MAX} requests are open. client.W3. No request stays open for nobody.
@@ -21,6 +22,8 @@ const REQUESTS_MAX = 3;
 /** Ids of one request, and their characters: within the API's limits. */
 const WAIT_IDS_MAX = 10_000;
 const WAIT_CHARS_MAX = 400 * 1024;
+/** A job with more characters is large. */
+const SMALL_JOB_CHARS_MAX = 256 * 1024;
 /** Any other id would get the whole request refused. */
 const ID = /^[\w.:@/~+=-]{1,240}$/;
 
@@ -45,6 +48,8 @@ interface Awaited {
   group: Set<Awaited>;
   /** Requests for it that failed in a row. */
   failures: number;
+  /** Its request has reported a large job, so it is probably one too. */
+  mayBeLarge: boolean;
 }
 
 const WATCHERS = new WeakMap<Requester, EndWatcher>();
@@ -95,7 +100,13 @@ class EndWatcher {
   }
 
   #add(id: string): Awaited {
-    const job: Awaited = { id, waiters: new Set(), group: this.#fresh, failures: 0 };
+    const job: Awaited = {
+      id,
+      waiters: new Set(),
+      group: this.#fresh,
+      failures: 0,
+      mayBeLarge: false,
+    };
     this.#jobs.set(id, job);
     if (this.#fresh.add(job).size === 1) void this.#askForFresh();
     return job;
@@ -134,6 +145,7 @@ class EndWatcher {
       for (const [at, other] of others.sort((a, b) => a.size - b.size).entries()) {
         // Taking over a larger request for every new job would read its jobs again and again.
         if (!takesAll && at > 0 && other.size > jobs.length) break;
+        if (takesAll && others.length < REQUESTS_MAX && mayBeLarge(other)) continue;
         if (jobs.length + other.size > WAIT_IDS_MAX) break;
         jobs = jobs.concat([...other]);
         other.clear();
@@ -167,7 +179,7 @@ class EndWatcher {
       await this.#requester.wait(this.#requester.backoffMs(failures), pause.signal);
       this.#open.delete(group);
     }
-    this.#ask([...group], { takesAll: true });
+    this.#ask([...group], { takesAll: !mayBeLarge(group) });
   }
 
   /** Settles the jobs that the node reports, and tells how the request ended. */
@@ -178,6 +190,9 @@ class EndWatcher {
         isAgain ||= event === "again";
         const job = this.#jobs.get(id);
         if (job?.group !== group) return;
+        if (data.length > SMALL_JOB_CHARS_MAX && !job.mayBeLarge) {
+          for (const other of group) other.mayBeLarge = true;
+        }
         if (event === "job") this.#settle(job, { kind: "ended", text: data });
         if (event !== "problem") return;
         const problem: ProblemDocument = JSON.parse(data);
@@ -198,6 +213,10 @@ class EndWatcher {
     if (status === 429 || (status >= 500 && status !== 501)) return "broken";
     return status === 401 ? "refused" : "unsupported";
   }
+}
+
+function mayBeLarge(group: ReadonlySet<Awaited>): boolean {
+  return [...group].some((job) => job.mayBeLarge);
 }
 
 /** Divides `jobs` into requests (client.W1). */

@@ -65,6 +65,21 @@ Deno.test("jobs that are awaited one by one share a few requests, and soon one",
   assert.deepEqual(await Promise.all(results), [...results.keys()]);
 });
 
+Deno.test("a later job doesn't join a request that brings large ones", async () => {
+  const { handles, jobs, waits, complete, pass } = await connected(4);
+  const results = handles.slice(0, 3).map((job) => job.result());
+  await pass(WAIT_HOLD_MS);
+  jobs.change(handles[0]!.id, { state: "completed", result: `"${"x".repeat(300_000)}"` });
+  await results[0];
+  await pass(EVENT_REREAD_MS / 2);
+  results.push(handles[3]!.result());
+  for (let half = 0; half < 2; half++) await pass(EVENT_REREAD_MS / 2);
+  assert.deepEqual(waits, [3, 1, 2, 1]);
+  for (const at of [1, 2, 3]) complete(at);
+  await pass(WAIT_HOLD_MS);
+  await Promise.all(results);
+});
+
 Deno.test("result() finds the end of a job whose event was lost", async () => {
   const { handles, jobs, pass } = await connected(2);
   const results = handles.map((job) => job.result());
