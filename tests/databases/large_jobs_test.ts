@@ -1,6 +1,7 @@
 /**
  * Jobs whose payloads and results have the largest size, on every store: in a sandbox, inline and at a worker, beside
- * small jobs and the dashboard's requests. `ORRERY_TESTS=long` has 1,000 of them and the usual memory budget.
+ * small jobs and the dashboard's requests. `ORRERY_TESTS=long` has 1,000 of them, the usual memory budget, and the
+ * dashboard open in a browser.
  * @module
  */
 import assert from "node:assert/strict";
@@ -9,6 +10,7 @@ import { freePort } from "../../bench/harness/redis.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { createWorker } from "../../sdk/typescript/worker.ts";
 import { mapConcurrently } from "../../services/jobs/concurrently.ts";
+import { findBrowser, openPage, startBrowser } from "../support/browser.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import { HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import type { NodeProcess } from "../support/node_process.ts";
@@ -67,6 +69,10 @@ const PAGE_REQUESTS = [
   "/job/large-0/timeline",
 ];
 
+const BROWSER = LONG ? await findBrowser() : undefined;
+/** The views that the browser shows in turn, each with a text that it has once it is loaded. */
+const VIEWS = [["#/", /pending/i], ["#/jobs", /sandboxed/], ["#/jobs/large-0", /hasStep/]] as const;
+
 async function residentMiB({ pid: own }: NodeProcess): Promise<number> {
   return (await listProcesses()).filter(({ pid, parent }) => pid === own || parent === own)
     .reduce((sum, { residentKiB }) => sum + residentKiB / 1024, 0);
@@ -92,6 +98,9 @@ async function carriesLargeJobs(store: string | undefined, { nodeCount = 1 } = {
   const worker = createWorker({ url, handlers, concurrency: 100 });
   await worker.start();
 
+  await using browser = BROWSER === undefined ? undefined : await startBrowser(BROWSER);
+  const tab = browser && await openPage(browser, { theme: "light", width: 1_280 });
+
   const seen = {
     peakMiB: 0,
     smallJobs: 0,
@@ -99,24 +108,25 @@ async function carriesLargeJobs(store: string | undefined, { nodeCount = 1 } = {
     slowestSmallMs: 0,
     pageRequests: 0,
     largestPageMiB: 0,
+    views: 0,
   };
   let isOver = false;
   const repeat = async (work: () => Promise<void>, everyMs: number) => {
     do await work().then(() => pause(everyMs)); while (!isOver);
   };
-  // One client gets its results one after the other.
+  // One client sends its submissions one after the other.
   const other = createClient({ url });
   const runSmall = async (name: string) => {
     const beganMs = performance.now();
     const job = await other.submit(name, { small: 1 });
-    assert.deepEqual(await job.result(), { small: 1 });
+    assert.deepEqual(await client.job(job.id).result(), { small: 1 });
     seen.slowestSmallMs = Math.max(seen.slowestSmallMs, Math.round(performance.now() - beganMs));
     const { createdAt, startedAt } = await job.get();
     const lagMs = Date.parse(startedAt!) - Date.parse(createdAt);
     seen.latestStartMs = Math.max(seen.latestStartMs, lagMs);
     seen.smallJobs++;
   };
-  const openPage = async (path: string) => {
+  const request = async (path: string) => {
     const response = await fetch(url + path);
     const { length } = await response.bytes();
     assert.ok(response.ok, `${path}: ${response.status}`);
@@ -151,9 +161,14 @@ async function carriesLargeJobs(store: string | undefined, { nodeCount = 1 } = {
       }
     }, 200),
     repeat(() => runSmall(NAMES[seen.smallJobs % NAMES.length]!), 100),
-    repeat(() => openPage(PAGE_REQUESTS[seen.pageRequests % PAGE_REQUESTS.length]!), 250),
+    repeat(() => request(PAGE_REQUESTS[seen.pageRequests % PAGE_REQUESTS.length]!), 250),
+    tab && repeat(async () => {
+      const [view, text] = VIEWS[seen.views++ % VIEWS.length]!;
+      await tab.page.goto(`${url}/${view}`);
+      await tab.page.locator("main").getByText(text).filter({ visible: true }).first().waitFor();
+    }, 10_000),
   ]).finally(() => worker.stop());
-  if (LONG) console.log(seen);
+  if (LONG) console.log(seen, tab?.complaints);
   assert.ok(seen.peakMiB > 0 && seen.peakMiB < PEAK_MIB_MAX, `${seen.peakMiB} MiB`);
   assert.ok(seen.largestPageMiB <= 24, `a page of ${seen.largestPageMiB} MiB`);
   for (const node of nodes) {
