@@ -65,6 +65,7 @@ import {
   HISTORY_VALUES_CHARS_MAX,
   largeChars,
   largeInputChars,
+  VALUE_BYTES_MAX,
 } from "../actors/job/value_limit.ts";
 
 /** How often the attempts of a node in a cluster ask their jobs whether they are still current, ms. */
@@ -72,6 +73,9 @@ export const CHECK_EVERY_MS = 1_000;
 
 /** How many attempts that are over are remembered, the latest ones. */
 const PAST_MAX = 16_384;
+
+/** The room for reading the large results of a fan-out: one for the handler, and one that has come too early. */
+const OUTCOMES_ROOM_CHARS = 2 * VALUE_BYTES_MAX;
 
 const END_NOT_KEPT: AttemptOutcome = {
   kind: "lost",
@@ -507,8 +511,13 @@ export class Attempts implements AttemptReports {
       return;
     }
     if (!isWanted()) return;
+    const readsLarge = lines.some(({ line }) => "wait" in line && line.wait.hasLargeResult);
+    const roomChars = historyChars + (readsLarge ? OUTCOMES_ROOM_CHARS : 0);
+    if (readsLarge && histories?.grown(reading, roomChars) === false) {
+      return this.ended(key, NO_ROOM);
+    }
     attempt.state = "running";
-    histories?.loaded(reading, historyChars);
+    histories?.loaded(reading, roomChars);
     this.#resume(attempt, { ...order, historyChars }, lines);
   }
 

@@ -122,6 +122,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(taken && { taken }),
     ...(by !== undefined && { by }),
     ...(late && { late }),
+    ...(flow.hasLarge && { hasLarge: true }),
     ...(lastJoin !== undefined && { lastJoin }),
   };
   return { head: JSON.stringify(head), index: indexingOf(flow) };

@@ -8,6 +8,7 @@
  * under way at a time, and `FLOWS_READ_MAX` in all. flow.D4. A read has at most `JOBS_READ_MAX` jobs, and an answer
  * about `GATHERED_CHARS_MAX` characters: at least one child, the others are requested again. flow.D5. A job with
  * another creator does not belong to the flow: it is neither read, nor cancelled, nor run again (ownership.J20).
+ * flow.D6. Of all flows with large jobs, `LARGE_RECIPIENTS_MAX` jobs are being cancelled at a time: each is read for it.
  * @module
  */
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
@@ -21,6 +22,7 @@ import type { JobMessage, JobReply } from "../job/messages.ts";
 import { isMissing, ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
 import { ReadPace } from "../../runtime/memory/read_pace.ts";
+import { LARGE_RECIPIENTS_MAX } from "../outbox/outbox.ts";
 import { flowAsMaker } from "./ids.ts";
 import type {
   ChildQuery,
@@ -70,6 +72,12 @@ export class FlowDriver {
   /** Checks that have not begun, in order. */
   readonly #waiting = new Map<ActorId, JobsQuery>();
   readonly #reading = new Set<ActorId>();
+  /** Cancellations that wait for their turn, by flow, and the number of those on their way (flow.D6). */
+  readonly #toCancel = new Map<
+    ActorId,
+    { readonly ids: ActorId[]; readonly message: JobMessage }
+  >();
+  #cancelling = 0;
 
   constructor(private readonly options: FlowDriverOptions) {}
 
@@ -82,15 +90,37 @@ export class FlowDriver {
         const { jobIds, by } = effect;
         const onBehalfOf = flowAsMaker(snapshot);
         const message: JobMessage = { kind: "cancel", onBehalfOf, ...(by !== undefined && { by }) };
+        if (effect.hasLarge) {
+          // A flow repeats it for the jobs that are still open. The round under way goes on, so that it reaches all.
+          if (!this.#toCancel.has(snapshot.id)) {
+            this.#toCancel.set(snapshot.id, { ids: [...jobIds], message });
+          }
+          return this.#cancelNext();
+        }
         for (const id of jobIds) this.options.sendToJob(id, message, () => {});
         return;
       }
       case "retry":
+        this.#toCancel.delete(snapshot.id); // They were meant for its earlier run.
         return this.#retry(effect, snapshot);
       case "notify-schedule":
         return this.options.notifySchedule?.(effect.scheduleId, snapshot.id);
       default:
         return unreachable(effect);
+    }
+  }
+
+  #cancelNext(): void {
+    for (const [flow, { ids, message }] of this.#toCancel) {
+      for (const id of ids.splice(0, LARGE_RECIPIENTS_MAX - this.#cancelling)) {
+        this.#cancelling++;
+        this.options.sendToJob(id, message, () => {
+          this.#cancelling--;
+          queueMicrotask(() => this.#cancelNext());
+        });
+      }
+      if (ids.length > 0) return;
+      this.#toCancel.delete(flow);
     }
   }
 

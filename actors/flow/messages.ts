@@ -72,7 +72,12 @@ export type FlowEffect =
   /** Tell its schedule that it has ended. */
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }
   /** Cancel these jobs. */
-  | { readonly kind: "cancel"; readonly jobIds: readonly ActorId[]; readonly by?: string }
+  | {
+    readonly kind: "cancel";
+    readonly jobIds: readonly ActorId[];
+    readonly by?: string;
+    readonly hasLarge?: true;
+  }
   /** Run this node's job again, with these outcomes of its parents, and reply with `retried`. */
   | {
     readonly kind: "retry";

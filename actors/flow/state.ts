@@ -47,6 +47,8 @@ export interface FlowState {
   readonly by?: string;
   /** It has missed its schedule's `succeedBy`, and has reported that. */
   readonly late?: true;
+  /** One of its jobs was given large results of its parents. */
+  readonly hasLarge?: true;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
 }

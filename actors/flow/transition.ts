@@ -23,6 +23,7 @@ import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
+import { largeInputChars } from "../job/value_limit.ts";
 import { callbackPayload, summaryOf } from "./callback.ts";
 import { readFlowJob } from "./codec.ts";
 import { callbackId, flowIdOf, flowJobId } from "./ids.ts";
@@ -105,7 +106,9 @@ export class FlowTransition {
   /** Asks every open job to stop. */
   stopOpen(): void {
     const jobIds = this.open.map(({ jobId }) => jobId);
-    if (jobIds.length > 0) this.#effects.push({ kind: "cancel", jobIds, ...this.#by });
+    if (jobIds.length === 0) return;
+    const { hasLarge } = this.#state;
+    this.#effects.push({ kind: "cancel", jobIds, ...this.#by, ...(hasLarge && { hasLarge }) });
   }
 
   /** Begins another run of all jobs that did not complete. */
@@ -219,6 +222,10 @@ export class FlowTransition {
   /** Inserts the node's job, or retries an existing one (flow.F2); false: there was no room for it (flow.F4). */
   #launch(node: number, parents: string): boolean {
     const jobId = this.#jobId(node);
+    // The payloads don't count: together they are no larger than the flow itself.
+    if (largeInputChars({ payload: "", parents }) > 0) {
+      this.#state = { ...this.#state, hasLarge: true };
+    }
     if (this.#nodes.at(node) !== "w") {
       this.#made++;
       this.#nodes.set(node, "r");

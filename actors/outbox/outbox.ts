@@ -20,7 +20,7 @@
 import type { Behaviour, Stored } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { type Draft, LARGE_MARK, type Snapshot, subLane } from "../../runtime/snapshot.ts";
 import { decoded, type StoredKinds, withFields } from "../../runtime/unreadable.ts";
 import type { OutboxTimes, OutboxTiming } from "./timing.ts";
 
@@ -41,6 +41,8 @@ export interface Outbox {
   readonly timing: OutboxTiming;
   /** Throws if what an entry holds is not of its type. */
   readonly check?: (content: unknown) => void;
+  /** Tells whether it may have megabytes. Such entries wait in a lane of their own, and few are in memory at once. */
+  readonly isLarge?: (content: unknown) => boolean;
 }
 
 /** An entry: what is to be told, and when. */
@@ -147,7 +149,7 @@ export function draftOfEntry(
     kind: outbox.kind,
     createdAtMs: nowMs,
     body: JSON.stringify(content),
-    ...encode(outbox, { momentsMs, overAtMs: null }),
+    ...encode(outbox, { momentsMs, overAtMs: null, content }),
   };
 }
 
@@ -172,13 +174,17 @@ function acknowledged<Content>(
   return { ...entry, momentsMs, overAtMs: momentsMs.length === 0 ? nowMs : null };
 }
 
-function encode({ kind, timing }: Outbox, times: OutboxTimes): Stored {
+function encode(
+  { kind, timing, isLarge }: Outbox,
+  times: OutboxTimes & { readonly content: unknown },
+): Stored {
+  const lane = `${kind}/due`;
   const [first] = times.momentsMs;
   return {
     head: timing.write(times),
     index: {
       wakeAtMs: first === undefined ? null : timing.wakeAtMs(first),
-      lane: `${kind}/due`,
+      lane: isLarge?.(times.content) ? subLane(lane, LARGE_MARK) : lane,
       rank: 0,
       expireAtMs: times.overAtMs,
       labels: [],

@@ -14,6 +14,7 @@ import {
   type WaitKey,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
+import { largeChars, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { ChildOutcome, FanOut } from "../define.ts";
 import { WaitRefusedError } from "./errors.ts";
 
@@ -55,20 +56,58 @@ export async function sendItems(
   return { total, payload: first ?? "null" };
 }
 
+/**
+ * A page of outcomes, which are stored in the order of their ends, and taken in that of their items. Of large results
+ * it holds only the next one and `VALUE_BYTES_MAX` characters: others that come too early are read again.
+ */
+class OutcomePage {
+  /** By the index of their items. */
+  readonly #held = new Map<number, ItemOutcome>();
+  readonly #places = new Map<number, number>();
+  #read = 0;
+  #largeChars = 0;
+
+  constructor(private next: number, readonly count: number) {}
+
+  /** The place from which to read before `take`; undefined: there is no need. */
+  get wanted(): number | undefined {
+    const read = this.#read;
+    if (!this.#held.has(this.next)) return this.#places.get(this.next) ?? read;
+    return read < this.count && this.#largeChars === 0 ? read : undefined;
+  }
+
+  add(outcomes: readonly ItemOutcome[], place: number): void {
+    this.#read = Math.max(this.#read, place + outcomes.length);
+    for (const outcome of outcomes) {
+      const { index, result = "" } = outcome;
+      this.#places.set(index, place++);
+      if (index < this.next || this.#held.has(index)) continue;
+      const chars = largeChars(result);
+      if (chars > 0 && index > this.next && this.#largeChars + chars > VALUE_BYTES_MAX) continue;
+      this.#held.set(index, outcome);
+      this.#largeChars += chars;
+    }
+  }
+
+  take(): ItemOutcome {
+    const outcome = this.#held.get(this.next)!;
+    this.#held.delete(this.next++);
+    this.#largeChars -= largeChars(outcome.result ?? "");
+    return outcome;
+  }
+}
+
 /** What the handler gets of a fan-out that has ended. */
 export function fanOutOf(
   { batch, total, failed }: FanOutResult,
   { ask, parse }: { readonly ask: Ask; readonly parse: (text: string) => unknown },
 ): FanOut {
-  const readPage = async (page: number): Promise<ItemOutcome[]> => {
-    const count = Math.min(OUTCOMES_PER_PAGE, total - page * OUTCOMES_PER_PAGE);
-    const found: ItemOutcome[] = [];
-    while (found.length < count) {
-      const answer = await ask({ kind: "outcomes", batch, page, after: found.length });
+  const fill = async (outcomes: OutcomePage, page: number): Promise<void> => {
+    for (let after; (after = outcomes.wanted) !== undefined;) {
+      const answer = await ask({ kind: "outcomes", batch, page, after });
       if (!answer?.outcomes?.length) throw new Error("the fan-out's outcomes could not be read");
-      found.push(...answer.outcomes);
+      outcomes.add(answer.outcomes, after);
     }
-    return found.sort((one, other) => one.index - other.index);
   };
   return {
     total,
@@ -76,7 +115,11 @@ export function fanOutOf(
     failed,
     async *[Symbol.asyncIterator]() {
       for (let page = 0; page * OUTCOMES_PER_PAGE < total; page++) {
-        for (const { result, ...outcome } of await readPage(page)) {
+        const first = page * OUTCOMES_PER_PAGE;
+        const outcomes = new OutcomePage(first, Math.min(OUTCOMES_PER_PAGE, total - first));
+        for (let left = outcomes.count; left > 0; left--) {
+          if (outcomes.wanted !== undefined) await fill(outcomes, page);
+          const { result, ...outcome } = outcomes.take();
           yield (result === undefined
             ? outcome
             : { ...outcome, result: parse(result) }) as ChildOutcome;

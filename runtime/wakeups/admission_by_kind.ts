@@ -6,7 +6,7 @@
  * @module
  */
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, hasKey, kindOfLane } from "../snapshot.ts";
+import { type DueEntry, hasKey, isLargeLane, kindOfLane } from "../snapshot.ts";
 import {
   type DueActors,
   type NoRoom,
@@ -92,6 +92,9 @@ export class BoundedAdmission implements WakeLimit {
   }
 }
 
+/** Actors of large lanes that have work under way: each is in memory meanwhile. */
+export const LARGE_AT_WORK_MAX = 8;
+
 /**
  * Limits how many actors have work under way that their wake-up began outside of them. Until that work has ended they
  * stay due, and must not be woken again.
@@ -99,6 +102,8 @@ export class BoundedAdmission implements WakeLimit {
 export class WorkAdmission implements WakeLimit {
   #waking = 0;
   readonly #atWork = new Set<ActorId>();
+  /** Those of large lanes that are waking or at work. */
+  readonly #large = new Set<ActorId>();
 
   /** `freed` is called when there is capacity again, with the actor whose work has ended. */
   constructor(private readonly max: number, private readonly freed: (id: ActorId) => void) {}
@@ -107,12 +112,17 @@ export class WorkAdmission implements WakeLimit {
     if (this.#waking + this.#atWork.size >= this.max) return "no-slot";
     // In a lane of its own, an actor with work under way doesn't keep others waiting.
     if (this.#atWork.has(id)) return hasKey(lane) ? "no-key" : "pass";
+    if (isLargeLane(lane)) {
+      if (this.#large.size === LARGE_AT_WORK_MAX) return "pass";
+      this.#large.add(id);
+    }
     this.#waking++;
     return 1;
   }
 
-  wakeEnded(): void {
+  wakeEnded({ id }: DueEntry): void {
     this.#waking--;
+    if (!this.#atWork.has(id)) this.#large.delete(id);
   }
 
   /** The work of `id` begins; false when it is already under way. */
@@ -124,6 +134,7 @@ export class WorkAdmission implements WakeLimit {
 
   /** The work of `id` has ended, and its result is committed. */
   end(id: ActorId): void {
+    this.#large.delete(id);
     if (this.#atWork.delete(id)) this.freed(id);
   }
 }

@@ -54,13 +54,13 @@ Deno.test("WorkAdmission: an actor with work under way takes capacity and is not
   })) as [DueEntry, DueEntry, DueEntry];
   assert.equal(gate.reserve([one]), 1);
   assert.deepEqual([gate.begin(one.id), gate.begin(one.id)], [true, false]);
-  gate.wakeEnded();
+  gate.wakeEnded(one);
   assert.deepEqual([gate.reserve([one]), gate.reserve([two]), gate.reserve([three])], [
     "pass",
     1,
     "no-slot",
   ]);
-  gate.wakeEnded();
+  gate.wakeEnded(two);
   assert.equal(freed, 0);
   gate.end(one.id);
   gate.end(one.id);

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
-import { defineJob } from "../../handler/define.ts";
+import { defineJob, type JobDefinition } from "../../handler/define.ts";
 import type { z } from "../../deps.ts";
 import type { workAnswerSchema, workerListSchema } from "../../gateway/workers/worker_views.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
@@ -33,9 +33,12 @@ export function only<Item>(items: readonly Item[] | undefined): Item {
 /** Keeps a slot of the node. */
 const endless = defineJob({ name: "endless", run: () => new Promise<never>(() => {}) });
 
-export async function protocolNode(config: Record<string, unknown> = {}) {
+export async function protocolNode(
+  config: Record<string, unknown> = {},
+  handlers: readonly JobDefinition<never>[] = [],
+) {
   const world = makeWorld({
-    handlers: [endless],
+    handlers: [endless, ...handlers],
     config,
     startMs: Date.parse("2027-01-01T00:00:00Z"),
   });

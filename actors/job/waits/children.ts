@@ -27,6 +27,7 @@ import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, unchanged } from "../step.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
+import { largeChars } from "../value_limit.ts";
 import { WaitsChange } from "./change.ts";
 import { attachedChildrenOf, draftOfChildNews } from "./outbox.ts";
 import type { ChildEnd, FanOut, OpenWait, Vacancy } from "./state.ts";
@@ -42,14 +43,19 @@ export function beginChildren(
   change: WaitsChange,
   wait: Extract<NewWait, { kind: "call" | "each" }>,
   parentId: ActorId,
-): Pick<OpenWait, "child" | "detached" | "undo" | "fanOut"> {
+): Pick<OpenWait, "child" | "detached" | "hasLargeChild" | "undo" | "fanOut"> {
   const { child } = wait;
   invariant(child !== undefined, "the node reads a call before it reaches the job");
   const { nowMs, job } = change;
   const spec = specOfSubmission(child, { parent: { id: parentId, spec: job.spec }, nowMs });
   if (wait.kind === "call") {
     change.inserts.push(...draftsOfJob(spec, { id: child.id, nowMs }));
-    return { child: child.id, detached: wait.detached || undefined, undo: wait.undoJob };
+    return {
+      child: child.id,
+      detached: wait.detached || undefined,
+      undo: wait.undoJob,
+      ...(largeChars(spec.payload) > 0 && { hasLargeChild: true }),
+    };
   }
   change.inserts.push(draftOfChildNews({ from: child.id, nowMs }, { fill: parentId }));
   const fanOut: FanOut = {
@@ -120,6 +126,7 @@ export function fill(
   const turnsPage = endsPage && indexes.length === payloads.length;
   change.replace(wait, {
     ...wait,
+    ...(payloads.some((payload) => largeChars(payload) > 0) && { hasLargeChild: true }),
     fanOut: {
       ...fanOut,
       created: next,
@@ -145,7 +152,11 @@ function take(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown"
     change.writeCounted(stream, JSON.stringify({ index, ...end } satisfies ItemOutcome));
     const active = fanOut.active.filter((one) => one !== index);
     const failed = fanOut.failed + Number(end.state !== "completed");
-    change.replace(wait, { ...wait, fanOut: { ...fanOut, active, failed } });
+    change.replace(wait, {
+      ...wait,
+      ...(largeChars(end.result ?? "") > 0 && { hasLargeResult: true }),
+      fanOut: { ...fanOut, active, failed },
+    });
     return "taken";
   }
   return "unknown"; // (waits.W7)

@@ -20,6 +20,7 @@ import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
+import { largeChars, largeInputChars } from "../value_limit.ts";
 import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
 
 /** The `cancelledBy` of such a child. */
@@ -38,6 +39,8 @@ export interface ChildNews {
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
   readonly retry?: ChildRetry & { readonly children: readonly ActorId[] } | undefined;
+  /** To cancel or retry one of these children, a large job may have to be read. */
+  readonly readsLarge?: true | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }
@@ -46,6 +49,7 @@ export const CHILD_OUTBOX: Outbox = {
   kind: "child-news",
   title: "a message between a job and its children",
   timing: AT_ONCE,
+  isLarge: (news) => largeChars((news as ChildNews).ended?.end.result ?? "") > 0,
 };
 
 /** Ids of entries contain this; jobs' ids must not. */
@@ -102,7 +106,16 @@ export function withChildNews(
   }
   const changed = waits === undefined ? step : { ...step, state: { ...job, waits } };
   if (news === undefined) return changed;
+  // The retry of a child reads its parent, too.
+  const readsLarge = news.retry
+    ? hasLargeChild(waits) || largeInputChars(job.spec) > 0
+    : news.cancel && hasLargeChild(before.waits);
+  if (readsLarge) news = { ...news, readsLarge };
   return withInserts(changed, [draftOfChildNews({ from: id, nowMs, version }, news)]);
+}
+
+function hasLargeChild(waits: JobWaits | undefined): boolean {
+  return waits?.open.some((wait) => wait.hasLargeChild) ?? false;
 }
 
 /** The retry `step`, with a line in the log if the job `before` has failed by a child that stays failed. */

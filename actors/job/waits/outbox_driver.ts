@@ -208,12 +208,13 @@ function staysFinished(child: JobState, { detached }: { detached?: true | undefi
 }
 
 function itemsOf(
-  { ended, fill, cancel = [], retry, drop }: ChildNews,
+  { ended, fill, cancel = [], retry, drop, readsLarge }: ChildNews,
 ): readonly OutboxItem<Item>[] {
-  const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" } }));
+  const size = readsLarge && { isLarge: true };
+  const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" }, ...size }));
   if (retry) {
     const { children, ...terms } = retry;
-    for (const to of children) items.push({ to, item: { kind: "retry", ...terms } });
+    for (const to of children) items.push({ to, item: { kind: "retry", ...terms }, ...size });
   }
   if (ended) items.push({ to: ended.parent, item: { kind: "ended", end: ended.end } });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });

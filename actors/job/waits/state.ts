@@ -43,6 +43,10 @@ export interface OpenWait extends WaitKey {
   /** The child of a call; for a fan-out, what its children are named after. */
   readonly child?: ActorId | undefined;
   readonly detached?: true | undefined;
+  /** One of its children was given a large payload. */
+  readonly hasLargeChild?: true | undefined;
+  /** A child of its fan-out has returned a large result. */
+  readonly hasLargeResult?: true | undefined;
   /** The job that undoes a call's child, without its payload. */
   readonly undo?: Submission | undefined;
   /** Its job has ended, and that child was cancelled before it had anything to undo. */

@@ -57,7 +57,8 @@ def answer_to(job: StoredJob, report: Mapping[str, Any]) -> dict[str, Any]:
         return {"id": read_call(job, report["call"])[0]}
     first = report["page"] * _OUTCOMES_PER_PAGE
     page = job.history.fan_outs[report["batch"]][first : first + _OUTCOMES_PER_PAGE]
-    return {"outcomes": [outcome_of(one) | {"index": at} for at, one in enumerate(page, first)]}
+    outcomes = [outcome_of(one) | {"index": at} for at, one in enumerate(page, first)]
+    return {"outcomes": outcomes[report["after"] :]}
 
 
 def read_call(job: StoredJob, call: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:

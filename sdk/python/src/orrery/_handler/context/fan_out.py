@@ -39,6 +39,8 @@ _CHARS_MAX = 256 << 20
 _CONCURRENCY_MAX = 1_000
 _ITEMS_PER_PAGE = 256
 _OUTCOMES_PER_PAGE = 250
+_SMALL_CHARS_MAX = 256 << 10
+_EARLY_CHARS_MAX = 2 << 20
 _TOO_MANY = f"it takes {_ITEMS_MAX} items at most, with {_CHARS_MAX} characters in all"
 
 
@@ -59,6 +61,52 @@ class Child(Generic[R]):
         return self._result()
 
 
+def _large_chars(outcome: Mapping[str, Any]) -> int:
+    size = len(outcome.get("result", ""))
+    return size if size > _SMALL_CHARS_MAX else 0
+
+
+class _Page:
+    """Outcomes, which are stored in the order of their ends, and taken in that of their items.
+
+    Large results that come too early are read again, unless they fit into `_EARLY_CHARS_MAX`.
+    """
+
+    def __init__(self, first: int, count: int) -> None:
+        self.count = count
+        self._next = first
+        self._held: dict[int, Mapping[str, Any]] = {}
+        self._places: dict[int, int] = {}
+        self._read = 0
+        self._large_chars = 0
+
+    def wanted(self) -> int | None:
+        """The place from which to read before `take`, if there is a need."""
+        read = self._read
+        if self._next not in self._held:
+            return self._places.get(self._next, read)
+        return read if read < self.count and not self._large_chars else None
+
+    def add(self, verdict: Verdict, after: int) -> None:
+        if not verdict.get("outcomes"):
+            raise JobError("the fan-out's outcomes could not be read")
+        self._read = max(self._read, after + len(verdict["outcomes"]))
+        for place, outcome in enumerate(verdict["outcomes"], after):
+            index, size = outcome["index"], _large_chars(outcome)
+            self._places[index] = place
+            if index < self._next or index in self._held:
+                continue
+            if not size or index == self._next or self._large_chars + size <= _EARLY_CHARS_MAX:
+                self._held[index] = outcome
+                self._large_chars += size
+
+    def take(self) -> Mapping[str, Any]:
+        outcome = self._held.pop(self._next)
+        self._next += 1
+        self._large_chars -= _large_chars(outcome)
+        return outcome
+
+
 class _BaseFanOut(Generic[R]):
     def __init__(self, job: Handler[Any, R] | str, outcome: Mapping[str, Any]) -> None:
         if "error" in outcome:
@@ -71,16 +119,11 @@ class _BaseFanOut(Generic[R]):
         self._job = job
         self._batch = ended.get("batch")
 
-    def _pages(self) -> Iterator[tuple[dict[str, Any], int]]:
-        """The request for each page, and its number of outcomes."""
+    def _pages(self) -> Iterator[tuple[dict[str, Any], _Page]]:
+        """Each page, with the request for it."""
         for page, first in enumerate(range(0, self.total, _OUTCOMES_PER_PAGE)):
             count = min(_OUTCOMES_PER_PAGE, self.total - first)
-            yield {"kind": "outcomes", "batch": self._batch, "page": page}, count
-
-    def _children(self, verdict: Verdict) -> list[Child[R]]:
-        if not verdict.get("outcomes"):
-            raise JobError("the fan-out's outcomes could not be read")
-        return [self._child(outcome) for outcome in verdict["outcomes"]]
+            yield {"kind": "outcomes", "batch": self._batch, "page": page}, _Page(first, count)
 
     def _child(self, outcome: Mapping[str, Any]) -> Child[R]:
         job_id, state = outcome["jobId"], outcome["state"]
@@ -103,11 +146,11 @@ class FanOut(_BaseFanOut[R]):
         self._ask = ask
 
     def __iter__(self) -> Iterator[Child[R]]:
-        for request, count in self._pages():
-            found: list[Child[R]] = []
-            while len(found) < count:
-                found += self._children(self._ask(request | {"after": len(found)}))
-            yield from sorted(found, key=lambda child: child.index)
+        for request, page in self._pages():
+            for _ in range(page.count):
+                while (after := page.wanted()) is not None:
+                    page.add(self._ask(request | {"after": after}), after)
+                yield self._child(page.take())
 
 
 class AsyncFanOut(_BaseFanOut[R]):
@@ -123,12 +166,11 @@ class AsyncFanOut(_BaseFanOut[R]):
         self._ask = ask
 
     async def __aiter__(self) -> AsyncIterator[Child[R]]:
-        for request, count in self._pages():
-            found: list[Child[R]] = []
-            while len(found) < count:
-                found += self._children(await self._ask(request | {"after": len(found)}))
-            for child in sorted(found, key=lambda child: child.index):
-                yield child
+        for request, page in self._pages():
+            for _ in range(page.count):
+                while (after := page.wanted()) is not None:
+                    page.add(await self._ask(request | {"after": after}), after)
+                yield self._child(page.take())
 
 
 def call_each(
