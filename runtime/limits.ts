@@ -178,7 +178,9 @@ export const LANE_AWAKE_MAX = 256;
  * For a lane of large actors: the entries that are held, those of a glance, and the actors that a read may skip.
  * MongoDB reads a whole actor for each entry.
  */
-export const LARGE_LANE_MAX = { ready: 32, glance: 2, awake: 16 } as const;
+export const LARGE_LANE_READY_MAX = 32;
+export const LARGE_LANE_GLANCE_MAX = 2;
+export const LARGE_LANE_AWAKE_MAX = 16;
 /** How often the store is asked for due actors that no wake-up announced, ms. */
 export const WINDOW_RESCAN_MS = 1_000;
 /** Starts are committed this long ahead of their due time, ms: somewhat more than a commit's usual latency. */

@@ -18,7 +18,11 @@ Deno.test("the largest job and the largest step fit into a message between nodes
   const result = quotes(VALUE_BYTES_MAX);
   const spec = specOf({ payload: result, parents: quotes(PARENTS_BYTES_MAX) });
   const job = draftOfState(jobIn("completed", { spec, result }), actorId("large"));
-  const submitted = [{ request: "{}", payload: quotes(SUBMITTED_BYTES_MAX) }];
+  const submitted = [{
+    kind: "submit",
+    request: "{}",
+    payload: quotes(SUBMITTED_BYTES_MAX),
+  }] as const;
   const step = encodeStep({ name: "large", result, effects: { submitted, inner: [] } });
   for (const body of [job, step]) {
     const { length } = packBody(body);

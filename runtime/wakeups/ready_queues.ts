@@ -15,7 +15,12 @@
  * Not here: whose turn it is (matcher.ts).
  * @module
  */
-import { LANE_READS_MAX, LANES_PAGE_MAX, LARGE_LANE_MAX } from "../limits.ts";
+import {
+  LANE_READS_MAX,
+  LANES_PAGE_MAX,
+  LARGE_LANE_GLANCE_MAX,
+  LARGE_LANE_READY_MAX,
+} from "../limits.ts";
 import { baseLane, type DueEntry, hasKey, isLargeLane, laneWithoutKey } from "../snapshot.ts";
 import { type Lanes, Matcher } from "./matcher.ts";
 import { ReadyLane } from "./ready_lane.ts";
@@ -84,14 +89,14 @@ class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
   constructor(name: string, isLive: (entry: Entry) => boolean, readonly queue: ReadyQueue) {
     const isLarge = isLargeLane(name);
     super(name, isLive, isLarge ? largeBoundsIn(queue) : queue);
-    this.glanceEntries = isLarge ? LARGE_LANE_MAX.glance : GLANCE_ENTRIES;
+    this.glanceEntries = isLarge ? LARGE_LANE_GLANCE_MAX : GLANCE_ENTRIES;
   }
 }
 
 function largeBoundsIn(queue: ReadyQueue): Pick<ReadyQueue, "readyMax"> {
   return {
     get readyMax() {
-      return Math.min(queue.readyMax, LARGE_LANE_MAX.ready);
+      return Math.min(queue.readyMax, LARGE_LANE_READY_MAX);
     },
   };
 }

@@ -23,7 +23,7 @@ import {
   ARM_AHEAD_MS,
   LANE_AWAKE_MAX,
   LANES_PAGE_MAX,
-  LARGE_LANE_MAX,
+  LARGE_LANE_AWAKE_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_BATCH_MAX,
   OVERDUE_EVERY_MS,
@@ -363,7 +363,7 @@ export class WakeupsDriver {
     }
     if (read.kind === "read-lane") {
       // The best entries may all be awake, with uncommitted starts, or unreachable: read as many more.
-      const activeMax = isLargeLane(read.lane) ? LARGE_LANE_MAX.awake : Infinity;
+      const activeMax = isLargeLane(read.lane) ? LARGE_LANE_AWAKE_MAX : Infinity;
       const awake = Math.min(activeCount(), activeMax) + this.#unreached.size;
       const query = {
         lane: read.lane,

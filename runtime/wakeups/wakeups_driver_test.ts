@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { Fault } from "../fault.ts";
 import {
   ARM_AHEAD_MS,
-  LARGE_LANE_MAX,
+  LARGE_LANE_GLANCE_MAX,
+  LARGE_LANE_READY_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_EVERY_MS,
   STORE_RETRY_MIN_MS,
@@ -361,11 +362,11 @@ Deno.test("a backlog of large actors is read a few entries at a time, and woken 
   state.room = 1;
   driver.start();
   await clock.pass(3 * WINDOW_RESCAN_MS);
-  assert.equal(sizes().at(-1), LARGE_LANE_MAX.glance);
+  assert.equal(sizes().at(-1), LARGE_LANE_GLANCE_MAX);
   for (const id of ids) {
     end(id);
     await settle();
   }
   assert.deepEqual(woken, ids);
-  assert.equal(Math.max(...sizes()), LARGE_LANE_MAX.ready);
+  assert.equal(Math.max(...sizes()), LARGE_LANE_READY_MAX);
 });
