@@ -31,7 +31,7 @@ export function otherTerms(wait: Use): ReplayMismatchError {
   const what = wait.kind === "signal" ? "another signal" : "another handler or payload";
   return new ReplayMismatchError(
     `${MISFIT} use ${wait.turn} of ${titleOf(wait)} was stored for ${what}. Either the code has ` +
-      "changed, or a payload differs from run to run. Roll the code back, or accept the change. " +
+      "changed, or a payload differs from run to run. Restore the job's code, or accept the change. " +
       "The payload of a call with a `name` or a `key` isn't compared" + compatHint("0.4"),
     wait,
   );
@@ -39,7 +39,9 @@ export function otherTerms(wait: Use): ReplayMismatchError {
 
 export function unreached(stored: Use): ReplayMismatchError {
   return new ReplayMismatchError(
-    `${MISFIT} it would go on without having come to ${titleOf(stored)}. Roll the code back and ` +
+    `${MISFIT} it would go on without having come to ${
+      titleOf(stored)
+    }. Restore the job's code and ` +
       "put the change behind ctx.patched, or accept the change. If the code is the same, read the " +
       "clock, random numbers and your database only in steps",
     stored,
@@ -52,7 +54,7 @@ export function otherWay(failed: Use, next: Use, hint: string): ReplayMismatchEr
     `${MISFIT} after the error of ${titleOf(failed)}, the handler went on to ${titleOf(next)}, ` +
       "but now it takes another way. A replay throws a copy of the error: let catch decide by its name, code or " +
       "other plain fields. In a loop whose items change, use keys. If the code has changed, " +
-      `roll it back, or accept the change${hint}`,
+      `restore it, or accept the change${hint}`,
     next,
   );
 }

@@ -78,7 +78,7 @@ func (g *replayGuard) noteStoredError(u use) {
 // obstacleTo says what blocks a step or a wait, if anything. The zero use stands for the handler's return.
 func (a *attempt) obstacleTo(work use) *mismatch {
 	const remedy = "A replay gets a copy of the error: test it with orrery.ErrorName instead of errors.Is, errors.As or ==. " +
-		"In a loop over a map, give each step a Key. If the code has changed, roll it back"
+		"In a loop over a map, give each step a Key. If the code has changed, restore it"
 	if len(a.Steps) == 0 && a.Waits == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 					return nil
 				}
 				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
-					"Roll the code back or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
+					"Restore the job's code or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func (a *attempt) changedWait(u use) error {
 		other = "another signal"
 	}
 	return strayedFrom(u, "use %d of %v was stored for %s. Either the code has changed, or a payload differs from run to run. "+
-		"Roll the code back, give each wait its own Name or Key, or compute the payload in a step%s", u.turn, u, other, a.compatHint("0.4"))
+		"Restore the job's code, give each wait its own Name or Key, or compute the payload in a step%s", u.turn, u, other, a.compatHint("0.4"))
 }
 
 // mismatchEnd returns the end of an attempt that has met a mismatch, and whether it has.

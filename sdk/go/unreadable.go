@@ -51,5 +51,5 @@ func (a *attempt) changedType(err error) *mismatch {
 		return nil
 	}
 	return strayedFrom(u.use, "an earlier attempt got past %v, whose result doesn't fit its Go type (%v). "+
-		"Roll the code back, or use a type that also reads the stored JSON", u.use, u.err)
+		"Restore the job's code, or use a type that also reads the stored JSON", u.use, u.err)
 }
