@@ -87,13 +87,15 @@ export class MatchingJobs {
     }
   }
 
-  /** Applies a command to each of them, except those that are submitted or end meanwhile. */
+  /** Applies a command to each of them, except those that are submitted or end meanwhile. Logs the node's warnings. */
   async apply(command: JobCommand): Promise<ActionCounts> {
     let counts = NO_COUNTS;
     for await (const { cursor: _cursor, asOf: _asOf, ...sum } of this.progress(command)) {
       counts = sum;
     }
-    return counts;
+    const { warnings = [], ...result } = counts;
+    for (const warning of warnings) console.warn(`orrery: ${command} of matching jobs: ${warning}`);
+    return result;
   }
 
   /** As {@link apply}, with the counts so far after each request. Leaving the loop stops it. */
