@@ -131,6 +131,18 @@ export function asksForRetries(policy: RetryPolicy): boolean {
   return policy.attempts > 1 && !followsHandler(policy, "attempts");
 }
 
+/** What `rules` are once the job inherits them, until its handler's are known: an own value gives way to the default. */
+export function inheritedValues(job: JobState, rules: readonly RetryRule[]): Partial<RetryPolicy> {
+  const { retry } = job.spec;
+  const made = job.counted - (job.maxAttempts - retry.attempts);
+  const defaults = { ...RETRY_DEFAULT, attempts: Math.max(RETRY_DEFAULT.attempts, made + 1) }; // (job.RR1)
+  return Object.fromEntries(
+    rules.map((
+      rule,
+    ) => [fieldOf(rule), (followsHandler(retry, rule) ? retry : defaults)[fieldOf(rule)]]),
+  );
+}
+
 function followsHandler(policy: RetryPolicy, rule: RetryRule): boolean {
   return policy.inherited?.includes(rule) ?? !isOwn(policy);
 }

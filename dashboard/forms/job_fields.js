@@ -13,6 +13,7 @@ import {
   numberField,
   textField,
 } from "./fields.js";
+import { bind } from "./form.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { FieldEvent } from "../parts/dom.js" */
@@ -62,12 +63,30 @@ export function queueField({ queues }) {
   return textField("Queue", "queue", { suggest: queues, placeholder: "default" });
 }
 
+/** A number that was typed is no longer among the rules that the job inherits. */
+function attemptsFields() {
+  const attempts = numberField("Attempts", "retry.attempts", {
+    min: 1,
+    hint: "Including the first.",
+  });
+  /** @type {boolean | string[] | undefined} */
+  let inherit;
+  attempts.addEventListener("input", () => {
+    if (Array.isArray(inherit)) inherit = inherit.filter((rule) => rule !== "attempts");
+  });
+  const unseen = bind(el("template", {}), "retry.inherit", {
+    read: () => inherit,
+    write: (value) => inherit = value,
+  });
+  return [attempts, unseen];
+}
+
 /** What can also be changed while a job waits, beside its queue, time and payload. */
 export function optionFields() {
   return [
     fieldRow(
       numberField("Priority", "priority", { min: 0, max: 9, hint: "0 to 9; 9 runs first." }),
-      numberField("Attempts", "retry.attempts", { min: 1, hint: "Including the first." }),
+      ...attemptsFields(),
       durationField("Time-out", "timeout", { hint: "Per attempt, such as 10m." }),
     ),
     fieldRow(

@@ -139,6 +139,15 @@ Deno.test("inherited retry rules come from a later worker, and outlast changes a
   }
 });
 
+Deno.test("a rule that becomes inherited loses its own value, also if no handler has one", async () => {
+  const { ask } = await protocolNode();
+  const usual = (await ask<Job>("POST /job", { name: "far" })).retry!.attempts;
+  for (const retry of [{ inherit: true }, { attempts: 40, inherit: ["attempts"] }]) {
+    const { id } = await ask<Job>("POST /job", { name: "far", retry: { attempts: 50 } });
+    assert.equal((await ask<Job>(`PATCH /job/${id}`, { retry })).maxAttempts, usual);
+  }
+});
+
 Deno.test("the other places have every option, or a reason", async () => {
   const { ask } = await protocolNode();
   const inputFields = async (type: string) => {

@@ -11,7 +11,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import { changedPolicy } from "../retry_policy.ts";
+import { changedPolicy, inheritedValues } from "../retry_policy.ts";
 import { expiresAtMs } from "../deadlines/expiry.ts";
 import { dueAt, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import type { JobChanges, JobSpec, RetryPolicy } from "../spec.ts";
@@ -60,15 +60,16 @@ function specWith(job: JobState, { runAtMs, retry, expiry, tags, ...rest }: JobC
     ...rest,
     ...(keyOrigin && concurrencyKey === base.concurrencyKey && { keyOrigin }),
     ...(tags !== undefined && { tags: [...new Set(tags)] }),
-    retry: retryWith(base.retry, retry),
+    retry: retryWith(job, retry),
     ...(expiry != null && { expiry }),
   };
   return runAtMs === undefined || !isUntouched(job) ? spec : dueAt(spec, runAtMs);
 }
 
 /** If the new shortest delay exceeds the longest one, or the reverse, the field that was not given is adapted. */
-function retryWith(before: RetryPolicy, changes: Partial<RetryPolicy> = {}): RetryPolicy {
-  const policy = { ...before, ...changes };
+function retryWith(job: JobState, changes: Partial<RetryPolicy> = {}): RetryPolicy {
+  const before = job.spec.retry;
+  const policy = { ...before, ...changes, ...inheritedValues(job, changes.inherited ?? []) };
   const { baseMs, maxMs } = policy;
   const delays = changes.maxMs === undefined
     ? { maxMs: Math.max(baseMs, maxMs) }

@@ -21,11 +21,25 @@ async function acts({ page, complaints, url, client }: Visit): Promise<void> {
   await page.getByRole("button", { name: "Run again…" }).click();
   await page.getByRole("button", { name: "Run it again" }).click();
   await page.getByText("Attempt 2").waitFor();
+  const inherits = { retry: { base: "1m", inherit: true } };
+  await client.send("/job/order-7%2Fship", { method: "PATCH", json: inherits });
   await page.goto(`${url}/#/jobs/order-7%2Fship`);
   await page.getByRole("button", { name: "Change…" }).click();
   await page.getByLabel("Priority").fill("8");
+  await page.getByRole("spinbutton", { name: "Attempts" }).fill("7");
   await page.getByRole("button", { name: "Change", exact: true }).click();
   await page.getByText("Changed", { exact: true }).waitFor();
+  const { body: { retry } } = await client.get<{ retry: Record<string, unknown> }>(
+    "/job/order-7%2Fship",
+  );
+  assert.deepEqual([retry["attempts"], retry["inherit"]], [7, [
+    "backoff",
+    "factor",
+    "max",
+    "jitter",
+    "on",
+    "notOn",
+  ]]);
   await page.goto(`${url}/#/jobs/broken`);
   const trace = await page.getByRole("link", { name: "Open the trace" }).getAttribute("href");
   assert.equal(trace, `https://traces.example/trace/${TRACE_ID}`);
