@@ -145,7 +145,11 @@ function optionsIn(standing: Standing, queue: string): DefaultOptions | undefine
   if (standing.queue === queue) return standing.options;
   const serving = standing.served?.find(({ serves }) => serves?.has(queue) ?? true);
   if (serving !== undefined) return serving.options;
-  return standing.queue === null ? standing.options : undefined;
+  const { options } = standing;
+  if (standing.queue === null || options?.delivery === undefined) return options;
+  // It would take the retries from another handler's job. Its own handler applies it at the start.
+  const { delivery: _, ...others } = options;
+  return others;
 }
 
 /**

@@ -173,7 +173,7 @@ nodeSuite("the worker library", {}, {
     };
     assert.deepEqual(await optionsIn("mail"), [5, "at-most-once"]);
     assert.deepEqual(await optionsIn("search"), [2, "at-least-once"]);
-    assert.deepEqual(await optionsIn("unserved"), [0, "at-least-once"]);
+    assert.deepEqual(await optionsIn("unserved"), [5, "at-least-once"]);
   },
 
   "warns of a step that comes after its job was suspended": async (context) => {
