@@ -18,9 +18,9 @@ import type { Clock } from "../../../runtime/clock.ts";
 import { findJobs, isOfFilter } from "./find_jobs.ts";
 import { countTerms, NOTHING, termsIn } from "./waiting_for.ts";
 
-/** Jobs of one read, and reads of one call. */
-const STEP = 200;
-const STEPS_MAX = 25;
+/** Jobs of one read, and reads of one call. On MongoDB, large jobs can cut a read of more than 128 short. */
+const STEP = 125;
+const STEPS_MAX = 40;
 
 /** Which jobs to count, and where to go on. */
 export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within"> & {
