@@ -115,6 +115,7 @@ export const DATABASE_PROGRAMS: readonly Program[] = [
 
 /** Those of `deno task test:deploy`. */
 export const DEPLOY_PROGRAMS = [
+  BROWSER,
   { name: "buildah", package: "buildah", tests: "the image" },
   { name: "mmdebstrap", package: "mmdebstrap", tests: "the image" },
   { name: "dnsmasq", package: "dnsmasq-base", tests: "the image" },
