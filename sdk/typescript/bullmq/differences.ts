@@ -25,7 +25,7 @@ export const APPROXIMATED = {
   ],
   "lost-answer": [
     "calls while a node dies",
-    "A job whose answer is lost is sent again, unless it is `at-most-once`. It runs twice if it had ended meanwhile, and was removed or had only a deduplication id. `retry`, `promote` and other changes may reject",
+    "A job whose answer is lost is sent again, unless it is `at-most-once`. It may lose its place, and runs twice if it had ended meanwhile, and was removed or had only a deduplication id. `retry`, `promote` and other changes may reject",
   ],
   "missed-events": [
     "`QueueEvents` while a node dies or restarts, `lastEventId`",
