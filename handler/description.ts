@@ -12,6 +12,7 @@ import {
   type DefaultOptions,
   defaultOptionsIn,
 } from "../actors/job/default_options.ts";
+import { RETRY_RULES } from "../actors/job/spec.ts";
 import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";
 import {
   parseDuration,
@@ -72,16 +73,7 @@ const FIELDS: ReadonlySet<string> = new Set([
   "schedule",
   ...DEFAULT_OPTIONS,
 ]);
-const RETRY_FIELDS: ReadonlySet<string> = new Set([
-  "attempts",
-  "backoff",
-  "base",
-  "factor",
-  "max",
-  "jitter",
-  "on",
-  "notOn",
-]);
+const RETRY_FIELDS: ReadonlySet<string> = new Set(RETRY_RULES);
 const ERROR_LIST = "must be a list of error names; a handler or a step may also list classes";
 
 /** The handler, or every problem with it. */
