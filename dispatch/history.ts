@@ -129,6 +129,7 @@ export function readHistory(
     resumeAt: positionAfter(summary.seen),
     signals: summary.signals,
     ...(emptyBelow !== undefined && { emptyBelow }),
+    ...(summary.notBegun && { notBegun: summary.notBegun }),
     ...(summary.cursors && { cursors: summary.cursors }),
     ...(summary.accepted && { accepted: summary.accepted }),
   };

@@ -65,6 +65,7 @@ export const workAnswerSchema = z.object({
       open: z.array(z.object(waitShape)),
       resumeAt: z.int().optional(),
       emptyBelow: z.int().optional(),
+      notBegun: z.array(z.string()).optional(),
       cursors: z.array(z.object({ name: z.string(), turn: z.int(), value: jsonText })).optional(),
       accepted: z.array(z.string()).optional(),
       signals: z.int(),

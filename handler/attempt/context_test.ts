@@ -140,3 +140,13 @@ Deno.test("two steps of one name at once fail the attempt, whether or not its ha
   assert.equal(kind, "postpone");
   assert.match(JSON.stringify(outcome), /"kind":"error".*StepRefusedError.*"retryable":false/);
 });
+
+Deno.test("a wait that an outdated suspension didn't begin is no sign of changed code", () => {
+  const warns = (notBegun: string[]) => {
+    const ended = [{ id: "sleep:1:old", position: 0 }];
+    const { ctx, said } = setup({ waits: { ended, open: [], signals: 0, resumeAt: 0, notBegun } });
+    void ctx.sleep("1h");
+    return /is new, although/.test(said.join());
+  };
+  assert.deepEqual([warns(["sleep:1:sleep"]), warns(["sleep:2:sleep"])], [false, true]);
+});

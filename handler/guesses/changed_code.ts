@@ -73,6 +73,7 @@ export class ChangedCode {
   #isAdded({ kind, name, turn }: Use): boolean {
     const { deliveries, tries, waits } = this.#parts;
     if (!deliveries.isReplaying) return false;
+    if (waits?.notBegun?.includes(waitId({ kind, name, turn }))) return false;
     // Older versions stored no fan-out without items.
     if (kind === "each" && waits?.emptyBelow !== undefined) return false;
     const wasTried = kind === "step" && tries.some((one) => one.name === name && one.turn === turn);

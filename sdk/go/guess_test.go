@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestCopyOfAnErrorWarnsOnlyWhereItMayDifferFromTheOriginal(t *testing.T) {
@@ -53,5 +54,18 @@ func TestLoopWithoutANoteGoesBackIfItsStepComesAgain(t *testing.T) {
 	checkReplays(t, map[string]replayCase{
 		"last round": {steps: twice, checkpoint: "2", run: before("send"), want: "warning, checkpoint, postponed"},
 		"no loop":    {steps: twice, checkpoint: "2", run: before("send send"), want: "warning, checkpoint, completed"},
+	})
+}
+
+func TestWaitThatAnOutdatedSuspensionDidNotBeginIsNoSignOfChangedCode(t *testing.T) {
+	run := func(ctx context.Context) { _ = Sleep(ctx, "other", time.Hour) }
+	without := func(id string) *storedWaits {
+		waits := afterOneSleep(0)
+		waits.NotBegun = []string{id}
+		return waits
+	}
+	checkReplays(t, map[string]replayCase{
+		"this":    {waits: without("sleep:1:other"), run: run, want: "waiting"},
+		"another": {waits: without("sleep:2:other"), run: run, want: "warning, waiting"},
 	})
 }

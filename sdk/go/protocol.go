@@ -129,6 +129,7 @@ type storedWaits struct {
 	Open       []waitOutcome  `json:"open"` // only ID and the checks
 	ResumeAt   *int           `json:"resumeAt"`
 	EmptyBelow *int           `json:"emptyBelow"`
+	NotBegun   []string       `json:"notBegun"`
 	Signals    int            `json:"signals"`
 	Cursors    []storedCursor `json:"cursors"`
 	Accepted   []string       `json:"accepted"`

@@ -482,7 +482,7 @@ Deno.test("a report of waits can be repeated, and an outdated one begins nothing
   const waiting = { kind: "waiting", begin: [sleep], awaited: ["sleep:1:sleep"] };
   assert.deepEqual(await worker.report(first, { ...waiting, known: 0 }), [okAs("pending")]);
   const second = only(await worker.poll());
-  assert.deepEqual(second.waits?.open, []);
+  assert.deepEqual([second.waits?.open, second.waits?.notBegun], [[], ["sleep:1:sleep"]]);
   assert.deepEqual(await worker.report(second, { ...waiting, known: 1 }), [okAs("scheduled")]);
   assert.equal((await job(id)).state, "scheduled");
   await pass(5_000);

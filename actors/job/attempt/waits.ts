@@ -215,7 +215,7 @@ export interface WaitAnswer {
 export type OpenWaitRef = Pick<WaitOutcome, "id" | "check" | "payloadCheck">;
 
 /** A job's waits at the start of an attempt. The outcomes are in its journal. */
-export interface WaitSummary extends Pick<StoredWaits, "cursors" | "accepted"> {
+export interface WaitSummary extends Pick<StoredWaits, "cursors" | "accepted" | "notBegun"> {
   readonly open: readonly OpenWaitRef[];
   readonly begun: number;
   readonly ended: number;
@@ -237,6 +237,8 @@ export interface StoredWaits {
   readonly resumeAt?: number | undefined;
   /** A fan-out before the delivery of this position that is not stored had no items. */
   readonly emptyBelow?: number | undefined;
+  /** The ids of the new waits of the last suspension, if that was outdated: the handler has called them before. */
+  readonly notBegun?: readonly string[] | undefined;
   readonly cursors?: readonly StepCursor[] | undefined;
   /** `kind:name` of the steps and waits that a replay need not fit. */
   readonly accepted?: readonly string[] | undefined;

@@ -158,6 +158,7 @@ export interface JobWaits {
   readonly backoffs?: number | undefined;
   /** As in {@link WaitSummary}. */
   readonly seen?: number | undefined;
+  readonly notBegun?: readonly string[] | undefined;
   /** What `seen` was when a library that reports empty fan-outs took over, or -1; absent: none has. */
   readonly seenBeforeRevision?: number | undefined;
   /** The stored steps that its next attempt runs again. */
@@ -249,6 +250,7 @@ export function summaryOf(waits: JobWaits): WaitSummary {
     signals: mailbox.length,
     rerun,
     dropped,
+    ...(waits.notBegun && { notBegun: waits.notBegun }),
     ...(waits.cursors && { cursors: waits.cursors }),
     ...(waits.accepted && { accepted: waits.accepted }),
   };

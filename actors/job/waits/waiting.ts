@@ -131,11 +131,13 @@ export function suspend(
   moment: Moment,
 ): { readonly patch: JobPatch } & Pick<JobStep, "carries"> {
   const change = new WaitsChange(job, moment.nowMs);
-  const isDue = !apply(change, report, moment) || change.hasNews;
+  const isOutdated = !apply(change, report, moment);
+  const isDue = isOutdated || change.hasNews;
   const { seen = -1, seenBeforeRevision = seen } = change.waits;
   const waits = {
     ...change.waits,
     seen: report.known,
+    notBegun: isOutdated && report.begin.length > 0 ? report.begin.map(waitId) : undefined,
     seenBeforeRevision: report.revision === undefined ? undefined : seenBeforeRevision,
   };
   const patch: JobPatch = isDue

@@ -282,3 +282,15 @@ def test_a_strict_handlers_inner_step_waits_for_the_third_revision() -> None:
     job = Job(lambda ctx, _: ctx.step("outer", lambda: ctx.step("inner", int)), strict=True)
     assert (job.run(revision=2)["kind"], job.history) == ("postponed", [])
     assert (job.run(revision=3)["kind"], job.history[0]["nested"]) == ("completed", True)
+
+
+@pytest.mark.parametrize(("not_begun", "warns"), [("sleep:1:sleep", 0), ("sleep:2:sleep", 1)])
+def test_a_wait_that_an_outdated_suspension_did_not_begin_is_no_sign_of_changed_code(
+    not_begun: str, warns: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    warnings: list[str] = []
+    monkeypatch.setattr(Attempt, "warn", lambda _, text: warnings.append(text))
+    ended = [{"id": "sleep:1:old", "position": 0}]
+    waits = {"ended": ended, "open": [], "signals": 0, "resumeAt": 0, "notBegun": [not_begun]}
+    Job(lambda ctx, _: ctx.sleep("1h")).run(waits=waits)
+    assert sum("is new, although" in text for text in warnings) == warns

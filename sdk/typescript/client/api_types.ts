@@ -4526,6 +4526,7 @@ export interface components {
                     }[];
                     readonly resumeAt?: number;
                     readonly emptyBelow?: number;
+                    readonly notBegun?: readonly string[];
                     readonly cursors?: readonly {
                         readonly name: string;
                         readonly turn: number;
@@ -5098,6 +5099,7 @@ export interface components {
                     }[];
                     readonly resumeAt?: number;
                     readonly emptyBelow?: number;
+                    readonly notBegun?: readonly string[];
                     readonly cursors?: readonly {
                         readonly name: string;
                         readonly turn: number;

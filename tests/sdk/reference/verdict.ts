@@ -66,19 +66,12 @@ export function judge(runs: Runs): Judged {
   return { ...runs, differences, violations, standing, advice: refusal ?? retryAdviceOf(real) };
 }
 
-/** A worker may die between a branch's step and its next wait, after other branches have got further. */
-const LATE_BRANCH = /is new, although the job had passed this place/;
-
-function needlessWarnings({ program, warnings, family }: Runs): readonly string[] {
+function needlessWarnings({ program, warnings }: Runs): readonly string[] {
   if (hasGroundForDoubt(program) || program.flaw?.startsWith("a decision")) return [];
   const failsUnseen = statementsOf(program.body).some((one) =>
     one.op === "late" && "fault" in one.task
   );
-  const hasLostBranch = !program.isStrict && has(program.body, "all") &&
-    family.some(({ attempts }) => attempts.some(({ outcome }) => outcome === "lost"));
-  return warnings.filter((text) =>
-    !(failsUnseen && REACTION_IN_GO.test(text) || hasLostBranch && LATE_BRANCH.test(text))
-  );
+  return warnings.filter((text) => !(failsUnseen && REACTION_IN_GO.test(text)));
 }
 
 function refusalOf({ program, real: { ending } }: Runs): string | undefined {
