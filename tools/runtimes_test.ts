@@ -25,7 +25,8 @@ Deno.test("CI installs the runtimes that are tested", () => {
 });
 
 Deno.test("the packages require the versions that the manual names, and CI pins those it names", () => {
-  const [django, recentDjango] = platform("Django").tested!.split(", ");
+  const [oldestDjango, django, recentDjango] = platform("Django").tested!.split(", ");
+  const latest = (title: string) => platform(title).tested!.split(", ").at(-1);
   const expected = [
     ["package.json", `"node": ">=${platform("Node.js").oldest}"`],
     ["sdk/npm/package.json", `"node": ">=${platform("Node.js").oldest}"`],
@@ -35,8 +36,13 @@ Deno.test("the packages require the versions that the manual names, and CI pins 
     ["sdk/python/requirements-dev.txt", `Django==${django}.`],
     ["examples/django/requirements.txt", `Django==${recentDjango}.`],
     [".ci/run", `DENO_VERSION=${platform("Deno").tested}\n`],
-    [".ci/run", `GO_VERSION=${platform("Go").tested}\n`],
-    [".ci/run", `mongodb=${platform("MongoDB").tested}\n`],
+    [".ci/run", `GO_VERSION=${latest("Go")}\n`],
+    [".ci/run", `mongodb=${latest("MongoDB")}\n`],
+    [".ci/run", `OLDEST_DJANGO=${oldestDjango}.`],
+    [".ci/run", `redis-server=${platform("Redis").oldest} `],
+    [".ci/run", `postgresql=${platform("PostgreSQL").oldest} `],
+    [".ci/run", `mongodb=${platform("MongoDB").oldest} `],
+    [".ci/run", `go-nocgo=${platform("Go").oldest})`],
   ] as const;
   assert.deepEqual(expected.filter(([path, text]) => !textOf(path).includes(text)), []);
 });

@@ -31,7 +31,8 @@ Deno.test("planAll() leaves out the heavy suites, and each has a task", () => {
 Deno.test("every suite is a part of CI: by itself, in the whole run, and on GitHub", () => {
   const wordsIn = (path: string, lines: RegExp) =>
     Deno.readTextFileSync(path).match(lines)?.join(" ").split(/[ |]+/).sort();
-  const parts = ["gate", "test", "released", ...HEAVY_SUITES.map(({ name }) => name)].sort();
+  const parts = ["gate", "test", "released", "oldest", ...HEAVY_SUITES.map(({ name }) => name)]
+    .sort();
   assert.deepEqual(wordsIn(".ci/run", /(?<=^PARTS=\()[a-z ]+/gm), parts);
   assert.deepEqual(wordsIn(".ci/run", /(?<=^run_part\(\)[^}]*^ {4})[a-z |]+(?=\))/gm), parts);
   assert.deepEqual(wordsIn(".ci/run", /(?<= run_part )[a-z ]+/g), parts);

@@ -37,6 +37,7 @@ jobs:
           - sdk
           - upgrades
           - released
+          - oldest
     steps:
       - uses: actions/checkout@v5
         with:
