@@ -54,6 +54,23 @@ await job.signal("approval", "bob");
 console.log(await job.result(), charges, runs > 2, (await job.logs()).lines[0].text.slice(-15));
 console.log((await client.jobs({ name: "mail" })).jobs[0].payload.to);`;
 const WORKFLOW_OUTPUT = "shipped 1 true approved by bob\nann\n";
+/** The node's first answer is lost, on a connection that was used before. */
+const LOST_CANCEL = `import { once } from "node:events";
+import { connect, createServer } from "node:net";
+import { createClient } from "orrery-sdk/client";
+let deletes = 0;
+const proxy = createServer((near) => {
+  const far = connect(new URL(process.argv[2]).port, "127.0.0.1");
+  let isLost = false;
+  near.on("data", (data) => (isLost = /^DELETE/.test(data) && ++deletes === 1, far.write(data)));
+  far.on("data", (data) => isLost ? near.destroy() : near.write(data));
+  for (const socket of [near, far]) socket.on("error", () => {});
+}).listen(0, "127.0.0.1");
+await once(proxy, "listening");
+const client = createClient({ url: "http://127.0.0.1:" + proxy.address().port });
+const job = await client.submit("noop", null, { delay: "1h" });
+console.log((await job.cancel()).state + " " + deletes);
+process.exit();`;
 /** As Jest loads it. */
 const COMMON_JS_TEST = `const { JobNotCompletedError } = require("orrery/client");
 const { createTestNode } = require("orrery/testing");
@@ -291,6 +308,8 @@ Deno.test({
         }
         assert.equal(await run(app, program, "workflow.mjs"), WORKFLOW_OUTPUT);
         assert.equal(await run(app, program, "common.cjs"), "true\n");
+        await Deno.writeTextFile(`${app}/cancel.mjs`, LOST_CANCEL);
+        assert.equal(await run(app, program, "cancel.mjs", url), "cancelled 2\n");
       });
       await test.step("orrery-sdk works with other packages", async (test) => {
         const app = await machine.emptyFolder();

@@ -52,6 +52,8 @@ export function fetchTransport(send: typeof fetch): Transport {
         method,
         headers,
         ...(body !== undefined && { body }),
+        // Otherwise Bun repeats it unasked when a connection breaks, and a cancellation that has worked gets 409.
+        ...(method === "DELETE" && "Bun" in globalThis && { keepalive: false }),
         signal,
       });
       const head = {
