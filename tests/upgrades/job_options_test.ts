@@ -32,6 +32,11 @@ Deno.test("job options wait for the upgrade of a node of 0.5.0, which the librar
   await assert.rejects(client.submit("echo", null, { ...later, id: "a" }), /upgrade these nodes/);
   const { id } = await createClient(atOld).submit("echo", null, later);
   assert.equal((await client.cancelUnique("k"))?.id, id);
+  const inheriting = { retry: { attempts: 2, inherit: true } };
+  const retryAtItsTime = () =>
+    client.matching({ ids: [id], state: "cancelled", keepTime: true }).apply("retry");
+  await assert.rejects(client.submit("echo", null, inheriting), /retry\.inherit.*upgrade these/);
+  await assert.rejects(retryAtItsTime(), /keepTime.*upgrade these/);
 
   const worker = createWorker({ url, handlers: [report] });
   await using _ = { [Symbol.asyncDispose]: () => worker.stop() };
@@ -49,5 +54,9 @@ Deno.test("job options wait for the upgrade of a node of 0.5.0, which the librar
   await rig.restart(old);
   await scheduledWith(7);
   await rig.untilBalanced();
+  assert.equal(await (await client.submit("echo", 1, inheriting)).result(), 1);
+  await retryAtItsTime();
+  assert.equal((await client.job(id).get()).state, "scheduled");
+  await client.job(id).cancel();
   assert.equal((await client.submit("echo", null, { ...later, id: "a" })).id, "a");
 });
