@@ -127,8 +127,8 @@ const runs = plan();
 await provideRedis();
 for (const line of skipped()) console.log(line);
 const startedMs = performance.now();
-// A few files gain nothing by a bundle, and their stack traces should name the source.
-if (runs.length >= BUNDLE_FROM_RUNS) {
+// A few chosen files gain nothing by a bundle, and their stack traces should name the source.
+if (asked.words.length === 0 || runs.length >= BUNDLE_FROM_RUNS) {
   Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${suite?.name ?? "test"}`));
 }
 const [only, ...others] = runs;

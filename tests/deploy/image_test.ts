@@ -171,8 +171,10 @@ const { ignore } = needs(
 
 Deno.test("the image", { ignore: ignore || Deno.uid() !== 0 }, async (test) => {
   await using folder = await tempFolder();
+  // Before the network, which keeps the tests with a browser waiting.
+  const image = await buildImage(folder.path);
   await using network = await TestNetwork.create();
-  const site = { image: await buildImage(folder.path), network, dir: folder.path };
+  const site = { image, network, dir: folder.path };
   const bytes = site.image.bytesOverBase;
   await test.step(`${Math.round(bytes / 1e6)} MB over its base`, () =>
     assert.ok(bytes <= BYTES_MAX));

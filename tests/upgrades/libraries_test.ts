@@ -7,13 +7,12 @@ import assert from "node:assert/strict";
 import { VERSION } from "../../runtime/version.ts";
 import { isOlder } from "../../runtime/version_order.ts";
 import { Balancer } from "../sdk/conformance/balancer.ts";
-import { LANGUAGES } from "../sdk/conformance/languages.ts";
+import { commandOf, LANGUAGES } from "../sdk/conformance/languages.ts";
 import type { Program } from "../sdk/conformance/program.ts";
 import { AWKWARD, say, Scene, step, UNTIL_STOPPED, value } from "../sdk/conformance/scene.ts";
 import { STORES } from "../stored/stores.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import { ROOT } from "../support/node_process.ts";
 import {
   folderOfRelease,
   hasRelease,
@@ -21,7 +20,6 @@ import {
   RELEASES,
 } from "../support/previous_release.ts";
 import { LONG } from "../support/test_length.ts";
-import { Workspace } from "../support/workspace.ts";
 import { LeftJobs } from "./left_jobs.ts";
 import { leftScripts } from "./left_scripts.ts";
 
@@ -201,12 +199,10 @@ async function holdJob(scene: Scene, url: string): Promise<() => Promise<void>> 
   };
 }
 
-async function buildAll(workspace: Workspace, previous: string): Promise<Built[]> {
-  return await Array.fromAsync(LANGUAGES, async ({ name, settings, build }) => {
-    const from = async (root: string) =>
-      await build(await Deno.makeTempDir({ dir: workspace.dir }), root);
-    const [old, fresh] = await Promise.all([from(previous), from(ROOT)]);
-    return { name, settings, old, fresh };
+async function buildAll(previous: string): Promise<Built[]> {
+  return await Array.fromAsync(LANGUAGES, async (language) => {
+    const [old, fresh] = await Promise.all([commandOf(language, previous), commandOf(language)]);
+    return { name: language.name, settings: language.settings, old, fresh };
   });
 }
 
@@ -269,8 +265,7 @@ for (const version of RELEASES.filter((one) => !isOlder(one, "0.3.0"))) {
   Deno.test(`clients and workers of ${version} go on through a rolling upgrade`, {
     ignore: !await hasRelease(version),
   }, async (test) => {
-    await using workspace = await Workspace.create();
-    const built = await buildAll(workspace, await folderOfRelease(version));
+    const built = await buildAll(await folderOfRelease(version));
     for (const kind of ["redis", "postgres", "mongodb"] as const) {
       // The libraries don't see the store, and users upgrade nodes from the latest release.
       if (!LONG && version !== RELEASES[0] && kind !== "redis") continue;

@@ -2,14 +2,13 @@ import assert from "node:assert/strict";
 import { hashOfKey } from "../../../services/keys/key_ring.ts";
 import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
-import { ROOT } from "../../support/node_process.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
 import { COMPAT_CASES } from "./compat_cases.ts";
 import { EXCHANGE_CASES, workerWithTwoAddresses } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
 import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
-import { type Language, LANGUAGES } from "./languages.ts";
+import { commandOf, type Language, LANGUAGES } from "./languages.ts";
 import { LARGE_CASES } from "./large_cases.ts";
 import { OPTION_CASES } from "./option_cases.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
@@ -34,11 +33,9 @@ const keys = [
 type Check = (title: string, run: () => Promise<void>) => Promise<void>;
 
 async function build(language: Language, rig: ClusterRig): Promise<Stage> {
-  const folder = rig.workspace.path(language.name);
-  await Deno.mkdir(folder);
   return {
     nodes: rig.nodes.map(({ process }) => process.url),
-    command: await language.build(folder, ROOT),
+    command: await commandOf(language),
     settings: language.settings,
   };
 }

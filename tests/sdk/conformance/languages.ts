@@ -84,19 +84,30 @@ async function bundleNode(folder: string, root: string): Promise<readonly string
   return ["node", `${folder}/main.mjs`];
 }
 
+async function buildGo(folder: string, root: string): Promise<readonly string[]> {
+  await run(["go", "build", "-o", folder, "./internal/conformance"], { cwd: `${root}sdk/go` });
+  return [`${folder}/conformance`];
+}
+
 const ALL: readonly Language[] = [
   { name: "node", needs: "node", build: bundleNode },
   { name: "python", needs: "python3", build: installPython },
   { name: "python-async", needs: "python3", build: installPython, settings: { async: true } },
-  {
-    name: "go",
-    needs: "go",
-    async build(folder, root) {
-      await run(["go", "build", "-o", folder, "./internal/conformance"], { cwd: `${root}sdk/go` });
-      return [`${folder}/conformance`];
-    },
-  },
+  { name: "go", needs: "go", build: buildGo },
 ];
+
+const builds = new Map<string, Promise<readonly string[]>>();
+
+/** The command of a language's program from the source at `root`. Each is built once in a test file. */
+export function commandOf({ build }: Language, root = ROOT): Promise<readonly string[]> {
+  const key = `${build.name} ${root}`;
+  if (!builds.has(key)) {
+    const folder = Deno.makeTempDirSync({ prefix: "orrery-program-" });
+    addEventListener("unload", () => Deno.removeSync(folder, { recursive: true }));
+    builds.set(key, build(folder, root));
+  }
+  return builds.get(key)!;
+}
 
 const asked = Deno.env.get("ORRERY_SDKS")?.split(",") ?? ALL.map(({ name }) => name);
 const unknown = asked.filter((name) => !ALL.some((one) => one.name === name));
