@@ -96,7 +96,10 @@ function plan(): readonly TestRun[] {
   const files = testFiles().filter((file) => suite === undefined || isInSuite(file, suite));
   if (asked.words.length === 0) {
     if (suite !== undefined) return planFiles(files, asked.flags);
-    return planAll(files, { unit: writeSuites(unitTestFiles()), flags: asked.flags });
+    const unit = writeSuites(unitTestFiles());
+    // All begin at once, also on fewer cores, so that none runs alone at the end.
+    Deno.env.set("DENO_JOBS", `${unit.length}`);
+    return planAll(files, { unit, flags: asked.flags });
   }
   const { runs, unknown } = planAsked(asked, { files, textOf: Deno.readTextFileSync });
   if (unknown.length === 0) return runs;

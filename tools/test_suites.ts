@@ -3,7 +3,7 @@
  *
  * Intuition: the runner gives each file an isolate of its own, which loads, compiles and optimises all that the file
  * imports; that costs more than most tests do. So three files import all unit tests, and are run in their place: the
- * scheduler's core, the simulator, and the rest.
+ * scheduler's core, the test nodes on virtual time, and the rest.
  * @module
  */
 import { rmSync } from "node:fs";
@@ -23,7 +23,7 @@ export const SHORT_RUN_FLAGS =
 export function suitesOf(files: readonly string[]): ReadonlyMap<string, string> {
   const suites = Map.groupBy(
     files,
-    (file) => file.startsWith("sim/") ? "sim" : CORE.test(file) ? "core" : "rest",
+    (file) => file.startsWith("tests/virtual/") ? "virtual" : CORE.test(file) ? "core" : "rest",
   );
   return new Map([...suites].map(([name, files]) => [
     `${SUITES}/${name}_test.ts`,

@@ -3,13 +3,13 @@ import { suitesOf } from "./test_suites.ts";
 
 Deno.test("suitesOf() imports every file once, in the suite of its part", () => {
   const core = ["actors/job/stored/head_test.ts", "runtime/ids_test.ts"];
-  const sim = ["sim/run_test.ts"];
+  const virtual = ["tests/virtual/held_test.ts"];
   const rest = ["gateway/actors/list_test.ts", "node_test.ts"];
   const text = (files: readonly string[]) =>
     files.map((file) => `import "../../${file}";\n`).join("");
-  assert.deepEqual([...suitesOf([...core, ...rest, ...sim].sort())], [
+  assert.deepEqual([...suitesOf([...core, ...rest, ...virtual].sort())], [
     [".cache/tests/core_test.ts", text(core)],
     [".cache/tests/rest_test.ts", text(rest)],
-    [".cache/tests/sim_test.ts", text(sim)],
+    [".cache/tests/virtual_test.ts", text(virtual)],
   ]);
 });
