@@ -138,6 +138,9 @@ const LONG_ONES: readonly string[] = [
   "tests/faults/sim_test.ts",
   "tests/node/span_export_test.ts",
   "tests/node/traces_test.ts",
+  "tests/node/worker_library_test.ts",
+  "tests/node/waits_test.ts",
+  "tests/node/store_sqlite_test.ts",
 ];
 
 /** One process of Deno's test runner. */
