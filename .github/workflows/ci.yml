@@ -49,7 +49,9 @@ jobs:
           init-shell: none
       - uses: actions/cache@v4
         with:
-          path: ~/.cache/orrery-ci
+          path: |
+            ~/.cache/orrery-ci
+            /opt/orrery-ci
           key: programs-${{ matrix.part }}-${{ hashFiles('.ci/run') }}
       - name: Let git trust the clone
         run: chown -R root:root .
