@@ -150,3 +150,19 @@ Deno.test("a wait that an outdated suspension didn't begin is no sign of changed
   };
   assert.deepEqual([warns(["sleep:1:sleep"]), warns(["sleep:2:sleep"])], [false, true]);
 });
+
+Deno.test("a wait that an outdated suspension didn't begin is not a loop's next round", async () => {
+  const goesBack = async (notBegun: string[]) => {
+    const ended = [{ id: "sleep:1:old", position: 0 }, { id: "sleep:1:beside", position: 1 }];
+    const { ctx, said } = setup({
+      checkpoint: "1",
+      checkpointNote: '{"position":1,"besideWait":true,"hasWork":true}',
+      waits: { ended, open: [], signals: 0, resumeAt: 1, notBegun },
+    });
+    assert.equal(ctx.lastCheckpoint, 1);
+    await ctx.sleep("1h", { name: "old" });
+    void ctx.sleep("1h");
+    return /in a loop with checkpoints/.test(said.join());
+  };
+  assert.deepEqual([await goesBack(["sleep:1:sleep"]), await goesBack([])], [false, true]);
+});

@@ -162,7 +162,9 @@ export class Waits {
     const storedCheck = stored === undefined ? this.#open.get(id) : stored.check;
     const fits = isNew || storedCheck === check || guard.isAccepted(key) ||
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
-    const position = isNew ? undefined : stored?.position ?? Infinity;
+    // To a guess, a wait that an outdated suspension didn't begin is like an open one.
+    const isFirstCall = isNew && !this.#stored?.notBegun?.includes(id);
+    const position = isFirstCall ? undefined : stored?.position ?? Infinity;
     const ended = backoff === undefined
       ? this.#announce({ ...key, position, hasOtherTerms: !fits }, listeners)
       : undefined;

@@ -11,9 +11,6 @@ func (a *attempt) warnIfNew(v visit) {
 	if v.isStored() || v.key != "" || a.isStrict || !a.isReplaying() || a.hasResumed() {
 		return
 	}
-	if slices.Contains(a.Waits.NotBegun, v.id()) {
-		return
-	}
 	if g := a.openGuard(); !g.hasWarnedOfOrder && slices.ContainsFunc(g.entries, (*entry).isMissing) {
 		g.hasWarnedOfOrder = true
 		a.warn(notInHistory(v.use))

@@ -69,3 +69,21 @@ func TestWaitThatAnOutdatedSuspensionDidNotBeginIsNoSignOfChangedCode(t *testing
 		"another": {waits: without("sleep:2:other"), run: run, want: "warning, waiting"},
 	})
 }
+
+func TestWaitThatAnOutdatedSuspensionDidNotBeginIsNoNextRound(t *testing.T) {
+	resumed := func(want string, notBegun ...string) replayCase {
+		waits := afterOneSleep(1)
+		waits.Ended = append([]*waitOutcome{{ID: "sleep:1:old"}}, waits.Ended...)
+		waits.NotBegun = notBegun
+		note := `{"position":1,"besideWait":true,"hasWork":true}`
+		return replayCase{waits: waits, checkpoint: "1", note: note, want: want, run: func(ctx context.Context) {
+			_, _, _ = LastCheckpoint[int](ctx)
+			_ = Sleep(ctx, "old", time.Hour)
+			_ = Sleep(ctx, "other", time.Hour)
+		}}
+	}
+	checkReplays(t, map[string]replayCase{
+		"not begun": resumed("warning, waiting", "sleep:1:other"),
+		"new":       resumed("warning, checkpoint, postponed"),
+	})
+}

@@ -97,6 +97,9 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 	a.openGuard().noteUse(w.use)
 	a.stir(theHandler)
 	v := visit{use: w.use, position: a.waits.positionOf(w), hasOtherTerms: !fits && !a.isAccepted(w.use)}
+	if !v.isStored() && a.Waits != nil && slices.Contains(a.Waits.NotBegun, w.id) {
+		v.position = positionOfOpen // as it would be if the suspension hadn't been outdated
+	}
 	a.warnIfNew(v)
 	a.warnIfLate(v.use)
 	a.watchUse(v)

@@ -217,6 +217,7 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
       checkpointFinal: undefined,
       cursors: undefined,
       seen: undefined,
+      notBegun: undefined,
     },
   };
 }

@@ -6,7 +6,7 @@
  * A suspended job is a scheduled one whose time is that of its first timer, if it has any. So it has no slot, is not in
  * memory, and counts for no backlog.
  *
- * Invariants: waits.W4. A report from an attempt that lacks an outcome changes nothing: its handler may go another way
+ * Invariants: waits.W4. A report from an attempt that lacks an outcome changes no wait: its handler may go another way
  * once it has that. waits.W5. A job has no more steps and waits than its journal keeps.
  * @module
  */

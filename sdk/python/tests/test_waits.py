@@ -294,3 +294,19 @@ def test_a_wait_that_an_outdated_suspension_did_not_begin_is_no_sign_of_changed_
     waits = {"ended": ended, "open": [], "signals": 0, "resumeAt": 0, "notBegun": [not_begun]}
     Job(lambda ctx, _: ctx.sleep("1h")).run(waits=waits)
     assert sum("is new, although" in text for text in warnings) == warns
+
+
+@pytest.mark.parametrize(("not_begun", "end"), [(["sleep:1:sleep"], "waiting"), ([], "postponed")])
+def test_a_wait_that_an_outdated_suspension_did_not_begin_is_no_next_round(
+    not_begun: list[str], end: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def run(ctx: orrery.Context, payload: None) -> None:
+        assert ctx.last_checkpoint == 1
+        ctx.sleep("1h", name="old")
+        ctx.sleep("1h")
+
+    monkeypatch.setattr(Attempt, "warn", lambda *_: None)
+    ended = [{"id": "sleep:1:old", "position": 0}, {"id": "sleep:1:beside", "position": 1}]
+    waits = {"ended": ended, "open": [], "signals": 0, "resumeAt": 1, "notBegun": not_begun}
+    note = '{"position":1,"besideWait":true,"hasWork":true}'
+    assert Job(run).run(waits=waits, checkpoint="1", checkpointNote=note)["kind"] == end

@@ -97,6 +97,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     ended: outcomes.length,
     seen: keptUpTo(before.seen),
     seenBeforeRevision: keptUpTo(before.seenBeforeRevision),
+    notBegun: undefined,
     suspended: undefined,
     mailbox: [...takenSignalsOf(history), ...before.mailbox],
     rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),

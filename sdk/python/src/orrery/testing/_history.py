@@ -59,6 +59,8 @@ class History(Generic[J]):
         self.begun = 0
         self.seen: int | None = None
         """How many outcomes its handler had when it was last suspended."""
+        self.not_begun: list[str] = []
+        """The ids of the new waits of that suspension, if it was outdated."""
         self.has_news = False
         """An awaited wait has ended since the handler's last report."""
         self.checkpoint: dict[str, Any] = {}
@@ -115,6 +117,7 @@ class History(Generic[J]):
             "accepted": list(self.accepted),
         }
         if self.seen is not None:
+            waits["notBegun"] = self.not_begun
             is_ahead = self.seen < len(ended)
             waits["resumeAt"] = ended[self.seen]["position"] if is_ahead else len(self._lines)
         fields = self.checkpoint | ({"steps": steps} if steps else {})

@@ -194,7 +194,9 @@ class Host:
             self._create_submitted(end.get("submitted", []))
             jobs.continue_as_new(job, end["payload"], end.get("unread", []))
         elif kind == "waiting":
-            job.history.has_news = not self._begin_waits(end) or job.history.has_news
+            is_outdated = not self._begin_waits(end)
+            job.history.has_news |= is_outdated
+            job.history.not_begun = [wait_id(one) for one in end["begin"] if is_outdated]
             job.history.seen, job.is_suspended = end["known"], True
             job.error = job.history.backoff_error
             jobs.wake(job)

@@ -205,8 +205,6 @@ class ReplayGuard:
             return
         if attempt.is_in_other_thread:  # The suspension may have come before that thread's step.
             return
-        if f"{new.kind}:{new.turn}:{new.name}" in attempt.data["waits"].get("notBegun", ()):
-            return
         # Older versions stored no fan-out without items.
         may_be_empty = new.kind == "each" and "emptyBelow" in attempt.data["waits"]
         if self.has_unreached and not (self._has_warned_of_order or may_be_empty):

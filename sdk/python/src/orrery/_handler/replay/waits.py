@@ -77,6 +77,8 @@ class Waits:
         self._attempt = attempt
         self._ended: dict[str, Mapping[str, Any]] = {one["id"]: one for one in ended}
         self._open = {one["id"]: one for one in stored.get("open", ())}
+        self._not_begun = frozenset(stored.get("notBegun", ()))
+        """Those of an outdated suspension. To a guess, they are like open ones."""
         self._known = len(ended)
         self._signals: int = stored.get("signals", 0)
         self._pending: dict[str, Wait] = {}
@@ -132,7 +134,7 @@ class Waits:
         if (broken := broken_by_use(attempt, kind, name, turn)) is not None:
             attempt.mismatch(broken)
         guard, entry = attempt.guard, Entry(kind, name, turn)
-        guard.reach(entry)
+        guard.reach(entry, may_be_new=wait.id not in self._not_begun)
         wait.given_before = len(guard.given)
         attempt.step_errors.note_wait(kind, name, wait.id, attempt.is_in_branch)
         if attempt.handler.is_async:  # `ctx.first` gives up its losers.
@@ -142,7 +144,8 @@ class Waits:
             wait.identity["check"] = check.for_new_wait()
         elif check is not None and stored is not None:
             fits = guard.is_accepted(entry.change) or check.accepts(stored.get("check"))
-        position = None if stored is None else stored.get("position", math.inf)
+        is_first_call = stored is None and wait.id not in self._not_begun
+        position = None if is_first_call else (stored or {}).get("position", math.inf)
         attempt.checkpoints.note_use(Visit(kind, name, position, has_other_terms=not fits))
         if not fits:
             attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
