@@ -46,7 +46,9 @@ export const TENANT_STEPS: Record<string, Step> = {
     await page.getByLabel("With descendants").check();
     await asked("Delete 1 job and 3 descendants?");
     await picture(page, "purge-descendants");
-    assert.deepEqual(await faults(page, complaints, { name: "purge-descendants" }), []);
+    // The deleted job's page may have refreshed itself before the answer to the deletion came.
+    const found = await faults(page, complaints, { name: "purge-descendants" });
+    assert.deepEqual(found.filter((text) => !/ 404 .*\/job\/one\b/.test(text)), []);
     await click("Delete them");
     // The first deletion's notice may still be there.
     await page.getByRole("dialog").waitFor({ state: "hidden" });
