@@ -13,6 +13,7 @@ import pytest
 
 import orrery
 from orrery._handler.attempt import Attempt
+from orrery._handler.replay.step_errors import StepErrors
 from orrery._handler.runners import Threads
 from orrery._protocol.outbox import Report, Verdict
 
@@ -310,3 +311,29 @@ def test_a_wait_that_an_outdated_suspension_did_not_begin_is_no_next_round(
     waits = {"ended": ended, "open": [], "signals": 0, "resumeAt": 1, "notBegun": not_begun}
     note = '{"position":1,"besideWait":true,"hasWork":true}'
     assert Job(run).run(waits=waits, checkpoint="1", checkpointNote=note)["kind"] == end
+
+
+def test_a_step_beside_an_error_that_is_still_leaving_its_thread_is_no_reaction(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    is_leaving, has_gone_on = threading.Event(), threading.Event()
+    note_raised = StepErrors.note_raised
+
+    def slowly(errors: StepErrors, step: Any, error: BaseException) -> None:
+        note_raised(errors, step, error)
+        job.lock.release()
+        is_leaving.set()
+        has_gone_on.wait(120)
+        job.lock.acquire()
+
+    def run(ctx: orrery.Context, payload: None) -> None:
+        with ThreadPoolExecutor() as pool:
+            failing = pool.submit(ctx.step, "pay", lambda: 1 / 0)
+            assert is_leaving.wait(120)
+            ctx.step("print", has_gone_on.set)
+        failing.result()
+
+    monkeypatch.setattr(StepErrors, "note_raised", slowly)
+    job = Job(run, strict=True)
+    end = job.run(revision=3)
+    assert (end["error"]["name"], end.get("retryable", True)) == ("ZeroDivisionError", True)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
+import threading
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -38,6 +39,7 @@ class _Failure:
     error: BaseException | None = None
     """What `ctx.step` has raised, once it has."""
     task: asyncio.Task[Any] | None = None
+    thread: int | None = None
     had_work: bool = False
     received_at: int | None = None
     reaction: str | None = None
@@ -65,7 +67,9 @@ class _Failure:
             # asyncio keeps this flag for its warning that an exception was never retrieved.
             return not getattr(self.task, "_log_traceback", False)
         caught_in = self.error.__traceback__
-        module = None if caught_in is None else caught_in.tb_frame.f_globals.get("__name__")
+        module = "" if caught_in is None else caught_in.tb_frame.f_globals.get("__name__", "")
+        if self.thread != threading.get_ident() and module.startswith(("orrery.", "contextlib")):
+            return False  # It is still on its way out of `ctx.step`.
         return module != "concurrent.futures.thread"
 
 
@@ -119,6 +123,7 @@ class StepErrors:
         if (failure := self._failures.pop(step, None)) is not None:
             self._failures[step] = failure  # They are in the order in which they were raised.
             failure.error, failure.had_work = error, self._has_work
+            failure.thread = threading.get_ident()
             with contextlib.suppress(RuntimeError):  # A `def` handler has no event loop.
                 failure.task = asyncio.current_task()
 
