@@ -33,3 +33,8 @@ Deno.test("so does one that runs no test, or ends early", () => {
   const output = "!!!!!! KeyboardInterrupt !!!!!!";
   assert.equal(failuresOf({ output, pytestReport: failed("test_a", "allowed") }).length, 2);
 });
+
+Deno.test("a panic of Go doesn't hide behind the failure before it", () => {
+  const denoReport = failed("Go", "go test failed:\n--- FAIL: TestA (1s)\npanic: other");
+  assert.deepEqual(failuresOf({ denoReport }), ["TestA: TestA (1s)\n", "Go: panic: other"]);
+});

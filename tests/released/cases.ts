@@ -54,9 +54,12 @@ function casesIn(report: string): Case[] {
 }
 
 function failuresInGo(one: Case): Case[] {
-  const [, ...failures] = one.failure?.split(/^--- FAIL: /m) ?? [];
+  const [, ...failures] = one.failure?.split(/^--- FAIL: |^(?=panic: )/m) ?? [];
   if (failures.length === 0) return [one];
-  return failures.map((failure) => ({ name: failure.split(" ")[0]!, failure }));
+  return failures.map((failure) => ({
+    name: failure.startsWith("panic: ") ? one.name : failure.split(" ")[0]!,
+    failure,
+  }));
 }
 
 function attribute(name: string, attributes: string): string {
