@@ -22,6 +22,13 @@ function largeValue(test: string, failure: RegExp, releases: readonly Release[])
   return { releases, test, failure, reason: "lifted: payloads and results can have 2 MiB" };
 }
 
+/** A step in Go that waits for exactly two entries. It gives up, or panics if its test gives up first. */
+function countedTimeline(test: string, failure: RegExp): Difference {
+  const reason =
+    "wrong: the timeline left out a running step, which now adds to the entries that it counts";
+  return { releases: ["0.5.0"], test, failure, reason, isOccasional: true };
+}
+
 const BOTH = ["0.4.0", "0.5.0"] as const;
 
 export const DIFFERENCES: readonly Difference[] = [
@@ -120,14 +127,11 @@ export const DIFFERENCES: readonly Difference[] = [
     reason:
       "lifted: nodes take the starts of steps and a status, and say so by the protocol's revision",
   },
-  {
-    releases: ["0.5.0"],
-    test: "workflows in Go do what their code says",
-    failure: /panic: context canceled.*TestFailureInAGroupEndsTheBackoffBesideIt/s,
-    reason:
-      "wrong: the timeline left out a running step, which now adds to the entries that it counts",
-    isOccasional: true,
-  },
+  countedTimeline(
+    "workflows in Go do what their code says",
+    /panic: context canceled.*TestFailureInAGroupEndsTheBackoffBesideIt/s,
+  ),
+  countedTimeline("TestFailureInAGroupEndsTheBackoffBesideIt", /gave up waiting for the backoff/),
   {
     releases: ["0.4.0", "0.5.0"],
     test: "reports count once although they are refused or their answers dropped",
