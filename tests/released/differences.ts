@@ -131,7 +131,10 @@ export const DIFFERENCES: readonly Difference[] = [
     "workflows in Go do what their code says",
     /panic: context canceled.*TestFailureInAGroupEndsTheBackoffBesideIt/s,
   ),
-  countedTimeline("TestFailureInAGroupEndsTheBackoffBesideIt", /gave up waiting for the backoff/),
+  countedTimeline(
+    "TestFailureInAGroupEndsTheBackoffBesideIt",
+    /gave up waiting for the backoff\s+effects: slow\s+job: running,/,
+  ),
   {
     releases: ["0.4.0", "0.5.0"],
     test: "reports count once although they are refused or their answers dropped",
