@@ -4,8 +4,8 @@
  * Intuition: an actor with a running attempt is not in the due index; its new owner finds it by the label that its kind
  * defines, and sends it the kind's message.
  *
- * Actors that an earlier version has indexed in another way get a message, too, which makes them commit again. Once the
- * tallies show none, the search is skipped.
+ * Actors that an earlier version has indexed in another way get a message, too, which makes them commit again. The
+ * search is skipped only if the tallies rule them out.
  *
  * Invariants: system.A1. After shards were gained, every actor in them that carries the label gets the message at least
  * once, however often the store fails meanwhile, unless the node ends first. system.A2. One search at a time, page by
@@ -121,8 +121,8 @@ export async function adopt(
 }
 
 /**
- * Makes actors of `shards` that an earlier version has indexed commit again (system.A3). Cost: O(actors of the kind),
- * once.
+ * Makes actors of `shards` that an earlier version has indexed commit again (system.A3). Cost: O(labelled actors of
+ * the store), unless the tallies rule them out.
  */
 async function reindex(
   { kind, among, isOld, isOldIndex = () => true, message }: Reindexed,
