@@ -23,4 +23,4 @@
 package orrery
 
 // Version is the version of this library.
-const Version = "0.6.0"
+const Version = "0.7.0"
