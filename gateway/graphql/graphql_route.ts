@@ -39,6 +39,7 @@ export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDep
     method: "POST",
     path: "/graphql",
     access: "known",
+    warnsOf: "fields",
     id: "graphql",
     tag: "operations",
     summary: "Run a GraphQL query, mutation or subscription",

@@ -22,11 +22,12 @@ import {
   refuse,
   type RequestEnv,
 } from "./middleware.ts";
+import type { MisplacedFields } from "./misplaced_fields.ts";
 import { Problem } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
 import { JsonText, responseOf } from "./reply.ts";
 import { RequestMemory } from "./request_memory.ts";
-import { type BodyOptions, callHandler, type Route } from "./route.ts";
+import { type BodyOptions, callHandler, misplacedFieldsOf, type Route } from "./route.ts";
 import {
   FixedPathRouter,
   honoPath,
@@ -97,16 +98,22 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono<Req
 function handler(route: Route, options: MountOptions) {
   const { budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
   const withRoom = withRoomFor(route);
-  return async (context: Context<RequestEnv>): Promise<Response> => {
+  const respond = async (
+    context: Context<RequestEnv>,
+    misplaced?: MisplacedFields,
+  ): Promise<Response> => {
     const caller = context.get("caller");
     const memory = new RequestMemory(budget, caller.principal.name, route.memoryKinds);
-    const call = () => callHandler(route, { context, caller, memory, bodies, bodyBytesMax });
+    const call = () =>
+      callHandler(route, { context, caller, memory, misplaced, bodies, bodyBytesMax });
     const send = (result: unknown) => outgoing(responseOf(result), { context, memory, deadlines });
     let isLate = false;
     try {
       const result = await withRoom(call, memory);
-      if (result instanceof Problem) return refuse(context, result);
-      if (!(result instanceof LateAnswer)) return send(result);
+      if (result instanceof Problem) return refuse(context, misplaced?.explain(result) ?? result);
+      if (!(result instanceof LateAnswer)) {
+        return send(misplaced ? await misplaced.warnInBody(responseOf(result)) : result);
+      }
       isLate = true;
       const rest = result.value.then((value) => {
         const text = result.rest(value);
@@ -120,5 +127,10 @@ function handler(route: Route, options: MountOptions) {
     } finally {
       if (!isLate) memory.release();
     }
+  };
+  return (context: Context<RequestEnv>): Promise<Response> => {
+    const misplaced = misplacedFieldsOf(route, context.req.raw.url);
+    const response = respond(context, misplaced);
+    return misplaced ? response.then((made) => misplaced.warnInHeaders(made)) : response;
   };
 }

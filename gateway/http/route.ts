@@ -7,10 +7,12 @@
  * @module
  */
 import type { Context, z } from "../../deps.ts";
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { AccessRequirement, Caller } from "../auth/access_requirements.ts";
 import { check, refused } from "../schemas/validate.ts";
 import type { BodyReader, ReadNumbers } from "./body.ts";
 import type { LateAnswer } from "./late_answer.ts";
+import { dryRunRefusal, MisplacedFields, type WarnsOf } from "./misplaced_fields.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { JsonText, Reply } from "./reply.ts";
 import type { RequestHeader } from "./request_headers.ts";
@@ -87,6 +89,8 @@ export interface RouteRequest<Params = unknown, Query = unknown, Read = unknown,
   readonly raw: Request;
   readonly context: Context;
   readonly memory: RequestMemory;
+  /** A handler that reads its own body passes it to `compare`. Undefined: a read, or there is no query. */
+  readonly misplaced: MisplacedFields | undefined;
 }
 
 interface Declaration {
@@ -109,6 +113,8 @@ interface Declaration {
   readonly summary: string;
   readonly description?: string;
   readonly rawBody?: RawBody;
+  /** Absent: a field of the body in the query is refused, unless the route needs only the scope `read`. */
+  readonly warnsOf?: WarnsOf;
   /** For a route that must not wait for its key's other requests; absent: the usual ones. */
   readonly memoryKinds?: MemoryKinds;
 }
@@ -160,26 +166,44 @@ export interface BodyOptions {
   readonly bodyBytesMax: number;
 }
 
+type Incoming = Pick<RouteRequest, "context" | "memory" | "misplaced">;
+
+/** Undefined for a read, and for a request without a query. */
+export function misplacedFieldsOf(route: Route, url: string): MisplacedFields | undefined {
+  if (route.method === "GET" || !url.includes("?")) return undefined;
+  const { access, body, rawBody, query, responses, warnsOf } = route;
+  return new MisplacedFields({
+    body: body?.shown ?? (body ?? rawBody)?.schema,
+    query,
+    responses,
+    warnsOf: typeof access === "object" && access.scope === "read" ? "everything" : warnsOf,
+  }, url);
+}
+
 /** Reads what `route` declares of a request, and has it handled; at once where there is no body to wait for. */
 export function callHandler(
   route: Route,
-  { context, caller, memory, bodies, bodyBytesMax }: BodyOptions & {
-    readonly context: Context;
-    readonly memory: RequestMemory;
-    readonly caller: Caller;
-  },
+  options: BodyOptions & Incoming & { readonly caller: Caller },
 ): unknown {
+  const { caller, misplaced, bodies, bodyBytesMax } = options;
   const { body } = route;
-  const request = readHead(route, context, memory);
-  if (request instanceof Problem || body === undefined) {
-    return request instanceof Problem ? request : route.handle(request, caller);
+  const request = (body === undefined && misplaced?.refusal()) || readHead(route, options);
+  if (request instanceof Problem) return request;
+  if (body !== undefined) {
+    return readBody(body, { request, bodies, bodyBytesMax })
+      .then((read) => read instanceof Problem ? read : route.handle(read, caller));
   }
-  return readBody(body, { request, bodies, bodyBytesMax })
-    .then((read) => read instanceof Problem ? read : route.handle(read, caller));
+  if (route.method === "GET" || route.rawBody !== undefined || request.raw.body === null) {
+    return route.handle(request, caller);
+  }
+  // A body that the route doesn't take is ignored, unless it asks for a dry run.
+  return bodies.json(request, { bytesMax: SMALL_BYTES }).then((read) =>
+    ("value" in read && dryRunRefusal(read.value)) || route.handle(request, caller)
+  );
 }
 
 /** All but the body. */
-function readHead(route: Route, context: Context, memory: RequestMemory): RouteRequest | Problem {
+function readHead(route: Route, { context, memory, misplaced }: Incoming): RouteRequest | Problem {
   const params = route.params === undefined ? undefined : readParams(route.params, context);
   if (params instanceof Problem) return params;
   const { raw } = context.req;
@@ -190,7 +214,17 @@ function readHead(route: Route, context: Context, memory: RequestMemory): RouteR
   }
   const query = route.query === undefined ? undefined : readQuery(route.query, raw);
   if (query instanceof Problem) return query;
-  return { params, query, headers, body: undefined, sent: undefined, raw, context, memory };
+  return {
+    params,
+    query,
+    headers,
+    body: undefined,
+    sent: undefined,
+    raw,
+    context,
+    memory,
+    misplaced,
+  };
 }
 
 /** A comma in a parameter is a slash: proxies decode `%2F`, or refuse it, and no name of ours has a comma. */
@@ -231,6 +265,9 @@ async function readBody(
   });
   if (read instanceof Problem) return read;
   const sent = read.value === undefined ? {} : read.value;
+  request.misplaced?.compare(sent);
+  const refusal = request.misplaced?.refusal();
+  if (refusal) return refusal;
   const checked = check(schema, sent);
   return checked.ok ? { ...request, body: checked.value, sent } : invalid(checked.errors);
 }

@@ -58,6 +58,7 @@ export const bulkResponseSchema = z.strictObject({
     }),
   incomplete: z.string().optional()
     .meta({ description: "Why the node stopped reading before the stream's end." }),
+  warnings,
 }).meta({ id: "BulkAnswer" });
 
 /** What became of each submission of a batch. */
@@ -73,6 +74,7 @@ export const batchResponseSchema = z.strictObject({
   early: z.literal(true).optional().meta({
     description: "Nothing was accepted, because the batch in `after` has not begun on this node.",
   }),
+  warnings,
 }).meta({ id: "BatchAnswer" });
 
 const stateCounts = z.record(z.enum(JOB_STATES), z.int());

@@ -71,6 +71,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
     method: "POST",
     path: WORK_PATH,
     access: { scope: "work", over: "queues" },
+    warnsOf: "fields",
     id: "work",
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",

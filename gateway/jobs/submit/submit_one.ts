@@ -55,6 +55,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       "Retry-Age": RETRY_AGE,
       "traceparent": TRACEPARENT,
     },
+    warnsOf: "everything",
     rawBody: { schema: jobRequestSchema, types: JSON_TYPES },
     responses: {
       200: {
@@ -77,7 +78,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
           "The id is in use, or another job has the unique key; `id` identifies that job",
       },
     },
-    handle: async ({ headers, raw, memory }, caller) => {
+    handle: async ({ headers, raw, memory, misplaced }, caller) => {
       const type = mediaType(raw.headers, JSON_TYPES);
       if (type instanceof Problem) return type;
       const body = await bodies.json({ raw, memory }, {
@@ -87,6 +88,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (body instanceof Problem) return body;
       if (headers["Batch-Name"] !== null) deps.order.begun(headers["Batch-Name"]);
       const sent = body.value;
+      misplaced?.compare(sent);
       const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);
       if (asked.value.schedule !== undefined) {

@@ -2587,6 +2587,8 @@ export interface components {
             };
             /** @description Why the node stopped reading before the stream's end. */
             readonly incomplete?: string;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly BatchAnswer: {
             readonly outcomes: readonly {
@@ -2607,6 +2609,8 @@ export interface components {
              * @constant
              */
             readonly early?: true;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly WaitRequest: {
             readonly ids: readonly string[];

@@ -1,0 +1,120 @@
+import assert from "node:assert/strict";
+import { setup } from "../testing/setup.ts";
+
+interface Schema {
+  readonly $ref?: string;
+  readonly properties?: Record<string, Schema>;
+  readonly items?: Schema;
+  readonly anyOf?: Schema[];
+  readonly oneOf?: Schema[];
+  readonly allOf?: Schema[];
+}
+
+interface Operation {
+  readonly parameters?: { name: string; in: string }[];
+  readonly requestBody?: { content: Record<string, { schema: Schema }> };
+}
+
+const JOB = { name: "mail" };
+
+Deno.test("no writing route of the OpenAPI document silently ignores dryRun or a field of its body in the query", async () => {
+  const { ask } = setup();
+  const { paths, components } = (await ask("GET /openapi.json")).json as {
+    paths: Record<string, Record<string, Operation>>;
+    components: { schemas: Record<string, Schema> };
+  };
+  const fieldsOf = ({ $ref, properties = {}, items, anyOf, oneOf, allOf }: Schema): string[] => [
+    ...Object.keys(properties),
+    ...[$ref && components.schemas[$ref.split("/").pop()!], items, anyOf, oneOf, allOf].flat()
+      .flatMap((part) => part ? fieldsOf(part) : []),
+  ];
+  const silent: string[] = [];
+  let tried = 0;
+  for (const [path, { get: _, ...writes }] of Object.entries(paths)) {
+    for (const [method, { parameters = [], requestBody }] of Object.entries(writes)) {
+      const schema = Object.values(requestBody?.content ?? {})[0]?.schema;
+      for (const field of new Set(["dryRun", ...fieldsOf(schema ?? {})])) {
+        if (parameters.some((one) => one.in === "query" && one.name === field)) continue;
+        const line = `${method.toUpperCase()} ${path.replace(/\{\w+\}/g, "a")}?${field}=true`;
+        const { status, json, headers } = await ask(line, { body: schema && {} });
+        const said = status === 400 ? json["detail"] : headers.get("warning");
+        if (!new RegExp(`${field}\\b.*(JSON body|no dry run)`).test(`${said}`)) silent.push(line);
+        tried++;
+      }
+    }
+  }
+  assert.deepEqual(silent, []);
+  assert.ok(tried > 400, `only ${tried} requests`);
+});
+
+Deno.test("a request that would change more than was meant is refused, and changes nothing", async () => {
+  const { ask } = setup();
+  await ask("POST /job", { body: { ...JOB, id: "a", queue: "q" } });
+  const inQueue = { queue: "q" };
+  const cases: [string, unknown, RegExp][] = [
+    ["POST /jobs/cancel?dryRun=true", inQueue, /^dryRun: belongs in the JSON body/],
+    ["POST /jobs/cancel?dry_run", inQueue, /^dryRun: belongs/],
+    ["POST /jobs/cancel?dry-run=1", { ...inQueue, dryRun: false }, /^dryRun: belongs/],
+    ["POST /jobs/cancel?tag=zzz", inQueue, /^tag: belongs/],
+    ["POST /jobs/cancel?ids[]=b", { ids: ["a", "b"] }, /^ids: belongs/],
+    ["POST /jobs/cancel?queue=q&queue=other", inQueue, /^queue: belongs/],
+    ["POST /jobs/cancel?queue=q", undefined, /queue belongs in the JSON body/],
+    ["POST /queues/pause?namespace=other", undefined, /^namespace: belongs/],
+    ["DELETE /job/a?dryRun=true", undefined, /^dryRun: .*no dry run/],
+    ["DELETE /job/a", { dryRun: true }, /^dryRun: .*no dry run/],
+    ["POST /graphql?dryRun=true", { query: "{ __typename }" }, /^dryRun: .*no dry run/],
+  ];
+  for (const [line, body, detail] of cases) {
+    const { status, json } = await ask(line, { body });
+    assert.ok(status === 400 || status === 415, line);
+    assert.match(`${json["detail"]}`, detail, line);
+  }
+  assert.equal((await ask("GET /job/a")).json["state"], "pending");
+});
+
+Deno.test("a submission stays accepted, with a warning beside its others", async () => {
+  const { ask } = setup();
+  const cases: [string, string, unknown][] = [
+    ["/job", "delay", JOB],
+    ["/jobs", "queue", [{ ...JOB, queue: "secret" }, JOB]],
+    ["/jobs/batch", "name", { submissions: [{ job: JOB }] }],
+    ["/flow", "onFailure", { jobs: [{ job: JOB }] }],
+    ["/schedule", "timezone", { every: "1h", job: JOB }],
+  ];
+  for (const [path, field, body] of cases) {
+    const { status, json } = await ask(`POST ${path}?${field}=secret`, { body });
+    assert.ok(status < 300, path);
+    assert.deepEqual(json["warnings"], [
+      `${field} belongs in the JSON body, not in the query, so it was ignored`,
+    ]);
+  }
+  const body = '{"name":"mail","timeout":30,"payload":{"warnings":[12.50]}}';
+  const { text, json, headers } = await ask("POST /job?dryRun=true", { body });
+  assert.match(`${json["warnings"]}`, /^timeout.*,dryRun .*no dry run, so it was ignored$/);
+  assert.ok(text.includes('{"warnings":[12.50]}') && headers.has("location"), text);
+});
+
+Deno.test("a note in the query doesn't prevent a pause", async () => {
+  const { ask } = setup();
+  await ask("PUT /schedule/s", { body: { every: "1h", job: JOB } });
+  const { json } = await ask("POST /schedule/s/pause?note=incident");
+  assert.equal(json["state"], "paused");
+  assert.match(`${json["warnings"]}`, /^note belongs in the JSON body/);
+});
+
+Deno.test("a query that repeats the body, or is about something else, changes nothing", async () => {
+  const { ask } = setup();
+  const job = { ...JOB, id: "a", priority: 2, tags: ["x", "y"], retry: { attempts: 2 } };
+  const cases: [string, unknown][] = [
+    ["POST /job?name=mail&priority=2&tags=y,x&retry.attempts=2&utm_source=cron", job],
+    ['POST /job?payload={"a": 1}', { ...JOB, payload: { a: 1 } }],
+    ["DELETE /job/a?dryRun=0&reason=late", "not JSON"],
+    ["POST /jobs?name=mail", [JOB, JOB]],
+    ["POST /jobs/cancel?dryRun=True&ids=c&ids=b", { dryRun: true, ids: ["b", "c"] }],
+    ["POST /jobs/cancel?dryRun=false&tag=&constructor=1", { queue: "none" }],
+  ];
+  for (const [line, body] of cases) {
+    const { status, text, headers } = await ask(line.replace(": ", ":%20"), { body });
+    assert.ok(status < 300 && !headers.has("warning") && !text.includes("warnings"), line + text);
+  }
+});
