@@ -4,6 +4,7 @@
  */
 import { isWorkbook, TextError, TextReader } from "../runtime/files/text.ts";
 import { readTextFileSync } from "../runtime/files/text_file_driver.ts";
+import { withoutResends } from "../runtime/http/resends_driver.ts";
 import { waitMs } from "../sdk/typescript/client/requester.ts";
 import type { FileInput, TextPiece } from "../services/import/file_input.ts";
 import type { FolderFile, World } from "./world.ts";
@@ -112,7 +113,7 @@ export const PROCESS_WORLD: World = {
   interrupted,
   // Files of variables that Windows saved leave a `\r` at the end.
   env: (name) => Deno.env.get(name)?.trim(),
-  fetch,
+  fetch: withoutResends(fetch, () => true),
   readText,
   openFile,
   filesIn,

@@ -9,6 +9,8 @@
  * @module
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
+import { preventResends } from "../../runtime/http/resends_driver.ts";
+import { AsyncStorage } from "../../handler/attempt/async_storage.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import type { RetryWithClasses, Unwind } from "../../handler/define.ts";
 import type { ModuleHandler } from "../catalog/catalog.ts";
@@ -36,12 +38,20 @@ export interface InlineModule {
 /** Imported code by the names of its handlers. */
 export type InlineModules = ReadonlyMap<string, InlineModule>;
 
+/** True in the code of an at-most-once attempt. */
+const atMostOnce = new AsyncStorage<true>();
+let areResendsPrevented = false;
+
 /** Imports the code of `handlers`; unchanged code stays as in `before`; `failed` gets those that cannot be imported. */
 export async function importInline(
   handlers: readonly ModuleHandler[],
   before: InlineModules,
   failed: (handler: ModuleHandler, error: unknown) => void,
 ): Promise<InlineModules> {
+  if (handlers.length > 0 && !areResendsPrevented) {
+    areResendsPrevented = true;
+    preventResends(() => atMostOnce.getStore() === true);
+  }
   const modules = new Map<string, InlineModule>();
   const changed = handlers.filter(({ info, code }) => before.get(info.name)?.code !== code);
   for (const file of latest.keys()) {
@@ -64,7 +74,7 @@ export async function importInline(
           unwind,
           retry,
           file: { ...exported, url },
-          run: checkedRun(definition),
+          run: notingDelivery(checkedRun(definition)),
         });
       } catch (error) {
         failed(handler, error);
@@ -72,6 +82,10 @@ export async function importInline(
     }
   }
   return modules;
+}
+
+function notingDelivery(run: InlineRun): InlineRun {
+  return (...call) => call[3]?.isAtMostOnce ? atMostOnce.run(true, run, ...call) : run(...call);
 }
 
 interface Definition {

@@ -7,6 +7,7 @@
  * @module
  */
 import { fixCompat } from "../../runtime/compat_driver.ts";
+import { preventResends } from "../../runtime/http/resends_driver.ts";
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { Map } from "../../handler/attempt/primordials.ts";
@@ -101,6 +102,7 @@ async function start(
     text: (text) => hooks.running && !isBusy() ? hooks.print(text) : runner.printed(text),
   });
   lockDown();
+  preventResends(() => runner.isExclusive);
   softenEnvironment(variables);
   fixCompat(message.compat);
   addEventListener("unhandledrejection", (event) => {

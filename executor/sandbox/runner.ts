@@ -131,6 +131,11 @@ export class Runner {
     return this.#begun;
   }
 
+  /** Its attempt has the sandbox to itself, as every at-most-once attempt does. */
+  get isExclusive(): boolean {
+    return this.#only()?.order.exclusive === true;
+  }
+
   /** Carries out `commands` in order. */
   push(commands: readonly SandboxCommand[]): void {
     for (let at = 0; at < commands.length; at++) this.#execute(commands[at] as SandboxCommand);
