@@ -1,14 +1,14 @@
 /**
- * Compat: reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 or 0.4.0 where those conflict with later ones.
+ * Compat: reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.5.0 where those conflict with later ones.
  *
  * Its cases are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an option instead.
  * @module
  */
 export const COMPAT_VARIABLE = "ORRERY_COMPAT";
-export type CompatVersion = "0.3" | "0.4";
+export type CompatVersion = "0.3" | "0.4" | "0.5";
 
-/** Those after 0.4 change nothing. */
-const VERSION = /^v?(0\.[3-6])(\.\d+)?$/;
+/** Those after 0.5 change nothing. */
+const VERSION = /^v?(0\.[3-7])(\.\d+)?$/;
 
 interface Runtime {
   readonly process?: { readonly env: Readonly<Record<string, string | undefined>> };
@@ -32,7 +32,9 @@ export function readCompat(value = fixed ?? variable()): string {
 
 export function compatProblem(value = ""): string | undefined {
   if (value.trim() === "" || VERSION.test(value.trim())) return undefined;
-  return `${COMPAT_VARIABLE} is ${JSON.stringify(value)}: set it to 0.3 or 0.4, or remove it`;
+  return `${COMPAT_VARIABLE} is ${
+    JSON.stringify(value)
+  }: set it to 0.3 or 0.4 or 0.5, or remove it`;
 }
 
 /** Tells whether the setting is `version` or an earlier one. */

@@ -7,6 +7,12 @@ Deno.test("ORRERY_COMPAT takes a version as people write it, and 0.3 includes 0.
     assert.deepEqual(meaning(value), [false, true]);
   }
   for (const value of ["", " ", "0.5", "0.6.0"]) assert.deepEqual(meaning(value), [false, false]);
+  assert.deepEqual(["0.4", "0.5", "0.6", "0.7.0"].map((value) => behavesAs("0.5", value)), [
+    true,
+    true,
+    false,
+    false,
+  ]);
   assert.deepEqual(meaning("0.3"), [true, true]);
   for (const value of ["4", "0,4", "0.40", "0.2", "true", '"0.4"']) {
     assert.throws(() => readCompat(value), /ORRERY_COMPAT is .*: set it to 0.3 or 0.4/);

@@ -80,6 +80,7 @@ export const UPGRADE_PROGRAMS: readonly Program[] = [
     tests: "the Python library of earlier releases",
   },
   { name: "go", tests: "the Go library of earlier releases" },
+  { name: "nginx", package: "nginx", tests: "programs of 0.5.0 behind a proxy" },
 ];
 
 /** Those of `deno task test:cluster`. */

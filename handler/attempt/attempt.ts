@@ -35,6 +35,7 @@ import { type CheckpointHost, Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
 import type { StepScope } from "../steps/scope.ts";
 import type { Backoff, StepHost } from "../steps/parts.ts";
+import { notRunAgain } from "../steps/step_errors.ts";
 import { Steps } from "../steps/steps.ts";
 import { wrapCombinators } from "../guesses/combinators.ts";
 import { SUBMISSION_AFTER_CHECKPOINT } from "../guesses/warnings.ts";
@@ -357,9 +358,9 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#currentSteps?.completed(scope);
   }
 
-  /** Never for a strict handler, which neither release had. */
+  /** No release before 0.5.0 had strict handlers. */
   behavesAs(version: CompatVersion): boolean {
-    return !this.#parts.strict && behavesAs(version);
+    return (version === "0.5" || !this.#parts.strict) && behavesAs(version);
   }
 
   /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
@@ -420,7 +421,7 @@ export class Attempt implements StepHost, CheckpointHost {
     const { steps } = this;
     steps.unwinding.end();
     // (handler.AT1)
-    const running = this.#fate === undefined ? steps.settled("undoable") : steps.finish(undefined);
+    const running = this.#fate === undefined ? steps.finishUndoable() : steps.finish(undefined);
     if (running === undefined) return this.#complete(value, encode);
     steps.deliveries.isClosed = true;
     return running.then(() => this.#isHeld ? never() : this.#complete(value, encode));
@@ -481,8 +482,9 @@ export class Attempt implements StepHost, CheckpointHost {
     if (decision === undefined || outcome.kind !== "error" && outcome.kind !== "interrupted") {
       return outcome;
     }
-    const { rerun, mayRetry, note } = decision;
+    const { rerun, mayRetry, note, staying } = decision;
     if (note !== undefined) this.#write(note);
+    if (staying !== undefined && outcome.kind === "error") this.#write(notRunAgain(staying));
     if (rerun.length > 0) outcome = { ...outcome, rerun };
     if (!mayRetry && outcome.kind === "error" && outcome.retryable) {
       const message = cut(

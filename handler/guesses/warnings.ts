@@ -95,3 +95,9 @@ export const SUBMISSION_NOT_KEPT =
 export const SUBMISSION_AFTER_CHECKPOINT =
   "the attempt ends with a ctx.submit after its last checkpoint, and a submitted job is lost if " +
   "that checkpoint skips the call. If it does, submit first, and then store the checkpoint";
+
+export function patchBehindCheckpoint(id: string): string {
+  return `ctx.patched(${JSON.stringify(id)}) is false only because the job resumed at a ` +
+    "checkpoint, which has skipped stored steps. It may never have passed this place. Call " +
+    "ctx.patched before you read the checkpoint";
+}

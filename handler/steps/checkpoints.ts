@@ -105,6 +105,11 @@ export class Checkpoints {
       this.#parts.host.steps.deliveries.isReplayBefore(this.#note?.position ?? 0);
   }
 
+  /** The length of the history when the job's checkpoint was written; infinite if that is unknown. */
+  get position(): number {
+    return this.#note?.position ?? Infinity;
+  }
+
   /** Tells whether the next attempt may skip a call of `ctx.submit` that is stored nowhere. */
   get mayLoseSubmission(): boolean {
     const hasMoved = this.#written !== this.#start && !this.#isFinal && !this.#isUnstored;

@@ -6,6 +6,7 @@
  * @module
  */
 import { Error, JSON, Promise } from "../attempt/primordials.ts";
+import { behavesAs } from "../../runtime/compat_driver.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { Unwind } from "../define.ts";
 import { never } from "../waits/watched.ts";
@@ -36,7 +37,7 @@ export class Unwinding {
   /** The handler has returned or thrown. */
   hasEnded = false;
   #isOver = false;
-  readonly #when: Unwind;
+  readonly #when: Unwind | undefined;
   readonly #nextTurn: (run: () => void) => void;
   #forHandler: Waiting | undefined;
   #forAttempt: Waiting | undefined;
@@ -44,7 +45,7 @@ export class Unwinding {
   #rejectionsLeft = JOURNAL_LINES_MAX;
 
   constructor(when: Unwind | undefined, nextTurn: (run: () => void) => void) {
-    this.#when = when ?? "end";
+    this.#when = when;
     this.#nextTurn = nextTurn;
   }
 
@@ -64,7 +65,8 @@ export class Unwinding {
 
   /** Settles like `goesOn`, unless the handler ends first. */
   unlessEnded<Value>(step: string, goesOn: Promise<Value> = never()): Promise<Value> {
-    if (this.#when === "never") return this.hasEnded ? never() : goesOn;
+    const isOff = this.#when === undefined ? behavesAs("0.5") : this.#when === "never";
+    if (isOff) return this.hasEnded ? never() : goesOn;
     const message = `the step ${JSON.stringify(step)} can't run, because its handler has ended`;
     return this.#raced(goesOn, this.#forHandler ??= new Set(), { message, isDue: this.hasEnded });
   }
@@ -106,6 +108,9 @@ export function comesFromEnd(reason: unknown): boolean {
   return isOverlooking && [...errorsIn(reason)].some((error) => error instanceof AttemptEndedError);
 }
 
+/** An event that only our wrapper of `process.emit` answers. Packages such as signal-exit remove that wrapper. */
+const PROBE = "orrery:probe";
+
 interface Realm {
   readonly Deno?: unknown;
   readonly process?: { emit(event: string, ...details: unknown[]): unknown };
@@ -113,19 +118,22 @@ interface Realm {
 
 /**
  * The application's own listener, or a test runner's, may end the process, so it must not hear of them (handler.EH1).
- * In Deno that holds for the listeners of `process`; global ones ask {@link comesFromEnd}.
+ * In Deno that holds for the listeners of `process`; global ones ask {@link comesFromEnd}. Bun calls
+ * its listeners directly, so there they do hear.
  */
 function overlookUnhandled(): void {
-  if (isOverlooking) return;
+  const wasOverlooking = isOverlooking;
   isOverlooking = true;
   const { Deno, process } = globalThis as Realm;
   if (Deno !== undefined) {
+    if (wasOverlooking) return;
     globalThis.addEventListener("unhandledrejection", (event) => {
       if (comesFromEnd(event.reason)) event.preventDefault();
     });
-  } else if (process !== undefined) {
+  } else if (process !== undefined && process.emit(PROBE, AttemptEndedError) !== PROBE) {
     const { emit } = process;
     process.emit = function (event, ...details) {
+      if (event === PROBE && details[0] === AttemptEndedError) return PROBE;
       const isOurs = event === "unhandledRejection" && comesFromEnd(details[0]);
       return isOurs || emit.call(this, event, ...details);
     };

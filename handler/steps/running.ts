@@ -15,6 +15,8 @@ import type { StepScope } from "./scope.ts";
 const AFTER_FAILURE_MS = 600_000;
 /** The part of the time until its timeout for which a job waits: a timeout would replace the handler's error. */
 const PART_OF_TIME_LEFT = 0.9;
+/** After this wait for a step the job's log names it, ms. */
+const NOTICE_MS = 3_000;
 
 interface Terms {
   readonly hasUndo: boolean;
@@ -49,6 +51,7 @@ export class RunningSteps {
   readonly #timers = new Set<() => void>();
   #neighbours: Neighbours | undefined;
   #failures = 0;
+  #hasHandlerEnded = false;
 
   constructor(parts: RunningParts) {
     const { signal } = this.#parts = parts;
@@ -90,6 +93,37 @@ export class RunningSteps {
     return ended.then(() => this.#late.size > 0 ? this.settled(which) : undefined);
   }
 
+  /** The result of this try is durable. */
+  noteStored({ name, outer }: StepScope): void {
+    if (!this.#hasHandlerEnded || outer !== undefined) return;
+    this.#parts.log(
+      `the step ${JSON.stringify(name)} was stored after its handler had ended. If the handler's ` +
+        "clean-up has disturbed it, its result may be wrong: let all steps end before you clean up",
+    );
+  }
+
+  /** Like `settled`, for a handler that has ended and leaves the steps without an undo behind. */
+  finishUndoable(): Promise<unknown> | undefined {
+    this.#noteWait([]);
+    return this.settled("undoable");
+  }
+
+  /** The handler has ended, and its attempt waits for `wanted` and for the steps with an undo. */
+  #noteWait(wanted: readonly Running[]): void {
+    this.#hasHandlerEnded = true;
+    const awaited = () => this.#running.filter((one) => one.hasUndo || wanted.includes(one));
+    if (awaited().length === 0) return;
+    this.#timers.add(this.#parts.after(NOTICE_MS, () => {
+      for (const { scope } of awaited()) {
+        this.#parts.log(
+          `the handler has ended, but its attempt still waits for the step ${
+            JSON.stringify(scope.name)
+          }. If that step can wait for ever, give it a timeout`,
+        );
+      }
+    }));
+  }
+
   /**
    * Like `settled`, for a handler that has thrown: a step that lost a race doesn't count. Without a failure beside it,
    * a timer of the handler's own may have given up on it, so it gets only the grace period.
@@ -97,6 +131,7 @@ export class RunningSteps {
   finish({ isRethrown }: { readonly isRethrown: boolean }): Promise<unknown> | undefined {
     const { log, graceMs, timeLeftMs } = this.#parts;
     const wanted = this.#running.filter((one) => !one.hasUndo && !one.listeners.hasLostRace);
+    this.#noteWait(wanted);
     if (wanted.length === 0) return this.settled("undoable");
     const isPatient = isRethrown || wanted.some((one) => one.failuresBefore < this.#failures);
     const ended = Promise.all(wanted.map(({ ended }) => ended));

@@ -66,6 +66,8 @@ export interface RerunDecision {
   readonly mayRetry: boolean;
   /** A line for the job's log. */
   readonly note: string | undefined;
+  /** The last failed step that no retry runs again, if the handler has thrown an error of its own. */
+  readonly staying?: string | undefined;
 }
 
 /** Getters may make up ever new causes. */
@@ -183,7 +185,9 @@ export class StepErrors {
     }
     const mayRetry = unsafe === undefined && !escaped.some(({ step }) => step.isSpent);
     const besideOthers = mayRetry ? escaped.find(({ inBranch }) => inBranch) : undefined;
+    const staying = this.#tracked.findLast((one) => !one.isSuperseded && !rerun.includes(one));
     return {
+      staying: escaped.length === 0 ? staying?.step.use[0] : undefined,
       rerun: [
         ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
         ...new Set(rerun.flatMap(({ sleeps }) => sleeps)),
@@ -221,6 +225,11 @@ export function errorsIn(thrown: unknown): ReadonlySet<unknown> {
     errors.add(read(error, "cause") ?? thrown);
   }
   return errors;
+}
+
+export function notRunAgain(step: string): string {
+  return `a retry doesn't run the failed step ${JSON.stringify(step)} again, because the handler ` +
+    "went on after its error. To run it again, use orrery retry with --from-step";
 }
 
 function unsafeNote(one: Tracked): string {

@@ -174,9 +174,15 @@ export class Steps {
     return this.#running?.settled(which);
   }
 
+  /** See {@link RunningSteps.finishUndoable}. */
+  finishUndoable(): Promise<unknown> | undefined {
+    return this.#running?.finishUndoable();
+  }
+
   /** It has thrown `thrown`. Resolves when the steps that are running are stored. Undefined: there are none. */
   finish(thrown: unknown): Promise<unknown> | undefined {
     this.#errors?.close();
+    if (this.#running && this.#parts.host.behavesAs("0.5")) return this.finishUndoable();
     const isRethrown = this.#errors?.isRethrown(thrown) === true;
     // Their last errors are noted when they are delivered.
     return this.#running?.finish({ isRethrown })?.then(() => this.deliveries.delivered());
@@ -444,9 +450,10 @@ export class Steps {
     const ended = running.add(scope, {
       listeners,
       hasUndo: undo !== undefined,
-      storeTimeout: retry && countsTimeout(retry) && !host.behavesAs("0.4")
-        ? (error, stored) => this.writer.storeFailure(scope, error, { retry, failures, stored })
-        : undefined,
+      storeTimeout:
+        retry && (countsTimeout(retry) || host.behavesAs("0.5")) && !host.behavesAs("0.4")
+          ? (error, stored) => this.writer.storeFailure(scope, error, { retry, failures, stored })
+          : undefined,
     });
     let working: Promise<string>;
     let result: string | undefined;
@@ -466,7 +473,9 @@ export class Steps {
       result = await (timeoutMs === undefined
         ? work()
         : scope.within({ ms: timeoutMs, after: host.after, onTimeout }, work));
-      await this.writer.store(scope, result, { stored: ended });
+      await this.writer.store(scope, result, {
+        stored: () => (running.noteStored(scope), ended()),
+      });
       return { result };
     } catch (error) {
       const { name, turn, tries, outer } = scope;

@@ -161,6 +161,9 @@ func (a *attempt) settle(err error, isPostponed, continues bool) {
 	isUnsuccessful := err != nil && !continues || a.fate() != nil
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if len(a.running) > 0 {
+		defer a.noteLongWait(isUnsuccessful && !a.behavesAs("0.5"))()
+	}
 	if isUnsuccessful {
 		a.finishSteps()
 	} else {

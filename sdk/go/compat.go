@@ -11,14 +11,14 @@ import (
 // are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an option instead.
 type compat string
 
-// compatVersion also takes those after 0.4, which change nothing.
-var compatVersion = regexp.MustCompile(`^(?:v?(0\.[3-6])(?:\.\d+)?)?$`)
+// compatVersion also takes those after 0.5, which change nothing.
+var compatVersion = regexp.MustCompile(`^(?:v?(0\.[3-7])(?:\.\d+)?)?$`)
 
 func readCompat() (compat, error) {
 	value := strings.TrimSpace(os.Getenv("ORRERY_COMPAT"))
 	found := compatVersion.FindStringSubmatch(value)
 	if found == nil {
-		return "", fmt.Errorf("orrery: ORRERY_COMPAT is %q: set it to 0.3 or 0.4, or remove it", value)
+		return "", fmt.Errorf("orrery: ORRERY_COMPAT is %q: set it to 0.3 or 0.4 or 0.5, or remove it", value)
 	}
 	return compat(found[1]), nil
 }
@@ -26,9 +26,9 @@ func readCompat() (compat, error) {
 // behavesAs tells whether the setting is this version or an earlier one.
 func (c compat) behavesAs(version compat) bool { return c != "" && c <= version }
 
-// behavesAs is false for a strict handler, which neither release had.
+// behavesAs leaves strict handlers out of the releases before 0.5.0, which had none.
 func (a *attempt) behavesAs(version compat) bool {
-	return !a.isStrict && a.worker.compat.behavesAs(version)
+	return (version == "0.5" || !a.isStrict) && a.worker.compat.behavesAs(version)
 }
 
 // compatHint is the last sentence of a warning, unless the setting would change nothing.

@@ -118,3 +118,8 @@ func submissionAfterResuming(job string) string {
 	return fmt.Sprintf("SubmitOnCompletion of %q was also called before the checkpoint at which the job resumed, "+
 		"and only its arguments tell whether that is the same job. Give it a Key", job)
 }
+
+func patchBehindCheckpoint(id string) string {
+	return fmt.Sprintf("Patched(%q) is false only because the job resumed at a checkpoint, which has skipped stored "+
+		"steps. It may never have passed this place. Call Patched before you read the checkpoint", id)
+}

@@ -58,13 +58,16 @@ func (a *attempt) patched(id string, from caller) (bool, error) {
 			"because a checkpoint may skip steps. Call it before LastCheckpoint", id))
 	}
 	h.patches[id] = p
-	if !p.isSet && (p.isVoidedNow || !a.hasProgressAhead(p)) {
+	if !p.isSet && (p.isVoidedNow || !a.hasProgressAhead(p, 0)) {
 		if err := a.storePatch(id, true); err != nil {
 			return false, err
 		}
 		if !p.isVoidedNow {
 			a.logBegunSteps(a.onlyFailedSteps(), fmt.Sprintf("before Patched(%q) became true for this job", id))
 		}
+	}
+	if !p.isSet && a.hasResumed() && !a.hasProgressAhead(p, *cmp.Or(a.checkpoint.startNote.Position, pointer(positionOfOpen))) {
+		a.warn(patchBehindCheckpoint(id))
 	}
 	p.isAsked = true
 	return p.isSet, nil
@@ -85,20 +88,20 @@ func (a *attempt) storePatch(id string, isSet bool) error {
 }
 
 // hasProgressAhead tells whether earlier attempts have stored anything beyond the place where the handler is.
-// The caller holds a.mu, like those of the functions below.
-func (a *attempt) hasProgressAhead(p *patch) bool {
+// Steps and waits before the position from don't count. The caller holds a.mu, like those of the functions below.
+func (a *attempt) hasProgressAhead(p *patch, from int) bool {
 	h, c := a.steps, &a.checkpoint
 	isCursorAhead := func(cursor storedCursor) bool { return h.isAhead(stepKey{cursor.Name, cursor.Turn}) }
 	isInnerAhead := func(step storedStep) bool {
 		return step.Nested && !step.Again && step.position >= a.replayed && !a.hasRunOuterStep && h.isAhead(step.key())
 	}
-	return a.hasEntryAhead(p) ||
+	return a.hasEntryAhead(p, from) ||
 		a.Waits != nil && slices.ContainsFunc(a.Waits.Cursors, isCursorAhead) ||
 		slices.ContainsFunc(a.Steps, isInnerAhead) ||
 		c.start != "null" && !c.isUsed && a.replayed <= *cmp.Or(c.startNote.Position, new(int))
 }
 
-func (a *attempt) hasEntryAhead(p *patch) bool {
+func (a *attempt) hasEntryAhead(p *patch, from int) bool {
 	entries, lastGiven := a.openGuard().entries, int(a.delivered.Load())-1
 	isPassedOver := map[string]bool{} // by key: a checkpoint has skipped the item, or it comes later this time
 	for _, e := range entries {
@@ -109,7 +112,7 @@ func (a *attempt) hasEntryAhead(p *patch) bool {
 	return slices.ContainsFunc(entries, func(e *entry) bool {
 		followsVoid := p.try > 0 && !e.isReached && e.position > p.position && !a.isAccepted(e.use)
 		isElsewhere := isPassedOver[e.key] && (a.hasResumed() || a.stepErrors.items.hasOtherKey(e.use))
-		return (e.isMissing() || followsVoid) && !isElsewhere
+		return (e.isMissing() || followsVoid) && !isElsewhere && e.position >= from
 	})
 }
 

@@ -394,6 +394,7 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	defer a.mu.Unlock()
 	a.steps.usesOf(step.name).running = false
 	if isStored {
+		a.logIfStoredLate(step)
 		a.stepErrors.noteCompletion(step)
 		a.openKeptSubmissions().noteStored(step.submissions)
 		if step.from.onHandler && !step.from.inStep {

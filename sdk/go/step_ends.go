@@ -12,6 +12,9 @@ import (
 // finishingMax stands in for a job's missing timeout: a step may be waiting for what the failed one should have made.
 const finishingMax = 10 * time.Minute
 
+// noticeAfter is how long an attempt waits for a step before the job's log names it.
+const noticeAfter = 3 * time.Second
+
 // noteFailure is called when a step or a child has failed.
 func (a *attempt) noteFailure() {
 	for _, step := range a.running {
@@ -23,7 +26,7 @@ func (a *attempt) noteFailure() {
 // child is to blame for that, the handler may have given up on a step that hangs, and so the steps have only the
 // grace period.
 func (a *attempt) finishSteps() {
-	if cause := a.stopCause(); cause == ErrSuspended || cause == ErrAttemptEnded {
+	if cause := a.stopCause(); cause == ErrSuspended || cause == ErrAttemptEnded || a.behavesAs("0.5") {
 		a.awaitUndoableSteps()
 		return
 	}
@@ -64,6 +67,27 @@ func (a *attempt) awaitSteps(matters func(*runningStep) bool, limit time.Time) {
 	}
 	for isDue() {
 		a.awaitChange(nil, limit)
+	}
+}
+
+// noteLongWait names the steps for which the attempt still waits after some seconds, unless stop is called first.
+func (a *attempt) noteLongWait(waitsForAll bool) (stop func() bool) {
+	return time.AfterFunc(noticeAfter, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		for _, step := range a.running {
+			if step.isWorking && (waitsForAll || step.undo != nil) {
+				a.worker.queueLogLine(a, fmt.Sprintf("the handler has ended, but its attempt still waits for %v. "+
+					"If that step can wait for ever, give it a timeout", step.use()))
+			}
+		}
+	}).Stop
+}
+
+func (a *attempt) logIfStoredLate(step *runningStep) {
+	if a.returned && !step.from.inStep {
+		a.worker.queueLogLine(a, fmt.Sprintf("%v was stored after its handler had ended. If the handler's clean-up "+
+			"has disturbed it, its result may be wrong: let all steps end before you clean up", step.use()))
 	}
 }
 

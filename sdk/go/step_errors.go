@@ -250,6 +250,10 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	} else if d.warning != "" {
 		a.warn(d.warning)
 	}
+	if end.Kind == "failed" && len(escaped) == 0 && d.lastStaying != nil {
+		a.worker.queueLogLine(a, fmt.Sprintf("a retry doesn't run the failed step %q again, because the handler went on "+
+			"after its error. To run it again, use orrery retry with --from-step", d.lastStaying.name))
+	}
 	if end.Kind == "failed" && d.mayHaveUndone {
 		end.Error.Message += " (not retried: see the job's log)"
 	}
@@ -261,6 +265,7 @@ type rerunDecision struct {
 	rerun         []stepTry // only stored ones: the others run again anyway
 	sleeps        []any
 	staying       []*failedStep
+	lastStaying   *failedStep // that no later use of its name has replaced
 	forbidsRetry  bool
 	mayHaveUndone bool
 	whyNoRetry    string
@@ -316,6 +321,9 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bo
 		}
 		if stays {
 			d.staying = append(d.staying, f)
+			if !f.superseded {
+				d.lastStaying = f
+			}
 		} else if f.isStored {
 			d.rerun = append(d.rerun, stepTry{f.key(), f.try})
 			d.sleeps = append(d.sleeps, f.sleeps...)

@@ -24,7 +24,7 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 	if step.undo != nil {
 		defer a.warnAtStop(ctx, step)()
 	}
-	if step.retry != nil && step.retry.countsTimeout() && !a.behavesAs("0.4") {
+	if step.retry != nil && (step.retry.countsTimeout() || a.behavesAs("0.5")) && !a.behavesAs("0.4") {
 		defer a.countAtTimeout(step)()
 	}
 	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)

@@ -46,5 +46,6 @@ nodeSuite("steps side by side", { handlers: ["side_by_side"] }, {
     await bundleForNode("tests/node/parallel_steps_worker.ts", program);
     await using _ = new Deno.Command("node", { args: [program, context.node().url] }).spawn();
     await runSideBySide(context, "remote");
+    await context.client.complete([await context.client.submit({ name: "restoring" })]);
   },
 });

@@ -1,7 +1,27 @@
 /** The worker of parallel_steps_test.ts. Like many applications, it exits at an unhandled rejection. */
 import process from "node:process";
-import { createWorker } from "../../sdk/typescript/worker.ts";
+import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 import handler from "../handlers/side_by_side.ts";
 
 process.on("unhandledRejection", () => process.exit(1));
-await createWorker({ url: process.argv[2]!, handlers: [{ ...handler, name: "remote" }] }).start();
+const { emit } = process;
+/** Its branch is rejected unhandled. A step puts the original `emit` back, as signal-exit does. */
+const restoring = defineJob({
+  name: "restoring",
+  retry: { attempts: 4, base: 1 },
+  async run(ctx) {
+    const branch = (async () => {
+      await ctx.step("run", () => new Promise((done) => setTimeout(done, 20)), {
+        key: ctx.attempt,
+      });
+      await ctx.step("upload", () => {});
+    })();
+    await ctx.step("check", () => {
+      process.emit = emit;
+      if (!ctx.isLastAttempt) throw new Error("not yet");
+    });
+    await branch;
+  },
+});
+const handlers = [{ ...handler, name: "remote" }, restoring];
+await createWorker({ url: process.argv[2]!, handlers }).start();

@@ -86,7 +86,10 @@ class Service implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const server of this.#servers) server.close().closeAllConnections?.();
+    for (const server of this.#servers) {
+      server.closeAllConnections?.();
+      server.close();
+    }
   }
 }
 

@@ -108,6 +108,31 @@ export const COMPAT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(await saidUpTo(worker, id, "end"), ["charge", "end"]);
   },
 
+  async "the log tells when patched is false only for a checkpoint"(scene) {
+    await scene.worker();
+    const patched = after({ op: "patched", name: "v2" });
+    const resumes = [CONTEXT, fresh(step("load")), fresh(CHECKPOINT)];
+    for (const hasPassed of [false, true]) {
+      const rest = hasPassed ? [step("send"), FAIL_FIRST] : [FAIL_FIRST];
+      const id = await scene.script([...resumes, patched, ...rest]);
+      assert.equal(((await scene.ends(id)).result as unknown[])[1], false);
+      assert.equal(/"v2"\) is false only because/.test(`${await scene.log(id)}`), !hasPassed);
+    }
+  },
+
+  async "the log tells how to run a failed step again that no retry will"(scene) {
+    await scene.worker();
+    for (const end of [FAIL, step("mail", FAIL)]) {
+      const actions = [caught(step("pay", FAIL)), step("record"), end];
+      const id = await scene.submit("strict", { do: actions }, { retry: { attempts: 1 } });
+      await scene.ends(id, "failed");
+      assert.equal(
+        /failed step "pay" again.*--from-step/.test(`${await scene.log(id)}`),
+        end === FAIL,
+      );
+    }
+  },
+
   async "a worker doesn't start with a wrong ORRERY_COMPAT"(scene) {
     const worker = scene.launch({ compat: "yes" });
     assert.notEqual(await worker.exit(), 0);

@@ -46,7 +46,7 @@ Deno.test("the Go library", ignoredWithout("go"), async (test) => {
       await run(["go", ...tool, "./..."], { cwd: GO });
     });
   }
-  for (const folder of ["examples/go", "tests/surface/go"]) {
+  for (const folder of ["examples/go", "tests/surface/go", "tests/upgrades/programs_of_0_5"]) {
     await test.step(`go vet of ${folder}`, async () => {
       await run(["go", "vet", "./..."], { cwd: `${GO}/../../${folder}` });
     });

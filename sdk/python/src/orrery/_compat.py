@@ -1,4 +1,4 @@
-"""Reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 or 0.4.0.
+"""Reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.5.0.
 
 Its cases are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an
 option instead.
@@ -8,10 +8,10 @@ import os
 import re
 from typing import Literal
 
-Version = Literal["0.3", "0.4"]
+Version = Literal["0.3", "0.4", "0.5"]
 
-_VERSION = re.compile(r"v?(0\.[3-6])(\.\d+)?")
-"""Those after 0.4 change nothing."""
+_VERSION = re.compile(r"v?(0\.[3-7])(\.\d+)?")
+"""Those after 0.5 change nothing."""
 
 
 def read_compat() -> str | None:
@@ -20,7 +20,7 @@ def read_compat() -> str | None:
         return None
     if found := _VERSION.fullmatch(value):
         return found[1]
-    raise ValueError(f'ORRERY_COMPAT is "{value}": set it to 0.3 or 0.4, or remove it')
+    raise ValueError(f'ORRERY_COMPAT is "{value}": set it to 0.3 or 0.4 or 0.5, or remove it')
 
 
 def behaves_as(version: Version) -> bool:

@@ -249,8 +249,8 @@ class Attempt:
         return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
 
     def behaves_as(self, version: Version) -> bool:
-        """By `ORRERY_COMPAT`. Never for a strict handler, which neither release had."""
-        return not self.is_strict and behaves_as(version)
+        """By `ORRERY_COMPAT`. No release before 0.5.0 had strict handlers."""
+        return (version == "0.5" or not self.is_strict) and behaves_as(version)
 
     def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
         """Whether the stored waits have this position, and the handler has not yet got there."""
@@ -376,7 +376,8 @@ class Attempt:
             if self.stop_report is None and self.leaving is None:
                 self._judge(None, report)
                 own = () if (step := current_step.get()) is None else [*step.outwards()]
-                if self._steps and any(one not in own for one in self._steps.unfinished):
+                others = self._steps and any(one not in own for one in self._steps.unfinished)
+                if others and not self.behaves_as("0.5"):
                     self.is_over = self.is_postponed = True
                     self.leave(report)
                     self._limit_wait(lambda: self.stop(report))
@@ -653,9 +654,11 @@ class Attempt:
                 self._judge(None, report)  # It was bound to fail, whatever its handler did.
             if self._steps is None or kind in ("completed", "continued", "stale"):
                 return self._end_now(report)
-            running, takes_all = self._steps.unfinished, self.is_mismatched or not self.stop_report
+            running = self._steps.unfinished
+            takes_all = self.is_mismatched or not (self.stop_report or self.behaves_as("0.5"))
             awaited = [step for step in running if step.undo or takes_all]
-            if awaited and not (self.stop_report or self.is_mismatched):
+            running.note_wait(awaited)
+            if awaited and takes_all and not self.is_mismatched:
                 self._ending = self.leaving or report
                 self._limit_wait(lambda: None)
             running.after(awaited, lambda: self._end_now(report))

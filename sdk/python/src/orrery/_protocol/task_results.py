@@ -35,11 +35,16 @@ def write_task_result(
         reason = why_refused(problem, "the result", "result")
     except Exception as error:
         reason = f"the result's class raised {name_of(error)} when it was built from its JSON"
-    logger.warning("The task %s has completed, but %s", task, reason)
-    unsent = {"$result": None, "$unsent": reason[:_REASON_CHARS_MAX]}
+    unsent = unsent_result(task, reason)
     with contextlib.suppress(Exception):
         return _within_limits(unsent | {"$result": to_data(result, True)}, bytes_max)
     return unsent
+
+
+def unsent_result(task: str, reason: str) -> dict[str, object]:
+    """Logs why the result is missing, and returns what is stored in its place."""
+    logger.warning("The task %s has completed, but %s", task, reason)
+    return {"$result": None, "$unsent": reason[:_REASON_CHARS_MAX]}
 
 
 def read_any_result(data: object, shape: Shape = ANY) -> object:

@@ -11,15 +11,17 @@ from collections.abc import Callable, Container, Mapping, Sequence
 from inspect import Parameter, Signature
 from typing import Any
 
+from .._compat import behaves_as
 from .._errors import UnsendableError
 from .._protocol.task_settings import task_settings
 from .._values.annotations import shape_in, shape_of, signature_of
 from .._values.classes import fields_of
 from .._values.crossing import read, why_refused, write_exactly, write_with_field_notes
 from .._values.models import parts_of
+from .._values.parsing import parse
 from .._values.problems import Problem
 from .._values.shapes import ANY, Entries, Items, Shape
-from .._values.writing import to_data
+from .._values.writing import encode, to_data
 
 logger = logging.getLogger("orrery")
 
@@ -236,7 +238,7 @@ class Arguments:
                     list(value) if name == self._args else value, self._shape(name, value)
                 )
                 self._warn(name, reason)
-                return data, note or "json"
+                return data, note
         raise ArgumentError(f"{self._title}: {reason}") from None
 
     def _warn(self, name: str, reason: str) -> None:
@@ -269,8 +271,11 @@ class Arguments:
 def _unchecked(value: object, shape: Shape) -> tuple[Any, Any]:
     """A class that the annotation names is kept, or this raises. Any other becomes a dict."""
     try:
-        return write_exactly(value, ANY)
+        data, note = write_exactly(value, ANY)
+        return data, note or "json"
     except Problem:
+        if behaves_as("0.5"):
+            return to_data(value), "json"
         if (written := write_with_field_notes(value, shape)) is not None:
             return written
         data = to_data(value)
@@ -279,6 +284,20 @@ def _unchecked(value: object, shape: Shape) -> tuple[Any, Any]:
         shapes = [shape]
         for one in shapes:
             if one.kind in bases:
+                if _keeps_classes(value, shape, data):
+                    return data, None
                 raise
             shapes += (part for part in one.parts if part not in shapes)
-        return data, None
+        return data, "json"
+
+
+def _keeps_classes(value: object, shape: Shape, data: object) -> bool:
+    """Whether it arrives with its classes, although their plain values may become JSON's."""
+
+    def classes_in(whole: object) -> list[type]:
+        kinds = (part.__class__ for _, part in parts_of(whole, enters_classes=True))
+        return [kind for kind in kinds if fields_of(kind) is not None]
+
+    with contextlib.suppress(ValueError):
+        return classes_in(read(parse(encode(data)), shape, "payload")) == classes_in(value)
+    return False

@@ -262,7 +262,8 @@ class GroupResult(list[Any]):
 
 def result_of_delay(job: JobHandle[R]) -> Any:
     """A `TaskHandle`, unless the settings ask for Celery's meanings."""
-    if not isinstance(cast(object, job), JobHandle):  # A test has replaced the client's `submit`.
+    # A test may have replaced the client's `submit`, and a mock with a spec passes `isinstance`.
+    if not issubclass(type(cast(object, job)), JobHandle):
         return job
     return AsyncResult(job) if task_settings.calls == "celery" else TaskHandle(job)
 

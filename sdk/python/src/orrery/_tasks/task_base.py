@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import traceback
 import weakref
+from collections import ChainMap
 from dataclasses import dataclass
 from typing import Any
 
@@ -82,8 +84,9 @@ class BaseEvents(Middleware):
         self._arguments: weakref.WeakKeyDictionary[BaseContext, Any] = weakref.WeakKeyDictionary()
 
     def before_start(self, ctx: BaseContext, args: Any, kwargs: Any) -> None:
-        """Keeps the arguments for the events: the task may destroy what they are made of."""
-        self._arguments[ctx] = args, kwargs
+        """Copies the arguments for the events: the task may change or destroy them."""
+        copies = {name: _copy_of(value) for name, value in kwargs.items()}
+        self._arguments[ctx] = tuple(map(_copy_of, args)), ChainMap(copies, kwargs)
         self._base.before_start(ctx.job_id, args, kwargs)
 
     def on_completed(self, ctx: BaseContext, result: Any) -> None:
@@ -101,10 +104,16 @@ class BaseEvents(Middleware):
 
     def _call(self, ctx: BaseContext) -> tuple[str, Any, Any]:
         args, kwargs = self._arguments.pop(ctx, None) or self._read_again(ctx)
-        return ctx.job_id, args, kwargs
+        return ctx.job_id, args, dict(kwargs)
 
     def _read_again(self, ctx: BaseContext) -> Any:
         """The attempt has failed before the task was called, or its process has died."""
         with contextlib.suppress(Exception):
             return self._task.read_payload(ctx.payload)
         return (), {}
+
+
+def _copy_of(argument: object) -> object:
+    with contextlib.suppress(Exception):  # It may hold a lock or an open file.
+        return copy.deepcopy(argument)
+    return argument

@@ -23,6 +23,8 @@ from .._handler.runners import Runners
 from .._protocol.failure import failure_report
 from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
 from .._protocol.step_starts import begun_report
+from .._protocol.task_results import unsent_result
+from .._values.json_text import to_text
 from .connection import Connection, Endpoint, OnVerdicts
 from .heartbeat import Heartbeat
 from .queue_warnings import QueueWarnings
@@ -414,10 +416,12 @@ class Session:
         self._apply(reports, verdicts, RETRY_SECONDS)
 
     def _batch_failed(self, reports: list[Report], error: Exception) -> None:
-        verdicts = [{"verdict": "retry"}] * len(reports)
+        verdicts: list[Verdict] = [{"verdict": "retry"}] * len(reports)
         if isinstance(error, RefusedError) and error.status == 413:
             self._reports_max = max(1, len(reports) // 2)
-            if len(reports) == 1:
+            if len(reports) == 1 and (smaller := self._without_result(reports[0], error)):
+                verdicts = [{"verdict": "refused", "message": str(error), "instead": smaller}]
+            elif len(reports) == 1:
                 verdicts = [{"verdict": "refused", "message": f"too large: {error}"}]
         elif self._state != "stopped":
             self._warn(error)
@@ -434,6 +438,8 @@ class Session:
                     continue
                 if kind == "stale" or (report.is_end and kind == "ok"):
                     self._forget(report.token, verdict)
+                elif "instead" in verdict and report.token in self._held:
+                    self.report(Report(report.token, verdict["instead"], is_end=True))
                 elif report.is_end:
                     self._replace_refused_end(report, verdict["message"])
                 if report.verdict is not None:
@@ -445,6 +451,15 @@ class Session:
             self._outbox.put_back(again, retry_seconds and time.monotonic() + retry_seconds)
             if len(self._held) + self._concurrency >= HELD_MAX:
                 self._can_poll.notify()
+
+    def _without_result(self, report: Report, refusal: Exception) -> dict[str, Any] | None:
+        """The end of a task whose result a proxy has refused: no result fails a task's job."""
+        attempt, fields = self._held.get(report.token), report.fields
+        if attempt is None or not attempt.handler._is_task or fields["kind"] != "completed":
+            return None
+        reason = f"its result is too large for the way to the node: {refusal}"
+        result = to_text(unsent_result(attempt.handler.name, reason), "the result")
+        return {**fields, "result": result} if len(result) < len(fields["result"]) else None
 
     def _replace_refused_end(self, report: Report, message: str) -> None:
         error = JobError(message, name="ReportRefusedError", retryable=False)

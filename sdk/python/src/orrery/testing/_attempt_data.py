@@ -15,7 +15,7 @@ _OUTCOMES_PER_PAGE = 250
 
 
 def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
-    declared = None if allows_retries(job.request.get("retry")) else handler._delivery_for()
+    declared = None if allows_retries(job.request.get("retry")) else handler._delivery_by_name()
     if job.request.get("delivery", declared) == "at-most-once":
         return {"attempts": 1}
     own, of_handler = dict(job.request.get("retry") or {}), handler.declaration.get("retry", {})

@@ -34,6 +34,7 @@ from .base import BaseContext, HandlerSubmitOptions
 from .current_step import AsyncCurrentStep
 from .delivery_queue import DeliveryQueue
 from .fan_out import AsyncFanOut, Items, call_each
+from .shielded_try import ShieldedTry
 from .step_types import Json, P, Record
 
 if TYPE_CHECKING:
@@ -154,8 +155,7 @@ class AsyncContext(BaseContext):
                     return steps.result_of(step)
                 try:
                     one_try = self._try(step, partial(call_function, function, args, kwargs))
-                    is_shielded = step.undo is not None or is_in_task_group(step.task)
-                    await (self._outlast_stop(step, one_try) if is_shielded else one_try)
+                    await self._shielded(step, one_try)
                 except BaseException as error:
                     if steps.outlasts_error(step, error):
                         continue
@@ -375,24 +375,36 @@ class AsyncContext(BaseContext):
             with self._deliveries.storing(step):
                 await self._wait(steps.store(step, result))
 
-    async def _outlast_stop(self, step: Step, one_try: Coroutine[Any, Any, None]) -> None:
-        """Gives a step the grace period to finish. Cut off, it may have an effect but no result.
+    def _shielded(self, step: Step, one_try: Coroutine[Any, Any, None]) -> Awaitable[None]:
+        """Cut off, a step may have an effect but no result. So some get time to finish."""
+        if step.undo is not None:
+            return self._outlast_stop(step, one_try)
+        if not is_in_task_group(step.task) or self._attempt.behaves_as("0.5"):
+            return one_try
 
-        That is when another error cancels it, as in a `TaskGroup`. A step with undo also gets it
-        when the attempt stops.
-        """
-        attempt, task = self._attempt, asyncio.create_task(one_try)
+        def give_up() -> None:
+            if not step.has_returned:
+                self._attempt.steps.unfinished.explain_left_behind(step)
+
+        return ShieldedTry(step, one_try, partial(self._grace_seconds, step), give_up)
+
+    def _grace_seconds(self, step: Step) -> float | None:
+        """Its time, if another error cancels it now or, with undo, the attempt stops."""
+        attempt, stop = self._attempt, self._attempt.stop_report
+        is_for_error = stop is None and self._deliveries.has_new_error
+        if is_for_error or (step.undo is not None and stop is not None and stop["kind"] != "stale"):
+            return min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
+        return None
+
+    async def _outlast_stop(self, step: Step, one_try: Coroutine[Any, Any, None]) -> None:
+        """A step with undo has a task of its own, which programs may rely on."""
+        task = asyncio.create_task(one_try)
         try:
             await asyncio.wait([task])
         except asyncio.CancelledError:
             try:
-                stop, has_undo = attempt.stop_report, step.undo is not None
-                is_for_error = stop is None and self._deliveries.has_new_error
-                if is_for_error or (has_undo and stop is not None and stop["kind"] != "stale"):
-                    left = min(attempt.deadline - time.monotonic(), attempt.handler.grace_seconds)
-                    await asyncio.wait([task], timeout=left)
-                    if not (task.done() or has_undo or step.has_returned):
-                        attempt.steps.unfinished.explain_left_behind(step)
+                if (seconds := self._grace_seconds(step)) is not None:
+                    await asyncio.wait([task], timeout=seconds)
             finally:
                 task.cancel()
                 await asyncio.gather(task, return_exceptions=True)

@@ -6,6 +6,7 @@ import logging
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timezone
+from functools import cached_property
 from typing import Any, NoReturn, TypeVar, cast
 
 from ..._errors import Stopped
@@ -65,12 +66,13 @@ class BaseContext:
     def queue(self) -> str:
         return str(self._data["queue"])
 
-    @property
+    # A `cached_property` can be assigned: programs from before it may use its name for their own.
+    @cached_property
     def tags(self) -> list[str]:
         """The job's. Nodes before 0.6.0 don't tell, and it is empty."""
         return list(self._data.get("tags", ()))
 
-    @property
+    @cached_property
     def created_at(self) -> datetime:
         """When the job was submitted. Nodes before 0.6.0 don't tell, and it is `scheduled_for`."""
         created_ms = self._data.get("createdAtMs", self._data["scheduledForMs"])
@@ -96,7 +98,7 @@ class BaseContext:
         """The same in every attempt, for services that deduplicate."""
         return str(self._data["idempotencyKey"])
 
-    @property
+    @cached_property
     def concurrency_key(self) -> str | None:
         """The job's, if it has one."""
         return self._data.get("concurrencyKey")

@@ -136,3 +136,11 @@ def submission_after_resuming(job: str) -> str:
 
 def _the(kind: str, name: str) -> str:
     return title_of(kind, without_key(name))
+
+
+def patch_behind_checkpoint(patch_id: str) -> str:
+    return (
+        f'ctx.patched("{patch_id}") is false only because the job resumed at a checkpoint, which'
+        " has skipped stored steps. It may never have passed this place. Call ctx.patched before"
+        " you read the checkpoint"
+    )

@@ -78,6 +78,12 @@ class Checkpoints:
         around = () if (step := current_step.get()) is None else step.outwards()
         return self.is_read or any(one.has_read_checkpoint for one in around)
 
+    @property
+    def position(self) -> float:
+        """The length of the history when the job's checkpoint was written; infinite if unknown."""
+        position: float | None = self._note.get("position")
+        return float("inf") if position is None else position
+
     def lies_ahead_of(self, position: float) -> bool:
         """Whether a handler that has got results up to there has yet to come to its checkpoint."""
         is_unused = self._start != "null" and not self._is_used

@@ -111,14 +111,14 @@ class ReplayGuard:
         required = (self._positions[one] for one, counts in self._entries.items() if counts)
         return any(position < one < math.inf for one in required)
 
-    def has_entry_ahead(self, voided_at: float) -> bool:
-        """Whether the handler has yet to come to one. After this position, any entry counts."""
+    def has_entry_ahead(self, voided_at: float, since: float) -> bool:
+        """Whether one from `since` on is still to come. After `voided_at`, any entry counts."""
         at, given_position = self._positions, self._attempt.given_position
         unreached = [
             (one, key_of(one.name))
             for one, is_required in self._entries.items()
             if one not in self._reached and not self.is_accepted(one.change)
-            if is_required or at[one] > voided_at
+            if at[one] >= since and (is_required or at[one] > voided_at)
         ]
         passed_over = {key for one, key in unreached if at[one] < given_position} - {None}
         loops = {one.change for one in self._reached if key_of(one.name) is not None}

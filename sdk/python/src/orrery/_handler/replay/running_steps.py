@@ -11,6 +11,7 @@ from ..step_history import Step
 from .attempt_state import AttemptState
 
 _SECONDS_WITHOUT_TIMEOUT = 600
+_SECONDS_TO_NOTICE = 3
 
 
 class RunningSteps:
@@ -36,6 +37,31 @@ class RunningSteps:
 
     def after(self, steps: list[Step], then: Callable[[], object]) -> None:
         after([self._ends[step] for step in steps], lambda _: then())
+
+    def note_stored(self, step: Step) -> None:
+        if self._attempt.is_over and step in self._ends:
+            self._attempt.explain(
+                f'the step "{step.name}" was stored after its handler had ended. If the handler\'s'
+                " clean-up has disturbed it, its result may be wrong: let all steps end before you"
+                " clean up"
+            )
+
+    def note_wait(self, steps: list[Step]) -> None:
+        """The attempt's end waits for these. The job's log names those that take some seconds."""
+
+        def explain() -> None:
+            with self._attempt.lock:
+                for step in (one for one in steps if one in self._ends):
+                    self._attempt.explain_once(
+                        "the handler has ended, but its attempt still waits for the step"
+                        f' "{step.name}". If that step can wait for ever, give it a timeout'
+                    )
+
+        if steps:
+            timer = threading.Timer(_SECONDS_TO_NOTICE, explain)
+            timer.daemon = True
+            timer.start()
+            self.after(steps, timer.cancel)
 
     def limit_wait(self, is_cut_short: bool, then: Callable[[], object]) -> None:
         """Sees to it that nothing waits for good for the steps without undo.

@@ -83,6 +83,8 @@ class RerunDecision:
     objection: str | None = None
     """The job would be retried, but for this."""
     warning: str | None = None
+    staying: Step | None = None
+    """The last failed step that no retry runs again, if the handler has raised its own error."""
 
     def forbid_retry(self, objection: str) -> None:
         self.is_retryable, self.objection = False, self.objection or objection
@@ -206,6 +208,8 @@ class StepErrors:
             if not stays:
                 decision.rerun.append(step)
                 decision.sleeps.update(() if failure.is_cancellation else failure.sleeps)
+            elif not (escaped or failure.superseded or failure.is_cancellation):
+                decision.staying = step
             if failure in escaped:
                 self._rule_escaped(failure, stays, decision)
             # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.

@@ -195,7 +195,9 @@ class Steps:
             timeout = None
         for step in [one for one in self.unfinished if not one.has_ended_try]:
             self.runs.warn_of_stop(step)
-            if timeout is not None and step.retry is not None and step.retry.counts_timeout:
+            if timeout is None or step.retry is None:
+                continue
+            if step.retry.counts_timeout or self._attempt.behaves_as("0.5"):
                 fields = step.report("null") | {"error": step_error_report(timeout)}
                 delay_ms = step.retry.backoff_ms({"error": OVERRUN}, step.failures + 1)
                 backoff = {} if delay_ms is None else {"backoffMs": delay_ms}
@@ -224,6 +226,7 @@ class Steps:
                 self._attempt.send(step.cursor_report("null"))
             if verdict["verdict"] == "ok":
                 self._attempt.checkpoints.submissions.forget(step.calls)
+                self.unfinished.note_stored(step)
             stored.set_result(verdict)
             self._end_work(step)
 
@@ -265,6 +268,12 @@ class Steps:
             attempt.explain(decision.objection)
         elif decision.warning is not None:
             attempt.warn(decision.warning)
+        if decision.staying is not None and report.get("kind") == "failed":
+            attempt.explain(
+                f'a retry doesn\'t run the failed step "{decision.staying.name}" again, because the'
+                " handler went on after its error. To run it again, use orrery retry with"
+                " --from-step"
+            )
         if not decision.is_retryable and report.get("retryable") is not False:
             report["retryable"] = False
             if decision.objection is not None:

@@ -1,0 +1,102 @@
+"""Lets a step finish in its caller's task, although another error has that task cancelled.
+
+`asyncio.shield` would need a further task, in which the step would miss what belongs to the
+caller's, such as a scoped database session. But `Task.cancel` only asks the future that the task
+awaits. So the task awaits stand-ins for the step's futures, which can put a cancellation off.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Generator
+from typing import Any
+
+from ..step_history import Step, current_step
+
+
+class ShieldedTry:
+    """Await it in a task of a `TaskGroup`, which implies Python 3.11 or later."""
+
+    def __init__(
+        self,
+        step: Step,
+        one_try: Coroutine[Any, Any, None],
+        grace_seconds: Callable[[], float | None],
+        on_give_up: Callable[[], object],
+    ) -> None:
+        """`grace_seconds` is asked at the first cancellation. `None`: it applies at once."""
+        self._step = step
+        self._try = one_try
+        self._grace_seconds = grace_seconds
+        self._on_give_up = on_give_up
+        self._task: Any = asyncio.current_task()
+        self._is_cancelled = False
+        self._message: object = None
+        self._timer: asyncio.TimerHandle | None = None
+        """Set while a cancellation is put off."""
+
+    def __await__(self) -> Generator[Any, None, None]:
+        try:
+            yield from self._run()
+        except Exception:
+            if not self._is_cancelled:
+                raise
+        finally:
+            if self._timer is not None:
+                self._timer.cancel()
+        if self._timer is not None:
+            self._task.cancel(self._message)
+            yield  # The task raises it here.
+        if self._is_cancelled:
+            raise asyncio.CancelledError
+
+    def _run(self) -> Generator[Any, None, None]:
+        thrown: BaseException | None = None
+        while True:
+            try:
+                awaited = self._try.send(None) if thrown is None else self._try.throw(thrown)
+            except StopIteration:
+                return
+            try:
+                yield from _StandIn(awaited, self._puts_off)
+                thrown = None
+            except BaseException as error:
+                thrown = error
+
+    def _puts_off(self, message: object) -> bool:
+        """Runs in the context of whoever cancels, so it knows the step's own timeouts."""
+        if (within := current_step.get()) is not None and self._step in within.outwards():
+            return False
+        seconds = None if self._is_cancelled else self._grace_seconds()
+        self._is_cancelled, self._message = True, message
+        if seconds is None:
+            if self._timer is not None:
+                self._timer.cancel()
+            self._timer = None
+            return False
+        self._task.uncancel()  # Otherwise those timeouts would take their cancellation for this.
+        self._timer = self._task.get_loop().call_later(seconds, self._give_up)
+        return True
+
+    def _give_up(self) -> None:
+        self._on_give_up()
+        self._task.cancel(self._message)
+
+
+class _StandIn(asyncio.Future[None]):
+    """Is done when `awaited` is, or for `None` in the loop's next round."""
+
+    def __init__(
+        self, awaited: asyncio.Future[Any] | None, puts_off: Callable[[object], bool]
+    ) -> None:
+        super().__init__()
+        self._awaited = awaited
+        self._puts_off = puts_off
+        if awaited is None:
+            self.get_loop().call_soon(self.set_result, None)
+        else:
+            awaited._asyncio_future_blocking = False  # As a task does with what it is handed.
+            awaited.add_done_callback(lambda _: self.set_result(None))
+
+    def cancel(self, msg: object = None) -> bool:
+        return self._puts_off(msg) or (self._awaited is not None and self._awaited.cancel(msg))

@@ -1,0 +1,7 @@
+module programs
+
+go 1.24
+
+require orrery v0.0.0
+
+replace orrery => ../../../sdk/go
