@@ -5,6 +5,7 @@
  * uses a type of it; function bodies are skipped. Packages are not followed.
  * @module
  */
+import { dirname, resolve } from "node:path";
 import { ts } from "../../tools/rules/deps.ts";
 
 const OPTIONS: ts.CompilerOptions = {
@@ -27,7 +28,7 @@ export function typesOf(paths: readonly string[]): ts.Program {
     const named = namesOfTypes(source);
     return literals.map((literal) => ({
       resolvedModule: literal.text.startsWith(".") && isFollowed(literal, named)
-        ? { resolvedFileName: new URL(literal.text, `file://${from}`).pathname, extension: ".ts" }
+        ? { resolvedFileName: resolve(dirname(from), literal.text), extension: ".ts" }
         : undefined,
     }));
   };

@@ -7,8 +7,10 @@ import { examine } from "../../node/doctor/examine.ts";
 import { FEATURES } from "../../services/versions/features.ts";
 import { assertOpens } from "../stored/opening.ts";
 import { kindsOf, worldOf } from "../stored/releases.ts";
+import { CLUSTER_NAME } from "../stored/since_0_6.ts";
 import { STORES } from "../stored/stores.ts";
 import { RELEASES } from "../support/previous_release.ts";
+import { Workspace } from "../support/workspace.ts";
 
 for (const version of RELEASES) {
   for (const kind of kindsOf(version)) {
@@ -25,9 +27,21 @@ for (const version of RELEASES) {
   }
 }
 
+for (const kind of kindsOf("0.6.0")) {
+  Deno.test(`the ${kind} store of 0.6.0 keeps its cluster's name`, {
+    ignore: !STORES[kind].isInstalled,
+  }, async () => {
+    await using store = await STORES[kind].start();
+    await store.restore((await worldOf("0.6.0", kind)).texts);
+    await using workspace = await Workspace.create({ config: { shards: 4 } });
+    await assert.rejects(workspace.start({ store: store.url }), new RegExp(CLUSTER_NAME));
+  });
+}
+
 const NEW_FEATURES = [
   ["0.4.0", ["workflows-2", "declared-pause", "suspects"]],
   ["0.5.0", ["workflows-3", "named-pauses", "metadata", "rate-burst"]],
+  ["0.6.0", ["from-step", "signal-keys", "inherited-keys", "inherited-retry", "large-values"]],
 ] as const;
 
 for (const [version, features] of NEW_FEATURES) {
@@ -35,7 +49,11 @@ for (const [version, features] of NEW_FEATURES) {
     await using store = await STORES.sqlite.start();
     await store.restore((await worldOf(version, "sqlite")).texts);
     const args = ["--config", "cluster.json", "--store", store.url, "--http", "127.0.0.1:0"];
-    const sources = { args, env: {}, readFile: () => '{"shards": 4}' };
+    const sources = {
+      args,
+      env: { ORRERY_CLUSTER_NAME: CLUSTER_NAME },
+      readFile: () => '{"shards": 4}',
+    };
     const findingsFor = async (rollback: string) =>
       (await Array.fromAsync(examine(sources, { rollback })))
         .filter(({ subject }) => subject === "rollback");
