@@ -84,6 +84,8 @@ if (!existsSync(DIST)) {
   process.exit(EXIT_FAILED);
 }
 hideOtlpCompression(process.env);
+// Otherwise Deno asks its makers' server for a newer version.
+process.env.DENO_NO_UPDATE_CHECK = "1";
 const deno = findDeno();
 const args = argumentsOf(process.argv.slice(2));
 // Node.js 22.15 and later can become another program, so that nobody stands between it and who started it.

@@ -77,10 +77,12 @@ Deno.test("standard variables give a complete trace with gzip, also when the nod
     OTEL_SERVICE_NAME: "jobs",
     OTEL_RESOURCE_ATTRIBUTES: "service.name=other,team=a%20b",
     OTEL_BSP_SCHEDULE_DELAY: "3600000",
+    OTEL_PROPAGATORS: "tracecontext, b3",
   });
   await site.run("shop", UNSAMPLED);
   await site.run();
   await site.node.end();
+  assert.match(JSON.stringify(site.node.lines), /OTEL_PROPAGATORS names b3, whose/);
   assertOnlyTheTrace(collector);
   for (const { resource } of collector.spans) {
     assert.deepEqual([resource["service.name"], resource.team], ["jobs", "a b"]);

@@ -82,7 +82,7 @@ export async function startSdk(
   overrideProviders(() => {
     context.setGlobalContextManager(contextManager);
     trace.setGlobalTracerProvider(provider);
-    propagation.setGlobalPropagator(propagatorOf(Deno.env.get("OTEL_PROPAGATORS")));
+    propagation.setGlobalPropagator(propagatorOf(Deno.env.get("OTEL_PROPAGATORS"), log));
   });
   const tracer = provider.getTracer("orrery");
   const denoTracesHttp = redirectDenoSpans(tracer);
@@ -135,7 +135,15 @@ function samplerOf({ sampler, ratio, parentBased }: TraceSettings): Sampler {
   };
 }
 
-function propagatorOf(names: string | undefined): CompositePropagator {
+function propagatorOf(names: string | undefined, log: Log): CompositePropagator {
+  const unknown = (names ?? "").split(/[\s,]+/)
+    .filter((name) => !["", "none", ...Object.keys(PROPAGATORS)].includes(name));
+  if (unknown.length > 0) {
+    const message =
+      `OTEL_PROPAGATORS names ${unknown.join(", ")}, whose headers this node neither reads ` +
+      "nor sends: it supports only tracecontext and baggage";
+    log("warn", message, { event: "traces.warning" });
+  }
   const propagators = Object.entries(PROPAGATORS)
     .filter(([name]) => !names || names.includes(name))
     .map(([, propagator]) => propagator);
