@@ -3,7 +3,7 @@
  * @module
  */
 import type { JobEvent } from "../job/events.ts";
-import type { JobState } from "../job/state.ts";
+import { type JobState, lateFromMs } from "../job/state.ts";
 import { Histogram } from "./histogram.ts";
 import type { VarintReader } from "./varints.ts";
 
@@ -43,7 +43,7 @@ export class JobStats {
     }
     if (running !== null) {
       // A job whose attempt was lost or interrupted keeps its due time, but has only waited since.
-      const dueMs = Math.max(after.runAtMs, attempts.at(-1)?.finishedAtMs ?? 0);
+      const dueMs = Math.max(lateFromMs(after), attempts.at(-1)?.finishedAtMs ?? 0);
       return this.lag.observe(running.startedAtMs - dueMs);
     }
     if (state === "completed") this.completed++;

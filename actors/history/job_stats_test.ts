@@ -8,7 +8,7 @@ Deno.test("the time of a lost attempt is neither run time nor the lag of its rep
     { state: "running", running: { startedAtMs: 0 }, attempts: [] },
     { state: "pending", running: null, attempts },
     { state: "running", running: { startedAtMs: 90_007 }, attempts },
-  ].map((job) => ({ ...job, runAtMs: 0 }) as unknown as JobState);
+  ].map((job) => ({ ...job, spec: {}, createdAtMs: 0, runAtMs: 0 }) as unknown as JobState);
   const stats = new JobStats();
   stats.observe({ atMs: 0, before: first!, after: lost! });
   stats.observe({ atMs: 0, before: lost!, after: second! });

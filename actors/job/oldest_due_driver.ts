@@ -3,8 +3,8 @@
  *
  * The front of the due index answers this while few jobs wait. Behind a long backlog, the lanes of the other queues are
  * read one by one. Lanes with keys are too many for that, and a job that waits for its unique key is in no lane: these
- * are found among the jobs that were submitted first. A schedule's job that was created after its due time, as in a
- * backfill, has waited since its creation.
+ * are found among the jobs that were submitted first. A job that was created after its due time, as in a backfill or
+ * an import, has waited since its creation.
  * @module
  */
 import { LANE_READS_MAX, LANES_PAGE_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
@@ -18,7 +18,7 @@ export const FRONT_MAX = 256;
 /** The jobs of a queue that are compared, of those that were submitted first. */
 const FIRST_JOBS_MAX = 8;
 
-/** A schedule's job that was created more than this after its due time is no punctual one, ms. */
+/** A job that was created more than this after its due time is no punctual one, ms. */
 const BELATED_MS = 1_000;
 
 /** The reads that this takes. */
@@ -109,9 +109,7 @@ async function loadIndexes(
 }
 
 function waitingSince(job: Snapshot | undefined, dueMs: number): number {
-  if (job === undefined || job.createdAtMs - dueMs <= BELATED_MS) return dueMs;
-  const isScheduled = job.index.labels.some((one) => one.startsWith(label.schedule("")));
-  return isScheduled ? job.createdAtMs : dueMs;
+  return job === undefined || job.createdAtMs - dueMs <= BELATED_MS ? dueMs : job.createdAtMs;
 }
 
 function queuesWith(

@@ -24,7 +24,7 @@ import { isHeld } from "./failure/hold.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
-import type { AssignedWorker, JobState, RunningAttempt } from "./state.ts";
+import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } from "./state.ts";
 import { firstRunOf, summaryOf } from "./waits/state.ts";
 import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
 import { traceparentOf } from "./job_trace.ts";
@@ -132,6 +132,7 @@ export function orderOf(
     payload: spec.payload,
     timeoutMs: spec.timeoutMs,
     notBeforeMs: job.runAtMs,
+    ...(lateFromMs(job) > job.runAtMs && { lateFromMs: lateFromMs(job) }),
     scheduledForMs: spec.nominalAtMs ?? spec.runAtMs,
     createdAtMs: job.createdAtMs,
     maxAttempts,

@@ -143,3 +143,13 @@ export const JOB_STATES = [
   "failed",
   "cancelled",
 ] as const;
+
+/**
+ * From when the job's start counts as late, ms. It can't be late before it was accepted, except that a schedule should
+ * have created it in time.
+ */
+export function lateFromMs(
+  { spec, runAtMs, createdAtMs }: Pick<JobState, "spec" | "runAtMs" | "createdAtMs">,
+): number {
+  return spec.scheduleId === undefined ? Math.max(runAtMs, createdAtMs) : runAtMs;
+}

@@ -53,10 +53,10 @@ export class AttemptMetrics {
   }
 
   /** An attempt is passed to the executor. */
-  began({ key: { token }, name, notBeforeMs, submitter }: AttemptOrder): void {
+  began({ key: { token }, name, notBeforeMs, lateFromMs = 0, submitter }: AttemptOrder): void {
     const { clock, registry, laneOf } = this.#options;
     const series = registry.of(submitter?.queue ?? queueOfLane(laneOf(token) ?? "") ?? "", name);
-    const lagMs = Math.max(0, clock.wallMs() - notBeforeMs);
+    const lagMs = Math.max(0, clock.wallMs() - Math.max(notBeforeMs, lateFromMs));
     this.#lagOf(series.queue).observe(lagMs / 1_000);
     this.#runs.set(token, { series, beganMs: clock.monotonicMs() });
   }

@@ -54,7 +54,13 @@ function setup(configured: readonly string[] = ["default"]) {
       const { state = "pending", runAtMs = NOW_MS, priority = 0, lacks } = job;
       const spec = specOf({ queue, runAtMs, priority, ...lacks && { name: lacks } });
       const waiting = lacks === undefined ? null : "handler" as const;
-      const whole = { ...newJob(spec, NOW_MS), ...jobIn(state, { spec }), runAtMs, waiting };
+      const whole = {
+        ...newJob(spec, NOW_MS),
+        ...jobIn(state, { spec }),
+        runAtMs,
+        createdAtMs: Math.min(runAtMs, NOW_MS),
+        waiting,
+      };
       const draft = { ...draftOfState(whole, actorId(`j${made++}`)), shard: SHARD };
       await memory.apply([{ kind: "insert", draft }]);
     },

@@ -14,7 +14,7 @@
  */
 import { stepRetriesIn } from "../../actors/job/waits/step_backoff.ts";
 import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
-import type { JobState } from "../../actors/job/state.ts";
+import { type JobState, lateFromMs } from "../../actors/job/state.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
 import type {
   EventSubscription,
@@ -88,8 +88,8 @@ export function feeding(feed: Pick<WritableJobFeed, "publish">): JobSubscriber {
 }
 
 /** How long after it was due the attempt under way was started, ms; null: none is under way. */
-export function lagMsOf({ running, runAtMs }: JobState): number | null {
-  return running === null ? null : Math.max(0, running.startedAtMs - runAtMs);
+export function lagMsOf(job: JobState): number | null {
+  return job.running === null ? null : Math.max(0, job.running.startedAtMs - lateFromMs(job));
 }
 
 /** The feed of one node. `boot` names this process start; `heldMax` is for tests. */

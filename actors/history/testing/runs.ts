@@ -19,7 +19,7 @@ export interface Run {
 export function recordRun(recorder: Recorder, run: Run): void {
   const { atMs, lagMs, runMs, state } = run;
   const job = (state: string, running: unknown, attempts: unknown[]) =>
-    ({ spec: run, runAtMs: 0, state, running, attempts }) as unknown as JobState;
+    ({ spec: run, createdAtMs: 0, runAtMs: 0, state, running, attempts }) as unknown as JobState;
   const outcome = state === "completed" ? "ok" : "error";
   const attempt = { outcome, startedAtMs: lagMs, finishedAtMs: lagMs + runMs };
   const running = job("running", attempt, []);

@@ -93,6 +93,8 @@ export interface AttemptOrder {
   readonly timeoutMs: number | null;
   /** The handler must not be called before this time (ms, wall clock). */
   readonly notBeforeMs: number;
+  /** From when its start counts as late (ms, wall clock); absent: from `notBeforeMs`. */
+  readonly lateFromMs?: number | undefined;
   /** The requested due time, without a schedule's jitter (ms, wall clock): `ctx.scheduledFor`. */
   readonly scheduledForMs: number;
   /** The number of the job's last attempt under its present rules; absent: its owner is of version 0.3.0. */
