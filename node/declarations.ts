@@ -12,7 +12,7 @@ import type { VersionGate } from "../services/versions/version_gate.ts";
 import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
-import type { OptionsOf, QueueOf } from "../gateway/jobs/job_request.ts";
+import { jobTemplate, type OptionsOf, type QueueOf } from "../gateway/jobs/job_request.ts";
 import { readDeclaredSchedules } from "../gateway/schedules/declared_schedule.ts";
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
@@ -115,8 +115,17 @@ export class NodeDeclarations {
   }
 
   schedules(service: ScheduleService): ScheduleService {
-    const deleted = () => this.#writer.scheduleDeleted();
-    return withDeclarations(service, { declarations: this.#declarations, deleted });
+    const { config: { retention }, host: { clock } } = this.#options;
+    const defaults = { retention, optionsOf: this.optionsOf, retryOf: () => undefined };
+    return withDeclarations(service, {
+      clock,
+      declarations: this.#declarations,
+      writer: this.#writer,
+      plainJobOf({ name, queue }) {
+        const made = jobTemplate({ name, queue }, defaults);
+        return made.ok ? made.template : undefined;
+      },
+    });
   }
 
   #changed(): void {

@@ -19,6 +19,7 @@ import {
   decide,
   type Declaration,
   firstDeclaration,
+  type Owner,
   ownerKey,
   ROLLBACK_AFTER_MS,
   type Sighting,
@@ -86,6 +87,11 @@ export class DeclarationWriter {
   write(): Promise<void> {
     this.#again = true;
     return this.#passes ??= this.#run();
+  }
+
+  /** Tells whether a problem of this handler's declaration was logged. */
+  hasProblem(owner: Owner): boolean {
+    return this.#notes.get(ownerKey(owner))?.problem !== undefined;
   }
 
   /** Checks all schedules again, because one of them was deleted. */

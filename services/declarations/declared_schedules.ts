@@ -7,16 +7,43 @@
  */
 import { covers } from "../../actors/queue/namespaces.ts";
 import { undeclaredOf } from "../../actors/schedule/problems.ts";
+import { delay } from "../../runtime/async.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { decorate } from "../decorate.ts";
 import type { ScheduleOutcome, ScheduleRecord, ScheduleService } from "../schedules/service.ts";
 import type { Declarations } from "./declarations.ts";
+import type { DeclarationWriter } from "./declaration_writer.ts";
+import { type PlainJobOf, staleOptionWarnings } from "./stale_options.ts";
 
-/** `deleted` is called after a schedule was deleted, whose id a handler may be waiting for. */
+/** The pauses of a request for a schedule that is declared but not stored yet, ms: five seconds in all. */
+const PAUSES_MS = [5, 15, 30, 50, 150, ...new Array<number>(19).fill(250)];
+
+export interface DeclaredScheduleDeps {
+  readonly clock: Pick<Clock, "after">;
+  readonly declarations: Declarations;
+  readonly writer: Pick<DeclarationWriter, "isBusy" | "hasProblem" | "scheduleDeleted">;
+  readonly plainJobOf: PlainJobOf;
+}
+
 export function withDeclarations(
   schedules: ScheduleService,
-  { declarations, deleted }: { readonly declarations: Declarations; readonly deleted: () => void },
+  deps: DeclaredScheduleDeps,
 ): ScheduleService {
-  const show = (record: ScheduleRecord) => withStatus(record, declarations);
+  const { clock, declarations, writer } = deps;
+  const isComing = (id: string) =>
+    declarations.declarersOf(id).some((owner) => writer.isBusy || !writer.hasProblem(owner));
+  /** A worker's start returns before its schedules are stored. */
+  async function onceStored<Answer>(id: string, ask: () => Promise<Answer>): Promise<Answer> {
+    for (const pauseMs of PAUSES_MS) {
+      const wasComing = isComing(id);
+      const answer = await ask();
+      const isMissing = answer === undefined || (answer as { kind?: unknown }).kind === "missing";
+      if (!isMissing || !(wasComing || isComing(id))) return answer;
+      await delay(pauseMs, { clock });
+    }
+    return await ask();
+  }
+  const show = (record: ScheduleRecord) => withStatus(record, deps);
   const shown = <Outcome extends object>(outcome: Outcome): Outcome =>
     "record" in outcome ? { ...outcome, record: show(outcome.record as ScheduleRecord) } : outcome;
   const refusal = async (id: string): Promise<ScheduleOutcome | undefined> => {
@@ -29,31 +56,39 @@ export function withDeclarations(
   };
   return decorate(schedules, {
     get: async (id) => {
-      const record = await schedules.get(id);
+      const record = await onceStored(id, () => schedules.get(id));
       return record && show(record);
     },
     list: async (query) => {
       const page = await schedules.list(query);
       return { ...page, records: page.records.map(show) };
     },
-    pause: async (id, note) => shown(await schedules.pause(id, note)),
-    resume: async (id) => shown(await schedules.resume(id)),
+    pause: async (id, note) => shown(await onceStored(id, () => schedules.pause(id, note))),
+    resume: async (id) => shown(await onceStored(id, () => schedules.resume(id))),
+    trigger: (id) => onceStored(id, () => schedules.trigger(id)),
+    backfill: (id, range) => onceStored(id, () => schedules.backfill(id, range)),
+    next: (id, options) => onceStored(id, () => schedules.next(id, options)),
+    occurrences: (id, query) => onceStored(id, () => schedules.occurrences(id, query)),
     create: async (spec, id) => shown(await schedules.create(spec, id)),
     replace: async (id, spec) => await refusal(id) ?? shown(await schedules.replace(id, spec)),
     remove: async (id) => {
       const outcome = await refusal(id) ?? shown(await schedules.remove(id));
-      if (outcome.kind === "done" && declarations.declarersOf(id).length > 0) deleted();
+      // A handler may be waiting for its id.
+      if (outcome.kind === "done" && declarations.declarersOf(id).length > 0) {
+        writer.scheduleDeleted();
+      }
       return outcome;
     },
   });
 }
 
-function withStatus(record: ScheduleRecord, declarations: Declarations): ScheduleRecord {
+function withStatus(record: ScheduleRecord, deps: DeclaredScheduleDeps): ScheduleRecord {
+  const { declarations } = deps;
   const { id, schedule: { spec, state } } = record;
   const isDeclared = declarations.isDeclared(id, spec);
   const orphaned = spec.declared !== undefined && !isDeclared;
   if (state === "deleted") return { ...record, orphaned };
-  const warnings = [...record.warnings ?? []];
+  const warnings = [...record.warnings ?? [], ...staleOptionWarnings(record.schedule, deps)];
   // Once it is one of the schedule's problems, that says more.
   if (orphaned && undeclaredOf(record.schedule) === null) {
     warnings.push(

@@ -169,3 +169,32 @@ Deno.test("a declaration switches its schedule off and on again, but ends no pau
   await ask("POST /schedule/report/pause", {});
   assert.deepEqual(await deploy({}), ["paused", 0]);
 });
+
+Deno.test("declared schedules can be triggered as soon as their worker has started", async () => {
+  const { ask } = setup();
+  const handlers = Array.from({ length: 9 }, (_, at) => ({ ...OLD, name: `report-${at}` }));
+  await ask("POST /work", { worker: { id: "w", handlers } });
+  await Promise.all(
+    handlers.map(({ name }) => ask(`POST /schedule/${name}/trigger`, undefined, 202)),
+  );
+  await ask("POST /schedule/other/trigger", undefined, 404);
+});
+
+Deno.test("a schedule of the API warns of its handler's old options until it is saved again", async () => {
+  const { ask, start, wait } = setup();
+  const warnings = async () => (await ask("GET /schedule/nightly")).warnings;
+  const save = () =>
+    ask("PUT /schedule/nightly", { ...BY_HAND, job: { name: "report", priority: 3 } });
+  const stop = await start({ name: "report", delivery: "at-most-once" });
+  await save();
+  assert.equal(await warnings(), undefined);
+  await stop();
+  await start({ name: "report", retry: { attempts: 5 } });
+  await wait(600_000);
+  assert.match(
+    `${await warnings()}`,
+    /handler report has changed .* keep their priority, delivery\./,
+  );
+  assert.equal((await save()).job?.delivery, "at-least-once");
+  assert.equal(await warnings(), undefined);
+});
