@@ -128,6 +128,7 @@ export function wireOrderOf(
     waits: order.waits,
     historyChars: historyChars > SMALL_BYTES ? historyChars : undefined,
     exclusive: profile.exclusive === true,
+    ...(order.exclusive && { isAtMostOnce: true }),
     beginByMs: order.beginByMs,
     parents: order.parents,
     idempotencyKey: hasOwnKey ? idempotencyKeyOf(order) : undefined,

@@ -82,6 +82,7 @@ export interface WireOrder {
   readonly job?: JobFacts;
   /** It needs a sandbox of its own. */
   readonly exclusive: boolean;
+  readonly isAtMostOnce?: true;
   /** It must not begin from then on (ms, wall clock). */
   readonly beginByMs?: number | undefined;
   readonly parents?: string | undefined;

@@ -102,7 +102,7 @@ async function start(
     text: (text) => hooks.running && !isBusy() ? hooks.print(text) : runner.printed(text),
   });
   lockDown();
-  preventResends(() => runner.isExclusive);
+  preventResends(() => runner.isAtMostOnce);
   softenEnvironment(variables);
   fixCompat(message.compat);
   addEventListener("unhandledrejection", (event) => {

@@ -131,9 +131,9 @@ export class Runner {
     return this.#begun;
   }
 
-  /** Its attempt has the sandbox to itself, as every at-most-once attempt does. */
-  get isExclusive(): boolean {
-    return this.#only()?.order.exclusive === true;
+  /** It runs an at-most-once attempt, which has the sandbox to itself. */
+  get isAtMostOnce(): boolean {
+    return this.#only()?.order.isAtMostOnce === true;
   }
 
   /** Carries out `commands` in order. */
