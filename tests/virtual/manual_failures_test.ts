@@ -19,9 +19,13 @@ const order = { id: 7, cents: 250_000, items: ["desk"] };
 const anything = () => ({ id: 1 });
 const SCOPE = {
   ...Object.fromEntries(
-    ["charge", "notify", "mail", "importPage", "render"].map((name) => [name, anything]),
+    ["charge", "notify", "mail", "importPage", "importRows", "check", "render"].map((
+      name,
+    ) => [name, anything]),
   ),
   ...{ users, order, trip: {}, pages: 2, documents: ["a"], countWords: "noop", limit: pLimit(2) },
+  path: "rows.csv",
+  open: () => ({ close: anything }),
   hotels: { book: anything },
   cards: { charge: anything },
   ledger: { add: anything },
@@ -49,6 +53,7 @@ const EXAMPLES: readonly Example[] = [
   { page: "nextjs.md", part: '"reserve"', payload: {}, signals: { packed: {} } },
   { page: "steps.md", part: "undo", signals: { confirmed: true } },
   { page: "steps.md", part: "limit(" },
+  { page: "steps.md", part: "allSettled" },
   { page: "strict.md", part: "invite", payload: users },
   { page: "traces.md", part: '"invoice"' },
   { page: "waits.md", part: '"sum"' },

@@ -305,6 +305,24 @@ testPage("steps.md", async (page) => {
   await job.cancel();
   await pass("1m");
   assert.deepEqual(undone, [["refund", { id: "charge-1" }], ["cancel-booking", "booking-1"]]);
+  const files = {
+    path: "rows.csv",
+    open: () => ({
+      rows: 5,
+      close() {
+        this.rows = 0;
+      },
+    }),
+    check: failing(1, "checked"),
+    async importRows(file: { rows: number }) {
+      for (let turn = 0; turn < 20; turn++) await new Promise((next) => setTimeout(next));
+      return file.rows;
+    },
+  };
+  const other = setup([{ name: "import", run: await page.run("allSettled", files) }]);
+  const importing = await other.client.submit("import", null);
+  await other.pass("1m");
+  assert.deepEqual(await importing.result(), ["checked", 5]);
   // manual_failures_test.ts runs this one.
   page.block("limit(");
 });
