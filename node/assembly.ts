@@ -129,6 +129,8 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
+      defaultKeyOf: ({ name, queue }): unknown =>
+        declarations.optionsOf(name, queue)?.concurrencyKey,
       restraintOf: (queue, key) => queues.restraintOf(queue, key),
     },
     mayEndWithLog: () => versions.allows("end-with-log"),

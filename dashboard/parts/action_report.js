@@ -19,6 +19,8 @@ export class ActionReport {
   /** The further jobs that a purge has deleted with them, or would. */
   descendants = 0;
   #children = 0;
+  /** @type {Set<string>} */
+  #warnings = new Set();
   /** @type {api.ActionPreview["examples"]} */
   #examples = [];
   /** @type {Record<"states" | "undos" | "refusals", Map<string, number>>} */
@@ -29,7 +31,9 @@ export class ActionReport {
   #parents = new Map();
 
   /** @param {api.JobActionAnswer} answer */
-  add({ matched, done, spared = 0, refusals = [], preview, descendants }) {
+  add({ matched, done, spared = 0, refusals = [], preview, descendants, warnings = [] }) {
+    // The page has its own words for the warnings of other commands.
+    if (descendants) warnings.forEach((text) => this.#warnings.add(text));
     this.descendants += descendants?.total ?? 0;
     this.matched += matched;
     this.changed += preview?.total ?? done;
@@ -83,6 +87,7 @@ export class ActionReport {
         ),
       ),
       this.consequences(),
+      [...this.#warnings].map((text) => el("p", { class: "note" }, `Warning: ${text}.`)),
       this.refusals("would be left as they are"),
     ];
   }

@@ -90,7 +90,7 @@ export interface RouteRequest<Params = unknown, Query = unknown, Read = unknown,
   readonly context: Context;
   readonly memory: RequestMemory;
   /** A handler that reads its own body passes it to `compare`. Undefined: a read, or there is no query. */
-  readonly misplaced: MisplacedFields | undefined;
+  readonly misplaced?: MisplacedFields | undefined;
 }
 
 interface Declaration {

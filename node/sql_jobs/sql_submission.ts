@@ -56,10 +56,15 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The part after the `@` of the id of a unique job. */
 const UNIQUE_NAME = /@(s[0-9a-f]{27})$/;
 
+/** See runtime/store/postgres/sql/queue_one.sql. */
+const QUEUE_ONE_MARK = "queue-one needs 0.7.0";
+
 /** Never throws. */
 export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   const request = parseJson(row.request, JSON_DEPTH_MAX);
-  const fields = request instanceof Problem ? {} : { ...request.value as Fields };
+  const { [QUEUE_ONE_MARK]: _, ...fields }: Fields = request instanceof Problem
+    ? {}
+    : { ...request.value as Fields };
   const refused = (why: string) => refusal(row, { fields, why, ...context });
   const payload = parseJson(row.payload, JSON_DEPTH_MAX - 1, (text) => new JsonPart(text));
   if (payload instanceof Problem) return refused(reasonOf(payload, "payload"));
@@ -89,7 +94,8 @@ export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   if (naming.kind !== "gated" || naming.gate.mode !== "unique" || name === undefined) {
     return refused("debounce and throttle are only supported by POST /job");
   }
-  const gate: DedupRule = { ...naming.gate, onConflict: "keep" };
+  const onConflict = naming.gate.onConflict === "queue-one" ? "queue-one" : "keep";
+  const gate: DedupRule = { ...naming.gate, onConflict };
   const [id, relayId] = [actorId(`${sharedKeyHash(gate)}@${name}`), actorId(name)];
   return { kind: "unique", row, spec, gate, id, relayId };
 }

@@ -15,6 +15,9 @@ type Querier interface {
 
 // SubmitIn submits a job in tx and returns its id. The job exists if and only if tx commits. It
 // needs PostgreSQL as the store, in the schema "orrery"; for another one, see [JobRequest.SubmitIn].
+//
+// If another job has its Unique key, no job is created, and that job's log says so. To have it run
+// after that job, set OnConflict to "queue-one".
 func (t JobType[P, R]) SubmitIn(ctx context.Context, tx Querier, payload P, options *SubmitOptions) (string, error) {
 	return t.Request(payload, options).SubmitIn(ctx, tx, "")
 }

@@ -93,12 +93,13 @@ export type SubmitOutcome =
   /** `why`: the id is not the caller's, for people; absent: a job has it that he may see. */
   | { readonly kind: "taken"; readonly id: string; readonly why?: string }
   /** Another job has the key, and stands for this one. */
-  | { readonly kind: "kept"; readonly record: JobRecord }
+  | { readonly kind: "kept"; readonly record: JobRecord; readonly warning?: string }
   /** The job that had the key, and had not started, is this one now. */
   | {
     readonly kind: "merged";
     readonly record: JobRecord;
     readonly how: "replaced" | "debounced" | "throttled";
+    readonly warning?: string;
   }
   /** Another job has the key. */
   | { readonly kind: "key-held"; readonly id: string; readonly why: string };

@@ -22,6 +22,14 @@ interface Scene {
   readonly receiver: Receiver;
 }
 
+async function untilLogged({ client }: Scene, id: string, text: string): Promise<void> {
+  await eventually(
+    async () =>
+      JSON.stringify((await client.get(`/job/${id}/logs`)).body).includes(text) || undefined,
+    { what: `"${text}" in the log of ${id}` },
+  );
+}
+
 async function untilInboxIsEmpty({ app }: Scene): Promise<void> {
   await eventually(
     async () => await app.value("select count(*)::int from orrery.inbox") === 0 || undefined,
@@ -173,10 +181,32 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     });
     const request = { name: "nobody", queue: "one", unique: { key: "ü" } };
     assert.equal((await client.post(request)).status, 409);
-    await app.submit(call);
-    await untilInboxIsEmpty(scene);
+    await untilLogged(scene, first, `${await app.submit(call)} from SQL was not created`);
     const { body } = await client.get<{ jobs: Job[] }>("/jobs?queue=one");
     assert.deepEqual(body.jobs.map(({ id }) => id), [first]);
+  },
+
+  async "with queue-one, one job follows the running holder of the key"(scene) {
+    const { app, client } = scene;
+    const holder = await client.submit({
+      name: "sleep",
+      payload: { ms: 600_000 },
+      unique: { key: "chain" },
+    });
+    await client.reach(holder.id, "running");
+    const submit = (payload: number, onConflict = "queue-one") =>
+      app.submit(
+        `'echo', '${payload}', options => '{"unique": {"key": "chain", "onConflict": "${onConflict}"}}'`,
+      );
+    await assert.rejects(submit(0, "replace"), /must be keep or queue-one/);
+    const next = await submit(1);
+    await eventually(async () => (await client.get(`/job/${next}`)).status === 200 || undefined, {
+      what: "the next job",
+    });
+    await untilLogged(scene, next, `${await submit(2)} from SQL was not created`);
+    assert.deepEqual((await client.job(next)).attempts, []);
+    await client.cancel(holder.id);
+    assert.equal((await client.reach(next, "completed")).result, 2);
   },
 
   async "what the node refuses is a failed job with the reason, and blocks nothing"(scene) {

@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { Application, PAYLOAD_HANDLER } from "../databases/application.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
+import { eventually } from "../support/eventually.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
 
@@ -39,5 +40,13 @@ Deno.test(
     await fresh.process.end();
     await old.client.reach(await web.submit("'payload', queue => 'web'"), "completed");
     assert.equal((await old.client.list("state=completed")).length, 9);
+    // It would take this for `keep`.
+    await web.submit(
+      `'payload', queue => 'web', options => '{"unique": {"key": "k", "onConflict": "queue-one"}}'`,
+    );
+    const failed = await eventually(async () => (await old.client.list("state=failed"))[0], {
+      what: "the refused job",
+    });
+    assert.match(JSON.stringify(failed.error), /queue-one needs 0\.7\.0/);
   },
 );

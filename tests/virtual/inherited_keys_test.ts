@@ -212,3 +212,24 @@ Deno.test("the children of a worker that knows nothing of keys share their tenan
   assert.notEqual(tenants[0], tenants[1]);
   assert.deepEqual(tenants.sort(), ["acme", "acme", "zeta", "zeta"]);
 });
+
+Deno.test("the log tells when a handler's default key goes before the inherited one", async () => {
+  const { client, send, pass, log } = commandNode({
+    main: (ctx, options: object) => ctx.submit("mail", null, options),
+  }, shopWith({ inherit: true }));
+  const worker = { id: "w", handlers: [{ name: "mail", concurrencyKey: "smtp" }] };
+  const headers = { "content-type": "application/json" };
+  await send("http://localhost/work", {
+    method: "POST",
+    headers,
+    body: JSON.stringify({ worker }),
+  });
+  const plain = await client.submit("main", {}, ACME);
+  const naming = await client.submit("main", { concurrencyKey: "other" }, ACME);
+  await pass("1s");
+  assert.match(
+    `${await log(plain.id)}`,
+    /jobs of mail with the concurrencyKey "smtp" .* its key "acme"/,
+  );
+  assert.deepEqual(await log(naming.id), []);
+});

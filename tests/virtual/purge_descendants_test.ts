@@ -152,7 +152,10 @@ Deno.test("an unfinished descendant keeps its ancestors, also across requests, u
     message: /reminder: it is a descendant that has not finished/,
   });
   assert.match(await orrery(/orrery (cancel-all .*)/.exec(said)![1]!), /^0 1 matched {2}1 done/);
-  assert.match(await orrery("purge top --descendants --yes"), /^0 .*descendants: 2 deleted/);
+  assert.match(
+    await orrery("purge top --descendants --yes"),
+    /^0 .*gone already.*descendants: 2 deleted/s,
+  );
   assert.equal(await count(), 301);
 });
 
@@ -230,4 +233,18 @@ Deno.test("the option is refused with a limit and for other commands", async () 
   const filter = { all: true, descendants: true };
   await assert.rejects(client.matching({ ...filter, limit: 5 }).apply("purge"), /can't be used/);
   await assert.rejects(client.matching(filter).apply("cancel"), { status: 400 });
+});
+
+Deno.test("a purge warns when a child has expired, whose own children it can't find", async () => {
+  const { run, client, pass } = setup();
+  await run("root", "sends", ["calls", null, { retention: { completed: "1h" } }]);
+  const warningsOf = async (dryRun: boolean) => {
+    const matching = client.matching({ ids: ["root", "unknown"], descendants: true, dryRun });
+    return (await Array.fromAsync(matching.progress("purge"))).at(-1)!.warnings;
+  };
+  assert.equal(await warningsOf(true), undefined);
+  await pass("2h");
+  for (const dryRun of [true, false]) {
+    assert.match(`${await warningsOf(dryRun)}`, /descendants are gone already.* can't be found/);
+  }
 });

@@ -19,7 +19,7 @@ import { withTimes } from "./respec.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import { type CommandContext, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
-import type { JobState } from "../state.ts";
+import { type JobState, LOG_STREAM } from "../state.ts";
 import { isInStepBackoff, withBackoffsEndingBy } from "../waits/step_backoff.ts";
 
 /** `cancel`: see the table. A second one repeats the abort, in case the first one was lost. */
@@ -97,5 +97,10 @@ export function supersede(job: JobState, spec: JobSpec, context: CommandContext)
   const told = newsVersion !== undefined && { newsVersion };
   const waiting = job.waiting === "key" ? job.waiting : null;
   const other = { ...newJob(spec, nowMs), createdAtMs, waiting, ...told, ...(waits && { waits }) };
-  return withTimes(transitionTo(other, {}, { nowMs }), context);
+  const step = withTimes(transitionTo(other, {}, { nowMs }), context);
+  if (spec.name === job.spec.name) return step;
+  const line =
+    `${new Date(nowMs).toISOString()} this was a job of ${job.spec.name}, until one of ` +
+    `${spec.name} with the same key replaced it`;
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: [line] } } };
 }

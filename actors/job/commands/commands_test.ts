@@ -83,7 +83,8 @@ Deno.test("supersede() replaces the spec of a job that has not started, and keep
     const { createdAtMs } = job;
     assert.deepEqual(step.state, { ...newJob(LATER, NOW_MS), createdAtMs });
     assert.deepEqual(step.state.spec.tags, ["eu"]);
-    assert.deepEqual(step.carries, { body: encodeSpec(step.state) });
+    assert.equal(step.carries?.body, encodeSpec(step.state));
+    assert.match(`${step.carries?.lines?.texts}`, /a job of noop, until one of later/);
     assert.deepEqual(step.effects, [{ kind: "changed", before: step.state, after: step.state }]);
     const { head, index } = jobBehaviour().encode(step.state);
     const body = step.carries?.body ?? "";

@@ -6,7 +6,7 @@
  *
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. submit.IK3. A job's log
- * says once that its children escape its key's limit or pause.
+ * says once that its children escape its key's limit or pause, or get their handler's key instead.
  * @module
  */
 import type { Behaviour, ReducerContext } from "../../../runtime/actor/behaviour.ts";
@@ -23,6 +23,8 @@ import { readRelayTask, RELAY_HANDLER, RELAY_QUEUE, relayJob } from "./relay.ts"
 export interface KeyRules {
   /** Tells whether the queue has `perKey.inherit`. */
   inherits(queue: string): boolean;
+  /** The `concurrencyKey` that the job's handler declares. */
+  defaultKeyOf(job: Pick<JobSpec, "name" | "queue">): unknown;
   /** What holds back the jobs of a key in a queue; undefined: nothing. */
   restraintOf(queue: string, key: string): "limit" | "pause" | undefined;
 }
@@ -46,11 +48,14 @@ function withKeys(step: JobStep, rules: KeyRules, { id, nowMs }: ReducerContext)
   const { concurrencyKey: key } = parent;
   if (key === null || step.carries?.inserts === undefined) return step;
   let escaped: JobSpec | undefined;
+  let overruled: JobSpec | undefined;
   const inserts = step.carries.inserts.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id || spec.keyOrigin === "declined") return spec; // (submit.IK1)
       const isAwaited = isChildId(draft.id);
       if (spec.concurrencyKey !== null) {
+        const isOther = spec.concurrencyKey !== key && rules.inherits(spec.queue);
+        if (isOther && spec.concurrencyKey === rules.defaultKeyOf(spec)) overruled ??= spec;
         const isPassedOn = isAwaited && parent.keyOrigin === "caller" &&
           spec.concurrencyKey === key && spec.queue === parent.queue;
         return isPassedOn ? { ...spec, keyOrigin: "caller" } : spec; // (submit.IK2)
@@ -63,13 +68,24 @@ function withKeys(step: JobStep, rules: KeyRules, { id, nowMs }: ReducerContext)
     })
   );
   const keyed = { ...step, carries: { ...step.carries, inserts } };
-  if (escaped === undefined || keyWarning !== undefined) return keyed; // (submit.IK3)
-  const restraint = rules.restraintOf(parent.queue, key);
-  if (restraint === undefined) return keyed;
-  const line = `${new Date(nowMs).toISOString()} this job creates jobs of ${escaped.name} ` +
-    `without a concurrencyKey, so they escape the ${restraint} of its key "${key}". To give them ` +
-    `that key, set perKey.inherit on their queue: orrery queue ${escaped.queue} --inherit true`;
-  return withState(keyed, { ...step.state, keyWarning: line });
+  if (keyWarning !== undefined) return keyed; // (submit.IK3)
+  const warned = ({ name }: JobSpec, how: string) => {
+    const line = `${new Date(nowMs).toISOString()} this job creates jobs of ${name} ${how}`;
+    return withState(keyed, { ...step.state, keyWarning: line });
+  };
+  const restraint = escaped && rules.restraintOf(parent.queue, key);
+  if (escaped !== undefined && restraint !== undefined) {
+    return warned(
+      escaped,
+      `without a concurrencyKey, so they escape the ${restraint} of its key "${key}". To give them ` +
+        `that key, set perKey.inherit on their queue: orrery queue ${escaped.queue} --inherit true`,
+    );
+  }
+  return overruled === undefined ? keyed : warned(
+    overruled,
+    `with the concurrencyKey "${overruled.concurrencyKey}" that their handler declares, so they ` +
+      `don't inherit its key "${key}". To give them that key, name it in the call`,
+  );
 }
 
 /** The draft with a changed spec: its own, or for a relay, that of the job which it is to make. */

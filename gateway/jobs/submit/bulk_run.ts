@@ -30,7 +30,7 @@ export interface BulkItem {
 }
 
 /** Takes the fate of the job at `at` of its list: its id, or why it was not accepted. */
-export type TellFate = (at: number, fate: string | Problem) => void;
+export type TellFate = (at: number, fate: string | Problem, warnings?: readonly string[]) => void;
 
 /** A longer list is submitted before the source has paused, so that the store can begin. */
 const LIST_JOBS_MAX = 128;
@@ -93,11 +93,11 @@ export class BulkRun<Job> {
     const [jobs, pending] = [this.#jobs, this.#pending];
     if (jobs.length === 0) return;
     [this.#jobs, this.#pending] = [[], []];
-    this.options.submit(jobs, (at, fate) => {
+    this.options.submit(jobs, (at, fate, more) => {
       const { index, chars, warnings } = pending[at]!;
       this.#inFlight--;
       this.#addChars(-chars);
-      this.#settle(index, fate, warnings);
+      this.#settle(index, fate, more?.length ? [...warnings, ...more] : warnings);
       this.#wake?.();
     });
   }

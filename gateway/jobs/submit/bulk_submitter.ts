@@ -7,6 +7,7 @@
 import type { JobTrace } from "../../../actors/job/job_trace.ts";
 import type { Submission } from "../../../services/jobs/service.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
+import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
 import type { Problem } from "../../http/problem.ts";
 import { failureProblem, type Unexpected } from "../../http/refusals.ts";
 import type { TellFate } from "./bulk_run.ts";
@@ -58,7 +59,8 @@ export class BulkSubmitter {
       if (result instanceof Error) {
         const problem = failureProblem(result, { where: "POST /jobs", unexpected });
         tell(places[at]!, this.#stops.failed(allowed[at]!.spec, problem));
-      } else tell(places[at]!, "record" in result ? result.record.id : submissionProblem(result));
+      } else if ("record" in result) tell(places[at]!, result.record.id, outcomeWarnings(result));
+      else tell(places[at]!, submissionProblem(result));
     });
   }
 }

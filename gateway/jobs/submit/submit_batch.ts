@@ -19,6 +19,7 @@ import { checkIdempotencyKey, traceIdOf, TRACEPARENT } from "../../http/request_
 import { RETRY_AGE } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
+import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
 import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
@@ -185,7 +186,7 @@ class Batch {
       this.#outcomes[place] = result instanceof Error
         ? this.#refused(this.#failure(result))
         : "record" in result
-        ? this.#accepted(result, warnings)
+        ? this.#accepted(result, outcomeWarnings(result, warnings))
         : this.#refused(submissionProblem(result));
       // Not from within this call: a long chain of refusals would overflow the stack.
       if (follower !== undefined) void Promise.resolve().then(() => this.#send([follower], finish));

@@ -22,6 +22,7 @@ import { jobWarnings } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { submitOne } from "../../../services/jobs/submit/lists.ts";
+import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
 import { BATCH_NAME, type BatchOrder } from "./batch_order.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";
@@ -104,7 +105,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),
-        warnings: jobWarnings(sent, caller),
+        warnings: outcomeWarnings(outcome, jobWarnings(sent, caller)),
       });
     },
   });

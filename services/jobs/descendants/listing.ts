@@ -26,6 +26,8 @@ export interface IdRange {
 export interface ListingPage {
   readonly start: Position;
   readonly snapshots: readonly Snapshot[];
+  /** True: some of its known ids have no job. */
+  readonly hasGaps?: boolean;
   /** Null: it is the last. */
   readonly next: Position | null;
 }
@@ -52,7 +54,8 @@ export class Listing {
     const offset = typeof start === "number" ? start : 0;
     const ids = this.#idsFrom(offset);
     const snapshots = await Array.fromAsync(readEach(this.system, ids.slice(0, PAGE_JOBS)));
-    return { start, snapshots, next: ids.length > PAGE_JOBS ? offset + PAGE_JOBS : null };
+    const hasGaps = snapshots.length < Math.min(ids.length, PAGE_JOBS);
+    return { start, snapshots, hasGaps, next: ids.length > PAGE_JOBS ? offset + PAGE_JOBS : null };
   }
 
   /** What follows a job of the page at `start`; all of that page if the job is no longer listed. Rejects with `Fault`. */

@@ -8,8 +8,14 @@ import type { DryRun } from "../bulk/dry_run.ts";
 import { Refusals } from "../bulk/refusals.ts";
 import type { Purgeable, Staying } from "./judge.ts";
 
+const GAPS =
+  "some descendants are gone already, because they have expired or were purged. Jobs that " +
+  "those have created can't be found, and stay: purge them by a filter";
+
 export class Tally {
   spared = 0;
+  /** A job names offspring that doesn't exist. */
+  hasGaps = false;
   readonly #chosen = { purged: 0, refused: 0 };
   readonly #further = { purged: 0, refused: 0 };
   readonly #unfinished: string[] = [];
@@ -44,6 +50,7 @@ export class Tally {
       done: dryRun ? 0 : purged,
       refused,
       ...(refusals.length > 0 && { refusals }),
+      ...(this.hasGaps && { warnings: [GAPS] }),
       ...(spared > 0 && { spared }),
       ...(dryRun && { preview: dryRun.preview() }),
       descendants: {

@@ -196,9 +196,10 @@ class Walk {
 
   async #load(
     where: Pick<Level, "depth" | "parent" | "listing">,
-    { snapshots, ...page }: ListingPage,
+    { snapshots, hasGaps, ...page }: ListingPage,
   ): Promise<Level> {
     const { depth, parent } = where;
+    if (hasGaps && parent !== undefined) this.#tally.hasGaps = true;
     const coming: Verdict[] = [];
     for (const snapshot of snapshots) {
       this.#bytes += snapshot.head.length + snapshot.body.length;

@@ -16,6 +16,7 @@ import { delay } from "../../../runtime/async.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import type { JobState } from "../../../actors/job/state.ts";
 import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts";
 import {
   draftOfUniqueKey,
@@ -34,6 +35,7 @@ import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { BUSY_MS_MAX, BUSY_PAUSE_MS, readSharedKey, type SharedKeyState } from "./shared_key.ts";
+import { otherHandler } from "./other_handler.ts";
 import { admitNamed, type OwnId } from "./named_admission.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
@@ -121,19 +123,21 @@ async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<
       });
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
-      return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
+      return await merge(deps, gated, { found, job, dueAtMs: verdict.dueAtMs });
     case "wait":
       // A paused job is not about to start.
       if (
         job !== null && found.holder !== null &&
         (deps.queues.isPaused(job.spec.queue) || deps.queues.pauses.over(job.spec))
       ) {
-        return await merge(deps, gated, { found, dueAtMs: found.holder.dueAtMs });
+        return await merge(deps, gated, { found, job, dueAtMs: found.holder.dueAtMs });
       }
       return "starting";
     case "keep": {
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
-      return record ? { kind: "kept", record } : "outrun";
+      return record
+        ? { kind: "kept", record, ...otherHandler(record.job.spec, spec, "kept") }
+        : "outrun";
     }
     case "refuse":
       return { kind: "key-held", id: found.holder?.jobId ?? "", why: verdict.why };
@@ -191,7 +195,11 @@ function admittedRecord(
 async function merge(
   { system, clock, queues }: SubmissionDeps,
   { gate, spec, hash, onBehalfOf }: DedupSubmission,
-  { found, dueAtMs }: { readonly found: SharedKeyState; readonly dueAtMs: number },
+  { found, job, dueAtMs }: {
+    readonly found: SharedKeyState;
+    readonly job: JobState | null;
+    readonly dueAtMs: number;
+  },
 ): Promise<SubmitAttempt> {
   if (found.holder === null) return "outrun";
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, actorId(found.holder.jobId));
@@ -209,7 +217,10 @@ async function merge(
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";
   const record = recordOf(outcome.snapshot, { nowMs: clock.wallMs(), queues });
-  return record === undefined ? "outrun" : { kind: "merged", record, how: MERGED[gate.mode] };
+  const warned = job && otherHandler(job.spec, spec, "merged");
+  return record === undefined
+    ? "outrun"
+    : { kind: "merged", record, how: MERGED[gate.mode], ...warned };
 }
 
 /** A crashed actor is restarted and may be given the message again: no one can say yet, as after a deadline. */

@@ -7,8 +7,9 @@
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/relay.ts";
-import { actorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { outcomeWarnings } from "./other_handler.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { OrderedSubmissions } from "./ordered_submissions.ts";
@@ -34,7 +35,7 @@ export function relayHandler(
     const outcome = await submitRelayed(deps, errand, submissions);
     const id = "record" in outcome ? outcome.record.id : outcome.id;
     const made = outcome.kind === "accepted";
-    if (!made) await logExistingJob(deps, errand, id);
+    if (!made) await logExistingJob(deps, errand, { there: id, outcome });
     return { id, made };
   };
 }
@@ -62,16 +63,35 @@ function submitRelayed(
   return submitOne({ submitAll }, { spec, naming });
 }
 
-/** The submitting job has ended: its log is where one looks. */
+/** Writes to the log of the submitting job. A job from SQL has none, so there it is that of the key's holder. */
 async function logExistingJob(
-  deps: RelayDeps,
+  { system, clock }: RelayDeps,
   { id, gate, spec }: RelayTask,
-  there: string,
+  { there, outcome }: { readonly there: string; readonly outcome: SubmitOutcome },
 ): Promise<void> {
-  if (spec.submittedBy === undefined) return;
-  const why = gate === null || there === id
-    ? "a job with this id exists"
-    : `its unique key has ${there}`;
-  const line = `${new Date(deps.clock.wallMs()).toISOString()} ${id} was not created: ${why}`;
-  await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines: [line] });
+  const log = (to: ActorId, text: string) => {
+    const lines = [text, ...outcomeWarnings(outcome)]
+      .map((line) => `${new Date(clock.wallMs()).toISOString()} ${line}`);
+    return system.append({ id: to, stream: LOG_STREAM, lines });
+  };
+  if (spec.submittedBy !== undefined) {
+    const why = gate === null || there === id
+      ? "a job with this id exists"
+      : `its unique key has ${there}`;
+    return void await log(spec.submittedBy, `${id} was not created: ${why}`);
+  }
+  const rest = outcome.kind === "merged"
+    ? ", and has got its payload and options"
+    : outcome.kind === "kept"
+    ? ". To run such a job afterwards, give it unique.onConflict: queue-one"
+    : "";
+  const holder = actorId(there);
+  const isLogged = await log(
+    holder,
+    `${id} from SQL was not created: this job has its unique key${rest}`,
+  );
+  // Nothing else tells of a dropped job, so the relay is tried again.
+  if (!isLogged && outcome.kind !== "merged") {
+    throw new Error(`the log of ${holder} can't be written now`);
+  }
 }

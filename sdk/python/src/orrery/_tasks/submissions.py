@@ -1,4 +1,4 @@
-"""What happens in the submitting process before a job of a task is sent: hooks, and a warning."""
+"""What happens in the submitting process before a job of a task is sent: hooks, and warnings."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ class TaskCall(NamedTuple):
 
 def announced(call: TaskCall, options: Mapping[str, Any]) -> Any:
     """Calls the hooks `on_submit`, and returns the options with the id that they were told."""
+    _warn_of_lost_key(call.name, options)
     if not (hooks := task_settings.on_submit):
         return options
     if not any(options.get(name) for name in ("id", "idempotency_key", *SHARED_KEYS)):
@@ -59,3 +60,15 @@ def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:
         )
         attempt.explain(line)
         logger.warning("Job %s (%s): %s", attempt.data["jobId"], attempt.handler.name, line)
+
+
+def _warn_of_lost_key(name: str, options: Mapping[str, Any]) -> None:
+    """The node can't tell that a job has made this request."""
+    attempt = current_attempt.get()
+    if attempt is None or "concurrency_key" in options or attempt.is_repeating:
+        return
+    if key := attempt.data.get("concurrencyKey"):
+        attempt.explain_once(
+            f"{name} doesn't get this job's concurrency key \"{key}\": perKey.inherit applies"
+            " only to ctx.submit and ctx.call. Use those, or .options(concurrency_key=…)"
+        )

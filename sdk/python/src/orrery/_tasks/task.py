@@ -192,7 +192,7 @@ class Submitter(Generic[A, R]):
     ) -> Any:
         """Hooks may block, as Django's queries do."""
         if not task_settings.on_submit:
-            return options
+            return announce(call, options)
         return await asyncio.to_thread(announce, call, options)
 
     def _with(self, options: Mapping[str, Any]) -> Submitter[..., R]:
