@@ -9,6 +9,7 @@
  * @module
  */
 import { builtinModule } from "../builtin_module_driver.ts";
+import { guardAgent, type NodeAgent, withFreshClient } from "./stale_connections_driver.ts";
 
 /** Handlers and their packages may replace the global ones. */
 const { Request, Uint8Array } = globalThis;
@@ -27,6 +28,14 @@ interface InnerRequest {
   readonly clientRid?: number | null;
 }
 
+/** The parts of a request of `node:http` that are used here. */
+interface NodeRequest {
+  readonly method: string;
+  readonly agent?: NodeAgent;
+  shouldKeepAlive: boolean;
+  _retrying: boolean;
+}
+
 let unpooled: Deno.HttpClient | undefined;
 
 /**
@@ -35,9 +44,12 @@ let unpooled: Deno.HttpClient | undefined;
  */
 export function preventResends(isAtMostOnce: () => boolean): void {
   globalThis.fetch = withoutResends(globalThis.fetch, isAtMostOnce);
+  const goesOnce = (method: string) => !IDEMPOTENT.test(method) || isAtMostOnce();
   builtinModule("node:diagnostics_channel").subscribe("http.client.request.created", (message) => {
-    const { request } = message as { request: { method: string; _retrying: boolean } };
-    if (!IDEMPOTENT.test(request.method) || isAtMostOnce()) request._retrying = true;
+    const { request } = message as { request: NodeRequest };
+    if (goesOnce(request.method)) request._retrying = true;
+    if (isAtMostOnce()) request.shouldKeepAlive = false;
+    if (request.agent) guardAgent(request.agent, goesOnce);
   });
 }
 
@@ -62,7 +74,9 @@ export function withoutResends(send: typeof fetch, isAtMostOnce: () => boolean):
       const streamed = new Request(request, { body: bytes });
       // Reading the property turns the body into a stream of known length.
       void streamed.body;
-      return send(streamed);
+      return clientRid == null
+        ? withFreshClient((client) => send(streamed, { client }))
+        : send(streamed);
     };
     try {
       return await sendStreamed();

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import http from "node:http";
 import http2 from "node:http2";
 import https from "node:https";
-import type { AddressInfo, Server } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
 import { installHandlers } from "../../bench/packages/project.ts";
 import { performExchange } from "../../runtime/http/http_request.ts";
 import { Authority } from "../support/authority.ts";
@@ -52,6 +52,11 @@ export default {
           const body = method === "GET" ? undefined : "pay ü";
           answered[url] = await clients[name](origin + url, method, body, path === "late" ? 150 : 60_000)
             .then(() => true, (error) => String(error.cause ?? error));
+          if (path !== "closing") continue;
+          // It computes until the server has closed the connection.
+          await new Promise((next) => setTimeout(next, 20));
+          Deno.writeTextFileSync("computing", "");
+          for (const end = Date.now() + 200; Date.now() < end || Deno.readTextFileSync("computing") === "";);
         }
       }
     }));
@@ -160,6 +165,26 @@ Deno.test("a call that a handler makes once goes out once", async (test) => {
     }
   });
 
+  await test.step("no POST takes a connection that was closed while its handler computed", async () => {
+    const file = workspace.path("computing");
+    for (const name of ["fetch", "http"]) {
+      for (const origin of origins) {
+        await Deno.writeTextFile(file, "not yet");
+        const calls = run("inline", { only: [name], origins: [origin], paths: ["closing", "ok"] });
+        await eventually(async () => await Deno.readTextFile(file) === "" || undefined, {
+          what: "the handler",
+        });
+        await once((service.requests.at(-1)!.socket as Socket).destroy(), "close");
+        await Deno.writeTextFile(file, "closed");
+        assert.deepEqual(
+          (await calls).map(([, answered]) => answered),
+          [true, true],
+          name + origin,
+        );
+      }
+    }
+  });
+
   await test.step("reading the trusted authorities is all that a sandbox may ask of the system", async () => {
     const { id } = await client.submit({ name: "host", retry: { attempts: 1 } });
     assert.match(JSON.stringify(await client.reach(id, "failed")), /sys.*hostname/);
@@ -172,9 +197,10 @@ Deno.test("a call that a handler makes once goes out once", async (test) => {
       stream.on("error", () => {}).resume();
       const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR } = http2.constants;
       if (url.startsWith("/ok") || counts.get(url)! > 1) stream.respond({}, { endStream: true });
-      else if (url.startsWith("/refuse")) stream.close(NGHTTP2_REFUSED_STREAM);
-      else if (url.startsWith("/leave")) stream.session!.goaway(0, stream.id! - 2);
-      else stream.close(NGHTTP2_INTERNAL_ERROR);
+      else if (url.startsWith("/drop")) stream.close(NGHTTP2_INTERNAL_ERROR);
+      // This server can't leave before a connection's first stream.
+      else if (url.startsWith("/refuse") || stream.id === 1) stream.close(NGHTTP2_REFUSED_STREAM);
+      else stream.session!.goaway(0, stream.id! - 2);
     });
     const origins = [await service.listen("https", server)];
     const paths = ["ok", "refuse", "leave", "drop"];
