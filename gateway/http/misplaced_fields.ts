@@ -31,6 +31,7 @@ interface Parameter {
 const DRY_RUN = "dryRun";
 /** These are only read by people. */
 const REMARKS: readonly string[] = ["note", "description"];
+const JOB_LISTS = ["jobs", "submissions"];
 const NO = /^(false|0|no|off)$/i;
 const NO_DRY_RUN = "is not supported: this route has no dry run";
 
@@ -42,12 +43,15 @@ export class MisplacedFields {
   #differing: Set<string> | undefined;
 
   constructor(private readonly rules: QueryRules, url: string) {
-    this.#fields = fieldsOf(rules.body);
+    this.#fields = [...fieldsOf(rules.body), ...jobFieldsOf(rules.body)];
     const declared = fieldsOf(rules.query);
     const known = new Map([DRY_RUN, ...this.#fields].map((field) => [normalized(field), field]));
+    // A filter is easily misspelt as `tags` or `id`.
+    const isBulk = this.#fields.includes(DRY_RUN);
     for (const [name, text] of new URL(url).searchParams) {
       const [first = "", ...path] = name.split(/[.[\]]/).filter((part) => part !== "");
-      const field = known.get(normalized(first));
+      const field = known.get(normalized(first)) ??
+        (isBulk ? known.get(otherNumber(normalized(first))) : undefined);
       if (field === undefined || declared.includes(name)) continue;
       const parameter = this.#parameters.get(name) ?? { field, path, texts: [] };
       parameter.texts.push(text);
@@ -114,15 +118,22 @@ export class MisplacedFields {
   }
 
   #missingIn(body: unknown): string[] {
+    const jobs = jobsIn(body);
     return [...this.#parameters.values()].filter(({ field, path, texts }) => {
-      const value = [field, ...path].reduce(memberOf, body);
-      return !repeats(texts, field === DRY_RUN ? value ?? false : value);
+      const isIn = (holder: unknown) => {
+        const value = [field, ...path].reduce(memberOf, holder);
+        return repeats(texts, field === DRY_RUN ? value ?? false : value);
+      };
+      return !isIn(body) && !(jobs.length > 0 && jobs.every(isIn));
     }).map(({ field }) => field);
   }
 }
 
-/** The refusal of a body that asks for a dry run, on a route that takes no body; null for any other body. */
-export function dryRunRefusal(body: unknown): Problem | null {
+/** The refusal of JSON or a form that asks for a dry run, on a route that takes no body; null for any other body. */
+export function dryRunRefusal(text: string): Problem | null {
+  const body: unknown = compact(text) === undefined
+    ? Object.fromEntries(new URLSearchParams(text))
+    : JSON.parse(text);
   const isAsked = typeof body === "object" && Object.entries(body ?? {})
     .some(([name, value]) =>
       normalized(name) === normalized(DRY_RUN) && value !== null && !NO.test(textOf(value))
@@ -134,6 +145,24 @@ export function dryRunRefusal(body: unknown): Problem | null {
 /** The same for `dryRun`, `dry_run` and `dry-run`. */
 function normalized(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, "");
+}
+
+/** The plural of a singular, and the reverse. */
+function otherNumber(name: string): string {
+  return name.endsWith("s") ? name.slice(0, -1) : `${name}s`;
+}
+
+/** The jobs inside the body of a schedule, a flow or a batch. */
+function jobsIn(body: unknown): unknown[] {
+  const items = JOB_LISTS.flatMap((name) => memberOf(body, name) ?? []);
+  return [body, ...items].flatMap((item) => memberOf(item, "job") ?? []);
+}
+
+function jobFieldsOf(schema: z.core.$ZodType | undefined): string[] {
+  const shape = shapeOf(schema);
+  return [shape, ...JOB_LISTS.map((name) => shapeOf(shape[name]))].flatMap(({ job }) =>
+    fieldsOf(job)
+  );
 }
 
 function memberOf(value: unknown, name: string): unknown {
@@ -162,10 +191,16 @@ function compact(text: string): string | undefined {
   }
 }
 
-/** The fields of an object, of each of its alternatives, or of the items of a list. */
 function fieldsOf(schema: z.core.$ZodType | undefined): string[] {
-  if (schema instanceof z.ZodObject) return Object.keys(schema.shape);
-  if (schema instanceof z.ZodUnion) return schema.options.flatMap(fieldsOf);
-  if (schema instanceof z.ZodArray) return fieldsOf(schema.element);
-  return schema instanceof z.ZodPipe ? [schema.in, schema.out].flatMap(fieldsOf) : [];
+  return Object.keys(shapeOf(schema));
+}
+
+/** The fields of an object, of each of its alternatives, or of the items of a list. */
+function shapeOf(schema: z.core.$ZodType | undefined): z.core.$ZodShape {
+  if (schema instanceof z.ZodObject) return schema.shape;
+  if (schema instanceof z.ZodUnion) return Object.assign({}, ...schema.options.map(shapeOf));
+  if (schema instanceof z.ZodArray || schema instanceof z.ZodOptional) {
+    return shapeOf(schema.unwrap());
+  }
+  return schema instanceof z.ZodPipe ? { ...shapeOf(schema.in), ...shapeOf(schema.out) } : {};
 }

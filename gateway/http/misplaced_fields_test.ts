@@ -62,6 +62,9 @@ Deno.test("a request that would change more than was meant is refused, and chang
     ["POST /queues/pause?namespace=other", undefined, /^namespace: belongs/],
     ["DELETE /job/a?dryRun=true", undefined, /^dryRun: .*no dry run/],
     ["DELETE /job/a", { dryRun: true }, /^dryRun: .*no dry run/],
+    ["DELETE /job/a", "dryRun=true", /^dryRun: .*no dry run/],
+    ["POST /jobs/cancel?tags=zzz", inQueue, /^tag: belongs/],
+    ["POST /jobs/cancel?id=b", inQueue, /^ids: belongs/],
     ["POST /graphql?dryRun=true", { query: "{ __typename }" }, /^dryRun: .*no dry run/],
   ];
   for (const [line, body, detail] of cases) {
@@ -77,8 +80,9 @@ Deno.test("a submission stays accepted, with a warning beside its others", async
   const cases: [string, string, unknown][] = [
     ["/job", "delay", JOB],
     ["/jobs", "queue", [{ ...JOB, queue: "secret" }, JOB]],
-    ["/jobs/batch", "name", { submissions: [{ job: JOB }] }],
+    ["/jobs/batch", "delay", { submissions: [{ job: JOB }] }],
     ["/flow", "onFailure", { jobs: [{ job: JOB }] }],
+    ["/schedule", "queue", { every: "1h", job: JOB }],
     ["/schedule", "timezone", { every: "1h", job: JOB }],
   ];
   for (const [path, field, body] of cases) {
@@ -109,6 +113,7 @@ Deno.test("a query that repeats the body, or is about something else, changes no
     ["POST /job?name=mail&priority=2&tags=y,x&retry.attempts=2&utm_source=cron", job],
     ['POST /job?payload={"a": 1}', { ...JOB, payload: { a: 1 } }],
     ["DELETE /job/a?dryRun=0&reason=late", "not JSON"],
+    ["PUT /schedule/s?name=mail", { every: "1h", job: JOB }],
     ["POST /jobs?name=mail", [JOB, JOB]],
     ["POST /jobs/cancel?dryRun=True&ids=c&ids=b", { dryRun: true, ids: ["b", "c"] }],
     ["POST /jobs/cancel?dryRun=false&tag=&constructor=1", { queue: "none" }],

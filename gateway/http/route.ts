@@ -197,8 +197,9 @@ export function callHandler(
     return route.handle(request, caller);
   }
   // A body that the route doesn't take is ignored, unless it asks for a dry run.
-  return bodies.json(request, { bytesMax: SMALL_BYTES }).then((read) =>
-    ("value" in read && dryRunRefusal(read.value)) || route.handle(request, caller)
+  return bodies.bytes(request, SMALL_BYTES).then((read) =>
+    (!(read instanceof Problem) && dryRunRefusal(new TextDecoder().decode(read))) ||
+    route.handle(request, caller)
   );
 }
 
