@@ -32,6 +32,13 @@ function countedTimeline(test: string, failure: RegExp): Difference {
 const BOTH = ["0.4.0", "0.5.0"] as const;
 
 export const DIFFERENCES: readonly Difference[] = [
+  {
+    releases: ["0.6.0"],
+    test: "_finish_their_steps_when_one_fails",
+    failure: /At index 1 diff: '[^']*the step "[^"]+" was stored/,
+    reason:
+      "wrong: the job's log was silent about a step that was stored after its caller had ended",
+  },
   largeValue("refuses what is too large, of another type", /202 !== 413/, BOTH),
   largeValue(
     "a result that is too large fails the job at once",

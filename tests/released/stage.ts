@@ -4,11 +4,11 @@
  * None of the release's own product is there, so no test can pass by running it.
  * @module
  */
-import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { matchesAny } from "../../tools/rules/layers.ts";
 import { run } from "../sdk/conformance/languages.ts";
 import { ROOT } from "../support/node_process.ts";
-import { COMMITS, type Release } from "../support/previous_release.ts";
+import { COMMITS, folderOfRelease, type Release, RELEASES } from "../support/previous_release.ts";
 
 /** What comes from the release. Its tests run the programs of its manual. */
 export const TEST_SIDE: readonly string[] = [
@@ -45,7 +45,18 @@ export async function stageOf(release: Release, against: string | undefined): Pr
   await copy(against, folder, (path) => !matchesAny(path, TEST_SIDE));
   const files = await copy(COMMITS[release], folder, (path) => matchesAny(path, TEST_SIDE));
   await run([Deno.execPath(), "install", "--quiet", "--frozen"], { cwd: folder });
+  await linkReleaseBefore(release, folder);
   return { folder, files, [Symbol.dispose]: () => lock.close() };
+}
+
+/** Some tests run it, but can't get it from git on a stage. */
+async function linkReleaseBefore(release: Release, folder: string): Promise<void> {
+  const before = RELEASES[RELEASES.indexOf(release) + 1];
+  if (before === undefined) return;
+  const link = `${folder}.cache/releases/${COMMITS[before]}`;
+  await Deno.mkdir(`${folder}.cache/releases`, { recursive: true });
+  rmSync(link, { recursive: true, force: true });
+  symlinkSync(await folderOfRelease(before), link);
 }
 
 /** Copies some files of a commit or of the working tree, and returns their paths. */
