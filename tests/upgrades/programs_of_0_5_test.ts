@@ -18,6 +18,7 @@ const everywhere = (name: string, result: unknown) =>
 
 const IN_BOTH = {
   "py.scoped": ["row", "acme"],
+  "py.fallback": [],
   "py.hooks": "[([1, 2],), {'opts': {'user': 7}}]",
   "py.large": "without its result",
   "py.attributes": [1, 2, 3],
@@ -111,6 +112,7 @@ Deno.test(
     await client.submitAll(RUNNERS.map((one) => ({ id: `${one}.pipe`, name: `${one}.pipe` })));
     await assertResults(client, BY_DEFAULT);
     const lines = {
+      "py.neighbour": 'the step "send" was stored, but its task was cancelled',
       ...everywhere("cleanup", 'the step "import" was stored after its handler had ended'),
       ...everywhere("pipe", 'its attempt still waits for the step "import"'),
     };

@@ -3,6 +3,7 @@
 # mypy: ignore-errors
 
 import asyncio
+import contextlib
 import contextvars
 import datetime
 import queue
@@ -94,6 +95,29 @@ async def neighbour(ctx, _):
         sending = group.create_task(ctx.step("send", send))
         group.create_task(ctx.step("check", fail_once, ctx, begun))
     return sending.result()
+
+
+@orrery.handler("py.fallback", grace="5m")
+async def fallback(ctx, _):
+    """A timeout around a step doesn't swallow the cancellation of its group."""
+    begun, fallbacks = asyncio.Event(), []
+
+    async def slow():
+        begun.set()
+        await asyncio.sleep(600)
+
+    async def branch():
+        try:
+            async with asyncio.timeout(3):
+                await ctx.step("slow", slow)
+        except TimeoutError:
+            fallbacks.append(1)
+
+    with contextlib.suppress(Exception):
+        async with asyncio.TaskGroup() as group:
+            group.create_task(branch())
+            group.create_task(ctx.step("check", fail_once, ctx, begun))
+    return fallbacks
 
 
 class Telling(orrery.TaskBase):

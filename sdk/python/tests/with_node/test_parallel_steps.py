@@ -77,7 +77,7 @@ def test_tasks_finish_their_steps_when_one_fails(
     result_of(job)
     names = ["charge", *(f"{name} {user}" for name in ("render", "send") for user in USERS)]
     assert sorted(effects) == sorted([*names, failing])
-    assert (job.get().attempt, log_of(job), shared[0]._value) == (2, "", permits)
+    assert (job.get().attempt, other_lines(job), shared[0]._value) == (2, [], permits)
 
 
 @pytest.mark.parametrize("failing", ["render 0", "render 3", "send 0", "send 2"])
@@ -103,7 +103,7 @@ def test_threads_finish_their_steps_when_one_fails(
         result_of(job)
     names = ["charge", *(f"{name} {user}" for name in ("render", "send") for user in USERS)]
     assert sorted(effects) == sorted([*names, failing])
-    assert (job.get().attempt, log_of(job)) == (2, "")
+    assert (job.get().attempt, other_lines(job)) == (2, [])
 
 
 def test_a_step_that_undoes_an_earlier_item_keeps_the_error_final(rig: Rig) -> None:
@@ -263,3 +263,9 @@ def test_calls_in_another_order_get_their_own_results(shared_rig: Rig, name: str
 
     job = shared_rig.start_strict(run, "async")
     assert (result_of(job), log_of(job)) == ([True] * 3, "")
+
+
+def other_lines(job: orrery.JobHandle[Any]) -> list[str]:
+    """Its log without the lines about steps that have outlived an error."""
+    late = "was stored after its handler", "was stored, but its task", "still waits for the step"
+    return [line for line in log_of(job).splitlines() if not any(one in line for one in late)]

@@ -69,6 +69,6 @@ def _warn_of_lost_key(name: str, options: Mapping[str, Any]) -> None:
         return
     if key := attempt.data.get("concurrencyKey"):
         attempt.explain_once(
-            f"{name} doesn't get this job's concurrency key \"{key}\": perKey.inherit applies"
-            " only to ctx.submit and ctx.call. Use those, or .options(concurrency_key=…)"
+            f'{name} was submitted without the concurrency key "{key}" of this job, as .delay does'
+            " even with perKey.inherit. To pass it on, use .options(concurrency_key=…)"
         )

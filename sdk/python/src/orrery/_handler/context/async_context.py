@@ -381,12 +381,8 @@ class AsyncContext(BaseContext):
             return self._outlast_stop(step, one_try)
         if not is_in_task_group(step.task) or self._attempt.behaves_as("0.5"):
             return one_try
-
-        def give_up() -> None:
-            if not step.has_returned:
-                self._attempt.steps.unfinished.explain_left_behind(step)
-
-        return ShieldedTry(step, one_try, partial(self._grace_seconds, step), give_up)
+        grace_seconds = partial(self._grace_seconds, step)
+        return ShieldedTry(step, one_try, grace_seconds, self._attempt.steps.unfinished)
 
     def _grace_seconds(self, step: Step) -> float | None:
         """Its time, if another error cancels it now or, with undo, the attempt stops."""

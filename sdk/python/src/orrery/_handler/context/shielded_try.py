@@ -11,6 +11,7 @@ import asyncio
 from collections.abc import Callable, Coroutine, Generator
 from typing import Any
 
+from ..replay.running_steps import RunningSteps
 from ..step_history import Step, current_step
 
 
@@ -22,29 +23,35 @@ class ShieldedTry:
         step: Step,
         one_try: Coroutine[Any, Any, None],
         grace_seconds: Callable[[], float | None],
-        on_give_up: Callable[[], object],
+        steps: RunningSteps,
     ) -> None:
         """`grace_seconds` is asked at the first cancellation. `None`: it applies at once."""
         self._step = step
         self._try = one_try
         self._grace_seconds = grace_seconds
-        self._on_give_up = on_give_up
+        self._steps = steps
         self._task: Any = asyncio.current_task()
         self._is_cancelled = False
         self._message: object = None
         self._timer: asyncio.TimerHandle | None = None
-        """Set while a cancellation is put off."""
+        self._owes_cancellation = False
 
     def __await__(self) -> Generator[Any, None, None]:
         try:
             yield from self._run()
+        except asyncio.CancelledError:
+            if not self._owes_cancellation:
+                raise
         except Exception:
             if not self._is_cancelled:
                 raise
+        else:
+            if self._is_cancelled:
+                self._steps.explain_stored_after_cancellation(self._step)
         finally:
             if self._timer is not None:
                 self._timer.cancel()
-        if self._timer is not None:
+        if self._owes_cancellation:
             self._task.cancel(self._message)
             yield  # The task raises it here.
         if self._is_cancelled:
@@ -68,18 +75,18 @@ class ShieldedTry:
         if (within := current_step.get()) is not None and self._step in within.outwards():
             return False
         seconds = None if self._is_cancelled else self._grace_seconds()
-        self._is_cancelled, self._message = True, message
+        self._is_cancelled = True
         if seconds is None:
-            if self._timer is not None:
-                self._timer.cancel()
-            self._timer = None
             return False
+        self._owes_cancellation, self._message = True, message
         self._task.uncancel()  # Otherwise those timeouts would take their cancellation for this.
         self._timer = self._task.get_loop().call_later(seconds, self._give_up)
         return True
 
     def _give_up(self) -> None:
-        self._on_give_up()
+        if not self._step.has_returned:
+            self._steps.explain_left_behind(self._step)
+        self._owes_cancellation = False
         self._task.cancel(self._message)
 
 

@@ -91,3 +91,9 @@ class RunningSteps:
             f'the step "{step.name}" was still running when the attempt ended, so a retry runs it'
             " again"
         )
+
+    def explain_stored_after_cancellation(self, step: Step) -> None:
+        self._attempt.explain(
+            f'the step "{step.name}" was stored, but its task was cancelled, so the code after it'
+            " did not run. If that code commits the step's work, commit inside the step instead"
+        )
