@@ -12,6 +12,7 @@ import { actorId } from "../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../runtime/limits.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
+import { Turns } from "../runtime/turns_driver.ts";
 import type { AttemptOrder } from "../actors/job/attempt/attempt.ts";
 import { stepStream } from "../actors/job/attempt/step_journal.ts";
 
@@ -20,25 +21,6 @@ const PIECE_BYTES = { first: 256 * 1024, later: 1024 * 1024 } as const;
 /** A piece with fewer characters than this part of its bytes is the last one, however the store encodes them. */
 const SURELY_SHORT = 1 / 8;
 const READS_MAX = 64;
-
-/** Lets so many callers in at once, in the order in which they came. */
-class Turns {
-  readonly #waiting: (() => void)[] = [];
-
-  constructor(private free: number) {}
-
-  async during<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.free > 0) this.free--;
-    else await new Promise<void>((begin) => this.#waiting.push(begin));
-    try {
-      return await work();
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.free++;
-      else next();
-    }
-  }
-}
 
 /** Who a history is read for. */
 export interface HistoryReceiver {

@@ -48,6 +48,7 @@ import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
+import { JobReader } from "./job_reader.ts";
 import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import { purgeJob, purgeJobs, type PurgeOutcome } from "./purge.ts";
@@ -105,12 +106,14 @@ export function createJobService(deps: JobServiceDeps): JobService {
 class Jobs implements JobService {
   readonly #deps: JobServiceDeps;
   readonly #system: ActorSystem;
+  readonly #reader: JobReader;
   readonly #failures: Failures;
   readonly #submissions = new OrderedSubmissions();
 
   constructor(deps: JobServiceDeps) {
     this.#deps = deps;
     this.#system = deps.system;
+    this.#reader = new JobReader(deps.system);
     this.#failures = new Failures(deps.system, deps.clock);
   }
 
@@ -134,7 +137,7 @@ class Jobs implements JobService {
       const place = { id, version: change.version, shard: this.#system.shardOf(id) };
       return recordOfState(change.ended, place, this.#recordContext());
     }
-    const snapshot = await this.#system.read(id);
+    const snapshot = await this.#reader.read(id);
     if (snapshot?.kind === UNKNOWN_KIND) throw new UnreadableRecord(snapshot.id, "a job");
     const stored = snapshot && recordOf(snapshot, this.#recordContext());
     const record = stored && this.#withDeclaredRules(stored);
@@ -249,7 +252,7 @@ class Jobs implements JobService {
     const { quotas } = this.#deps;
     if (quotas === undefined || (payload ?? queue) === undefined || !isJobId(id)) return;
     // A job that is missing, or another team's, is reported by the command itself.
-    const before = ownJob(await this.#system.read(id), onBehalfOf)?.spec;
+    const before = ownJob(await this.#reader.read(id), onBehalfOf)?.spec;
     if (before === undefined) return;
     const after = { payload: payload ?? before.payload, queue: queue ?? before.queue };
     await reserveChange(quotas, { before, after });
@@ -301,7 +304,7 @@ class Jobs implements JobService {
     const lines = await this.#system.journal({ id, stream: LOG_STREAM, ...query });
     // A journal goes with its job: only an empty one leaves open whether there is a job.
     if (lines.length > 0) return lines;
-    const snapshot = await this.#system.read(id);
+    const snapshot = await this.#reader.read(id);
     return snapshot?.kind === JOB_KIND ? lines : undefined;
   }
 

@@ -1,0 +1,33 @@
+/**
+ * JobReader: reads single jobs for any number of requests, of which only a few get a large one at a time.
+ *
+ * Intuition: a job's size is known only once it is read, and the store answers concurrent reads together. So beyond a
+ * few reads, it is first asked for the job's labels, and a large job waits for its turn. A small one never waits.
+ * @module
+ */
+import type { ActorId } from "../../runtime/ids.ts";
+import { LARGE_LABEL, type Snapshot } from "../../runtime/snapshot.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { Turns } from "../../runtime/turns_driver.ts";
+
+/** Concurrent reads of jobs of unknown size, and of large ones. Each may bring 4 MiB. */
+export const READS_MAX = { unknown: 16, large: 4 } as const;
+
+export class JobReader {
+  readonly #large = new Turns(READS_MAX.large);
+  #unknown = 0;
+
+  constructor(private readonly system: Pick<ActorSystem, "read" | "readAll">) {}
+
+  /** Rejects with `Fault`. */
+  async read(id: ActorId): Promise<Snapshot | undefined> {
+    const read = () => this.system.read(id);
+    if (this.#unknown < READS_MAX.unknown) {
+      this.#unknown++;
+      return await read().finally(() => this.#unknown--);
+    }
+    const [found] = await this.system.readAll([id], { indexOnly: true });
+    return found &&
+      await (found.index.labels.includes(LARGE_LABEL) ? this.#large.during(read) : read());
+  }
+}
