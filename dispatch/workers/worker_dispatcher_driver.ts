@@ -294,7 +294,11 @@ export class WorkerDispatcher {
     const hold = wanted > 0 ? holdSlots(slots, { lane, wanted }) : slots.check(lane) ?? "pass";
     if (typeof hold === "string") {
       if (isLarge) histories?.withdrawn(run[0].id);
-      return hold;
+      const isTooLarge = hold === "pass" && share > 0 && take.roomFor(run, 0) > 0;
+      if (!isTooLarge || run[0].rank === 0) return hold;
+      // Jobs of a lower priority must not take its slot while its worker polls again.
+      take.close();
+      return "no-slot";
     }
     if (concurrency < Infinity) (take.wokenUnder ??= new Map()).set(name, under + hold.count);
     take.expect(run, { count: hold.count, chars });

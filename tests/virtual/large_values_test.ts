@@ -215,3 +215,16 @@ Deno.test("the test node's time doesn't skip large jobs that wait for their queu
   await node.pass("1m");
   for (const job of jobs) assert.equal((await job.get()).state, "completed");
 });
+
+Deno.test("large jobs keep their priority, although each fills an answer", async () => {
+  const { submit, workerOf } = await protocolNode();
+  const worker = workerOf("w");
+  await worker.poll(1, 0);
+  for (let at = 0; at < 4; at++) await submit({ payload: textOf(300_000), priority: 9 });
+  for (let at = 0; at < 10; at++) await submit({ payload: 1 });
+  const sizes: number[] = [];
+  while (sizes.length < 6) {
+    sizes.push(...(await worker.poll(6 - sizes.length)).map(({ payload }) => payload.length));
+  }
+  assert.deepEqual(sizes, [300_000, 300_000, 300_000, 300_000, 1, 1]);
+});
