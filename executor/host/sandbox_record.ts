@@ -233,3 +233,11 @@ export class SandboxRecord {
       this.table.started(attempt.place.slot, attempt.place.sequence);
   }
 }
+
+/** How fast a sandbox on an overloaded machine still unpacks an offer. */
+const UNPACKED_CHARS_PER_MS = 5_000;
+
+/** How long a sandbox may need to unpack the history of `order`, before it can begin. */
+export function unpackMsOf({ historyChars = 0 }: WireOrder): number {
+  return historyChars / UNPACKED_CHARS_PER_MS;
+}

@@ -29,7 +29,7 @@ import type {
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { SandboxGroup } from "./sandbox_group.ts";
 import type { HostLimits, SchedulerEffect, SchedulerEvent } from "./events.ts";
-import { type HostedAttempt, SandboxRecord } from "./sandbox_record.ts";
+import { type HostedAttempt, SandboxRecord, unpackMsOf } from "./sandbox_record.ts";
 import {
   broke,
   endOf,
@@ -193,9 +193,9 @@ export class HostScheduler {
   }
 
   /** Takes back the attempts that `sandbox` has not begun and places them elsewhere (executor.G2). Returns how many there were. */
-  takeBack(sandbox: SandboxRecord): number {
+  takeBack(sandbox: SandboxRecord, offers = sandbox.unclaimed()): number {
     const group = this.groups.get(sandbox.profile.id);
-    const revoked = sandbox.unclaimed().filter((attempt) =>
+    const revoked = offers.filter((attempt) =>
       attempt.place && sandbox.table.revoke(attempt.place.slot, attempt.place.sequence)
     );
     for (const attempt of revoked) sandbox.release(attempt, this.#nowMs);
@@ -317,7 +317,8 @@ export class HostScheduler {
   /** Accepts an attempt: from here on it must end (executor.G1). */
   #accept(order: WireOrder, group: SandboxGroup | undefined, beginWithinMs: number): void {
     // Where sandboxes fail to start, it stays for the next try: that gives its job the reason.
-    const waitMs = Math.min(beginWithinMs, group?.cannotStart ? Infinity : BEGIN_MS_MAX);
+    const waitMsMax = group?.cannotStart ? Infinity : BEGIN_MS_MAX + unpackMsOf(order);
+    const waitMs = Math.min(beginWithinMs, waitMsMax);
     const attempt: HostedAttempt = {
       order,
       place: null,

@@ -23,7 +23,13 @@ import { BEAT_EVERY_MS, SLOTS_PER_SANDBOX } from "../pool/claims.ts";
 import type { Suspicion } from "../pool/protocol.ts";
 import type { HostLimits, SchedulerEffect } from "./events.ts";
 import type { SandboxGroup } from "./sandbox_group.ts";
-import { BLOCKED_MS, type HostedAttempt, type SandboxRecord, STALL_MS } from "./sandbox_record.ts";
+import {
+  BLOCKED_MS,
+  type HostedAttempt,
+  type SandboxRecord,
+  STALL_MS,
+  unpackMsOf,
+} from "./sandbox_record.ts";
 
 /** Time between checks while an attempt is about to begin or to be stopped, or a sandbox may be blocked, ms. */
 export const CHECK_MS = 10;
@@ -71,7 +77,7 @@ export interface WatchedHost {
   stop(attempt: HostedAttempt, reason: StopReason): void;
   sendBack(attempt: HostedAttempt): void;
   abandon(attempt: HostedAttempt): void;
-  takeBack(sandbox: SandboxRecord): number;
+  takeBack(sandbox: SandboxRecord, offers: HostedAttempt[]): number;
   kill(
     sandbox: SandboxRecord,
     cause: {
@@ -177,7 +183,11 @@ export class Watchdog {
     if (lapsing) sandbox.lapsed = true;
     // If no other sandbox can take them, attempts stay.
     const other = sandbox.lapsed || this.#host.groups.get(sandbox.profile.id)?.sandboxForShared();
-    const moved = waiting.length > 0 && other && this.#host.takeBack(sandbox) > 0;
+    // A large history stalls any sandbox, so moving it early would never end.
+    const movable = waiting.filter(({ offeredAtMs, order }) =>
+      this.#nowMs - offeredAtMs >= unpackMsOf(order)
+    );
+    const moved = movable.length > 0 && other && this.#host.takeBack(sandbox, movable) > 0;
     if (moved || lapsing) this.#host.refill(sandbox);
   }
 

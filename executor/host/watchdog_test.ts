@@ -24,3 +24,14 @@ Deno.test("checkInterval() is short while a handler holds the thread, or a beat 
     assert.equal(world.interval(), CHECK_MS);
   }
 });
+
+Deno.test("an offer is taken back only when its sandbox has had time to unpack its history", () => {
+  const world = hostWorld();
+  world.order(1, { historyChars: 60_000_000 });
+  const first = world.place(1);
+  const isInPlace = () => world.scheduler.attempts()[0]?.place === first;
+  world.pass(5_000);
+  assert.ok(isInPlace());
+  world.pass(30_000);
+  assert.ok(!isInPlace());
+});
