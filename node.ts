@@ -7,6 +7,7 @@
  * executor → runtime (writes flushed, session ended) → store → all remaining timers.
  * @module
  */
+import { ALERT_ID_PREFIX, INSTALLATION_KIND } from "./actors/alert/ids.ts";
 import type { Executor } from "./dispatch/executor.ts";
 import type { GatewayServices } from "./gateway/options.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
@@ -223,6 +224,7 @@ function partsOf(
     clock,
     checkedClock,
     hasOwnStore: !isShared(config.store),
+    reindexMarks: { kind: INSTALLATION_KIND, idPrefix: `${ALERT_ID_PREFIX}reindexed-` },
     afterInput: (act) => checkedClock.after(0, act),
     log,
     traces,

@@ -38,10 +38,12 @@ import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 
-export interface AssemblyOptions
-  extends
-    Pick<ActorsOptions, "failsOnMismatch">,
-    Pick<SystemOptions, "checkedClock" | "description" | "hasOwnStore" | "afterInput"> {
+export interface AssemblyOptions extends
+  Pick<ActorsOptions, "failsOnMismatch">,
+  Pick<
+    SystemOptions,
+    "checkedClock" | "description" | "hasOwnStore" | "afterInput" | "reindexMarks"
+  > {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;

@@ -69,7 +69,7 @@ export interface Reindexing<Message> {
   readonly among: readonly string[];
   /** Recognises them by their tally. */
   readonly isOld: (tally: string) => boolean;
-  /** Where the tally doesn't tell: recognises them among the actors with such a tally. */
+  /** Where the tally doesn't tell: recognises them among the actors with such a tally. A mark ends that search (system.RM1). */
   readonly isOldIndex?: (index: Indexing) => boolean;
   /** The message that makes an actor commit its present state again. */
   readonly message: Message;

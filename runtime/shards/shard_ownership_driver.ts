@@ -70,6 +70,8 @@ export interface OwnershipOptions extends HandoverHooks {
   readonly shards: Iterable<ShardId>;
   /** This node now owns these shards: adopt their actors. */
   readonly gained: (shards: readonly ShardId[]) => void;
+  /** Called before `gained`, with the fences that those shards had, if they are known. */
+  readonly tookOver?: ((fences: readonly Fence[]) => void) | undefined;
   /** The store may have lost the last writes to these shards: check their actors again. */
   readonly storeRolledBack?: (shards: readonly ShardId[]) => void;
   /** All fences and sessions, read with each renewal. Absent: this node is alone. */
@@ -394,8 +396,13 @@ export class ShardOwnership {
   }
 
   async #takeMissing(): Promise<void> {
-    const { store, claimant, gained, observed } = this.#options;
-    const missing = this.#shards.claimable();
+    const { store, claimant, gained, observed, tookOver } = this.#options;
+    let missing = this.#shards.claimable();
+    let fences = this.#seen?.fences ?? [];
+    if (tookOver && !observed && missing.length > 0) {
+      fences = await store.fences();
+      missing = this.#closed ? [] : this.#shards.claimable();
+    }
     // Among other nodes in parts: the first shards are at work while the rest is claimed. The only node
     // takes all at once, so that its waiting jobs start in their order.
     const part = observed && !this.#options.isOnlyNode?.()
@@ -405,6 +412,7 @@ export class ShardOwnership {
       const outcomes = await store.acquire(claimant, missing.slice(at, at + part));
       if (this.#closed) return;
       const shards = this.#shards.noteAcquired(outcomes);
+      tookOver?.(fences.filter(({ shard }) => shards.includes(shard)));
       if (shards.length > 0) gained(shards);
     }
   }

@@ -5,7 +5,7 @@
  * defines, and sends it the kind's message.
  *
  * Actors that an earlier version has indexed in another way get a message, too, which makes them commit again. The
- * search is skipped only if the tallies rule them out.
+ * search is skipped if the tallies rule them out, or, where those can't tell, by a stored mark (reindex_marks.ts).
  *
  * Invariants: system.A1. After shards were gained, every actor in them that carries the label gets the message at least
  * once, however often the store fails meanwhile, unless the node ends first. system.A2. One search at a time, page by
@@ -20,6 +20,10 @@ import type { ActorId, ShardId } from "../ids.ts";
 import { ADOPTED_PAGE_MAX, STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { Snapshot } from "../snapshot.ts";
 import type { FindQuery, Store } from "../store/port.ts";
+import type { OnOutcome } from "./message_router.ts";
+import type { ReindexMarks } from "./reindex_marks.ts";
+
+type Settled = Pick<Parameters<OnOutcome>[0], "kind">;
 
 /** A kind whose actors are adopted. */
 export interface Adopting {
@@ -48,8 +52,10 @@ export interface AdoptionOptions {
   readonly tell: (
     to: { kind: string; id: ActorId; shard: ShardId },
     message: unknown,
-    settled?: () => void,
+    settled?: (outcome: Settled) => void,
   ) => void;
+  /** Absent: shards are searched whenever they are gained. */
+  readonly marks?: ReindexMarks | undefined;
   /** True once the node has ended. */
   readonly ended: () => boolean;
 }
@@ -66,7 +72,16 @@ export class Adopter {
       for (const adopting of this.#kinds) await adopt(adopting, shards, options);
     });
     this.#reindexing = new Rounds(async (shards) => {
-      for (const reindexed of this.#reindexed) await reindex(reindexed, shards, options);
+      const { marks } = options;
+      const read = marks && await answerOf(() => marks.read(shards), options) || [];
+      await marks?.renew(read.filter(({ isDone }) => isDone));
+      const open = read.filter(({ isDone }) => !isDone);
+      const unmarked = marks ? open.map(({ shard }) => shard) : shards;
+      const unfinished = new Set<ShardId>();
+      for (const one of this.#reindexed) {
+        await reindex(one, { shards: one.isOldIndex ? unmarked : shards, unfinished }, options);
+      }
+      if (!options.ended()) await marks?.renew(open.filter(({ shard }) => !unfinished.has(shard)));
     });
   }
 
@@ -122,19 +137,26 @@ export async function adopt(
 
 /**
  * Makes actors of `shards` that an earlier version has indexed commit again (system.A3). Cost: O(labelled actors of
- * the store), unless the tallies rule them out.
+ * the store), unless the tallies rule them out. `unfinished` gets the shards of those that did not reply.
  */
 async function reindex(
   { kind, among, isOld, isOldIndex = () => true, message }: Reindexed,
-  shards: readonly ShardId[],
+  { shards, unfinished }: {
+    readonly shards: readonly ShardId[];
+    readonly unfinished: Set<ShardId>;
+  },
   options: AdoptionOptions,
 ): Promise<void> {
+  if (shards.length === 0) return;
   const tallies = await answerOf(() => options.store.tallies(kind), options);
   if (![...tallies?.keys() ?? []].some(isOld)) return;
   for await (const found of pagesOf({ kind, labels: [], anyOf: among }, shards, options)) {
     const old = found.filter(({ index }) => isOld(index.tally) && isOldIndex(index));
-    await Promise.all(old.map(({ id, shard }) => {
-      return new Promise<void>((settled) => options.tell({ kind, id, shard }, message, settled));
+    await Promise.all(old.map(async ({ id, shard }) => {
+      const outcome = await new Promise<Settled>((settled) =>
+        options.tell({ kind, id, shard }, message, settled)
+      );
+      if (outcome.kind !== "handled" && outcome.kind !== "missing") unfinished.add(shard);
     }));
   }
 }

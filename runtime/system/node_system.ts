@@ -34,6 +34,7 @@ import { charsOf } from "./activation/snapshot_cache.ts";
 import { Directory, type Perform } from "./directory.ts";
 import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
 import { Inserter } from "./activation/inserter.ts";
+import { type MarkNames, ReindexMarks } from "./reindex_marks.ts";
 import { MessageRouter } from "./message_router.ts";
 import type {
   ActorSystem,
@@ -69,6 +70,8 @@ export interface SystemOptions extends CommitTiming {
   readonly admission: WakeAdmission;
   /** The other nodes; absent: this node is alone, and should own every shard. */
   readonly remoteNodes?: RemoteNodes | undefined;
+  /** Absent: nothing notes that actors of earlier versions have been reindexed. */
+  readonly reindexMarks?: MarkNames | undefined;
   /** How many wake-ups are held in memory; by default as in limits.ts. */
   readonly window?: WindowBounds | undefined;
   /** How records are read outside their actors; absent: searches and commits don't check them. */
@@ -101,6 +104,7 @@ export class NodeSystem implements ActorSystem {
   readonly #sweeper: Sweeper;
   readonly #health: StoreHealth;
   readonly #adopter: Adopter;
+  readonly #marks: ReindexMarks | undefined;
   readonly #unreadable: UnreadableRecords;
   #notices = 0;
   readonly #wakeMessages: WakeMessages;
@@ -116,6 +120,13 @@ export class NodeSystem implements ActorSystem {
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
     this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault), options);
     this.participation = this.#makeParticipation();
+    this.#marks = options.reindexMarks && new ReindexMarks({
+      ...options.reindexMarks,
+      clock,
+      store,
+      shards: options.shards,
+      epochOf: (shard) => this.#ownership.epochOf(shard),
+    });
     this.#ownership = this.#makeOwnership();
     this.#unreadable = new UnreadableRecords({
       clock,
@@ -152,6 +163,7 @@ export class NodeSystem implements ActorSystem {
       log,
     });
     this.#adopter = new Adopter({
+      marks: this.#marks,
       clock,
       store,
       tell: (to, message, settled = () => {}) =>
@@ -459,6 +471,7 @@ export class NodeSystem implements ActorSystem {
         ? Array.from({ length: shards }, (_, shard) => shard as ShardId)
         : [],
       gained: (shards) => this.#gained(shards),
+      tookOver: this.#marks?.tookOver.bind(this.#marks),
       lost: (shards) => this.#lost(shards),
       storeRolledBack: (shards) => this.#gained(shards),
       releasing: (shards) => this.#directory.retire(shards),
