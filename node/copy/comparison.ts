@@ -4,7 +4,7 @@
  */
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { isCarrier } from "../sql_jobs/carrier.ts";
-import { countsOf, type Reader, recordsOf } from "./records.ts";
+import { countsOf, type Reader, recordsOf, talliesOf } from "./records.ts";
 
 /** The two stores of a copy. */
 export interface Pair {
@@ -22,7 +22,7 @@ export async function firstDifference(
 ): Promise<string | null> {
   const [wanted, present] = [await countsOf(source), await countsOf(target)];
   for (const kind of new Set([...present.keys(), ...(complete ? wanted.keys() : [])])) {
-    const tallies = new Map(await source.tallies(kind));
+    const tallies = await talliesOf(source, kind);
     const originals = recordsOf(source, kind);
     for await (const copy of recordsOf(target, kind)) {
       const { value: original } = await originals.next();
@@ -36,7 +36,7 @@ export async function firstDifference(
     if (!complete) continue;
     const { value: missing } = await originals.next();
     if (missing) return `${missing.id} is not in the target`;
-    const counted = await target.tallies(kind);
+    const counted = await talliesOf(target, kind);
     for (const tally of new Set([...tallies.keys(), ...counted.keys()])) {
       const [one, other] = [tallies.get(tally) ?? 0, counted.get(tally) ?? 0];
       if (one !== other) return `the source counts ${one} of ${tally}, and the target ${other}`;

@@ -3,12 +3,13 @@ import { decodeJob, draftOfJob, encodeJob } from "../../actors/job/codec.ts";
 import { NO_WAITS } from "../../actors/job/waits/state.ts";
 import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { Fault } from "../../runtime/fault.ts";
-import { actorId, shardOf } from "../../runtime/ids.ts";
+import { actorId, type ShardId, shardOf } from "../../runtime/ids.ts";
 import type { InboxRow } from "../../runtime/store/inbox.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { Insert, Store } from "../../runtime/store/port.ts";
 import { append, ME, own, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
+import { ReindexMarks } from "../../runtime/system/reindex_marks.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { CARRIERS, rowsIn } from "../sql_jobs/carrier.ts";
 import { copyStore } from "./copy_store.ts";
@@ -146,4 +147,22 @@ Deno.test("a repeated copy adds the calls of orrery.submit that were committed s
   assert.equal((await copy(source, target)).sqlSubmissions, 3);
   const { snapshots } = await target.find({ ...CARRIERS, order: "oldest", limit: 10 });
   assert.deepEqual(snapshots.map(rowsIn), [[row(1), row(3)], [row(2)]]);
+});
+
+Deno.test("a target on which a node has only been started counts as empty", async () => {
+  const [source, target] = [await filled(), empty()];
+  for (const [store, epoch] of [[source, 7], [target, 8]] as const) {
+    const names = { kind: "installation", idPrefix: "mark-" };
+    const marks = new ReindexMarks({
+      ...names,
+      clock,
+      store,
+      shards: SHARDS,
+      epochOf: () => epoch,
+    });
+    await marks.renew(await marks.read([0 as ShardId]));
+    assert.equal((await store.tallies(names.kind)).size, 1);
+  }
+  assert.deepEqual((await copy(source, target)).records, { job: JOBS });
+  await assertEqualStores(source, target);
 });

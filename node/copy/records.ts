@@ -1,5 +1,6 @@
 /**
- * Records: reads everything in a store in the order of its creation, a page of each kind at a time.
+ * Records: reads everything in a store in the order of its creation, a page of each kind at a time. Reindex marks are
+ * left out: they are about the owners of that store's shards.
  * @module
  */
 import { STORED_KINDS } from "../../actors/features.ts";
@@ -7,15 +8,23 @@ import { findPages } from "../../runtime/actor/find_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { bytesOfDraft } from "../../runtime/store/batch.ts";
 import type { Store } from "../../runtime/store/port.ts";
+import { REINDEX_MARK } from "../../runtime/system/reindex_marks.ts";
 
 /** The part of a store that reading needs. It can't write. */
 export type Reader = Pick<Store, "find" | "tallies" | "journal" | "sessions">;
+
+/** How many records of one kind have each tally. */
+export async function talliesOf(store: Reader, kind: string): Promise<Map<string, number>> {
+  const tallies = new Map(await store.tallies(kind));
+  tallies.delete(REINDEX_MARK);
+  return tallies;
+}
 
 /** How many records of each kind a store has; kinds without any are left out. */
 export async function countsOf(store: Reader): Promise<ReadonlyMap<string, number>> {
   const counts = new Map<string, number>();
   for (const kind of Object.keys(STORED_KINDS)) {
-    const count = (await store.tallies(kind)).values().reduce((sum, one) => sum + one, 0);
+    const count = (await talliesOf(store, kind)).values().reduce((sum, one) => sum + one, 0);
     if (count > 0) counts.set(kind, count);
   }
   return counts;
@@ -23,7 +32,9 @@ export async function countsOf(store: Reader): Promise<ReadonlyMap<string, numbe
 
 /** The records of one kind, oldest first. */
 export async function* recordsOf(store: Reader, kind: string): AsyncGenerator<Snapshot, void> {
-  for await (const page of findPages(store, { kind, labels: [] })) yield* page;
+  for await (const page of findPages(store, { kind, labels: [] })) {
+    yield* page.filter(({ index }) => index.tally !== REINDEX_MARK);
+  }
 }
 
 /**

@@ -36,6 +36,9 @@ export interface Mark {
   readonly stored: Snapshot | undefined;
 }
 
+/** The tally of marks. */
+export const REINDEX_MARK = "reindex-mark";
+
 const MARKS_AT_ONCE = Math.min(BATCH_WRITES_MAX, LOAD_IDS_MAX);
 
 export class ReindexMarks {
@@ -93,7 +96,7 @@ export class ReindexMarks {
       id: this.#ids.get(shard)!,
       shard,
       head: `${epoch}`,
-      index: passiveIndexing(kind),
+      index: { ...passiveIndexing(kind), tally: REINDEX_MARK },
     };
     if (stored !== undefined) {
       return { kind: "transition", ...record, epoch, expectedVersion: stored.version };
