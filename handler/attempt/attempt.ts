@@ -501,7 +501,7 @@ export class Attempt implements StepHost, CheckpointHost {
     const { steps } = this;
     steps.deliveries.isClosed = true;
     this.endWith(this.#fate ?? outcome);
-    await Promise.allSettled([stored, steps.settled("all")]);
+    await Promise.allSettled([stored, steps.settled()]);
     steps.deliveries.isHalted = true;
     this.#parts.sink.end(outcome);
   }

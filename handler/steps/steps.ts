@@ -169,9 +169,9 @@ export class Steps {
     return this.#history.usesOf(name).kept.get(turn);
   }
 
-  /** See {@link RunningSteps.settled}. */
-  settled(which: "all" | "undoable"): Promise<unknown> | undefined {
-    return this.#running?.settled(which);
+  /** {@link RunningSteps.settled} for all steps. */
+  settled(): Promise<unknown> | undefined {
+    return this.#running?.settled("all");
   }
 
   /** See {@link RunningSteps.finishUndoable}. */

@@ -18,12 +18,12 @@ import type { Reindexing } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { ADOPTED_PAGE_MAX, STORE_RETRY_MAX_MS } from "../limits.ts";
+import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Snapshot } from "../snapshot.ts";
 import type { FindQuery, Store } from "../store/port.ts";
-import type { OnOutcome } from "./message_router.ts";
 import type { ReindexMarks } from "./reindex_marks.ts";
 
-type Settled = Pick<Parameters<OnOutcome>[0], "kind">;
+type Settled = Pick<MessageOutcome<unknown>, "kind">;
 
 /** A kind whose actors are adopted. */
 export interface Adopting {
