@@ -83,8 +83,9 @@ Deno.test("supersede() replaces the spec of a job that has not started, and keep
     const { createdAtMs } = job;
     assert.deepEqual(step.state, { ...newJob(LATER, NOW_MS), createdAtMs });
     assert.deepEqual(step.state.spec.tags, ["eu"]);
-    assert.equal(step.carries?.body, encodeSpec(step.state));
-    assert.match(`${step.carries?.lines?.texts}`, /a job of noop, until one of later/);
+    const { lines, ...carried } = step.carries!;
+    assert.deepEqual(carried, { body: encodeSpec(step.state) });
+    assert.match(`${lines?.texts}`, /a job of noop, until one of later/);
     assert.deepEqual(step.effects, [{ kind: "changed", before: step.state, after: step.state }]);
     const { head, index } = jobBehaviour().encode(step.state);
     const body = step.carries?.body ?? "";
