@@ -39,6 +39,8 @@ export interface ActorsOptions extends
   readonly keyRules?: KeyRules;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
   readonly interceptSignals?: (signal: AttemptsOptions["signal"]) => AttemptsOptions["signal"];
+  /** Absent: `PERMIT_GATES_MAX`. */
+  readonly permitGatesMax?: number | undefined;
 }
 
 /** What a node's actors are connected with. */
@@ -78,6 +80,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     instance: claimant.boot,
     taken: (name) => slots.takenIn(name),
     trusted: () => system.hasValidLease,
+    gatesMax: options.permitGatesMax,
   });
   slots.join(permits);
   slots.onFreed((lane) => system.capacityFreed(lane));

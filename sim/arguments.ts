@@ -18,6 +18,8 @@ export interface SimArguments {
   readonly fleet: boolean;
   /** Simulates lasting partial faults, and checks that the work goes on. */
   readonly partial: boolean;
+  /** Simulates backlogs beyond tiny bounds, and checks progress and cost. */
+  readonly backlog: boolean;
   readonly mutations: boolean;
   /** Only the mutation of that name. */
   readonly mutation: string | null;
@@ -45,6 +47,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       cluster: { type: "boolean" },
       fleet: { type: "boolean" },
       partial: { type: "boolean" },
+      backlog: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },
     },
@@ -61,6 +64,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
     cluster: values.cluster === true,
     fleet: values.fleet === true,
     partial: values.partial === true,
+    backlog: values.backlog === true,
     mutations,
     mutation: values.mutation ?? null,
   };

@@ -6,6 +6,7 @@
  *     deno task sim --cluster …                                            the same with several nodes on one store
  *     deno task sim --fleet [--cluster] …                                  fleets of workers: fairness and progress
  *     deno task sim --partial …                                            broken links, stray nodes, wrong clocks, a slow store
+ *     deno task sim --backlog …                                            more keys than a node holds: progress and cost
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
  * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the tests begin theirs.
@@ -22,7 +23,7 @@ const FAILURES_SHOWN_MAX = 5;
 
 /** Runs seeds on all threads; true when no promise was broken. */
 async function runMany(
-  { seeds, seed, ticksMax, threads, cluster, fleet, partial }: SimArguments,
+  { seeds, seed, ticksMax, threads, cluster, fleet, partial, backlog }: SimArguments,
 ): Promise<boolean> {
   const beganMs = performance.now();
   const failed: Verdict[] = [];
@@ -34,6 +35,7 @@ async function runMany(
     cluster,
     fleet,
     partial,
+    backlog,
     told: (verdict) => {
       virtualMs += verdict.stats.virtualMs;
       commits += verdict.stats.commits;
@@ -54,12 +56,15 @@ async function runMany(
 
 /** Runs one seed and prints the end of its trace. */
 async function runOne(
-  { seed, ticksMax, trace, cluster, fleet, partial }: SimArguments,
+  { seed, ticksMax, trace, cluster, fleet, partial, backlog }: SimArguments,
 ): Promise<boolean> {
   const { run } = await import("./run.ts");
   const { runFleet } = await import("./fleet/run.ts");
   const { runPartial } = await import("./partial/run.ts");
-  const verdict = partial
+  const { runBacklog } = await import("./backlog/run.ts");
+  const verdict = backlog
+    ? await runBacklog(seed, trace)
+    : partial
     ? await runPartial(seed, trace)
     : fleet
     ? await runFleet(seed, { cluster, lines: trace })

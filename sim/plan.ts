@@ -42,6 +42,7 @@ export interface Plan {
   readonly slots: number;
   /** How many wake-ups the node may hold in memory: often too few, so that it must read more. */
   readonly window: WindowBounds | undefined;
+  readonly permitGatesMax?: number;
   /** A store without faults answers within this time, ms, each way. */
   readonly latencyMsMax: number;
   /** When all faults end, ms. */
@@ -204,7 +205,7 @@ function windowOf(random: Random): WindowBounds | undefined {
   if (random.chance(0.4)) return undefined;
   const laneReadyMax = random.int(2, 8);
   const futureMax = laneReadyMax * random.int(2, 6);
-  return { laneReadyMax, futureMax, queueReadyMax: 2 * laneReadyMax, lanesMax: 64 };
+  return { laneReadyMax, futureMax, queueReadyMax: 2 * laneReadyMax, lanesMax: 64, pageMax: 64 };
 }
 
 function jobsOf(

@@ -5,6 +5,7 @@
  * hangs (because endless promises let no timer fire) is ended from outside, and counts as a failure like others.
  * @module
  */
+import { backlogPlanOf } from "./backlog/plan.ts";
 import { fleetPlanOf } from "./fleet/plan.ts";
 import { partialPlanOf } from "./partial/plan.ts";
 import { planOf } from "./plan.ts";
@@ -23,16 +24,17 @@ export async function runSeeds(
     readonly cluster: boolean;
     readonly fleet: boolean;
     readonly partial?: boolean;
+    readonly backlog?: boolean;
     readonly told: (verdict: Verdict) => void;
   },
 ): Promise<void> {
-  const { ticksMax, cluster, fleet, partial = false } = options;
+  const { ticksMax, cluster, fleet, partial = false, backlog = false } = options;
   let next = seeds.from;
   const end = seeds.from + seeds.count;
   const serve = async () => {
     let worker = newWorker();
     while (next < end) {
-      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet, partial };
+      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet, partial, backlog };
       const verdict = await ask(worker, request);
       if (verdict.failure?.checker === NO_HANG) {
         worker.terminate();
@@ -64,11 +66,13 @@ function ask(worker: Worker, request: RunRequest): Promise<Verdict> {
   });
 }
 
-function hung({ seed, cluster, fleet, partial }: RunRequest): Verdict {
+function hung({ seed, cluster, fleet, partial, backlog }: RunRequest): Verdict {
   const message = `no end after ${HANG_MS / 1_000} s of the machine's time`;
   return {
     seed,
-    character: partial
+    character: backlog
+      ? backlogPlanOf(seed).shape
+      : partial
       ? partialPlanOf(seed).fault
       : fleet
       ? fleetPlanOf(seed).shape
@@ -76,6 +80,7 @@ function hung({ seed, cluster, fleet, partial }: RunRequest): Verdict {
     cluster,
     fleet,
     partial,
+    backlog,
     failure: { checker: NO_HANG, job: null, message },
     hash: "unknown",
     stats: { virtualMs: 0, commits: 0 },

@@ -13,6 +13,8 @@ export interface Verdict {
   readonly fleet?: boolean;
   /** It was a run with a partial fault. */
   readonly partial?: boolean;
+  /** It was a run of a backlog. */
+  readonly backlog?: boolean;
   readonly failure: Failure | null;
   readonly hash: string;
   readonly stats: Pick<RunStats, "virtualMs" | "commits">;
@@ -36,8 +38,12 @@ export function verdictOf(report: RunReport, lines: number): Verdict {
 
 /** A failed run as text: the broken promise, the end of the job's trace, and the command to repeat it. */
 export function textOfFailure(verdict: Verdict): string {
-  const { seed, character, cluster, fleet, partial, failure, hash, lines } = verdict;
-  const flags = partial ? " --partial" : `${fleet ? " --fleet" : ""}${cluster ? " --cluster" : ""}`;
+  const { seed, character, cluster, fleet, partial, backlog, failure, hash, lines } = verdict;
+  const flags = backlog
+    ? " --backlog"
+    : partial
+    ? " --partial"
+    : `${fleet ? " --fleet" : ""}${cluster ? " --cluster" : ""}`;
   return [
     `seed ${seed} (${character}): ${failure?.checker} broken${
       failure?.job ? ` for ${failure.job}` : ""

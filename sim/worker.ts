@@ -2,6 +2,7 @@
  * A thread that runs the seeds it is sent, one message each.
  * @module
  */
+import { runBacklog } from "./backlog/run.ts";
 import { runFleet } from "./fleet/run.ts";
 import { runPartial } from "./partial/run.ts";
 import { run } from "./run.ts";
@@ -14,6 +15,7 @@ export interface RunRequest {
   readonly cluster: boolean;
   readonly fleet: boolean;
   readonly partial: boolean;
+  readonly backlog: boolean;
 }
 
 /** Lines of a failed run's trace that are kept. */
@@ -24,7 +26,8 @@ const scope = globalThis as unknown as {
   postMessage: (message: unknown) => void;
 };
 
-scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet, partial } }) => {
+scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet, partial, backlog } }) => {
+  if (backlog) return scope.postMessage(await runBacklog(seed, FAILURE_LINES));
   if (partial) return scope.postMessage(await runPartial(seed, FAILURE_LINES));
   if (fleet) return scope.postMessage(await runFleet(seed, { cluster, lines: FAILURE_LINES }));
   const report = await run(seed, { ticksMax, cluster });

@@ -396,9 +396,17 @@ export class WakeupsDriver {
   /** A page of the lanes that may have something due. The first has those with keys, too, if they are few. */
   async #lanes(after: string | null, due: NonNullable<LanesQuery["due"]>): Promise<LanesPage> {
     const { store } = this.#options;
-    const page = await store.lanes({ after, limit: LANES_PAGE_MAX, due });
+    const page = await store.lanes({
+      after,
+      limit: this.#options.bounds?.pageMax ?? LANES_PAGE_MAX,
+      due,
+    });
     if (after !== null || page.next === null || this.#keyedPause > 0) return page;
-    const span = { fromMs: 0, untilMs: due.untilMs + 1, limit: KEYED_DUE_MAX };
+    const span = {
+      fromMs: 0,
+      untilMs: due.untilMs + 1,
+      limit: this.#options.bounds?.pageMax ?? KEYED_DUE_MAX,
+    };
     const { entries, completeToMs } = await store.dueBetween({ ...due, ...span, keyed: true });
     if (completeToMs < span.untilMs) {
       this.#keyedPause = IDLE_RESCANS_PER_READ;

@@ -3,6 +3,7 @@
  * @module
  */
 import {
+  LANES_PAGE_MAX,
   WINDOW_FUTURE_MAX,
   WINDOW_LANE_READY_MAX,
   WINDOW_LANES_MAX,
@@ -100,6 +101,8 @@ export interface WindowBounds {
   readonly queueReadyMax: number;
   /** Lanes. */
   readonly lanesMax: number;
+  /** Lanes with keys of one read. */
+  readonly pageMax: number;
 }
 
 /** The bounds of limits.ts. */
@@ -108,6 +111,7 @@ export const WINDOW_BOUNDS: WindowBounds = {
   laneReadyMax: WINDOW_LANE_READY_MAX,
   queueReadyMax: WINDOW_QUEUE_READY_MAX,
   lanesMax: WINDOW_LANES_MAX,
+  pageMax: LANES_PAGE_MAX,
 };
 
 /** The outcome of a wake-up: the actor handled it, or could not be reached. */

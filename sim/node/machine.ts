@@ -103,6 +103,7 @@ export class Machine {
       shards: plan.shards,
       slots: plan.slots,
       window: plan.window,
+      permitGatesMax: plan.permitGatesMax,
       cluster: cluster &&
         { ...cluster, address: addressOf(name), random: random.fork(`${boot} company`) },
       random: random.fork(boot),

@@ -79,6 +79,7 @@ export interface SimProcessOptions {
   readonly shards: number;
   readonly slots: number;
   readonly window: WindowBounds | undefined;
+  readonly permitGatesMax?: number | undefined;
   /** The cluster; null: it is alone. */
   readonly cluster: ClusterNodeOptions | null;
   readonly random: Random;
@@ -160,6 +161,7 @@ export class SimProcess {
       claimant,
       chance,
       slots: this.slots,
+      permitGatesMax: options.permitGatesMax,
       report: () => [],
       isOrdered: (queue) => queue === ORDERED_QUEUE,
       interceptSignals: (signal) => {

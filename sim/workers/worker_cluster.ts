@@ -9,6 +9,7 @@ import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
+import { type StoreInterceptor, wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { MemoryHub, type MessageInFlight } from "../../runtime/transport/memory.ts";
 import {
   type WorkAnswer,
@@ -18,7 +19,7 @@ import {
 import { addressOf } from "../node/cluster_node.ts";
 import { Machine, type MachineOptions } from "../node/machine.ts";
 import type { SimProcess } from "../node/process.ts";
-import { planOf } from "../plan.ts";
+import { type Plan, planOf } from "../plan.ts";
 import type { Observe } from "../record/events.ts";
 import { Ledger } from "../record/ledger.ts";
 import { Recorder } from "../record/recorder.ts";
@@ -39,6 +40,10 @@ export interface WorkerClusterOptions {
   readonly slots?: number;
   readonly observe?: Observe;
   readonly shards?: number;
+  /** In place of those of a real node. */
+  readonly bounds?: Pick<Plan, "window" | "permitGatesMax">;
+  /** Wraps the nodes' calls of the store. */
+  readonly around?: StoreInterceptor;
 }
 
 /** How a node differs from the others. */
@@ -67,7 +72,7 @@ export class WorkerCluster {
 
   constructor(
     seed: number,
-    { nodes, loss, limits, slots, observe, shards = 12 }: WorkerClusterOptions,
+    { nodes, loss, limits, slots, observe, shards = 12, bounds, around }: WorkerClusterOptions,
   ) {
     const { time } = this;
     const random = this.random = new Random(seed).fork("workers");
@@ -80,6 +85,7 @@ export class WorkerCluster {
       ghostShare: 0,
       limits,
       ...(slots !== undefined && { slots, window: undefined }),
+      ...bounds,
     };
     this.#loss = loss;
     const clock: Clock = {
@@ -100,7 +106,7 @@ export class WorkerCluster {
       hasRemoteWorkers: true,
       storeFaults: this.storeFaults,
       recorder: new Recorder({
-        inner: this.store,
+        inner: around ? wrapStore(this.store, around) : this.store,
         time,
         ledger: this.ledger,
         observe: (event) => this.ledger.record(event, time.nowMs),
@@ -182,14 +188,14 @@ export class WorkerCluster {
     });
   }
 
-  /** Repeats the submission until a node has answered. */
-  async submit(id: string, options: Partial<JobSpec> = {}): Promise<void> {
-    const timer = this.time.after(1_000, () => void this.submit(id, options));
+  /** Repeats the submission until a node has answered. `waits`: whether or not a worker is there. */
+  async submit(id: string, options: Partial<JobSpec> = {}, waits?: "handler"): Promise<void> {
+    const timer = this.time.after(1_000, () => void this.submit(id, options, waits));
     const process = this.anyProcess();
     if (!process?.life.running) return;
     const nowMs = process.clock.wallMs();
     const spec = { ...SPEC_DEFAULTS, name: HANDLER, runAtMs: nowMs, ...options };
-    const waiting = process.workers?.registry.serves(spec.name) ? "handler" : null;
+    const waiting = process.workers?.registry.serves(spec.name) ? "handler" : waits ?? null;
     await process.system.create(draftOfState({ ...newJob(spec, nowMs), waiting }, actorId(id)))
       .then(() => timer.cancel(), () => {});
   }

@@ -105,7 +105,10 @@ export class LocalPermits {
   #trustedMs = -Infinity;
 
   /** `taken`: running attempts on this node, of a queue or of a key's lane. */
-  constructor(private readonly taken: (name: string) => number) {}
+  constructor(
+    private readonly taken: (name: string) => number,
+    private readonly gatesMax = PERMIT_GATES_MAX,
+  ) {}
 
   /** Tells whether a queue's jobs need permits. */
   isShared(line: string): boolean {
@@ -223,7 +226,7 @@ export class LocalPermits {
       } else this.#check(gate, nowMs);
     }
     for (const name of this.#surplus) {
-      if (this.#limits.size + opened.length >= PERMIT_GATES_MAX) break;
+      if (this.#limits.size + opened.length >= this.gatesMax) break;
       this.#surplus.delete(name);
       opened.push(name);
     }
@@ -469,7 +472,7 @@ export class LocalPermits {
     if (known !== undefined) return known;
     const line = laneWithoutKey(name);
     const isQueue = line === name;
-    if (!isQueue && this.#limits.size >= PERMIT_GATES_MAX) return undefined;
+    if (!isQueue && this.#limits.size >= this.gatesMax) return undefined;
     const key = isQueue ? "" : name.slice(line.length + 1);
     const { concurrency, rate } = limitsOf(key, limits)!;
     const gate: LocalLimit = {

@@ -35,6 +35,8 @@ export interface PermitsOptions {
   readonly trusted: () => boolean;
   /** There may be capacity in this queue or lane. */
   readonly capacityFreed: (name: string) => void;
+  /** Absent: `PERMIT_GATES_MAX`. */
+  readonly gatesMax?: number | undefined;
 }
 
 /** A node's permits of cluster-wide limits. */
@@ -53,7 +55,7 @@ export class PermitsDriver implements Admission {
 
   constructor(options: PermitsOptions) {
     this.#options = options;
-    this.#permits = new LocalPermits(options.taken);
+    this.#permits = new LocalPermits(options.taken, options.gatesMax);
   }
 
   /** Sets a queue's limits; null: none. */
