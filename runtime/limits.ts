@@ -42,6 +42,8 @@ export const ADOPTED_PAGE_MAX = 100;
 export const FIND_ANY_MAX = 200;
 /** Rows that one page of a search may visit before it hands back a cursor: ~20 ms. */
 export const FIND_VISITS_MAX = 20_000;
+/** Lanes or entries that a listing of lanes with keys may pass before it hands back a cursor: ~5 ms. */
+export const KEYED_VISITS_MAX = 4_096;
 /** Lines kept of one journal of one actor; the oldest go first. */
 export const JOURNAL_LINES_MAX = 1_000;
 /** Actors deleted by one run of expiry: ~10 ms of the store's time. */
@@ -78,6 +80,8 @@ export const REDIS_ENTRIES_MAX = 4_096;
 export const REDIS_SHORT_LANE_MAX = 256;
 /** Shards in which one script looks for them: ~2 µs each. */
 export const REDIS_SHORT_LANE_SHARDS_MAX = 1_024;
+/** Entries of lanes with keys that one script passes: ~1.5 µs each. */
+export const REDIS_KEYED_VISITS_MAX = 2_048;
 /** Ids that one script looks up: ~1 µs each. */
 export const REDIS_IDS_MAX = 1_024;
 /** Due actors of all lanes that one script hands out: ~4 µs each, on top of the places that it opens for them. */
@@ -164,12 +168,18 @@ export const WINDOW_FUTURE_MAX = 50_000;
 export const WINDOW_LANE_READY_MAX = 4_096;
 /** Due actors held in memory per queue with keys, however many keys: ~8 MB; each lane holds its share. */
 export const WINDOW_QUEUE_READY_MAX = 32_768;
-/** Lanes held in memory: ~16 MB. Beyond it lanes take turns, at about a fifth of the speed. */
+/** Lanes with keys held in memory: ~40 MB. Further keys come from the store in rounds. */
 export const WINDOW_LANES_MAX = 32_768;
-/** Lanes read at once; the others wait. */
+/** Keys at their limits that are remembered by name when others need their room: ~60 MB. Further ones are found late. */
+export const WINDOW_PARKED_MAX = 262_144;
+/** Lanes without keys that are read at once, and groups that are listed; the others wait. */
 export const LANE_READS_MAX = 16;
-/** Lanes with keys that one page names: each is read, ~0.2 ms of the store's time. A rescan checks one page. */
-export const LANES_PAGE_MAX = 64;
+/** Lanes with keys that one call lists or reads: a few ms of the store's time. */
+export const LANES_PAGE_MAX = 256;
+/** Such reads at once: one in the store, one on its way. */
+export const KEYED_READS_MAX = 2;
+/** Lanes with keys that a rescan compares with the store, and blocked keys that it tries. */
+export const RESCAN_KEYS_MAX = 64;
 /** A rescan also checks all lanes with keys for actors that became due within this time, ms: more than two rescans. */
 export const WINDOW_RECENT_MS = 2_500;
 /** How many actors that are being woken a read of one of many lanes may skip. */

@@ -8,6 +8,9 @@
  */
 import type { ActorId, ShardId } from "./ids.ts";
 
+/** The highest rank; the lowest is 0. */
+export const RANK_MAX = 9;
+
 /** How an actor is found: rewritten as a whole with every transition. */
 export interface Indexing {
   /** When the actor must be activated (whole ms, wall clock); null: only by a message. */
@@ -121,6 +124,10 @@ export const LARGE_MARK = "%2Blarge";
 
 /** The label of actors that may take megabytes, for stores that can't tell without reading them. */
 export const LARGE_LABEL = "size=large";
+
+export function isLarge({ index }: Pick<Snapshot, "index">): boolean {
+  return index.labels.includes(LARGE_LABEL);
+}
 
 export function isLargeLane(lane: string): boolean {
   return subLaneName(lane)?.includes(LARGE_MARK) === true;

@@ -205,7 +205,8 @@ function windowOf(random: Random): WindowBounds | undefined {
   if (random.chance(0.4)) return undefined;
   const laneReadyMax = random.int(2, 8);
   const futureMax = laneReadyMax * random.int(2, 6);
-  return { laneReadyMax, futureMax, queueReadyMax: 2 * laneReadyMax, lanesMax: 64, pageMax: 64 };
+  const keyed = { lanesMax: laneReadyMax, parkedMax: 64, pageMax: laneReadyMax };
+  return { laneReadyMax, futureMax, queueReadyMax: 2 * laneReadyMax, ...keyed };
 }
 
 function jobsOf(

@@ -14,13 +14,13 @@ import {
   FIND_LIMIT_MAX,
   LOAD_IDS_MAX,
 } from "../limits.ts";
-import type { Draft, Indexing, Snapshot } from "../snapshot.ts";
+import { type Draft, type Indexing, isLarge, type Snapshot } from "../snapshot.ts";
 import type {
   FindQuery,
   Insert,
   JournalLine,
   LabelsQuery,
-  ReadOptions,
+  LoadOptions,
   Transition,
   TransitionWrites,
   Write,
@@ -172,8 +172,10 @@ export function limitedCounts(
 }
 
 /** `snapshot` as a read with these options returns it. */
-export function asRead(snapshot: Snapshot, { indexOnly }: ReadOptions): Snapshot {
-  return indexOnly ? { ...snapshot, head: "", body: "" } : snapshot;
+export function asRead(snapshot: Snapshot, { indexOnly, withoutLarge }: LoadOptions): Snapshot {
+  return indexOnly || withoutLarge && isLarge(snapshot)
+    ? { ...snapshot, head: "", body: "" }
+    : snapshot;
 }
 
 /** The first of `lines`, up to the one that brings them to `bytesMax`. Takes no more of them than that. */

@@ -7,6 +7,7 @@
  */
 import type { Store, StoreParameters } from "./port.ts";
 import { dueContract } from "./testing/due_contract.ts";
+import { keyedContract } from "./testing/keyed_contract.ts";
 import { journalContract } from "./testing/journal_contract.ts";
 import { ownershipContract } from "./testing/ownership_contract.ts";
 import { searchContract } from "./testing/search_contract.ts";
@@ -38,6 +39,7 @@ export function storeContract(
   searchContract(check);
   sizeContract(check);
   dueContract(check);
+  keyedContract(check);
   sweepContract(check);
   ownershipContract(check);
 }

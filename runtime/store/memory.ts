@@ -37,12 +37,14 @@ import type {
   FoundPage,
   JournalLine,
   JournalQuery,
+  KeyedLanesQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
+  LoadOptions,
+  ManyLanesQuery,
   RangeQuery,
-  ReadOptions,
   Renewal,
   RenewOptions,
   Reservation,
@@ -90,7 +92,7 @@ export class MemoryStore implements Store {
 
   load(
     ids: readonly ActorId[],
-    options: ReadOptions = {},
+    options: LoadOptions = {},
   ): Promise<readonly (Snapshot | undefined)[]> {
     return this.#answer("load", () => {
       checkLoad(ids);
@@ -132,6 +134,18 @@ export class MemoryStore implements Store {
     return this.#answer(
       "dueInLane",
       () => this.#entries(this.#due.inLane(query, this.#mineOf(query))),
+    );
+  }
+
+  keyedLanes(query: KeyedLanesQuery): Promise<LanesPage> {
+    return this.#answer("keyedLanes", () => this.#due.keyedLanes(query, this.#mineOf(query)));
+  }
+
+  dueInLanes({ lanes, ...due }: ManyLanesQuery): Promise<readonly (readonly DueEntry[])[]> {
+    const mine = this.#mineOf(due);
+    return this.#answer(
+      "dueInLanes",
+      () => lanes.map((one) => this.#entries(this.#due.inLane({ ...one, ...due }, mine))),
     );
   }
 

@@ -5,8 +5,8 @@
  * Cost: O(log n) to find a place, O(n) of a memory move to make room in it.
  * @module
  */
-import { hasKey } from "../snapshot.ts";
-import type { LaneQuery, LanesPage, LanesQuery, RangeQuery } from "./port.ts";
+import { hasKey, laneWithoutKey } from "../snapshot.ts";
+import type { KeyedLanesQuery, LaneQuery, LanesPage, LanesQuery, RangeQuery } from "./port.ts";
 
 /** The index's entry of one actor. */
 export interface DueKey {
@@ -41,19 +41,26 @@ export class DueIndex {
     if (ranks.size === 0) this.#lanes.delete(key.lane);
   }
 
-  /** See `Store.lanes`; lanes with keys by their names. Cost: O(lanes). */
+  /** See `Store.lanes`. Cost: O(lanes). */
   lanes({ after, limit, due }: LanesQuery): LanesPage {
     const untilMs = after === null ? due?.untilMs ?? Infinity : Infinity;
     const all = [...this.#lanes]
       .filter(([, ranks]) => [...ranks.values()].some(([first]) => first!.wakeAtMs <= untilMs))
       .map(([lane]) => lane);
-    const keyed = all.filter(hasKey).sort();
+    const keyed = all.filter(hasKey);
     if (after === null) {
       return { lanes: all.filter((lane) => !hasKey(lane)), next: keyed.length > 0 ? "" : null };
     }
-    const rest = keyed.filter((lane) => lane > after);
-    const lanes = rest.slice(0, limit);
-    return { lanes, next: rest.length > limit ? lanes.at(-1) ?? null : null };
+    return pageOf([...new Set(keyed.map(laneWithoutKey))].filter((group) => group > after), limit);
+  }
+
+  /** See `Store.keyedLanes`. Cost: O(lanes). */
+  keyedLanes({ group, after, limit, untilMs }: KeyedLanesQuery, mine: IsMine): LanesPage {
+    const prefix = `${group}/`;
+    const due = [...this.#lanes.keys()]
+      .filter((lane) => lane.startsWith(prefix) && lane > (after ?? "")).sort().values()
+      .filter((lane) => this.inLane({ lane, untilMs, limit: 1 }, mine).length > 0);
+    return pageOf([...due.take(limit + 1)], limit);
   }
 
   /** The first `limit` of `lane` up to and including `untilMs`: highest rank first, then by wake time. */
@@ -94,6 +101,11 @@ export class DueIndex {
     }
     return found.sort(byWake).slice(0, query.limit);
   }
+}
+
+function pageOf(names: string[], limit: number): LanesPage {
+  const lanes = names.sort().slice(0, limit);
+  return { lanes, next: names.length > limit ? lanes.at(-1) ?? null : null };
 }
 
 type Place = Pick<DueKey, "wakeAtMs" | "serial">;

@@ -105,6 +105,12 @@ export interface ReadOptions {
   readonly indexOnly?: boolean;
 }
 
+/** How actors are read by their ids. */
+export interface LoadOptions extends ReadOptions {
+  /** `indexOnly` for the actors with `LARGE_LABEL`. Not with `indexOnly`. */
+  readonly withoutLarge?: boolean;
+}
+
 /** Selects lines of one journal. */
 export interface JournalQuery {
   readonly id: ActorId;
@@ -160,13 +166,13 @@ export interface LabelsQuery {
 export interface LanesQuery {
   /** `next` of the previous page; null: the first. */
   readonly after: string | null;
-  /** About how many lanes with keys. */
+  /** About how many groups. */
   readonly limit: number;
   /**
    * A hint for the first page: only lanes with an actor of `shards` that wakes at or before `untilMs` are wanted, and
    * further pages only if a lane with a key has one. A store may list others as well.
    */
-  readonly due?: Pick<LaneQuery, "untilMs" | "shards">;
+  readonly due?: DueFilter;
 }
 
 /** A page of lanes; `next` is null on the last one. */
@@ -184,6 +190,24 @@ export interface LaneQuery {
   readonly limit: number;
   /** Only actors of these shards; absent: of all. */
   readonly shards?: readonly ShardId[];
+}
+
+/** Selects the actors of some shards that wake by some time. */
+export type DueFilter = Pick<LaneQuery, "untilMs" | "shards">;
+
+/** One page of the lanes with keys of a group. */
+export interface KeyedLanesQuery extends DueFilter {
+  /** What its lanes have before their keys: `laneWithoutKey`. */
+  readonly group: string;
+  /** Only lanes behind this one of the group; null: from the first. */
+  readonly after: string | null;
+  /** About how many. */
+  readonly limit: number;
+}
+
+/** Selects due actors of several lanes with keys. */
+export interface ManyLanesQuery extends DueFilter {
+  readonly lanes: readonly Pick<LaneQuery, "lane" | "from" | "limit">[];
 }
 
 /** Selects due actors of all lanes by time. */
@@ -294,7 +318,7 @@ export interface Store {
   apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]>;
 
   /** The snapshots of `ids` (at most `LOAD_IDS_MAX`), in their order; undefined where there is none. */
-  load(ids: readonly ActorId[], options?: ReadOptions): Promise<readonly (Snapshot | undefined)[]>;
+  load(ids: readonly ActorId[], options?: LoadOptions): Promise<readonly (Snapshot | undefined)[]>;
   /** One page of a search. Cost: O(limit) typical, bounded by a time slice. */
   find(query: FindQuery): Promise<FoundPage>;
   /** How many actors of `kind` are in each tally; zeros are left out. Cost: O(tallies). */
@@ -305,10 +329,17 @@ export interface Store {
   journal(query: JournalQuery): Promise<readonly JournalLine[]>;
 
   /**
-   * Lanes with entries in the due index, of all shards: the first page has all those without a key, the others those
-   * with keys. Over a round of pages, a lane that stays is listed at least once.
+   * Lanes with entries in the due index, of all shards: the first page has all those without a key, the others the
+   * groups of those with keys, and perhaps empty ones. Over a round of pages, one that stays is listed at least once.
    */
   lanes(query: LanesQuery): Promise<LanesPage>;
+  /**
+   * Lanes of a group that have due actors, and perhaps others of it, at a cost that no other group adds to. The pages
+   * follow the order of the keys, at least of printable ASCII; `next` is the last lane passed. A page may be empty.
+   */
+  keyedLanes(query: KeyedLanesQuery): Promise<LanesPage>;
+  /** `dueInLane` for each of the lanes, in their order. */
+  dueInLanes(query: ManyLanesQuery): Promise<readonly (readonly DueEntry[])[]>;
   /** The first `limit` actors of `lane` with `wakeAtMs <= untilMs`: highest rank first, then oldest wake time. */
   dueInLane(query: LaneQuery): Promise<readonly DueEntry[]>;
   /** Due actors of all lanes in `[fromMs, untilMs)`; cut by wake time, at `limit` or earlier: see `completeToMs`. */

@@ -29,6 +29,8 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     journal: (query) => around("journal", () => inner.journal(query)),
     lanes: (query) => around("lanes", () => inner.lanes(query)),
     dueInLane: (query) => around("dueInLane", () => inner.dueInLane(query)),
+    keyedLanes: (query) => around("keyedLanes", () => inner.keyedLanes(query)),
+    dueInLanes: (query) => around("dueInLanes", () => inner.dueInLanes(query)),
     dueBetween: (query) => around("dueBetween", () => inner.dueBetween(query)),
     sweep: (query) => around("sweep", () => inner.sweep(query)),
     renew: (claimant, options) => around("renew", () => inner.renew(claimant, options)),

@@ -7,7 +7,7 @@
 import type { ActorRef } from "../actor/behaviour.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
-import type { FindQuery, ReadOptions, Store } from "../store/port.ts";
+import type { FindQuery, LoadOptions, Store } from "../store/port.ts";
 import type { Content, ReadablePage } from "../unreadable.ts";
 
 /** The outcome of a creation. */
@@ -52,7 +52,7 @@ export interface ActorSystem extends Pick<Store, "tallies" | "labelCounts" | "jo
   /** The same of up to `LOAD_IDS_MAX` actors, in the order of their ids. */
   readAll(
     ids: readonly ActorId[],
-    options?: ReadOptions,
+    options?: LoadOptions,
   ): Promise<readonly (Snapshot | undefined)[]>;
   /** Adds durable lines to one of an actor's journals; false when the actor does not exist or this node lost its shard. */
   append(entry: { id: ActorId; stream: string; lines: readonly string[] }): Promise<boolean>;

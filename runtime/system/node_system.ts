@@ -22,7 +22,7 @@ import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
 import { type CommitTiming, GroupCommit } from "../store/group_commit.ts";
-import type { Claimant, FindQuery, LabelsQuery, ReadOptions, Store } from "../store/port.ts";
+import type { Claimant, FindQuery, LabelsQuery, LoadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import type { WakeAdmission } from "../wakeups/wake_admission.ts";
@@ -304,7 +304,7 @@ export class NodeSystem implements ActorSystem {
 
   async readAll(
     ids: readonly ActorId[],
-    options?: ReadOptions,
+    options?: LoadOptions,
   ): Promise<readonly (Snapshot | undefined)[]> {
     return this.#noted(await this.#options.store.load(ids, options));
   }

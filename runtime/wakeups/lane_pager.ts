@@ -1,8 +1,8 @@
 /**
  * LanePager: which page of the store's lanes is to be read next.
  *
- * Intuition: there are few lanes without keys: every rescan reads them, those with a backlog in turn. There may be very
- * many with keys: a rescan reads one page, and the next one continues; a full round reads everything at once.
+ * Intuition: there are few lanes without keys: every rescan reads them, those with a backlog in turn. Further pages
+ * have the groups of lanes with keys: a rescan reads one, and the next continues; a full round reads all at once.
  *
  * Invariants: wakeups.LR1. One page is read at a time. wakeups.LR2. A requested round starts from the beginning,
  * however far another one is. wakeups.LR3. A rescan reads at most `BACKLOGS_RESCAN_MAX` lanes without keys that have
@@ -24,7 +24,7 @@ export class LanePager {
   #plain = true;
   #page = false;
   #round: "none" | "wanted" | "under-way" = "wanted";
-  /** The first page of lanes with keys; null when there are none. */
+  /** The first page of groups; null when there are none. */
   #start: string | null = null;
   /** The page that follows; null: the first. */
   #after: string | null = null;
@@ -49,14 +49,14 @@ export class LanePager {
     this.#page ||= withKeys;
   }
 
-  /** The read to begin now (wakeups.LR1); `more`: there is reason to read another page. */
-  next({ more }: { more: boolean }): LanesRead | undefined {
+  /** The read to begin now (wakeups.LR1). */
+  next(): LanesRead | undefined {
     if (this.#reading) return undefined;
     if (this.#plain) {
       this.#plain = false;
       return this.#read(null);
     }
-    if (this.#start === null || !(more || this.#page || this.#round !== "none")) return undefined;
+    if (this.#start === null || !(this.#page || this.#round !== "none")) return undefined;
     if (this.#round === "wanted") {
       this.#round = "under-way";
       this.#after = null;
@@ -83,17 +83,16 @@ export class LanePager {
     return [...lanes.filter((lane) => !busy.has(lane)), ...chosen];
   }
 
-  /** A page was read; true when it was the first of all lanes with keys. */
-  read({ after, next }: Pick<LanesPage, "next"> & Pick<LanesRead, "after">): boolean {
+  /** A page was read. */
+  read({ after, next }: Pick<LanesPage, "next"> & Pick<LanesRead, "after">): void {
     this.#reading = false;
     if (after === null) {
       this.#start = next;
       if (next === null) this.#round = "none";
-      return false;
+      return;
     }
     this.#after = next;
     if (next === null && this.#round === "under-way") this.#round = "none";
-    return after === this.#start;
   }
 
   /** It could not be read. */

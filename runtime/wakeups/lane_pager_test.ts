@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import { LanePager } from "./lane_pager.ts";
 
-const IDLE = { more: false };
-
 /** The pages that are read until nothing more is wanted; lanes with keys have `pages` of them. */
 function readAll(rounds: LanePager, pages: number): (string | null)[] {
   const read: (string | null)[] = [];
-  for (let page = rounds.next(IDLE); page; page = rounds.next(IDLE)) {
-    assert.equal(rounds.next({ more: true }), undefined, "one at a time (wakeups.LR1)");
+  for (let page = rounds.next(); page; page = rounds.next()) {
+    assert.equal(rounds.next(), undefined, "one at a time (wakeups.LR1)");
     read.push(page.after);
     const number = page.after === null ? 0 : Number(page.after);
     rounds.read({ after: page.after, next: number < pages ? String(number + 1) : null });
@@ -38,14 +36,14 @@ Deno.test("next() reads no pages when no lane has a key", () => {
   const rounds = new LanePager();
   assert.deepEqual(readAll(rounds, 0), [null]);
   assert.ok(!rounds.hasKeys);
-  assert.equal(rounds.next({ more: true }), undefined);
+  assert.equal(rounds.next(), undefined);
 });
 
 Deno.test("a round requested during another starts from the beginning (wakeups.LR2)", () => {
   const rounds = new LanePager();
-  rounds.next(IDLE);
+  rounds.next();
   rounds.read({ after: null, next: "1" });
-  assert.equal(rounds.next(IDLE)?.after, "1");
+  assert.equal(rounds.next()?.after, "1");
   rounds.wantAll();
   rounds.read({ after: "1", next: "2" });
   assert.deepEqual(readAll(rounds, 2), [null, "1", "2"]);
@@ -53,18 +51,11 @@ Deno.test("a round requested during another starts from the beginning (wakeups.L
 
 Deno.test("a page that could not be read is read again", () => {
   const rounds = new LanePager();
-  const first = rounds.next(IDLE)!;
+  const first = rounds.next()!;
   rounds.failed(first);
-  assert.deepEqual(rounds.next(IDLE), first);
+  assert.deepEqual(rounds.next(), first);
   rounds.read({ after: null, next: "1" });
-  const page = rounds.next(IDLE)!;
+  const page = rounds.next()!;
   rounds.failed(page);
-  assert.deepEqual(rounds.next(IDLE), page);
-});
-
-Deno.test("read() tells the first page of the lanes with keys", () => {
-  const rounds = new LanePager();
-  assert.ok(!rounds.read({ after: null, next: "1" }));
-  assert.ok(rounds.read({ after: "1", next: "2" }));
-  assert.ok(!rounds.read({ after: "2", next: null }));
+  assert.deepEqual(rounds.next(), page);
 });

@@ -106,14 +106,6 @@ export class Matcher {
     return isUnread ? undefined : { key: key.name, rank: front.rank };
   }
 
-  /** The lanes of the key that has been blocked longest; none if no key is. */
-  longestBlocked(): string[] {
-    for (const { name, queue, lanes } of this.#blockedKeys) {
-      if (name !== queue.name) return lanes.items.map(({ name }) => name);
-    }
-    return [];
-  }
-
   /** A lane has changed; without a state, it has nothing. */
   set(name: string, state: LaneState | undefined): void {
     const known = this.#lanes.get(name);

@@ -8,7 +8,8 @@
  *
  * Entries: unknown → future (read or announced) → ready (its time came) → taken (its wake-up begins).
  * Invariants:
- *   wakeups.W1. Every entry of the index that wakes before the horizon is held, taken, or in a lane that is cut.
+ *   wakeups.W1. Every entry of the index that wakes before the horizon is held, taken, or in a lane that is cut or
+ *     waits for room (wakeups.QK1).
  *   wakeups.W2. No entry is taken before its wake time less the arming span, however the clock jumps.
  *   wakeups.W3. An entry is taken at most once until its wake-up has ended and it is announced or read again.
  *   wakeups.W4. Memory is bounded: the future (twice its bound for a moment), wakeups.R3 for each lane.
@@ -24,21 +25,24 @@ import {
   ARM_AHEAD_MS,
   OVERDUE_EVERY_MS,
   OVERDUE_LARGE_MAX,
+  RESCAN_KEYS_MAX,
   WINDOW_AHEAD_MS,
   WINDOW_RECENT_MS,
 } from "../limits.ts";
 import { invariant, unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, isLargeLane, kindOfLane } from "../snapshot.ts";
+import { type DueEntry, hasKey, isLargeLane, kindOfLane } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
 import type { DueActors } from "./wake_admission.ts";
+import { KeyAudit } from "./key_audit.ts";
 import { LanePace } from "./lane_pace.ts";
 import { LanePager } from "./lane_pager.ts";
 import { ReadyQueues, type ReadyQueuesOptions } from "./ready_queues.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import { ReadsUnderWay } from "./reads_under_way.ts";
 import {
+  type LaneAnswer,
   WINDOW_BOUNDS,
   type WindowBounds,
   type WindowEvent,
@@ -64,6 +68,7 @@ interface ReadingAhead {
 /** The event that answers a read. */
 type AnswerTo<Kind> = Extract<WindowEvent, { readonly kind: Kind }>;
 
+const ROUTINE = { isRoutine: true };
 const NO_READS: readonly WindowRead[] = [];
 
 /** One per node. */
@@ -85,6 +90,9 @@ export class NearWindow {
   /** The horizon cannot move beyond this: more entries wake at that moment than one read returns. */
   #blockedAtMs: number | null = null;
   readonly #rounds = new LanePager();
+  readonly #audit: KeyAudit;
+  /** Lanes with keys that may have a due entry which is not held; the next rescan reads them. */
+  readonly #doubtful = new Set<string>();
   readonly #pace = new LanePace();
   readonly #underWay = new ReadsUnderWay();
   #recent: "none" | "wanted" | "under-way" = "none";
@@ -95,9 +103,12 @@ export class NearWindow {
   constructor(
     nowMs: number,
     private readonly bounds: WindowBounds = WINDOW_BOUNDS,
-    lanes: Pick<ReadyQueuesOptions<Held>, "poolOf" | "isPaused"> = { poolOf: kindOfLane },
+    lanes: Pick<ReadyQueuesOptions<Held>, "poolOf" | "isPaused" | "tooManyBlocked"> = {
+      poolOf: kindOfLane,
+    },
   ) {
     this.#horizonMs = this.#unwatchedUntilMs = nowMs;
+    this.#audit = new KeyAudit(Math.min(RESCAN_KEYS_MAX, bounds.pageMax));
     this.#queues = new ReadyQueues({ bounds, ...lanes, isLive, left: ({ id }) => this.#drop(id) });
   }
 
@@ -124,7 +135,15 @@ export class NearWindow {
         this.#woken(event, nowMs);
         return NO_READS;
       case "lanes-read":
-        this.#lanesRead(event);
+        return [...this.#lanesRead(event), ...this.step({ kind: "tick" }, nowMs)];
+      case "group-read":
+        if (!this.#audit.ended(event.read, event.next)) {
+          this.#queues.keys.answered(event.read, event);
+        } else this.#queues.lanesFound(event.lanes, ROUTINE);
+        break;
+      case "keyed-read":
+        this.#queues.keyedReadEnded();
+        for (const answer of event.answers) this.#laneRead(answer, nowMs);
         break;
       case "lane-read":
         this.#laneRead(event, nowMs);
@@ -205,9 +224,20 @@ export class NearWindow {
     return this.#withdrawn.has(id);
   }
 
+  isWaking(id: ActorId): boolean {
+    return this.#waking.has(id);
+  }
+
+  /** An actor of this lane may still be due, though it is not held. Every rescan reads the lanes without keys anyway. */
+  doubt(lane: string): void {
+    if (hasKey(lane)) this.#doubtful.add(lane);
+  }
+
   /** Makes the window read the index again, for entries that were not announced. */
   markStale({ withKeys } = { withKeys: true }): void {
     this.#rounds.wantSome({ withKeys });
+    this.#queues.lanesFound(this.#doubtful, ROUTINE);
+    this.#doubtful.clear();
     if (this.#rounds.hasKeys && this.#recent === "none") this.#recent = "wanted";
     this.retryRefused();
   }
@@ -396,22 +426,28 @@ export class NearWindow {
     this.#horizonMs = Math.max(this.#horizonMs, Math.min(event.completeToMs, untilMs));
   }
 
-  #laneRead(event: AnswerTo<"lane-read">, nowMs: number): void {
+  #laneRead(event: LaneAnswer, nowMs: number): void {
     for (const entry of this.#news(event.lane, event.entries)) {
       if (this.#held.has(entry.id)) continue;
       this.#queues.offer(this.#putFound(entry, nowMs), { scanned: true });
     }
     const { lane, entries, whole, passedOver } = event;
+    if (passedOver !== undefined) this.doubt(lane);
     const end = entries.at(-1);
     const last = end && { ...end, arrival: ++this.#arrivals };
     this.#queues.scanDone(lane, { last, whole, passedOver });
   }
 
-  #lanesRead(page: LanesPage & { readonly after: string | null }): void {
-    const lanes = this.#rounds.choose(page, (lane) => this.#queues.hasEntries(lane));
-    const isAll = page.after === null && page.next === null;
+  /** Returns the reads of an audit. */
+  #lanesRead(page: LanesPage & { readonly after: string | null }): readonly WindowRead[] {
+    const { keys } = this.#queues;
+    const names = this.#rounds.choose(page, (lane) => this.#queues.hasEntries(lane));
     const isRoutine = this.#rounds.isRoutine(page);
-    this.#queues.lanesFound(lanes, { isRoutine, first: this.#rounds.read(page) || isAll });
+    this.#rounds.read(page);
+    if (page.after === null) this.#queues.lanesFound(names, { isRoutine });
+    else if (isRoutine) return this.#audit.reads(names.filter((group) => !keys.isInRound(group)));
+    else for (const group of names) keys.recheck(group);
+    return NO_READS;
   }
 
   #recentRead({ entries }: AnswerTo<"recent-read">, nowMs: number): void {
@@ -461,7 +497,7 @@ export class NearWindow {
     const lanes = this.#queues.reads();
     // Lanes are listed no faster than they can be read.
     const page = this.#queues.keepsUp &&
-      this.#rounds.next({ more: this.#queues.hasPlaceForOthers });
+      this.#rounds.next();
     if (page) reads.push(page);
     if (this.#recent === "wanted") {
       this.#recent = "under-way";
@@ -473,8 +509,8 @@ export class NearWindow {
       this.#readingAhead = { fromMs, untilMs };
       reads.push({ kind: "read-ahead", fromMs, untilMs });
     }
-    for (const lane of lanes) reads.push({ kind: "read-lane", ...lane });
-    for (const read of reads) if (read.kind !== "read-lanes") this.#underWay.begin(nameOf(read));
+    reads.push(...lanes);
+    for (const read of reads) for (const name of namesOf(read)) this.#underWay.begin(name);
     return reads;
   }
 
@@ -488,13 +524,19 @@ export class NearWindow {
   }
 
   #readFailed(read: WindowRead): void {
-    this.#underWay.end(nameOf(read));
+    for (const name of namesOf(read)) this.#underWay.end(name);
     switch (read.kind) {
       case "read-ahead":
         this.#readingAhead = null;
         return;
       case "read-lane":
         return this.#queues.scanFailed(read.lane);
+      case "read-keyed":
+        for (const { lane } of read.lanes) this.#queues.scanFailed(lane);
+        return this.#queues.keyedReadEnded();
+      case "read-group":
+        if (!this.#audit.ended(read, read.after)) this.#queues.keys.answered(read);
+        return;
       case "read-lanes":
         return this.#rounds.failed(read);
       case "read-recent":
@@ -514,9 +556,11 @@ export class NearWindow {
   }
 }
 
-/** The read's name in {@link ReadsUnderWay}: there may be one for each lane, and one of each other kind. */
-function nameOf(read: WindowRead): string {
-  return read.kind === "read-lane" ? read.lane : read.kind;
+/** The read's names in {@link ReadsUnderWay}: there may be one for each lane, and one of each other kind. */
+function namesOf(read: WindowRead): string[] {
+  if (read.kind === "read-lanes" || read.kind === "read-group") return [];
+  if (read.kind === "read-keyed") return read.lanes.map(({ lane }) => lane);
+  return [read.kind === "read-lane" ? read.lane : read.kind];
 }
 
 function isLive(held: Held): boolean {

@@ -107,6 +107,12 @@ export class ReadyLane<Entry extends DueEntry = DueEntry> {
     this.#expectsUnknown ||= isExpected;
   }
 
+  /** Nothing is known of it: what is announced waits for a scan, too. */
+  markUnread(): void {
+    this.markStale();
+    this.#cutoff = BEST;
+  }
+
   /** Its first entries are to be compared with the store's (wakeups.R5). */
   askForGlance(): void {
     if (this.#glance === "none") this.#glance = "wanted";

@@ -5,29 +5,31 @@
  * have changed are looked at, so that tens of thousands of idle ones cost nothing.
  *
  * Invariants: wakeups.R1–wakeups.R4 (ready_lane.ts), and
- *   wakeups.L3. At most `lanesMax` lanes are held, besides those without a key; a queue's lanes together hold about
- *     `queueReadyMax` entries, whatever their number, and many queues share `ALL_READY_MAX`. Lanes that find no room in
- *     memory get their turn, too: those of blocked keys make room, and are read again when they are unblocked. If that
- *     is not enough, the queues with the most lanes give way: to other queues, after each turn, and at each rescan.
- *   wakeups.L4. At most `LANE_READS_MAX` lanes are being read at once.
+ *   wakeups.L3. A queue's lanes together hold about `queueReadyMax` entries, whatever their number, and many queues
+ *     share `ALL_READY_MAX`.
+ *   wakeups.L4. At most `LANE_READS_MAX` lanes without keys are being read at once. Those with keys are read together,
+ *     and are listed no faster than that.
  *   wakeups.L9. A paused lane is neither held nor read, so it takes no memory from the others. When limits change,
  *     the store's lanes are listed again.
- * Not here: whose turn it is (matcher.ts).
+ * Not here: whose turn it is (matcher.ts), and which keys are in memory (held_keys.ts).
  * @module
  */
 import {
+  KEYED_READS_MAX,
   LANE_READS_MAX,
-  LANES_PAGE_MAX,
   LARGE_LANE_GLANCE_MAX,
   LARGE_LANE_READY_MAX,
+  RESCAN_KEYS_MAX,
+  WINDOW_READ_MAX,
 } from "../limits.ts";
 import { baseLane, type DueEntry, hasKey, isLargeLane, laneWithoutKey } from "../snapshot.ts";
+import { HeldKeys, type HeldKeysOptions } from "./held_keys.ts";
 import { type Lanes, Matcher } from "./matcher.ts";
 import { ReadyLane } from "./ready_lane.ts";
 import type { DueActors, Reserved, Run } from "./wake_admission.ts";
-import type { LaneRead, WindowBounds } from "./window_events.ts";
+import type { LanePart, WindowBounds, WindowRead } from "./window_events.ts";
 
-export interface ReadyQueuesOptions<Entry> {
+export interface ReadyQueuesOptions<Entry> extends Pick<HeldKeysOptions, "tooManyBlocked"> {
   readonly bounds: WindowBounds;
   readonly poolOf: (lane: string) => string;
   /** Absent: no lane is. */
@@ -50,8 +52,6 @@ export interface TakeOptions<Entry> {
   readonly perSecond: number;
 }
 
-/** Blocked keys whose lanes are remembered by name, ~40 MB. Those of further ones are found by the pages of lanes. */
-const EVICTED_KEYS_MAX = 262_144;
 /** Entries that the lanes of all queues hold together, ~25 MB; but each queue may hold `SHARE_MIN`. */
 const ALL_READY_MAX = 131_072;
 const SHARE_MIN = 128;
@@ -61,8 +61,6 @@ const GLANCE_ENTRIES = 64;
 /** One queue. */
 class ReadyQueue {
   lanes = 0;
-  /** The names of those with keys, the oldest first. */
-  readonly keyed = new Set<string>();
 
   /** `queues`: all that are held. */
   constructor(
@@ -85,10 +83,12 @@ class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
   /** The matcher doesn't know of its latest change. */
   isChanged = false;
   readonly glanceEntries: number;
+  readonly hasKey: boolean;
 
   constructor(name: string, isLive: (entry: Entry) => boolean, readonly queue: ReadyQueue) {
     const isLarge = isLargeLane(name);
     super(name, isLive, isLarge ? largeBoundsIn(queue) : queue);
+    this.hasKey = hasKey(name);
     this.glanceEntries = isLarge ? LARGE_LANE_GLANCE_MAX : GLANCE_ENTRIES;
   }
 }
@@ -103,6 +103,7 @@ function largeBoundsIn(queue: ReadyQueue): Pick<ReadyQueue, "readyMax"> {
 
 /** One per window. */
 export class ReadyQueues<Entry extends DueEntry> {
+  readonly keys: HeldKeys;
   readonly #options: ReadyQueuesOptions<Entry>;
   readonly #queues = new Map<string, ReadyQueue>();
   readonly #lanes = new Map<string, QueueLane<Entry>>();
@@ -110,34 +111,29 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** Changed lanes, which may need a read, or be dropped. */
   #changed: QueueLane<Entry>[] = [];
   /** Lanes to be read, first come first served. */
-  readonly #wanting = new Set<QueueLane<Entry>>();
-  /** Names of the lanes being read. */
-  readonly #reading = new Set<string>();
-  /** Lanes that the store has, until there is room to read them; true: they are expected to have due entries. */
-  readonly #named = new Map<string, boolean>();
-  /** The lanes that blocked keys had in memory, by their base lane (wakeups.L3). */
-  readonly #evicted = new Map<string, readonly string[]>();
-  /** The queue with the most keys, once it was needed since the last rescan. */
-  #largest: ReadyQueue | undefined;
+  readonly #wanting = { plain: new Set<QueueLane<Entry>>(), keyed: new Set<QueueLane<Entry>>() };
+  /** The lanes being read, by name. They may have been dropped since. */
+  readonly #reading = new Map<string, QueueLane<Entry>>();
+  /** The reads under way (wakeups.L4). */
+  readonly #calls = { plain: 0, keyed: 0 };
   #mustRegroup = false;
-  #crowded = false;
-  #madePlace = false;
   /** A paused lane was left to the store since limits last changed. */
   #hasLeftPaused = false;
 
   constructor(options: ReadyQueuesOptions<Entry>) {
     this.#options = options;
     this.#matcher = new Matcher(options.poolOf);
+    this.keys = new HeldKeys({
+      ...options,
+      isPaused: (name) => this.#staysInStore(name),
+      open: (name, how) => this.#open(name, how),
+      close: (name) => this.#letGo(this.#lanes.get(name)!),
+    });
   }
 
-  /** True when more lanes can be listed: all listed ones are being read, and there is reason to look for more. */
+  /** True when more lanes can be listed: all listed ones without keys are being read. */
   get keepsUp(): boolean {
-    return this.#named.size === 0 && this.#wanting.size === 0;
-  }
-
-  /** True when lanes that found no room can be listed again. */
-  get hasPlaceForOthers(): boolean {
-    return this.#crowded && this.#madePlace && this.#hasPlace;
+    return this.#wanting.plain.size === 0;
   }
 
   /** True when a lane has an entry that waits for its turn. */
@@ -151,33 +147,21 @@ export class ReadyQueues<Entry extends DueEntry> {
     return most > 0 && lane?.peek() !== undefined ? lane.run(most, Infinity) : [];
   }
 
-  /**
-   * The store has these lanes: each may have entries that were not announced. `first`: the first page of all.
-   * `isRoutine`: there is no special reason to think so.
-   */
-  lanesFound(
-    lanes: readonly string[],
-    { first, isRoutine = false }: { first: boolean; isRoutine?: boolean },
-  ): void {
-    if (first) this.#crowded = false;
-    this.#madePlace = false;
+  /** These lanes may have entries that were not announced. `isRoutine`: there is no special reason to think so. */
+  lanesFound(lanes: Iterable<string>, { isRoutine } = { isRoutine: false }): void {
     for (const name of lanes) {
-      const lane = this.#lanes.get(name);
-      if (this.#evicted.get(baseLane(name))?.includes(name)) continue;
-      if (isRoutine && lane !== undefined && lane.size > lane.glanceEntries) {
-        lane.askForGlance();
-        this.#touch(lane);
-      } else this.#named.set(name, !isRoutine || this.#named.get(name) === true);
+      const lane = this.#lane(name);
+      if (lane === undefined) continue;
+      if (isRoutine && lane.size > lane.glanceEntries) lane.askForGlance();
+      else lane.markStale({ isExpected: !isRoutine });
+      this.#touch(lane);
     }
   }
 
   /** Keeps an entry, or leaves it to the store; `scanned`: it is part of a read of its lane. */
   offer(entry: Entry, options: { scanned: boolean }): void {
-    const lane = this.#lane(entry.lane);
-    if (lane === undefined) {
-      this.#crowded ||= !this.#staysInStore(entry.lane);
-      return this.#options.left(entry);
-    }
+    const lane = options.scanned ? this.#beingRead(entry.lane) : this.#lane(entry.lane);
+    if (lane === undefined) return this.#options.left(entry);
     for (const left of lane.offer(entry, options)) this.#options.left(left);
     this.#touch(lane);
   }
@@ -197,48 +181,36 @@ export class ReadyQueues<Entry extends DueEntry> {
       readonly passedOver?: DueEntry | undefined;
     },
   ): void {
-    this.#reading.delete(name);
-    const lane = this.#lane(name);
-    if (lane === undefined) return;
-    lane.scanDone(last, whole, passedOver);
-    this.#touch(lane);
+    this.#endRead(name)?.scanDone(last, whole, passedOver);
   }
 
   /** A read of a lane failed. */
   scanFailed(name: string): void {
-    this.#reading.delete(name);
-    const lane = this.#lane(name);
-    if (lane === undefined) return;
-    lane.scanFailed();
-    this.#touch(lane);
+    this.#endRead(name)?.scanFailed();
+  }
+
+  /** A call for lanes with keys has ended, whatever it brought. */
+  keyedReadEnded(): void {
+    this.#calls.keyed--;
   }
 
   /** There may be capacity for the key of this lane, and for its queue. */
   capacityFreed(lane: string): void {
     const base = baseLane(lane);
     this.#matcher.unblock(base);
-    if (this.#evicted.size > 0) this.#recall(base);
+    if (hasKey(base)) this.keys.freed(base);
   }
 
   /** Tries some of what is blocked, in turn, so that nothing depends on its being unblocked. */
   retrySome(): void {
-    this.#matcher.unblockOldest(LANES_PAGE_MAX);
-    this.#largest = undefined;
-    let places = this.#isFull ? LANES_PAGE_MAX : 0;
-    for (const lane of this.#lanes.values()) {
-      if (places === 0) break;
-      if (!this.#isEvictable(lane.name)) continue;
-      this.#makePlace(lane); // Nobody may want it (wakeups.L3).
-      places--;
-    }
-    const [oldest] = this.#evicted.keys();
-    if (oldest !== undefined) this.#recall(oldest);
+    this.#matcher.unblockOldest(RESCAN_KEYS_MAX);
+    this.keys.rescan();
   }
 
   /** Limits have changed: everything that is blocked is tried again. */
   retryAll(): void {
     this.#matcher.unblockOldest(Infinity);
-    for (const base of this.#evicted.keys()) this.#recall(base);
+    this.keys.retryAll();
   }
 
   /** Drops the lanes that are paused now. True: others may no longer be, and must be listed again (wakeups.L9). */
@@ -269,7 +241,11 @@ export class ReadyQueues<Entry extends DueEntry> {
     };
     const matcher = this.#matcher;
     this.#lookAtChanged();
-    if (this.#mustRegroup) matcher.regroup();
+    if (this.#mustRegroup) {
+      matcher.regroup();
+      // Blocked keys are refused again, so that they can make room where they are now.
+      if (this.keys.regroup()) matcher.unblockOldest(Infinity);
+    }
     this.#mustRegroup = false;
     return {
       pools: () => matcher.pools(),
@@ -280,22 +256,61 @@ export class ReadyQueues<Entry extends DueEntry> {
     };
   }
 
-  /** The lanes whose reads must begin now (wakeups.L4); each is to be answered by `scanDone` or `scanFailed`. */
-  reads(): Omit<LaneRead, "kind">[] {
-    this.#lookAtNamed();
+  /** The reads that must begin now (wakeups.L4). Each lane is to be answered by `scanDone` or `scanFailed`. */
+  reads(): WindowRead[] {
     this.#lookAtChanged();
-    const begun: Omit<LaneRead, "kind">[] = [];
-    for (const lane of this.#wanting) {
-      if (this.#reading.size >= LANE_READS_MAX) break;
-      this.#wanting.delete(lane);
+    this.keys.fill();
+    this.#lookAtChanged();
+    const { plain, keyed } = this.#wanting;
+    const { pageMax } = this.#options.bounds;
+    const reads = this.#beginScans(plain, {
+      lanes: LANE_READS_MAX - this.#calls.plain,
+      entries: Infinity,
+    })
+      .map((part): WindowRead => ({ kind: "read-lane", ...part }));
+    this.#calls.plain += reads.length;
+    // Behind a call, only a full one is worth another.
+    while (this.#calls.keyed < (keyed.size < pageMax ? 1 : KEYED_READS_MAX)) {
+      const lanes = this.#beginScans(keyed, { lanes: pageMax, entries: WINDOW_READ_MAX });
+      if (lanes.length === 0) break;
+      this.#calls.keyed++;
+      reads.push({ kind: "read-keyed", lanes });
+    }
+    if (keyed.size < pageMax) reads.push(...this.keys.reads());
+    return reads;
+  }
+
+  #beginScans(
+    wanting: Set<QueueLane<Entry>>,
+    room: { lanes: number; entries: number },
+  ): LanePart[] {
+    const begun: LanePart[] = [];
+    let entries = 0;
+    for (const lane of wanting) {
+      if (begun.length >= room.lanes || entries >= room.entries) break;
+      wanting.delete(lane);
       if (!lane.wantsScan || this.#reading.has(lane.name)) continue;
       const from = lane.knownTo;
       const most = lane.wantsGlance ? lane.glanceEntries : lane.bounds.readyMax;
       lane.scanSent();
-      this.#reading.add(lane.name);
+      this.#reading.set(lane.name, lane);
       begun.push({ lane: lane.name, most, ...from && { from } });
+      entries += most;
     }
     return begun;
+  }
+
+  /** Undefined: the lane was dropped since its read began. */
+  #beingRead(name: string): QueueLane<Entry> | undefined {
+    const lane = this.#lanes.get(name);
+    return lane === this.#reading.get(name) ? lane : undefined;
+  }
+
+  #endRead(name: string): QueueLane<Entry> | undefined {
+    const lane = this.#beingRead(name);
+    if (this.#reading.delete(name) && !hasKey(name)) this.#calls.plain--;
+    this.touch(name);
+    return lane;
   }
 
   /** 0: the lane's first entry is no longer the one that the matcher knew. */
@@ -313,14 +328,14 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#lookAt(lane);
       return 0;
     }
-    const mustLeave = this.#isFull && this.#isEvictable(lane.name);
-    const run = lane.run(mustLeave ? 1 : most, options.untilMs);
+    const run = lane.run(most, options.untilMs);
     const count = reserve(run);
+    if (count === "no-key" && lane.hasKey) this.keys.refused(lane.name);
     if (typeof count === "string") return count;
     lane.pop(count);
     for (let at = 0; at < count; at++) options.taken(run[at]!);
-    if (mustLeave) this.#makePlace(lane);
-    else this.#lookAt(lane);
+    this.#lookAt(lane);
+    if (lane.hasKey) this.keys.took(lane.name, count);
     return count;
   }
 
@@ -338,32 +353,11 @@ export class ReadyQueues<Entry extends DueEntry> {
   #lookAt(lane: QueueLane<Entry>): void {
     lane.isChanged = false;
     if (lane.isSpent) return this.#forget(lane);
-    if (lane.wantsScan) this.#wanting.add(lane);
+    if (lane.wantsScan) this.#wanting[lane.hasKey ? "keyed" : "plain"].add(lane);
     const first = lane.peek();
     const front = first ?? lane.unread;
     const size = Math.max(1, lane.size);
     this.#matcher.set(lane.name, front && { front, size, isUnread: first === undefined });
-  }
-
-  get #hasPlace(): boolean {
-    return this.#lanes.size < this.#options.bounds.lanesMax;
-  }
-
-  /** True while lanes find no room. */
-  get #isFull(): boolean {
-    return !this.#hasPlace && (this.#crowded || this.#named.size > 0);
-  }
-
-  /** Adds listed lanes, as long as there is room. */
-  #lookAtNamed(): void {
-    for (const [name, isExpected] of this.#named) {
-      const lane = this.#lane(name);
-      if (lane === undefined && !this.#staysInStore(name)) return;
-      this.#named.delete(name);
-      if (lane === undefined) continue;
-      lane.markStale({ isExpected });
-      this.#touch(lane);
-    }
   }
 
   /** Tells whether the lane is paused, and notes that (wakeups.L9). */
@@ -373,24 +367,32 @@ export class ReadyQueues<Entry extends DueEntry> {
     return isPaused;
   }
 
-  /** The lane of this name; undefined when it is paused, or there is no room for it (wakeups.L3). */
+  /** The lane of this name; undefined when it is paused, or its key has to wait for room. */
   #lane(name: string): QueueLane<Entry> | undefined {
     const known = this.#lanes.get(name);
-    if (known) return known;
-    if (this.#staysInStore(name)) return undefined;
-    if (!this.#hasPlace && hasKey(name) && !this.#evict()) {
-      if (this.#isEvictable(name)) return undefined;
-      const [oldest] = this.#largestQueue()?.keyed ?? [];
-      if (oldest !== undefined) this.#makePlace(this.#lanes.get(oldest)!);
-    }
-    const base = baseLane(name);
-    const queue = this.#queue(laneWithoutKey(base));
+    if (known || this.#staysInStore(name)) return known;
+    if (!hasKey(name)) return this.#add(name);
+    if (!this.keys.admits(name)) return undefined;
+    const lane = this.#add(name);
+    if (this.keys.isInRound(laneWithoutKey(name))) lane.markUnread();
+    return lane;
+  }
+
+  /** As in `KeysHost`. */
+  #open(name: string, { recheck }: { readonly recheck: boolean }): void {
+    const known = this.#lanes.get(name);
+    if (known ? !recheck : this.#staysInStore(name)) return;
+    if (known) known.markStale();
+    else this.#add(name).markUnread();
+    this.touch(name);
+  }
+
+  #add(name: string): QueueLane<Entry> {
+    const queue = this.#queue(laneWithoutKey(baseLane(name)));
     const lane = new QueueLane<Entry>(name, this.#options.isLive, queue);
-    // Entries that it had to drop or refuse before are in the store.
-    if (this.#crowded || this.#evicted.has(base)) lane.markStale({ isExpected: false });
     queue.lanes++;
-    if (hasKey(name)) queue.keyed.add(name);
     this.#lanes.set(name, lane);
+    if (lane.hasKey) this.keys.added(name);
     return lane;
   }
 
@@ -403,43 +405,6 @@ export class ReadyQueues<Entry extends DueEntry> {
     return queue;
   }
 
-  /** Drops the lanes of the key that has been blocked longest; false: there is none (wakeups.L3). */
-  #evict(): boolean {
-    const names = this.#matcher.longestBlocked();
-    if (names[0] === undefined) return false;
-    const base = baseLane(names[0]);
-    if (this.#evicted.size >= EVICTED_KEYS_MAX) this.#crowded = true;
-    else this.#evicted.set(base, [...new Set([...this.#evicted.get(base) ?? [], ...names])]);
-    for (const name of names) this.#letGo(this.#lanes.get(name)!);
-    return true;
-  }
-
-  #recall(base: string): void {
-    for (const name of this.#evicted.get(base) ?? []) this.#named.set(name, true);
-    this.#evicted.delete(base);
-  }
-
-  /** Tells whether the lane has a key, and its queue at least half as many as any other (wakeups.L3). */
-  #isEvictable(name: string): boolean {
-    if (!hasKey(name)) return false;
-    const most = this.#largestQueue()?.keyed.size ?? 0;
-    const own = this.#queues.get(laneWithoutKey(baseLane(name)))?.keyed.size ?? 0;
-    return own > 0 && 2 * own >= most;
-  }
-
-  #largestQueue(): ReadyQueue | undefined {
-    if (this.#largest?.keyed.size) return this.#largest;
-    for (const queue of this.#queues.values()) {
-      if (queue.keyed.size > (this.#largest?.keyed.size ?? 0)) this.#largest = queue;
-    }
-    return this.#largest;
-  }
-
-  #makePlace(lane: QueueLane<Entry>): void {
-    this.#letGo(lane);
-    this.#crowded = this.#madePlace = true;
-  }
-
   /** Leaves all entries of a lane to the store. */
   #letGo(lane: QueueLane<Entry>): void {
     for (const entry of lane.clear()) this.#options.left(entry);
@@ -449,10 +414,10 @@ export class ReadyQueues<Entry extends DueEntry> {
   #forget(lane: QueueLane<Entry>): void {
     const { name, queue } = lane;
     lane.isChanged = false;
-    this.#wanting.delete(lane);
+    this.#wanting[lane.hasKey ? "keyed" : "plain"].delete(lane);
     this.#lanes.delete(name);
     this.#matcher.set(name, undefined);
-    queue.keyed.delete(name);
+    if (lane.hasKey) this.keys.removed(name);
     if (--queue.lanes === 0) this.#queues.delete(queue.name);
   }
 }

@@ -18,47 +18,41 @@
 import { invariant } from "../fault.ts";
 import { ChurnMap } from "../memory/churn_map.ts";
 import type { Clock, Timer } from "../clock.ts";
-import type { ActorId, ShardId } from "../ids.ts";
+import type { ActorId } from "../ids.ts";
 import {
   ARM_AHEAD_MS,
-  LANE_AWAKE_MAX,
-  LANES_PAGE_MAX,
-  LARGE_LANE_AWAKE_MAX,
   OVERDUE_AFTER_MS,
   OVERDUE_BATCH_MAX,
   OVERDUE_EVERY_MS,
   STORE_RETRY_MIN_MS,
-  WINDOW_READ_MAX,
   WINDOW_RESCAN_MS,
 } from "../limits.ts";
-import { type DueEntry, hasKey, isLargeLane } from "../snapshot.ts";
-import type { LanesPage, LanesQuery, Store } from "../store/port.ts";
+import { type DueEntry, hasKey } from "../snapshot.ts";
+import { IndexReader, type IndexReaderOptions } from "./index_reader_driver.ts";
 import { type WakeAdmission, type WakeDecision, WAKES_AT_ONCE_MAX } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
-import type { WakeEnd, WindowBounds, WindowEvent, WindowRead } from "./window_events.ts";
+import {
+  type WakeEnd,
+  WINDOW_BOUNDS,
+  type WindowBounds,
+  type WindowEvent,
+  type WindowRead,
+} from "./window_events.ts";
 
 /** Rescans without a write, a wake-up or an incomplete read after which a node counts as idle. */
 const IDLE_AFTER_RESCANS = 3;
 const IDLE_RESCANS_PER_READ = 10;
-/** Up to this many due actors in lanes with keys are found by their time, so that the other such lanes cost nothing. */
-const KEYED_DUE_MAX = 256;
 /** Entries that `dueSoon` returns. */
 const DUE_SOON_MAX = 1_024;
 
-export interface WakeupsOptions {
+export interface WakeupsOptions
+  extends Pick<IndexReaderOptions, "store" | "owned" | "isActive" | "activeCount"> {
   readonly clock: Clock;
-  readonly store: Pick<Store, "lanes" | "dueInLane" | "dueBetween">;
   readonly admission: WakeAdmission;
   /** False while this node must not start anything: without a valid lease, draining, closed. */
   readonly mayWake: () => boolean;
-  /** True while an actor is in memory: its own state may be newer than a lane's read. */
-  readonly isActive: (id: ActorId) => boolean;
-  /** The shards whose actors this node wakes; absent: all. */
-  readonly owned?: () => readonly ShardId[];
   /** This node's writes so far; undefined while other nodes write, too: then it is not idle (wakeups.K3). */
   readonly writes?: () => number | undefined;
-  /** Actors in memory. */
-  readonly activeCount: () => number;
   /** Wakes actors; `ended` is called once for each, when its message was handled or could not be delivered. */
   readonly wake: (
     entries: readonly DueEntry[],
@@ -66,6 +60,8 @@ export interface WakeupsOptions {
   ) => void;
   /** Notifies an actor that it became due and waits. */
   readonly overdue: (entry: DueEntry) => void;
+  /** Called with a queue for each key that is blocked beyond `parkedMax`. */
+  readonly tooManyBlocked?: (queue: string) => void;
   /** How much the window may hold; by default as in limits.ts. */
   readonly bounds?: WindowBounds | undefined;
 }
@@ -74,8 +70,7 @@ export interface WakeupsOptions {
 export class WakeupsDriver {
   readonly #options: WakeupsOptions;
   readonly #window: NearWindow;
-  /** Entries of one read: enough to fill a lane. */
-  readonly #readMax: number;
+  readonly #reader: IndexReader;
   readonly #timers = new Map<"next" | "rescan" | "overdue", Timer>();
   /** Actors that could not be woken: left alone until the next rescan, which finds them again (wakeups.K2). */
   readonly #unreached = new Set<ActorId>();
@@ -95,8 +90,15 @@ export class WakeupsDriver {
     this.#window = new NearWindow(options.clock.wallMs(), options.bounds, {
       poolOf: (lane) => options.admission.poolOf(lane),
       isPaused: (lane) => options.admission.isPaused?.(lane) === true,
+      tooManyBlocked: options.tooManyBlocked,
     });
-    this.#readMax = options.bounds?.laneReadyMax ?? WINDOW_READ_MAX;
+    this.#reader = new IndexReader({
+      ...options,
+      bounds: options.bounds ?? WINDOW_BOUNDS,
+      isWaking: (id) => this.#window.isWaking(id),
+      unreached: this.#unreached,
+      hasManyKeyed: () => this.#keyedPause > 0,
+    });
   }
 
   /** Entries held in memory. */
@@ -301,8 +303,9 @@ export class WakeupsDriver {
     this.#quietRescans = 0; // The actor may still be due.
     if (this.#keyedPause > 0 && hasKey(entry.lane)) this.#keyedPause = 0;
     this.#options.admission.wakeEnded(entry);
-    if (end === "handled") this.#feed({ kind: "woken", id: entry.id, taken: entry });
-    else this.#unreached.add(entry.id);
+    if (end === "handled") return this.#feed({ kind: "woken", id: entry.id, taken: entry });
+    this.#unreached.add(entry.id);
+    this.#window.doubt(entry.lane);
   }
 
   /** Announcements need no reads before the next tick. */
@@ -323,9 +326,10 @@ export class WakeupsDriver {
 
   async #read(read: WindowRead): Promise<void> {
     try {
-      const event = await this.#answer(read);
-      if (event) this.#feed(event);
-      else this.#readAgain(read);
+      const event = await this.#reader.answer(read);
+      if (event === null) return this.#readAgain(read);
+      this.#note(event);
+      this.#feed(event);
     } catch {
       // The store's health is checked by the session; here the read only has to be repeated (wakeups.K1).
       this.#readAgain(read);
@@ -340,79 +344,16 @@ export class WakeupsDriver {
     );
   }
 
-  /** The store's answer; null when it holds only actors that are already in memory. */
-  async #answer(read: WindowRead): Promise<WindowEvent | null> {
-    const { store, clock, isActive, activeCount, owned } = this.#options;
-    const shards = owned?.();
-    const ours = shards === undefined ? {} : { shards };
-    if (read.kind === "read-lanes") {
-      const page = await this.#lanes(read.after, {
-        untilMs: clock.wallMs() + ARM_AHEAD_MS,
-        ...ours,
-      });
-      if (page.next !== null) this.#quietRescans = 0;
-      return { kind: "lanes-read", after: read.after, ...page };
+  /** What an answer says about being idle (wakeups.K2, wakeups.K3, wakeups.K4). */
+  #note(event: WindowEvent): void {
+    if (event.kind === "lanes-read" && event.next !== null) {
+      this.#quietRescans = 0;
+      if (event.after === null) this.#keyedPause ||= IDLE_RESCANS_PER_READ;
     }
-    if (read.kind === "read-recent") {
-      const span = { fromMs: read.fromMs, untilMs: clock.wallMs(), limit: this.#readMax };
-      const { entries } = await store.dueBetween({ ...span, ...ours, keyed: true });
-      return {
-        kind: "recent-read",
-        entries: entries.filter(({ id }) => !isActive(id) && !this.#unreached.has(id)),
-      };
-    }
-    if (read.kind === "read-lane") {
-      // The best entries may all be awake, with uncommitted starts, or unreachable: read as many more.
-      const activeMax = isLargeLane(read.lane) ? LARGE_LANE_AWAKE_MAX : Infinity;
-      const awake = Math.min(activeCount(), activeMax) + this.#unreached.size;
-      const query = {
-        lane: read.lane,
-        untilMs: clock.wallMs() + ARM_AHEAD_MS,
-        limit: read.most + (hasKey(read.lane) ? Math.min(awake, LANE_AWAKE_MAX) : awake),
-        ...read.from && { from: read.from },
-        ...ours,
-      };
-      const found = await store.dueInLane(query);
-      const entries = found.filter(({ id }) => !isActive(id) && !this.#unreached.has(id));
-      const whole = found.length < query.limit;
-      // A repeated read would return the same until those actors have committed.
-      if (entries.length === 0 && !whole) return null;
-      const passedOver = found.find((entry, at) => entry !== entries[at]);
-      if (passedOver !== undefined) this.#quietRescans = 0;
-      return {
-        kind: "lane-read",
-        lane: read.lane,
-        entries,
-        whole,
-        ...passedOver && { passedOver },
-      };
-    }
-    const { fromMs, untilMs } = read;
-    const range = await store.dueBetween({ fromMs, untilMs, limit: this.#readMax, ...ours });
-    // Includes actors in memory: the window knows whether their announced entries are newer (wakeups.W6).
-    return { kind: "ahead-read", ...range };
-  }
-
-  /** A page of the lanes that may have something due. The first has those with keys, too, if they are few. */
-  async #lanes(after: string | null, due: NonNullable<LanesQuery["due"]>): Promise<LanesPage> {
-    const { store } = this.#options;
-    const page = await store.lanes({
-      after,
-      limit: this.#options.bounds?.pageMax ?? LANES_PAGE_MAX,
-      due,
-    });
-    if (after !== null || page.next === null || this.#keyedPause > 0) return page;
-    const span = {
-      fromMs: 0,
-      untilMs: due.untilMs + 1,
-      limit: this.#options.bounds?.pageMax ?? KEYED_DUE_MAX,
-    };
-    const { entries, completeToMs } = await store.dueBetween({ ...due, ...span, keyed: true });
-    if (completeToMs < span.untilMs) {
-      this.#keyedPause = IDLE_RESCANS_PER_READ;
-      return page;
-    }
-    return { lanes: [...new Set([...page.lanes, ...entries.map(({ lane }) => lane)])], next: null };
+    if (event.kind === "lane-read" && event.passedOver) this.#quietRescans = 0;
+    if (event.kind !== "keyed-read") return;
+    if (event.answers.some(({ passedOver }) => passedOver)) this.#quietRescans = 0;
+    for (const part of event.stuck) this.#readAgain({ kind: "read-lane", ...part });
   }
 
   #tellOverdue(): void {

@@ -7,9 +7,12 @@ import {
   WINDOW_FUTURE_MAX,
   WINDOW_LANE_READY_MAX,
   WINDOW_LANES_MAX,
+  WINDOW_PARKED_MAX,
   WINDOW_QUEUE_READY_MAX,
 } from "../limits.ts";
 import type { ActorId } from "../ids.ts";
+import type { LanesPage } from "../store/port.ts";
+import type { GroupRead } from "./key_round.ts";
 import type { LanesRead } from "./lane_pager.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import type { DueEntry } from "../snapshot.ts";
@@ -32,20 +35,22 @@ export type WindowEvent =
     readonly taken?: OrderedEntry;
     readonly again?: boolean;
   }
-  /** A page of the lanes of the store's due index: each may hold due entries that are not in memory. `next`: the cursor. */
+  /** The lanes of the store's due index, or a page of its groups: each may hold due entries that are not in memory. */
   | {
     readonly kind: "lanes-read";
     readonly after: string | null;
     readonly lanes: readonly string[];
     readonly next: string | null;
   }
-  /** The answer to `read-lane`; `whole`: these are all. `passedOver`: the best one left out, being in memory now. */
+  /** The answer to `read-group`. */
+  | { readonly kind: "group-read"; readonly read: GroupRead } & LanesPage
+  /** The answer to `read-lane`. */
+  | { readonly kind: "lane-read" } & LaneAnswer
+  /** The answer to `read-keyed`. `stuck`: the lanes that had nothing new; their reads fail a little later. */
   | {
-    readonly kind: "lane-read";
-    readonly lane: string;
-    readonly entries: readonly DueEntry[];
-    readonly whole: boolean;
-    readonly passedOver?: DueEntry;
+    readonly kind: "keyed-read";
+    readonly answers: readonly LaneAnswer[];
+    readonly stuck: readonly LanePart[];
   }
   /** The answer to `read-ahead`. */
   | {
@@ -73,6 +78,7 @@ export type WindowEvent =
 /** Reads that the window requests from the store. */
 export type WindowRead =
   | LanesRead
+  | GroupRead
   /** Some entries that became due since `fromMs`, of all lanes. */
   | { readonly kind: "read-recent"; readonly fromMs: number }
   /**
@@ -80,15 +86,29 @@ export type WindowRead =
    * goes before its rank and wake time is known.
    */
   | LaneRead
+  /** The same for many lanes with keys. */
+  | { readonly kind: "read-keyed"; readonly lanes: readonly LanePart[] }
   /** The entries of `[fromMs, untilMs)`. */
   | { readonly kind: "read-ahead"; readonly fromMs: number; readonly untilMs: number };
 
 /** A read of one lane. */
-export interface LaneRead {
+export interface LaneRead extends LanePart {
   readonly kind: "read-lane";
+}
+
+/** What is read of a lane. */
+export interface LanePart {
   readonly lane: string;
   readonly most: number;
   readonly from?: DueEntry;
+}
+
+/** What was read of a lane; `whole`: these are all. `passedOver`: the best one left out, being in memory now. */
+export interface LaneAnswer {
+  readonly lane: string;
+  readonly entries: readonly DueEntry[];
+  readonly whole: boolean;
+  readonly passedOver?: DueEntry;
 }
 
 /** How much a window may hold. */
@@ -99,8 +119,10 @@ export interface WindowBounds {
   readonly laneReadyMax: number;
   /** The same for all lanes of one queue together; but each may hold two. */
   readonly queueReadyMax: number;
-  /** Lanes. */
+  /** Lanes with keys (wakeups.HK1). */
   readonly lanesMax: number;
+  /** Blocked keys of which only the names are kept. */
+  readonly parkedMax: number;
   /** Lanes with keys of one read. */
   readonly pageMax: number;
 }
@@ -111,6 +133,7 @@ export const WINDOW_BOUNDS: WindowBounds = {
   laneReadyMax: WINDOW_LANE_READY_MAX,
   queueReadyMax: WINDOW_QUEUE_READY_MAX,
   lanesMax: WINDOW_LANES_MAX,
+  parkedMax: WINDOW_PARKED_MAX,
   pageMax: LANES_PAGE_MAX,
 };
 

@@ -2,11 +2,11 @@
  * JobReader: reads single jobs for any number of requests, of which only a few get a large one at a time.
  *
  * Intuition: a job's size is known only once it is read, and the store answers concurrent reads together. So beyond a
- * few reads, it is first asked for the job's labels, and a large job waits for its turn. A small one never waits.
+ * few reads, it is asked to leave out large jobs, which wait for their turn. A small one never waits.
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
-import { LARGE_LABEL, type Snapshot } from "../../runtime/snapshot.ts";
+import { isLarge, type Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { Turns } from "../../runtime/turns_driver.ts";
 
@@ -26,8 +26,7 @@ export class JobReader {
       this.#unknown++;
       return await read().finally(() => this.#unknown--);
     }
-    const [found] = await this.system.readAll([id], { indexOnly: true });
-    return found &&
-      await (found.index.labels.includes(LARGE_LABEL) ? this.#large.during(read) : read());
+    const [found] = await this.system.readAll([id], { withoutLarge: true });
+    return found && isLarge(found) ? await this.#large.during(read) : found;
   }
 }

@@ -117,6 +117,8 @@ export function backlogPlanOf(seed: number): BacklogPlan {
       queueReadyMax: lanesMax,
       laneReadyMax: random.int(2, 8),
       futureMax: random.int(8, 48),
+      // Beyond it keys are late, and the node says so.
+      parkedMax: Infinity,
       pageMax: random.int(4, 8),
     },
     permitGatesMax: random.int(8, 16),

@@ -66,6 +66,7 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
     wire: (inner) =>
       replaced(inner, {
         dueInLane: (query) => inner.dueInLane({ ...query, shards: [] }),
+        dueInLanes: (query) => inner.dueInLanes({ ...query, shards: [] }),
         dueBetween: (query) => inner.dueBetween({ ...query, shards: [] }),
       }),
   },

@@ -6,7 +6,13 @@
  * @module
  */
 import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
-import { type DueEntry, hasKey, type Indexing, type Snapshot } from "../../snapshot.ts";
+import {
+  type DueEntry,
+  hasKey,
+  type Indexing,
+  LARGE_LABEL,
+  type Snapshot,
+} from "../../snapshot.ts";
 import type { Fence } from "../port.ts";
 import type { Collection, Db, IndexDescription, ObjectId } from "./deps.ts";
 
@@ -143,6 +149,13 @@ export const ACTOR_INDEXES: IndexDescription[] = [
 
 /** The projection for reads with `indexOnly`. */
 export const WITHOUT_TEXTS = { h: 0, b: 0 } as const;
+
+/** The same for `withoutLarge`. */
+export const WITHOUT_LARGE_TEXTS = {
+  ...{ k: 1, s: 1, v: 1, c: 1, l: 1, r: 1, t: 1, a: 1, w: 1, x: 1 },
+  h: { $cond: [{ $in: [LARGE_LABEL, "$a"] }, "", "$h"] },
+  b: { $cond: [{ $in: [LARGE_LABEL, "$a"] }, "", "$b"] },
+} as const;
 
 export function indexFields(index: Indexing): IndexFields {
   const { lane, rank, tally, labels, wakeAtMs, expireAtMs } = index;

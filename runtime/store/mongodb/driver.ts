@@ -12,8 +12,9 @@
  */
 import { Fault } from "../../fault.ts";
 import type { ActorId, ShardId } from "../../ids.ts";
-import { JOURNAL_LINES_MAX, SWEEP_ACTORS_MAX } from "../../limits.ts";
+import { JOURNAL_LINES_MAX, LANE_READS_MAX, SWEEP_ACTORS_MAX } from "../../limits.ts";
 import type { DueEntry, Snapshot } from "../../snapshot.ts";
+import { Turns } from "../../turns_driver.ts";
 import { checkBatch, checkFind, checkLimit, checkLoad } from "../batch.ts";
 import { decodeCursor } from "../cursor.ts";
 import type * as Port from "../port.ts";
@@ -21,6 +22,7 @@ import { idsIn } from "./batch_plan.ts";
 import type { Connection, Transaction } from "./connection.ts";
 import { foldChanges, labelCounts, tallies } from "./counts.ts";
 import { dueBetween, dueInLane, lanes } from "./due.ts";
+import { dueInShortLanes, keyedLanes } from "./keyed.ts";
 import { FOLD_EVERY_COMMITS } from "./limits.ts";
 import { acquire, fences, leave, release, renew, sessions } from "./ownership.ts";
 import { journal, load } from "./reads.ts";
@@ -65,7 +67,7 @@ export class MongoStore implements Port.Store {
 
   async load(
     ids: readonly ActorId[],
-    options: Port.ReadOptions = {},
+    options: Port.LoadOptions = {},
   ): Promise<readonly (Snapshot | undefined)[]> {
     checkLoad(ids);
     const earlier = this.#pending.findLast((batch) => ids.some((id) => batch.ids.has(id)));
@@ -106,6 +108,22 @@ export class MongoStore implements Port.Store {
 
   dueInLane(query: Port.LaneQuery): Promise<readonly DueEntry[]> {
     return this.#connection.read("dueInLane", (reader) => dueInLane(reader, this.#narrowed(query)));
+  }
+
+  keyedLanes(query: Port.KeyedLanesQuery): Promise<Port.LanesPage> {
+    return this.#connection.read("keyedLanes", (reader) => keyedLanes(reader, query));
+  }
+
+  async dueInLanes(query: Port.ManyLanesQuery): Promise<readonly (readonly DueEntry[])[]> {
+    const { lanes, ...due } = this.#narrowed(query);
+    const short = await this.#connection.read(
+      "dueInLanes",
+      (reader) => dueInShortLanes(reader, { lanes, ...due }),
+    );
+    const turns = new Turns(LANE_READS_MAX);
+    return await Promise.all(
+      lanes.map((one, at) => short[at] ?? turns.during(() => this.dueInLane({ ...one, ...due }))),
+    );
   }
 
   dueBetween(query: Port.RangeQuery): Promise<Port.DueRange> {

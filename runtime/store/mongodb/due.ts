@@ -10,6 +10,7 @@ import type { DueRange, LaneQuery, LanesPage, LanesQuery, RangeQuery } from "../
 import type { Reader } from "./connection.ts";
 import type { Document } from "./deps.ts";
 import { dueEntryOf } from "./documents.ts";
+import { laneGroups } from "./keyed.ts";
 import { DUE_VISITS_MAX, LANE_ENTRIES_MAX } from "./limits.ts";
 
 const ORDERS = { lanes: { r: -1, w: 1, n: 1 }, wakes: { w: 1, n: 1 } } as const;
@@ -72,12 +73,9 @@ async function hasManyLarge({ collections, options }: Reader): Promise<boolean> 
 
 /** See `Store.lanes`. */
 export async function lanes(reader: Reader, { after, limit, due }: LanesQuery): Promise<LanesPage> {
-  if (after !== null) {
-    const names = await laneNames(reader, { keyed: true, after, untilMs: Infinity, limit });
-    return { lanes: names, next: names.length < limit ? null : names.at(-1) ?? null };
-  }
+  if (after !== null) return await laneGroups(reader, after, limit);
   const untilMs = due?.untilMs ?? Infinity;
-  const names = await laneNames(reader, { keyed: false, after: "", untilMs, limit: Infinity });
+  const names = await laneNames(reader, untilMs);
   const keyed = await entries(reader, { y: true, w: { $lte: untilMs } }, {
     index: "wakes",
     limit: 1,
@@ -85,18 +83,14 @@ export async function lanes(reader: Reader, { after, limit, due }: LanesQuery): 
   return { lanes: names, next: keyed.length > 0 ? "" : null };
 }
 
-/** Reads a few entries at a time, and skips the rest of the last lane among them. */
+/** The lanes without keys. Reads a few entries at a time, and skips the rest of the last lane among them. */
 async function laneNames(
   { collections, options }: Reader,
-  query: { keyed: boolean; after: string; untilMs: number; limit: number },
+  untilMs: number,
 ): Promise<string[]> {
   const names: string[] = [];
-  while (names.length < query.limit) {
-    const filter = {
-      y: query.keyed,
-      l: { $gt: names.at(-1) ?? query.after },
-      w: { $lte: query.untilMs },
-    };
+  for (;;) {
+    const filter = { y: false, l: { $gt: names.at(-1) ?? "" }, w: { $lte: untilMs } };
     const found = await collections.actors.find(filter, {
       ...options,
       hint: "lanes",
@@ -105,9 +99,8 @@ async function laneNames(
       limit: LANE_ENTRIES_MAX,
     }).toArray();
     names.push(...new Set(found.map(({ l }) => l)));
-    if (found.length < LANE_ENTRIES_MAX) break;
+    if (found.length < LANE_ENTRIES_MAX) return names;
   }
-  return names.slice(0, query.limit);
 }
 
 function ofShards(shards: readonly ShardId[] | undefined): Document {

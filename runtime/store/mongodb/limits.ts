@@ -38,6 +38,10 @@ export const LARGE_VISITS_MAX = { search: 128, text: 4 } as const;
 export const DUE_VISITS_MAX = { large: 32, batch: 64, all: 1_024 } as const;
 /** Entries of the due index that one query reads to find the names of lanes. */
 export const LANE_ENTRIES_MAX = 64;
+/** Queries of one page of lanes with keys, or of their groups. */
+export const LISTING_QUERIES_MAX = 16;
+/** Entries that a query of many lanes reads for each: so many cost less than a query for the lane alone. */
+export const SHORT_LANE_MAX = 16;
 /** A transaction of a sweep ends with the actor that brings its journal lines to so many: ~100 ms. */
 export const SWEEP_LINES_MAX = 4_000;
 

@@ -5,19 +5,26 @@
 import type { ActorId } from "../../ids.ts";
 import { utf8Bytes } from "../../json/text.ts";
 import type { Snapshot } from "../../snapshot.ts";
-import type { JournalLine, JournalQuery, ReadOptions } from "../port.ts";
+import type { JournalLine, JournalQuery, LoadOptions } from "../port.ts";
 import type { Reader } from "./connection.ts";
-import { lineId, lineNumberOf, snapshotOf, WITHOUT_TEXTS } from "./documents.ts";
+import {
+  lineId,
+  lineNumberOf,
+  snapshotOf,
+  WITHOUT_LARGE_TEXTS,
+  WITHOUT_TEXTS,
+} from "./documents.ts";
 
 /** See `Store.load`. */
 export async function load(
   { collections, options }: Reader,
   ids: readonly ActorId[],
-  { indexOnly }: ReadOptions,
+  { indexOnly, withoutLarge }: LoadOptions,
 ): Promise<(Snapshot | undefined)[]> {
   const actors = await collections.actors.find({ _id: { $in: ids } }, {
     ...options,
     ...(indexOnly && { projection: WITHOUT_TEXTS }),
+    ...(withoutLarge && { projection: WITHOUT_LARGE_TEXTS }),
     batchSize: ids.length + 1,
   }).toArray();
   const byId = new Map(actors.map((actor) => [actor._id, snapshotOf(actor)]));

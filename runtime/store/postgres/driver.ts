@@ -14,10 +14,11 @@ import type { ActorId, ShardId } from "../../ids.ts";
 import {
   FIND_VISITS_MAX,
   JOURNAL_LINES_MAX,
+  KEYED_VISITS_MAX,
   PAGE_BYTES_MAX,
   SWEEP_ACTORS_MAX,
 } from "../../limits.ts";
-import { type DueEntry, hasKey, type Snapshot } from "../../snapshot.ts";
+import { type DueEntry, hasKey, LARGE_LABEL, RANK_MAX, type Snapshot } from "../../snapshot.ts";
 import { checkBatch, checkFind, checkLimit, checkLoad, limitedCounts } from "../batch.ts";
 import { decodeCursor, encodeCursor } from "../cursor.ts";
 import { SESSION_LISTED_MS } from "../fence_table.ts";
@@ -31,12 +32,14 @@ import type {
   FoundPage,
   JournalLine,
   JournalQuery,
+  KeyedLanesQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
+  LoadOptions,
+  ManyLanesQuery,
   RangeQuery,
-  ReadOptions,
   Renewal,
   RenewOptions,
   Reservation,
@@ -66,10 +69,13 @@ import { LOAD_BYTES_MAX } from "./limits.ts";
 
 const CALLS = {
   load: { op: "load", on: "commits", name: "store_load" },
+  loadSmall: { op: "load", on: "commits", name: "store_load_small" },
   dueInLane: { op: "dueInLane", on: "commits", name: "store_due_in_lane" },
   dueBetween: { op: "dueBetween", on: "commits", name: "store_due_between" },
   lanes: { op: "lanes", on: "commits", name: "store_lanes" },
-  keyedLanes: { op: "lanes", on: "searches", name: "store_keyed_lanes" },
+  laneGroups: { op: "lanes", on: "searches", name: "store_lane_groups" },
+  keyedLanes: { op: "keyedLanes", on: "searches", name: "store_lanes_of_group" },
+  dueInLanes: { op: "dueInLanes", on: "commits", name: "store_due_in_lanes" },
   find: { op: "find", on: "searches", name: "store_find" },
   tallies: { op: "tallies", on: "searches", name: "store_tallies" },
   labelCounts: { op: "labelCounts", on: "searches", name: "store_label_counts" },
@@ -83,8 +89,7 @@ const CALLS = {
   fences: { op: "fences", on: "sessions", name: "store_fences" },
 } as const satisfies Record<string, FunctionCall>;
 
-/** Above every rank. */
-const BEFORE_ALL = { rank: 32_767, wakeAtMs: 0 };
+const BEFORE_ALL = { rank: RANK_MAX, wakeAtMs: 0 };
 
 type Counts = [name: string, count: number][];
 
@@ -133,13 +138,15 @@ export class PostgresStore implements Store {
 
   async load(
     ids: readonly ActorId[],
-    { indexOnly = false }: ReadOptions = {},
+    { indexOnly = false, withoutLarge }: LoadOptions = {},
   ): Promise<readonly (Snapshot | undefined)[]> {
     checkLoad(ids);
     const loaded: (Snapshot | undefined)[] = [];
     while (loaded.length < ids.length) {
-      const values = [ids.slice(loaded.length).join(ROW), indexOnly, LOAD_BYTES_MAX];
-      const text = await this.#database.call<string>(CALLS.load, values);
+      const rest = ids.slice(loaded.length).join(ROW);
+      const text = withoutLarge
+        ? await this.#database.call<string>(CALLS.loadSmall, [rest, LARGE_LABEL])
+        : await this.#database.call<string>(CALLS.load, [rest, indexOnly, LOAD_BYTES_MAX]);
       for (const row of text.split(ROW)) loaded.push(row === "" ? undefined : snapshotOf(row));
     }
     return loaded;
@@ -201,9 +208,34 @@ export class PostgresStore implements Store {
       );
       return { lanes: lanes.map(unescaped), next: hasKeys ? "" : null };
     }
-    const found = await this.#database.call<string[]>(CALLS.keyedLanes, [after, limit + 1]);
+    const found = await this.#database.call<string[]>(CALLS.laneGroups, [after, limit + 1]);
     const next = found.length > limit ? found[limit - 1] ?? null : null;
     return { lanes: found.slice(0, limit).map(unescaped), next };
+  }
+
+  async keyedLanes({ group, after, limit, untilMs, shards }: KeyedLanesQuery): Promise<LanesPage> {
+    const { lanes, next } = await this.#database.call<LanesPage>(CALLS.keyedLanes, [
+      escaped(group),
+      after && escaped(after),
+      wholeMs(untilMs, Math.floor),
+      limit,
+      this.#someShards(shards),
+      KEYED_VISITS_MAX,
+    ]);
+    return { lanes: lanes.map(unescaped), next: next && unescaped(next) };
+  }
+
+  async dueInLanes({ lanes, untilMs, shards }: ManyLanesQuery): Promise<DueEntry[][]> {
+    const asked = lanes.map(({ lane, from = BEFORE_ALL, limit }) =>
+      [escaped(lane), from.rank, wholeMs(from.wakeAtMs, Math.ceil), limit].join(FIELD)
+    );
+    const values = [asked.join(ROW), wholeMs(untilMs, Math.floor), this.#someShards(shards)];
+    const found = lanes.map((): DueEntry[] => []);
+    for (const row of rowsOf(await this.#database.call<string>(CALLS.dueInLanes, values))) {
+      const place = Number(row.slice(row.lastIndexOf(FIELD) + 1));
+      found[place]!.push(dueEntryOf(row, lanes[place]!.lane));
+    }
+    return found;
   }
 
   async dueInLane(query: LaneQuery): Promise<readonly DueEntry[]> {

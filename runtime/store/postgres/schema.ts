@@ -20,6 +20,8 @@ import FIND_IDS from "./sql/find_ids.sql" with { type: "text" };
 import FOLD from "./sql/fold.sql" with { type: "text" };
 import FREE_IDS from "./sql/free_ids.sql" with { type: "text" };
 import INBOX from "./sql/inbox.sql" with { type: "text" };
+import KEYED from "./sql/keyed.sql" with { type: "text" };
+import LOAD_SMALL from "./sql/load_small.sql" with { type: "text" };
 import LOCKS from "./sql/locks.sql" with { type: "text" };
 import METADATA from "./sql/metadata.sql" with { type: "text" };
 import MIGRATION_BEGIN from "./sql/migration_begin.sql" with { type: "text" };
@@ -54,6 +56,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [CONTACTS, METADATA], isRequired: false },
   { parts: [SESSION_NOTES, VERSIONS, FREE_IDS], isRequired: false },
   { parts: [QUEUE_ONE], isRequired: false },
+  { parts: [KEYED, LOAD_SMALL], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

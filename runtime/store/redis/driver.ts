@@ -46,12 +46,14 @@ import type {
   FoundPage,
   JournalLine,
   JournalQuery,
+  KeyedLanesQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
+  LoadOptions,
+  ManyLanesQuery,
   RangeQuery,
-  ReadOptions,
   Renewal,
   RenewOptions,
   Reservation,
@@ -71,6 +73,7 @@ import { byWake, type Due } from "./due_parts.ts";
 import { faultOf } from "./link/faults.ts";
 import { rewriteAppendOnlyFiles } from "./link/old_data.ts";
 import { pageOf, serialBehind, summed } from "./found_parts.ts";
+import { KeyedReader } from "./keyed_reader.ts";
 import { LaneReader } from "./lane_reader.ts";
 import { checkParameters, checkStore } from "./link/store_check.ts";
 import { StorageGroup } from "./storage_group.ts";
@@ -94,6 +97,7 @@ export class RedisStore implements Store {
   readonly #calls: RedisCalls;
   readonly #groups: readonly StorageGroup[];
   readonly #laneReader: LaneReader;
+  readonly #keyedReader: KeyedReader;
   readonly #spread: GroupMapping;
   readonly #shards: readonly ShardId[];
   /** The highest known serial. */
@@ -116,6 +120,7 @@ export class RedisStore implements Store {
     this.#groups = groupPrefixes(groups).map((prefix) => new StorageGroup(calls, prefix, shards));
     this.#laneReader = new LaneReader(this.#groups);
     this.#spread = new GroupMapping(shards, groups);
+    this.#keyedReader = new KeyedReader(this.#groups, this.#spread);
     this.#shards = Array.from({ length: shards }, (_, shard) => shard as ShardId);
     this.commitWritesMax = REDIS_COMMIT_WRITES_MAX * groups;
   }
@@ -184,7 +189,7 @@ export class RedisStore implements Store {
 
   async load(
     ids: readonly ActorId[],
-    options: ReadOptions = {},
+    options: LoadOptions = {},
   ): Promise<readonly (Snapshot | undefined)[]> {
     checkLoad(ids);
     const parts = this.#spread.parts(ids, (id) => this.#spread.ofActor(id));
@@ -223,24 +228,27 @@ export class RedisStore implements Store {
     return await this.#group(this.#spread.ofActor(query.id)).journal(query);
   }
 
-  /** Lanes with keys are listed group by group: the cursor is the group and Redis's own cursor. */
   async lanes({ after, limit, due }: LanesQuery): Promise<LanesPage> {
     if (after === null && due !== undefined) {
       const asked = this.#shardParts(due.shards ?? this.#shards)
         .map(({ group, items }) => this.#group(group).dueLanes(due.untilMs, items));
       const lanes = new Set((await allOf("lanes", asked, { writes: false })).flat());
       const hasKeys = lanes.delete("");
-      return { lanes: [...lanes], next: hasKeys ? "0:0" : null };
+      return { lanes: [...lanes], next: hasKeys ? "" : null };
     }
     if (after === null) {
       const lanes = new Set((await this.#inAll("lanes", (group) => group.lanes())).flat());
-      return { lanes: [...lanes], next: "0:0" };
+      return { lanes: [...lanes], next: "" };
     }
-    const [group, place = "0"] = after.split(":");
-    const page = await this.#group(Number(group)).keyedLanes({ after: place, limit });
-    if (page.next !== null) return { ...page, next: `${group}:${page.next}` };
-    const following = Number(group) + 1;
-    return { ...page, next: following < this.#groups.length ? `${following}:0` : null };
+    return await this.#keyedReader.laneGroups(after, limit);
+  }
+
+  keyedLanes(query: KeyedLanesQuery): Promise<LanesPage> {
+    return this.#keyedReader.lanes(query);
+  }
+
+  dueInLanes(query: ManyLanesQuery): Promise<DueEntry[][]> {
+    return this.#keyedReader.entries(query);
   }
 
   dueInLane(query: LaneQuery): Promise<readonly DueEntry[]> {

@@ -14,6 +14,9 @@ import FIND from "./lua/find.lua" with { type: "text" };
 import INDEX from "./lua/index.lua" with { type: "text" };
 import INDEX_WRITE from "./lua/index_write.lua" with { type: "text" };
 import JOURNAL from "./lua/journal.lua" with { type: "text" };
+import KEYED from "./lua/keyed.lua" with { type: "text" };
+import KEYED_READ from "./lua/keyed_read.lua" with { type: "text" };
+import KEYED_REPAIR from "./lua/keyed_repair.lua" with { type: "text" };
 import LABELS from "./lua/labels.lua" with { type: "text" };
 import LABELS_WRITE from "./lua/labels_write.lua" with { type: "text" };
 import LANE from "./lua/lane.lua" with { type: "text" };
@@ -30,7 +33,7 @@ import TIMES_WRITE from "./lua/times_write.lua" with { type: "text" };
 
 const PRELUDE = LIBRARIES + LAYOUT;
 /** Functions that keep the index, for scripts that change actors. */
-const INDEXING = TIMES + INDEX + TIMES_WRITE + LABELS_WRITE + INDEX_WRITE + CREATED;
+const INDEXING = TIMES + KEYED + INDEX + TIMES_WRITE + LABELS_WRITE + INDEX_WRITE + CREATED;
 
 /** The scripts by name; each takes one key, the group's prefix. */
 export const SCRIPTS = {
@@ -42,6 +45,7 @@ export const SCRIPTS = {
   dueLanes: PRELUDE + DUE_LANES,
   lane: PRELUDE + TIMES + LANE,
   shortLane: PRELUDE + TIMES + SHORT_LANE,
+  keyed: PRELUDE + TIMES + KEYED + KEYED_REPAIR + KEYED_READ,
   names: PRELUDE + NAMES,
   expired: PRELUDE + TIMES + EXPIRED,
   sweep: PRELUDE + INDEXING + SWEEP,

@@ -13,7 +13,7 @@ import {
   REDIS_READ_BYTES_MAX,
   REDIS_SHORT_LANE_MAX,
 } from "../../limits.ts";
-import type { Snapshot } from "../../snapshot.ts";
+import { LARGE_LABEL, type Snapshot } from "../../snapshot.ts";
 import type {
   AcquireOutcome,
   Claimant,
@@ -22,8 +22,7 @@ import type {
   JournalLine,
   JournalQuery,
   LabelsQuery,
-  LanesPage,
-  ReadOptions,
+  LoadOptions,
   Renewal,
   RenewOptions,
   Reservation,
@@ -107,11 +106,16 @@ export class StorageGroup implements LaneSource {
   /** Large actors take several scripts. */
   async load(
     ids: readonly ActorId[],
-    { indexOnly }: ReadOptions,
+    { indexOnly = false, withoutLarge = false }: LoadOptions,
   ): Promise<readonly (Snapshot | undefined)[]> {
     const snapshots: (Snapshot | undefined)[] = [];
     while (snapshots.length < ids.length) {
-      const asked = pack([ids.slice(snapshots.length), REDIS_READ_BYTES_MAX, indexOnly === true]);
+      const asked = pack([
+        ids.slice(snapshots.length),
+        REDIS_READ_BYTES_MAX,
+        indexOnly,
+        withoutLarge && LARGE_LABEL,
+      ]);
       const [records, apart, numbered] = await this.#run("load", "load", [asked]) as LoadAnswer;
       const bodies = byNumber(apart, (body) => body);
       const shapes = byNumber(numbered, shapeOf);
@@ -218,13 +222,12 @@ export class StorageGroup implements LaneSource {
     return lanes;
   }
 
-  /** About `limit` lanes with keys; `after` "0": from the start. */
-  async keyedLanes({ after, limit }: { after: string; limit: number }): Promise<LanesPage> {
-    const key = `${this.prefix}keyed`;
-    const [next, found] = await this.calls.command("lanes", (redis) => {
-      return redis.hscan(key, after, "COUNT", limit);
-    });
-    return { lanes: found.filter((_, at) => at % 2 === 0), next: next === "0" ? null : next };
+  /** The answer of keyed_read.lua, once what older versions have written is repaired. */
+  async readKeyed(op: string, query: readonly unknown[]): Promise<unknown> {
+    for (;;) {
+      const answer = await this.#run(op, "keyed", [pack(query)]);
+      if (answer !== null) return answer;
+    }
   }
 
   async ranks(lane: string): Promise<readonly (readonly [rank: number, count: number])[]> {

@@ -12,7 +12,7 @@ import type {
   Claimant,
   FindQuery,
   FoundPage,
-  ReadOptions,
+  LoadOptions,
   Renewal,
   RenewOptions,
   Reservation,
@@ -44,6 +44,8 @@ export class SqliteStore implements Store {
   readonly journal = this.#remote("journal");
   readonly lanes = this.#remote("lanes");
   readonly dueInLane = this.#remote("dueInLane");
+  readonly keyedLanes = this.#remote("keyedLanes");
+  readonly dueInLanes = this.#remote("dueInLanes");
   readonly dueBetween = this.#remote("dueBetween");
   readonly sweep = this.#remote("sweep");
   readonly leave = this.#remote("leave");
@@ -81,9 +83,9 @@ export class SqliteStore implements Store {
 
   async load(
     ids: readonly ActorId[],
-    options?: ReadOptions,
+    options?: LoadOptions,
   ): Promise<readonly (Snapshot | undefined)[]> {
-    const op = options?.indexOnly ? "loadIndex" : "load";
+    const op = options?.indexOnly ? "loadIndex" : options?.withoutLarge ? "loadSmall" : "load";
     return unpackSnapshots(await this.#channel.call(op, ids) as Flat);
   }
 

@@ -65,7 +65,7 @@ export class ThreadService {
       return packOutcomes(outcomes);
     }
     const value = perform(engine, op, argument);
-    if (op === "load" || op === "loadIndex") {
+    if (op === "load" || op === "loadIndex" || op === "loadSmall") {
       return packSnapshots(value as (Snapshot | undefined)[]);
     }
     if (op !== "find") return value;

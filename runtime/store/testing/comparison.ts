@@ -144,6 +144,8 @@ async function view(store: Store): Promise<unknown> {
   }
   const due: unknown[] = [];
   for (const lane of LANES) due.push(await store.dueInLane({ lane, untilMs: 30, limit: 4 }));
+  const lanes = LANES.slice(1).map((lane) => ({ lane, limit: 4 }));
+  due.push(await store.dueInLanes({ lanes, untilMs: 30 }));
   const journals: unknown[] = [];
   for (const text of IDS) {
     journals.push(await store.journal({ id: actorId(text), stream: "log", after: 1, limit: 5 }));

@@ -141,12 +141,32 @@ export function idsOf(list: readonly { readonly id: ActorId }[]): string[] {
 }
 
 /** The names of all lanes, sorted, each once. */
-export async function lanesOf(store: Pick<Store, "lanes">, limit = 100): Promise<string[]> {
-  const all = new Set<string>();
+export async function lanesOf(
+  store: Pick<Store, "lanes" | "keyedLanes">,
+  limit = 100,
+): Promise<string[]> {
+  const { lanes, next } = await store.lanes({ after: null, limit });
+  const all = [...lanes];
+  for (
+    const group of next === null
+      ? []
+      : await allPages((after) => store.lanes({ after: after ?? next, limit }))
+  ) {
+    const untilMs = Number.MAX_SAFE_INTEGER;
+    all.push(...await allPages((after) => store.keyedLanes({ group, after, limit, untilMs })));
+  }
+  return [...new Set(all)].sort();
+}
+
+/** The names on all pages of a listing. */
+export async function allPages(
+  read: (after: string | null) => Promise<LanesPage>,
+): Promise<string[]> {
+  const all: string[] = [];
   for (let after: string | null = null;;) {
-    const page: LanesPage = await store.lanes({ after, limit });
-    for (const lane of page.lanes) all.add(lane);
-    if (page.next === null) return [...all].sort();
+    const page: LanesPage = await read(after);
+    all.push(...page.lanes);
+    if (page.next === null) return all;
     after = page.next;
   }
 }

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { actorId } from "../../ids.ts";
 import { PAGE_BYTES_MAX } from "../../limits.ts";
 import { bytesOfDraft } from "../batch.ts";
+import { LARGE_LABEL } from "../../snapshot.ts";
 import type { Check } from "../contract.ts";
 import type { FindQuery } from "../port.ts";
 import { append, findAll, idsOf, insert, move, own } from "./fixtures.ts";
@@ -50,6 +51,24 @@ export function sizeContract(check: Check): void {
     assert.deepEqual(found, expected.slice(0, 3));
     assert.equal(await store.sweep({ nowMs: 9_000, limit: 10 }), 2);
   });
+
+  check(
+    "load() with withoutLarge leaves out the heads and bodies of large actors",
+    async (store) => {
+      const index = { wakeAtMs: 5_000, expireAtMs: 9_000, rank: 3, tally: "t" };
+      await store.apply([
+        insert("small", { ...index, labels: [`tag=${LARGE_LABEL}`] }),
+        insert("large", { ...index, labels: ["all", LARGE_LABEL], body: LARGE }),
+      ]);
+      const ids = ["small", "large", "nobody"].map(actorId);
+      const [small, large] = await store.load(ids);
+      assert.deepEqual(await store.load(ids, { withoutLarge: true }), [small, {
+        ...large,
+        head: "",
+        body: "",
+      }, undefined]);
+    },
+  );
 
   check("journal() ends with the line that reaches bytesMax, or reads all", async (store) => {
     await own(store);

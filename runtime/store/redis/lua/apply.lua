@@ -16,7 +16,7 @@ local shapes, ids, fields, hasInserts, fenced = unpack(cmsgpack.unpack(ARGV[1]))
 
 local ACTOR, keys = G .. 'a:', {}
 for at = 1, #ids do keys[at] = ACTOR .. ids[at] end
-keys[#ids + 1] = G .. 'seq'
+keys[#ids + 1], keys[#ids + 2] = G .. 'oseq', G .. 'seq'
 local found = call('MGET', unpack(keys))
 local last = tonumber(found[#keys] or 0)
 local first = last
@@ -214,7 +214,10 @@ for at = 1, #ids do
   end
 end
 writeRecords()
-if last > first then call('SET', G .. 'seq', digits(last)) end
+if last > first then
+  local known = tonumber(found[#ids + 1] or 0)
+  call('MSET', G .. 'seq', digits(last), G .. 'oseq', digits(known == first and last or known)) -- (redis.K1)
+end
 for from, bucket in pairs(names) do call('HSET', G .. 's:' .. digits(from / BUCKET), unpack(bucket)) end
 writeCreations()
 writeIndex()

@@ -3,6 +3,8 @@
 -- share costs one call. Whoever changes the index calls `writeIndex` last, and `writeEntries` before changing an actor
 -- for the second time. Within a script nothing reads it.
 local moves, dues, expiries = {}, {}, {}
+-- The arguments for those that come to the sorted set of keyed.lua, and for those that are gone from it.
+local members = {}
 -- By serial: the times that actors come to, and those that they leave.
 local wakes, ends = { come = {}, gone = {} }, { come = {}, gone = {} }
 local counts, waiting, shapeUses = {}, {}, {}
@@ -54,7 +56,11 @@ local function setDue(shard, wake, shape, seq, way)
   if not shape[PLACE] then shape[PLACE], shape[HAS_KEY] = digits(shape[2]) .. ':' .. shape[1], hasKey(shape[1]) end
   wakes[way][seq] = wake
   gather(shard, shape[PLACE], way, seq)
-  if shape[HAS_KEY] then gather(shard, '0:', way, seq) end
+  if shape[HAS_KEY] then
+    gather(shard, '0:', way, seq)
+    if way == 'come' then push(members, way, '0') end
+    push(members, way, keyedMember(shape, wake, seq, shard))
+  end
   waiting[shape] = (waiting[shape] or 0) + (way == 'come' and 1 or -1)
 end
 

@@ -62,12 +62,20 @@ local function writeDues()
   end
 end
 
+local function writeKeyed(command, values)
+  for at = 1, #values, ARGUMENTS_MAX do
+    call(command, KEYED, unpack(values, at, math.min(#values, at + ARGUMENTS_MAX - 1)))
+  end
+end
+
 -- Writes all but the counts.
 local function writeEntries()
   writeMoves()
   writeDues()
   writeTimes('x', expiries.come, expiries.gone, ends)
-  moves, dues, expiries = {}, {}, {}
+  writeKeyed('ZREM', members.gone or NONE)
+  writeKeyed('ZADD', members.come or NONE)
+  moves, dues, expiries, members = {}, {}, {}, {}
 end
 
 local function dropCount(key, field) call('HDEL', key, field) end

@@ -29,6 +29,13 @@ local function release(shard, successor, till)
   setFence(shard, { fence[1], false, false, successor, till })
 end
 
+-- `oe` has the epoch of each shard's last owner that kept the sorted set of keyed.lua (redis.K1).
+local function noteOwner(shard, before, epoch)
+  local isKept = tonumber(call('HGET', G .. 'oe', shard) or -1) == before
+  if not isKept and call('ZSCORE', G .. 'v:' .. shard, '0:') then call('HSET', G .. 'od', shard, '') end
+  call('HSET', G .. 'oe', shard, digits(epoch))
+end
+
 if what ~= 'list' then letIn() end
 if what == 'renew' then
   local ttl, opening = tonumber(ARGV[4]), ARGV[5] == '1'
@@ -55,6 +62,8 @@ elseif what == 'release' then
   for at = 6, #ARGV do release(ARGV[at], successor, till) end
   return 1
 elseif what == 'acquire' then
+  -- Older versions leave members in it, which no read would come across.
+  if call('EXISTS', G .. 'keyed') == 0 then call('DEL', G .. 'o') end
   local outcomes = {}
   for at = 4, #ARGV do
     local fence = fenceOf(ARGV[at])
@@ -70,6 +79,7 @@ elseif what == 'acquire' then
       local epoch = mine and fence[1] + 1 or math.max(fence[1] + 1, now)
       local taken = { epoch, node, boot, false, 0 }
       setFence(ARGV[at], taken)
+      noteOwner(ARGV[at], fence[1], epoch)
       table.insert(taken, 1, 1)
       outcomes[#outcomes + 1] = cmsgpack.pack(taken)
     end

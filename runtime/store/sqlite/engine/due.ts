@@ -24,8 +24,6 @@ interface Place {
 /** Selects actors. */
 export type IsMine = (id: ActorId) => boolean;
 
-/** Smaller than the number of every lane with a key. */
-const FIRST_KEYED = Number.MIN_SAFE_INTEGER;
 /** SQLite's value for no limit. */
 const ALL_ROWS = -1;
 
@@ -60,25 +58,13 @@ export class DueReads {
     this.#id = database.prepare("SELECT id FROM actor WHERE seq = ?");
   }
 
-  /** See `Store.lanes`; a page of lanes with keys ends with the last one's number. */
-  lanes({ after, limit, due }: LanesQuery): LanesPage {
-    if (after === null) {
-      const untilMs = due?.untilMs ?? Number.MAX_SAFE_INTEGER - 1;
-      const isDue = (lane: number) =>
-        this.#ranks(lane).some((rank) => this.#until.get(lane, rank, 0, untilMs, 1) !== undefined);
-      const lanes = [...this.#lanes(0)].filter(isDue).map((lane) => this.terms.word(lane));
-      const keyed = this.#keyedBetween.get(0, untilMs + 1, 1);
-      return { lanes, next: keyed === undefined ? null : String(FIRST_KEYED) };
-    }
-    const lanes: string[] = [];
-    let last = Number(after);
-    for (const lane of this.#lanes(last)) {
-      if (lane > 0) break;
-      if (lanes.length === limit) return { lanes, next: String(last) };
-      lanes.push(this.terms.word(-lane));
-      last = lane;
-    }
-    return { lanes, next: null };
+  /** The first page of `Store.lanes`. */
+  lanes({ due }: LanesQuery): LanesPage {
+    const untilMs = due?.untilMs ?? Number.MAX_SAFE_INTEGER - 1;
+    const isDue = (lane: number) =>
+      this.#ranks(lane).some((rank) => this.#until.get(lane, rank, 0, untilMs, 1) !== undefined);
+    const lanes = [...this.#lanes()].filter(isDue).map((lane) => this.terms.word(lane));
+    return { lanes, next: this.#keyedBetween.get(0, untilMs + 1, 1) === undefined ? null : "" };
   }
 
   /** See `Store.dueInLane`. */
@@ -126,7 +112,7 @@ export class DueReads {
       });
     }
     if (found.length === wanted) untilMs = Math.min(untilMs, (found.at(-1) as Place).wake + 1);
-    for (const lane of query.keyed ? [] : this.#lanes(0)) {
+    for (const lane of query.keyed ? [] : this.#lanes()) {
       for (const rank of this.#ranks(lane)) {
         for (const [seq, wake] of this.#between.all(lane, rank, query.fromMs, untilMs, rows)) {
           if (mine !== null && !mine(this.#idOf(seq as number))) continue;
@@ -154,9 +140,9 @@ export class DueReads {
     return this.#id.get(seq)?.[0] as ActorId;
   }
 
-  /** Lanes behind `after`, those with keys first. */
-  *#lanes(after: number): Generator<number> {
-    for (let lane = after;;) {
+  /** The lanes without keys. */
+  *#lanes(): Generator<number> {
+    for (let lane = 0;;) {
       const next = this.#nextLane.get(lane)?.[0];
       if (next === null || next === undefined) return;
       yield lane = next as number;
@@ -168,6 +154,7 @@ export class DueReads {
       const next = this.#nextRank.get(lane, rank)?.[0];
       if (next === null || next === undefined) return;
       yield rank = next as number;
+      if (rank === 0) return;
     }
   }
 }

@@ -18,7 +18,7 @@ import {
   shardOf,
 } from "../../../ids.ts";
 import { JOURNAL_LINES_MAX, SWEEP_ACTORS_MAX } from "../../../limits.ts";
-import type { DueEntry, Snapshot } from "../../../snapshot.ts";
+import { type DueEntry, isLarge, type Snapshot } from "../../../snapshot.ts";
 import { checkBatch, checkLimit, checkLoad, linesWithin } from "../../batch.ts";
 import { FenceTable, reservedFrom } from "../../fence_table.ts";
 import type {
@@ -30,10 +30,12 @@ import type {
   FoundPage,
   JournalLine,
   JournalQuery,
+  KeyedLanesQuery,
   LabelsQuery,
   LaneQuery,
   LanesPage,
   LanesQuery,
+  ManyLanesQuery,
   RangeQuery,
   Renewal,
   RenewOptions,
@@ -46,6 +48,7 @@ import { BackupSource, type BackupStart } from "../backup_source.ts";
 import { UnusedSpace } from "../unused_space.ts";
 import { Database, type DatabaseOptions, type Statement } from "./database.ts";
 import { DueReads, type IsMine } from "./due.ts";
+import { KeyedLanes } from "./keyed_lanes.ts";
 import { TimeIndex } from "./time_index.ts";
 import { Postings } from "./postings.ts";
 import { Search } from "./search.ts";
@@ -66,6 +69,7 @@ export class Engine {
   readonly #postings: Postings;
   readonly #writer: Writer;
   readonly #search: Search;
+  readonly #keyed: KeyedLanes;
   readonly #due: DueReads;
   readonly #sweeper: ExpiryDeletion;
   readonly #backups: BackupSource;
@@ -88,6 +92,7 @@ export class Engine {
     this.#writer = new Writer(database, { terms, marks, postings, epochOf });
     this.#search = new Search(database, { terms, marks, shards: options.shards });
     this.#due = new DueReads(database, terms);
+    this.#keyed = new KeyedLanes(database);
     this.#sweeper = new ExpiryDeletion(database, { terms, marks, postings });
     this.#backups = new BackupSource(database, options.path);
     this.#unused = new UnusedSpace(database, options.path);
@@ -133,6 +138,11 @@ export class Engine {
   /** `load` with `indexOnly`. */
   loadIndex(ids: readonly ActorId[]): readonly (Snapshot | undefined)[] {
     return this.#load(ids, this.#index);
+  }
+
+  /** `load` with `withoutLarge`. */
+  loadSmall(ids: readonly ActorId[]): readonly (Snapshot | undefined)[] {
+    return this.loadIndex(ids).map((one) => one && !isLarge(one) ? this.load([one.id])[0] : one);
   }
 
   #load(ids: readonly ActorId[], select: Statement): readonly (Snapshot | undefined)[] {
@@ -185,7 +195,15 @@ export class Engine {
   }
 
   lanes(query: LanesQuery): LanesPage {
-    return this.#database.read("lanes", () => this.#due.lanes(query));
+    const { after, limit } = query;
+    return this.#database.read(
+      "lanes",
+      () => after === null ? this.#due.lanes(query) : this.#keyed.groups(after, limit),
+    );
+  }
+
+  keyedLanes(query: KeyedLanesQuery): LanesPage {
+    return this.#database.read("keyedLanes", () => this.#keyed.of(query));
   }
 
   /** A file belongs to one node, which asks for all shards; entries of other shards are skipped. */
@@ -197,6 +215,14 @@ export class Engine {
 
   dueInLane(query: LaneQuery): readonly DueEntry[] {
     return this.#database.read("dueInLane", () => this.#due.inLane(query, this.#mineOf(query)));
+  }
+
+  dueInLanes({ lanes, ...due }: ManyLanesQuery): readonly (readonly DueEntry[])[] {
+    const mine = this.#mineOf(due);
+    return this.#database.read(
+      "dueInLanes",
+      () => lanes.map((one) => this.#due.inLane({ ...one, ...due }, mine)),
+    );
   }
 
   dueBetween(query: RangeQuery): DueRange {
