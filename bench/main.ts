@@ -25,6 +25,7 @@ import { measureLag } from "./application/lag.ts";
 import type { CaseName } from "./application/program/cases.ts";
 import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./application/project.ts";
 import { measureScale } from "./application/scale.ts";
+import { measureRestart, measureSize } from "./application/size.ts";
 import { measureSqlLag } from "./application/sql_lag.ts";
 import { measureThrottled } from "./application/throttled.ts";
 import { measureFanOut, measureSleepers, measureWorkflows } from "./application/workflows.ts";
@@ -85,6 +86,12 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "sql-lag": measureSqlLag,
   /** A large backlog, many queues, three nodes. */
   "scale": measureScale,
+  /** Backlogs of very many keys: plain, limited and ordered. `--shape` takes `nodes`, and for the last two `tenants`. */
+  "size": measureSize,
+  "size-limited": (options) => measureSize(options, { concurrency: 2 }),
+  "size-ordered": (options) => measureSize(options, { ordered: true }),
+  /** What a restart reads of a backlog. */
+  "size-restart": measureRestart,
   /** Three steps beside DBOS; the cost of a fan-out's child; memory and signals among sleeping jobs. */
   "workflows": measureWorkflows,
   "fan-out": measureFanOut,

@@ -3,6 +3,8 @@
  * test nodes and the simulator all do it this way.
  * @module
  */
+import { LIMITER_KEYS_FAST_MAX, LIMITER_PARTS_MAX } from "../runtime/limits.ts";
+import { limitWarning } from "../runtime/telemetry/limit_warnings.ts";
 import type { FeatureNode } from "../actors/feature.ts";
 import { type FeatureParts, installFeatures } from "../actors/features.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
@@ -81,6 +83,16 @@ export function hostActors(options: ActorsOptions): NodeActors {
     taken: (name) => slots.takenIn(name),
     trusted: () => system.hasValidLease,
     gatesMax: options.permitGatesMax,
+    isOnlyNode: () => nodes.isOnlyNode,
+    crowded: limitWarning(
+      { clock, log },
+      "limited-keys",
+      (queue) =>
+        `the limits of queue ${queue} count over ${
+          LIMITER_PARTS_MAX * LIMITER_KEYS_FAST_MAX
+        } keys at once, ` +
+        "which slows its starts; give perKey.rate a shorter period, or spread the keys over several queues",
+    ),
   });
   slots.join(permits);
   slots.onFreed((lane) => system.capacityFreed(lane));

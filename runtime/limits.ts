@@ -213,6 +213,8 @@ export const IDLE_CHARS_MAX = 8 * 1024 * 1024;
 
 /** Limiters that a queue's keys are spread over: enough to share their work, few enough to gather many keys' claims. */
 export const LIMITER_PARTS_MAX = 32;
+/** Each commit of a limiter writes all keys that it knows: with more, ~100 kB, the log says that this slows starts. */
+export const LIMITER_KEYS_FAST_MAX = 1_024;
 /** A permit that cannot be divided among nodes moves on after this long, ms: the time of many claims. */
 export const PERMIT_SLICE_MS = 250;
 /** A silent holder without a session loses its permits after this long, ms: a new session is seen earlier. */
@@ -271,7 +273,7 @@ export const LAG_MS_MAX = 10_000;
 export const CLAIM_DEADLINE_MS = LAG_MS_MAX + CLAIM_PROBE_MS;
 /** A job keeps its slot for this long while its permit is claimed, ms: a limiter that takes longer is probably moving. */
 export const CLAIM_WAIT_MS = 250;
-/** Keys whose permits or requests a node remembers; more wait until one is dropped. Throttled keys don't count. */
+/** A node with permits or requests of so many keys adds no request that would have to wait for a slow limiter. */
 export const PERMIT_GATES_MAX = 8_192;
 
 // Membership ------------------------------------------------------------------------------------

@@ -13,6 +13,7 @@
  */
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import { LIMITER_KEYS_FAST_MAX } from "../../runtime/limits.ts";
 import { decodeLimiter, encodeLimiter, LIMITER_KIND } from "./codec.ts";
 import { handleClaim, isOver } from "./permit_claim.ts";
 import { limitsOfKey, sameLimits } from "./limits.ts";
@@ -83,7 +84,11 @@ function claim(
   };
   return {
     state,
-    reply: { kind: "granted", gates: grants },
+    reply: {
+      kind: "granted",
+      gates: grants,
+      ...gates.size > LIMITER_KEYS_FAST_MAX && { isCrowded: true },
+    },
     effects: calls.size === 0 ? [] : [{
       kind: "call",
       queue: state.queue,

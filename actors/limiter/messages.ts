@@ -57,9 +57,9 @@ export interface PermitGrant {
   readonly lagMs?: number;
 }
 
-/** A limiter's reply. `overtaken`: a later claim came first. */
+/** A limiter's reply. `overtaken`: a later claim came first. `isCrowded`: it knows more than `LIMITER_KEYS_FAST_MAX` keys. */
 export type LimiterReply =
-  | { readonly kind: "granted"; readonly gates: readonly PermitGrant[] }
+  | { readonly kind: "granted"; readonly gates: readonly PermitGrant[]; readonly isCrowded?: true }
   | { readonly kind: "overtaken" };
 
 /** A limiter's effect. */

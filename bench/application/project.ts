@@ -57,6 +57,7 @@ const PROGRAMS = {
   "handlers/lag": "orrery/handlers/bench_lag.ts",
   "workflows": "application/program/workflow_main.ts",
   "workflow-handlers/workflows": "application/program/workflow_handlers.ts",
+  "size": "application/program/size_main.ts",
 } as const;
 
 /** Packs and installs the package, unless the installed one is of the same sources, and builds the programs. */

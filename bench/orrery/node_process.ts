@@ -42,12 +42,14 @@ export async function startNodeProcess(
     const line = parse(value);
     if (line["event"] !== "node.ready") continue;
     void drain(output);
+    let isStopped = false;
     return {
       url: new URL(String(line["http"])),
       pid: child.pid,
       readyMs: performance.now() - startedMs,
       stop: async (signal) => {
-        child.kill(signal);
+        if (!isStopped) child.kill(signal);
+        isStopped = true;
         await child.status;
       },
     };

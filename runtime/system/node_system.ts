@@ -9,7 +9,12 @@
  * @module
  */
 import { deadline } from "../async.ts";
-import { FIRST_SHARDS_MS, HANDOVER_QUIET_MS, LARGE_ACTOR_CHARS } from "../limits.ts";
+import {
+  FIRST_SHARDS_MS,
+  HANDOVER_QUIET_MS,
+  LARGE_ACTOR_CHARS,
+  WINDOW_PARKED_MAX,
+} from "../limits.ts";
 import type { ActorRef, Behaviour } from "../actor/behaviour.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
@@ -27,6 +32,7 @@ import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import type { WakeAdmission } from "../wakeups/wake_admission.ts";
 import { WakeupsDriver } from "../wakeups/wakeups_driver.ts";
+import { limitWarning } from "../telemetry/limit_warnings.ts";
 import type { WindowBounds } from "../wakeups/window_events.ts";
 import { Adopter } from "./adoption.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
@@ -182,6 +188,13 @@ export class NodeSystem implements ActorSystem {
       wake: (entries, ended) => this.#wakeMessages.wake(entries, ended),
       overdue: (entry) => this.mayWork && this.#wakeMessages.overdue(entry),
       bounds: options.window,
+      tooManyBlocked: limitWarning(
+        options,
+        "blocked-keys",
+        (queue) =>
+          `more than ${WINDOW_PARKED_MAX} keys wait for their limits on this node, so those of ${queue} ` +
+          "may start 10 s late or more; use fewer keys, or submit their jobs with a delay",
+      ),
     });
     this.#sweeper = this.#makeSweeper();
     this.#inserter = this.#makeInserter();

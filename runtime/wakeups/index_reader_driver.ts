@@ -30,6 +30,8 @@ export interface IndexReaderOptions {
   readonly activeCount: () => number;
   readonly isWaking: (id: ActorId) => boolean;
   readonly unreached: ReadonlySet<ActorId>;
+  /** Called with each entry of a lane that is left out. */
+  readonly passOver: (entry: DueEntry) => void;
   /** True while many actors with keys are known to be due. */
   readonly hasManyKeyed: () => boolean;
 }
@@ -63,7 +65,7 @@ export class IndexReader {
       case "read-recent": {
         const span = { fromMs: read.fromMs, untilMs: clock.wallMs(), limit };
         const { entries } = await store.dueBetween({ ...due, ...span, keyed: true });
-        return { kind: "recent-read", entries: entries.filter(this.#isWanted) };
+        return { kind: "recent-read", entries: entries.filter(({ id }) => this.isWanted(id)) };
       }
       case "read-ahead": {
         const { fromMs, untilMs } = read;
@@ -76,8 +78,10 @@ export class IndexReader {
     }
   }
 
-  readonly #isWanted = ({ id }: DueEntry): boolean =>
-    !this.options.isActive(id) && !this.options.unreached.has(id);
+  /** (wakeups.IR1) */
+  isWanted(id: ActorId): boolean {
+    return !this.options.isActive(id) && !this.options.unreached.has(id);
+  }
 
   /** The best entries may all be awake, with uncommitted starts, or unreachable: a read needs as many more. */
   #awakeIn(lane: string): number {
@@ -90,7 +94,11 @@ export class IndexReader {
     { lane, limit }: { lane: string; limit: number },
     found: readonly DueEntry[],
   ): LaneAnswer {
-    const entries = found.filter(this.#isWanted);
+    const entries: DueEntry[] = [];
+    for (const entry of found) {
+      if (this.isWanted(entry.id)) entries.push(entry);
+      else this.options.passOver(entry);
+    }
     const passedOver = found.find((entry, at) => entry !== entries[at]);
     return { lane, entries, whole: found.length < limit, ...passedOver && { passedOver } };
   }

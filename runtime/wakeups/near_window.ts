@@ -31,7 +31,7 @@ import {
 } from "../limits.ts";
 import { invariant, unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, hasKey, isLargeLane, kindOfLane } from "../snapshot.ts";
+import { type DueEntry, isLargeLane, kindOfLane } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
 import type { DueActors } from "./wake_admission.ts";
@@ -91,8 +91,6 @@ export class NearWindow {
   #blockedAtMs: number | null = null;
   readonly #rounds = new LanePager();
   readonly #audit: KeyAudit;
-  /** Lanes with keys that may have a due entry which is not held; the next rescan reads them. */
-  readonly #doubtful = new Set<string>();
   readonly #pace = new LanePace();
   readonly #underWay = new ReadsUnderWay();
   #recent: "none" | "wanted" | "under-way" = "none";
@@ -156,6 +154,9 @@ export class NearWindow {
         break;
       case "read-failed":
         this.#readFailed(event.read);
+        break;
+      case "doubted":
+        this.#queues.lanesFound(event.lanes, ROUTINE);
         break;
       case "freed":
         this.#queues.capacityFreed(event.lane);
@@ -228,16 +229,9 @@ export class NearWindow {
     return this.#waking.has(id);
   }
 
-  /** An actor of this lane may still be due, though it is not held. Every rescan reads the lanes without keys anyway. */
-  doubt(lane: string): void {
-    if (hasKey(lane)) this.#doubtful.add(lane);
-  }
-
   /** Makes the window read the index again, for entries that were not announced. */
   markStale({ withKeys } = { withKeys: true }): void {
     this.#rounds.wantSome({ withKeys });
-    this.#queues.lanesFound(this.#doubtful, ROUTINE);
-    this.#doubtful.clear();
     if (this.#rounds.hasKeys && this.#recent === "none") this.#recent = "wanted";
     this.retryRefused();
   }
@@ -432,7 +426,6 @@ export class NearWindow {
       this.#queues.offer(this.#putFound(entry, nowMs), { scanned: true });
     }
     const { lane, entries, whole, passedOver } = event;
-    if (passedOver !== undefined) this.doubt(lane);
     const end = entries.at(-1);
     const last = end && { ...end, arrival: ++this.#arrivals };
     this.#queues.scanDone(lane, { last, whole, passedOver });

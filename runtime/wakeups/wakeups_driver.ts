@@ -31,6 +31,7 @@ import { type DueEntry, hasKey } from "../snapshot.ts";
 import { IndexReader, type IndexReaderOptions } from "./index_reader_driver.ts";
 import { type WakeAdmission, type WakeDecision, WAKES_AT_ONCE_MAX } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
+import { PassedOver } from "./passed_over_driver.ts";
 import {
   type WakeEnd,
   WINDOW_BOUNDS,
@@ -71,6 +72,7 @@ export class WakeupsDriver {
   readonly #options: WakeupsOptions;
   readonly #window: NearWindow;
   readonly #reader: IndexReader;
+  readonly #passedOver: PassedOver;
   readonly #timers = new Map<"next" | "rescan" | "overdue", Timer>();
   /** Actors that could not be woken: left alone until the next rescan, which finds them again (wakeups.K2). */
   readonly #unreached = new Set<ActorId>();
@@ -98,6 +100,12 @@ export class WakeupsDriver {
       isWaking: (id) => this.#window.isWaking(id),
       unreached: this.#unreached,
       hasManyKeyed: () => this.#keyedPause > 0,
+      passOver: (entry) => this.#passedOver.add(entry),
+    });
+    this.#passedOver = new PassedOver({
+      clock: options.clock,
+      isWanted: (id) => this.#reader.isWanted(id),
+      readAgain: (lanes) => this.#feed({ kind: "doubted", lanes }),
     });
   }
 
@@ -180,6 +188,7 @@ export class WakeupsDriver {
 
   /** These actors no longer wait to be woken. */
   unscheduled(ids: readonly ActorId[]): void {
+    this.#passedOver.delete(ids);
     this.#announce(ids.map((id) => ({ kind: "unscheduled", id })));
   }
 
@@ -232,6 +241,7 @@ export class WakeupsDriver {
   /** Stops. Idempotent. */
   close(): void {
     this.#closed = true;
+    this.#passedOver.close();
     for (const timer of this.#timers.values()) timer.cancel();
     this.#timers.clear();
   }
@@ -305,7 +315,7 @@ export class WakeupsDriver {
     this.#options.admission.wakeEnded(entry);
     if (end === "handled") return this.#feed({ kind: "woken", id: entry.id, taken: entry });
     this.#unreached.add(entry.id);
-    this.#window.doubt(entry.lane);
+    this.#passedOver.add(entry);
   }
 
   /** Announcements need no reads before the next tick. */
@@ -352,7 +362,6 @@ export class WakeupsDriver {
     }
     if (event.kind === "lane-read" && event.passedOver) this.#quietRescans = 0;
     if (event.kind !== "keyed-read") return;
-    if (event.answers.some(({ passedOver }) => passedOver)) this.#quietRescans = 0;
     for (const part of event.stuck) this.#readAgain({ kind: "read-lane", ...part });
   }
 

@@ -62,6 +62,8 @@ export type WindowEvent =
   | { readonly kind: "recent-read"; readonly entries: readonly DueEntry[] }
   /** A read failed; it is repeated. */
   | { readonly kind: "read-failed"; readonly read: WindowRead }
+  /** These lanes may have a due entry that is not held. */
+  | { readonly kind: "doubted"; readonly lanes: readonly string[] }
   /** There may be capacity for the key and the queue of this lane, where there was none before. */
   | { readonly kind: "freed"; readonly lane: string }
   /** Lanes may belong to other pools now. */

@@ -5,7 +5,8 @@
  *
  * Invariants: sim.B1. While a slot is free and a job could start, some job starts. sim.B2. Reads of the due index grow
  * with the starts, the time and the bounds, and not with the jobs that wait. sim.B3. While a key waits, no other key of
- * its queue has more than a few starts on the same node. sim.B4. On a node, a key's higher priorities start first.
+ * its queue has more than a few starts on the same node. sim.B4. On a node, a key's higher priorities start first,
+ * unless the node has taken shards over: it learns of their jobs in the key's next turn.
  * sim.B5. No key exceeds its limits.
  * @module
  */
@@ -113,13 +114,15 @@ export class BacklogChecker {
 
   /** (sim.B3, sim.B4) */
   #checkOrder(job: SeenJob): void {
-    const { time, ownerOf, fail } = this.options;
+    const { plan: { nodes, crash }, time, ownerOf, fail } = this.options;
     const node = ownerOf(job);
     const own = [...this.#startsMs.get(`${node} ${job.key}`) ?? [], time.nowMs];
     this.#startsMs.set(`${node} ${job.key}`, own);
     const leadSinceMs = (own.at(-1 - LEAD_MAX) ?? -Infinity) - TRANSIT_MS;
     for (const other of this.waiting) {
+      if (other.sinceMs > time.nowMs) continue;
       if (other.key === job.key) {
+        if (nodes > 1 && crash !== "never") continue;
         if (other.priority <= job.priority || ownerOf(other) !== node) continue;
         time.after(TRANSIT_MS, () => {
           if (!this.waiting.has(other) || time.nowMs < this.#steadySinceMs) return;

@@ -25,7 +25,7 @@ const WORK_MS = 11_000;
 const END_MS = 180_000;
 const LOOK_EVERY_MS = 25;
 const LEASE_MS = 15_000;
-/** After a crash: until the worker has given up its requests, and the jobs that were on their way to it are back, ms. */
+/** After a crash: until the worker has given up its requests, ms. */
 const RECOVERY_MS = 8_000;
 
 /** Runs one seed; its verdict has up to `lines` of the last starts. */
@@ -82,6 +82,7 @@ class World {
       await this.#crash();
       const steadyMs = time.nowMs + RECOVERY_MS;
       await this.#until(() => time.nowMs >= steadyMs);
+      await this.#excuseLost();
       checker.setSteady(true);
     }
     await this.#until(() => checker.waiting.size === 0);
@@ -123,6 +124,15 @@ class World {
     await this.#until(() => this.#jobs.values().every(this.#ownerOf));
   }
 
+  /** Jobs that were on their way to the worker come back with a heartbeat or their lease, and are not due until then. */
+  async #excuseLost(): Promise<void> {
+    const waiting = [...this.#checker.waiting];
+    const stored = await this.cluster.stored(waiting.map(({ id }) => id));
+    waiting.forEach((job, at) => {
+      if (stored[at]?.state !== "pending") job.sinceMs = Infinity;
+    });
+  }
+
   #schedule(id: string, planned: BacklogJob): void {
     const { cluster, cluster: { time } } = this;
     const { queue, key: concurrencyKey, name, priority, atMs, dueMs } = planned;
@@ -134,6 +144,10 @@ class World {
       const sinceMs = dueMs === undefined ? time.nowMs : WORK_MS + dueMs;
       const runAtMs = cluster.machines[0]!.wall.nowMs() + sinceMs - time.nowMs;
       await cluster.submit(id, { queue, concurrencyKey, name, priority, runAtMs }, "handler");
+      // While its node is down, it is submitted again and again.
+      while (!cluster.ledger.jobs.has(actorId(id))) {
+        await new Promise<void>((resume) => time.after(LOOK_EVERY_MS, resume));
+      }
       job.sinceMs = Math.max(sinceMs, time.nowMs);
     });
   }

@@ -50,8 +50,8 @@ export class HeldPermits {
   /** Until then a job that has a permit here waits for its other limits (limiter.PB6). */
   #keptUntilMs = -Infinity;
 
-  /** `firstWish`: permits requested when there was no attempt before. */
-  constructor(private readonly firstWish: number) {}
+  /** `firstWish`: permits requested when there was no attempt before. `isUncontested`: limiter.PG4 would help nobody. */
+  constructor(private readonly firstWish: number, private readonly isUncontested = () => false) {}
 
   /** Permits held. */
   get held(): number {
@@ -101,7 +101,7 @@ export class HeldPermits {
     if (nowMs < this.#keptUntilMs) return this.#claimedMs + PERMIT_RENEW_MS;
     this.#unusedSinceMs = this.room(taken) > 0 ? Math.min(this.#unusedSinceMs, nowMs) : Infinity;
     if (
-      (this.#wished || isWanted) &&
+      (this.#wished && !this.isUncontested() || isWanted) &&
       nowMs - this.#unusedSinceMs >= PERMIT_UNUSED_MS + this.#lagMs / 2
     ) {
       this.#refusedMs = -Infinity; // (limiter.PG4)

@@ -8,13 +8,16 @@
  * Invariants: limiter.PG1–limiter.PG3, limiter.HS1, limiter.HS2, and limiter.PB1. A job is admitted if its queue and
  * its key both allow it; otherwise neither is used. limiter.PB2. At most one claim of this node to a limiter is under
  * way; each has a higher turn than those before.
- * limiter.PB3. Keys without permits and requests are dropped; there are at most `PERMIT_GATES_MAX` limits.
+ * limiter.PB3. Keys without permits and requests are dropped. Others are bounded by the jobs that run or
+ * have a slot, except while a limiter is slow: beyond `PERMIT_GATES_MAX` limits, the queue then waits for it.
  * limiter.PB4. Returned permits are reported until the limiter has confirmed it.
  * limiter.PB5. A queue or key whose job was refused is reported when it has room, or a claim may bring some. Of one that
  * waits for its rate, only the time of its next start is kept.
  * limiter.PB6. On a slow store a job gets its key's permit, then its queue's, then its starts, and keeps what it has
  * meanwhile. Otherwise each node would hold a part of what a job needs, and return it before the rest has come. On a
  * fast store it claims all at once, and keeps only its key's permit while it lacks its queue's.
+ * limiter.PB7. The only node of a cluster keeps the unused permits of a key that has come back soon after it was dropped.
+ * Those of other keys would only enlarge the limiter's commits.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
@@ -23,6 +26,7 @@ import {
   CLAIM_GATES_MAX,
   CLAIM_WAIT_MS,
   PERMIT_GATES_MAX,
+  PERMIT_IDLE_MS,
   PERMIT_IDLE_WANTED_MS,
   PERMIT_TRUST_MS,
   RATE_LEAD_MS,
@@ -62,6 +66,13 @@ export interface Claim {
   readonly gates: readonly PermitClaim[];
 }
 
+export interface LocalPermitsOptions {
+  /** Absent: `PERMIT_GATES_MAX`. */
+  readonly gatesMax?: number | undefined;
+  /** True while no other node is known or expected; absent: never. */
+  readonly isOnlyNode?: () => boolean;
+}
+
 interface LocalLimit {
   /** The queue, or the key's lane. */
   readonly name: string;
@@ -74,6 +85,8 @@ interface LocalLimit {
   claimAtMs: number;
   /** Its last claim had no answer: the limiter may still count returned permits as held. */
   unconfirmed: boolean;
+  /** It is part of the claim under way. */
+  isAsking: boolean;
   /** A job was refused, and waits to hear of room (limiter.PB5). */
   isAwaited: boolean;
 }
@@ -97,17 +110,19 @@ export class LocalPermits {
   /** Limiters whose last claim had no answer. */
   readonly #silent = new Set<ActorId>();
   readonly #nextStarts = new NextStarts();
-  /** Lanes that were refused because there are too many limits (limiter.PB3). */
+  /** Queues that were refused because there are too many limits (limiter.PB3). */
   readonly #surplus = new Set<string>();
   /** Of each limiter whose last answer had one (../lag.ts). */
   readonly #lagsMs = new Map<ActorId, number>();
+  /** Keys that were dropped in this period of `PERMIT_IDLE_MS`, and in the one before (limiter.PB7). */
+  #dropped = { sinceMs: -Infinity, now: new Set<string>(), before: new Set<string>() };
   #turn = 0;
   #trustedMs = -Infinity;
 
   /** `taken`: running attempts on this node, of a queue or of a key's lane. */
   constructor(
     private readonly taken: (name: string) => number,
-    private readonly gatesMax = PERMIT_GATES_MAX,
+    private readonly options: LocalPermitsOptions = {},
   ) {}
 
   /** Tells whether a queue's jobs need permits. */
@@ -149,11 +164,12 @@ export class LocalPermits {
     const only = reached ?? first;
     for (const name of only === undefined ? names : [only]) {
       const refusal = name === line ? "no-queue" : "no-key";
-      const gate = name === reached ? this.#limits.get(name) : this.#limitOf(name, limits);
-      if (gate === undefined) {
-        if (name !== reached) this.#surplus.add(name);
-        return refusal;
+      if (name !== reached && this.#isSurplus(name, { limits, nowMs })) {
+        this.#surplus.add(line);
+        return "no-queue";
       }
+      const gate = name === reached ? this.#limits.get(name) : this.#limitOf(name, limits);
+      if (gate === undefined) return refusal;
       if (!this.#refuses(gate, { ahead: ahead(name), nowMs })) continue;
       if (name !== lane && gate.permits?.isDenied) this.#keepKeyPermit(lane, nowMs);
       if (name === reached || ahead(name) > 0 || !this.#isClaiming(gate, nowMs)) return refusal;
@@ -223,13 +239,14 @@ export class LocalPermits {
       if (this.#isIdle(gate, nowMs)) {
         this.#forget(gate);
         this.#keepNextStart(gate, nowMs);
+        if (gate.key !== "") this.#dropped.now.add(gate.name);
       } else this.#check(gate, nowMs);
     }
-    for (const name of this.#surplus) {
-      if (this.#limits.size + opened.length >= this.gatesMax) break;
-      this.#surplus.delete(name);
-      opened.push(name);
+    if (nowMs - this.#dropped.sinceMs >= PERMIT_IDLE_MS) {
+      this.#dropped = { sinceMs: nowMs, now: new Set(), before: this.#dropped.now };
     }
+    opened.push(...this.#surplus);
+    this.#surplus.clear();
     return opened;
   }
 
@@ -239,7 +256,7 @@ export class LocalPermits {
     if (limits === undefined) return;
     for (const key of keys) {
       const gate = this.#limitOf(key === "" ? line : `${line}/${key}`, limits);
-      if (gate) this.#claimBy(gate, nowMs, nowMs);
+      this.#claimBy(gate, nowMs, nowMs);
     }
   }
 
@@ -280,7 +297,7 @@ export class LocalPermits {
     const byKey = new Map(grants.map((grant) => [grant.gate, grant]));
     const opened: string[] = [];
     for (const gate of gates) {
-      gate.unconfirmed = false;
+      gate.unconfirmed = gate.isAsking = false;
       const grant = byKey.get(gate.key);
       if (grant === undefined || this.#limits.get(gate.name) !== gate) continue;
       gate.permits?.granted(grant);
@@ -297,6 +314,7 @@ export class LocalPermits {
     this.#asking.delete(limiter);
     this.#silent.add(limiter);
     for (const gate of gates) {
+      gate.isAsking = false;
       if (this.#limits.get(gate.name) !== gate) continue;
       gate.unconfirmed = true;
       this.#claimBy(gate, nowMs + PERMIT_IDLE_WANTED_MS, nowMs);
@@ -404,7 +422,7 @@ export class LocalPermits {
     gate.isAwaited = true;
     if (why === "rate") this.#nextStarts.set(name, starts!.nextMs);
     // While a claim is under way, its answer says when to claim again.
-    if (!this.#isAsking(gate)) this.#claimBy(gate, claimAtMs, nowMs);
+    if (!gate.isAsking) this.#claimBy(gate, claimAtMs, nowMs);
     return true;
   }
 
@@ -426,9 +444,20 @@ export class LocalPermits {
   }
 
   #isClaiming(gate: LocalLimit, nowMs: number): boolean {
-    const sinceMs = this.#asking.get(gate.limiter)?.sinceMs ?? nowMs;
-    const isPrompt = nowMs - sinceMs < CLAIM_WAIT_MS && !this.#silent.has(gate.limiter);
-    return isPrompt && (this.#due.has(gate) || this.#isAsking(gate));
+    return this.#isPrompt(gate.limiter, nowMs) && (this.#due.has(gate) || gate.isAsking);
+  }
+
+  #isPrompt(limiter: ActorId, nowMs: number): boolean {
+    const sinceMs = this.#asking.get(limiter)?.sinceMs ?? nowMs;
+    return nowMs - sinceMs < CLAIM_WAIT_MS && !this.#silent.has(limiter);
+  }
+
+  /** (limiter.PB3) */
+  #isSurplus(name: string, { limits, nowMs }: { limits: SharedLimits; nowMs: number }): boolean {
+    const { gatesMax = PERMIT_GATES_MAX } = this.options;
+    if (this.#limits.size < gatesMax || this.#limits.has(name)) return false;
+    const key = name.slice(laneWithoutKey(name).length + 1);
+    return key !== "" && !this.#isPrompt(limiterId(limits.queue, key), nowMs);
   }
 
   #check(gate: LocalLimit, nowMs: number): void {
@@ -455,6 +484,7 @@ export class LocalPermits {
       ...(keys && { keys }),
       gates: gates.map((gate) => {
         gate.claimAtMs = Infinity;
+        gate.isAsking = true;
         this.#due.delete(gate);
         const now = { taken: this.taken(gate.name), nowMs };
         return {
@@ -466,13 +496,13 @@ export class LocalPermits {
     };
   }
 
-  /** The limit of a queue or a lane; undefined when there are too many (limiter.PB3). */
-  #limitOf(name: string, limits: SharedLimits): LocalLimit | undefined {
+  /** The limit of a queue or a lane. */
+  #limitOf(name: string, limits: SharedLimits): LocalLimit {
     const known = this.#limits.get(name);
     if (known !== undefined) return known;
     const line = laneWithoutKey(name);
     const isQueue = line === name;
-    if (!isQueue && this.#limits.size >= this.gatesMax) return undefined;
+    const isBack = this.#dropped.now.has(name) || this.#dropped.before.has(name);
     const key = isQueue ? "" : name.slice(line.length + 1);
     const { concurrency, rate } = limitsOf(key, limits)!;
     const gate: LocalLimit = {
@@ -480,12 +510,14 @@ export class LocalPermits {
       line,
       limiter: limiterId(limits.queue, isQueue ? null : key),
       key,
-      permits: concurrency === null
-        ? null
-        : new HeldPermits(isQueue ? FIRST_WISH.queue : FIRST_WISH.key),
+      permits: concurrency === null ? null : new HeldPermits(
+        isQueue ? FIRST_WISH.queue : FIRST_WISH.key,
+        isBack ? this.options.isOnlyNode : undefined,
+      ),
       starts: rate === null ? null : new HeldStarts(rate),
       claimAtMs: Infinity,
       unconfirmed: false,
+      isAsking: false,
       isAwaited: this.#nextStarts.delete(name),
     };
     this.#limits.set(name, gate);
@@ -499,11 +531,7 @@ export class LocalPermits {
   }
 
   #isConfirmed(gate: LocalLimit): boolean {
-    return !gate.unconfirmed && !this.#due.has(gate) && !this.#isAsking(gate);
-  }
-
-  #isAsking(gate: LocalLimit): boolean {
-    return this.#asking.get(gate.limiter)?.gates.includes(gate) === true;
+    return !gate.unconfirmed && !this.#due.has(gate) && !gate.isAsking;
   }
 
   /** (limiter.PB5) */

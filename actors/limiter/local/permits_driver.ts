@@ -17,7 +17,12 @@ import { draftOfLimiter, LIMITER_KIND } from "../codec.ts";
 import type { Refusal } from "../limits.ts";
 import type { LimiterMessage, LimiterReply } from "../messages.ts";
 import type { Admission, JobsAhead, PermitAnswer } from "./admission.ts";
-import { type Claim, LocalPermits, type SharedLimits } from "./local_permits.ts";
+import {
+  type Claim,
+  LocalPermits,
+  type LocalPermitsOptions,
+  type SharedLimits,
+} from "./local_permits.ts";
 
 /** Less is an ordinary correction of the clock, ms. */
 const JUMP_MS_MIN = 50;
@@ -25,7 +30,7 @@ const JUMP_MS_MIN = 50;
 const OVERTAKING_MS = 50;
 const CLAIM_DEADLINE = { deadlineMs: CLAIM_DEADLINE_MS } as const;
 
-export interface PermitsOptions {
+export interface PermitsOptions extends LocalPermitsOptions {
   readonly clock: Clock;
   readonly instance: InstanceId;
   readonly system: Pick<ActorSystem, "create" | "ref">;
@@ -35,8 +40,8 @@ export interface PermitsOptions {
   readonly trusted: () => boolean;
   /** There may be capacity in this queue or lane. */
   readonly capacityFreed: (name: string) => void;
-  /** Absent: `PERMIT_GATES_MAX`. */
-  readonly gatesMax?: number | undefined;
+  /** Called with a queue whose limiters are slow because of their many keys. */
+  readonly crowded?: (queue: string) => void;
 }
 
 /** A node's permits of cluster-wide limits. */
@@ -55,7 +60,7 @@ export class PermitsDriver implements Admission {
 
   constructor(options: PermitsOptions) {
     this.#options = options;
-    this.#permits = new LocalPermits(options.taken, options.gatesMax);
+    this.#permits = new LocalPermits(options.taken, options);
   }
 
   /** Sets a queue's limits; null: none. */
@@ -162,6 +167,7 @@ export class PermitsDriver implements Admission {
     }
     if (reply?.kind !== "granted") this.#permits.failed(limiter, this.#nowMs);
     else {
+      if (reply.isCrowded) this.#options.crowded?.(claim.queue);
       const opened = this.#permits.answered(limiter, reply.gates, this.#nowMs);
       for (const name of opened) this.#options.capacityFreed(name);
     }
