@@ -4,7 +4,7 @@
  */
 import { ARM_AHEAD_MS } from "../limits.ts";
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, hasKey } from "../snapshot.ts";
+import { type DueEntry, hasKey, laneWithoutKey } from "../snapshot.ts";
 import type { LanesPage } from "../store/port.ts";
 import {
   type AdmissionResult,
@@ -15,7 +15,7 @@ import {
   type WakeLimit,
   WAKES_AT_ONCE_MAX,
 } from "../wakeups/wake_admission.ts";
-import type { WindowEvent, WindowRead } from "../wakeups/window_events.ts";
+import type { LaneAnswer, LanePart, WindowEvent, WindowRead } from "../wakeups/window_events.ts";
 
 /** An entry with short names: by default of rank 0 and lane `job/a`. */
 export function dueEntry(
@@ -47,13 +47,21 @@ export class DueModel {
   /** See `Store.lanes`. */
   lanes(after: string | null): LanesPage {
     const all = [...new Set([...this.entries.values()].map(({ lane }) => lane))];
-    const keyed = all.filter(hasKey).sort();
+    const keyed = [...new Set(all.filter(hasKey).map(laneWithoutKey))].sort();
     if (after === null) {
       return { lanes: all.filter((lane) => !hasKey(lane)), next: keyed.length > 0 ? "" : null };
     }
     const rest = keyed.filter((lane) => lane > after);
     const lanes = rest.slice(0, this.pageMax);
     return { lanes, next: rest.length > lanes.length ? lanes.at(-1)! : null };
+  }
+
+  #answerOf({ lane, from, most }: LanePart, nowMs: number): LaneAnswer {
+    const { rank, wakeAtMs } = from ?? { rank: Infinity, wakeAtMs: 0 };
+    const entries = this.due(nowMs + ARM_AHEAD_MS, lane)
+      .filter((entry) => entry.rank < rank || (entry.rank === rank && entry.wakeAtMs >= wakeAtMs))
+      .slice(0, most);
+    return { lane, entries, whole: entries.length < most };
   }
 
   /** The store's answer to `read` at `nowMs`. */
@@ -65,15 +73,27 @@ export class DueModel {
         const due = this.due(nowMs).filter(({ wakeAtMs }) => wakeAtMs >= read.fromMs);
         return { kind: "recent-read", entries: due.slice(0, this.readMax) };
       }
-      case "read-lane": {
-        const { rank, wakeAtMs } = read.from ?? { rank: Infinity, wakeAtMs: 0 };
-        const due = this.due(nowMs + ARM_AHEAD_MS, read.lane).filter((entry) => {
-          return entry.rank < rank || (entry.rank === rank && entry.wakeAtMs >= wakeAtMs);
-        });
-        const entries = due.slice(0, read.most);
-        const whole = entries.length < read.most;
-        return { kind: "lane-read", lane: read.lane, entries, whole };
+      case "read-group": {
+        const due = new Set(this.due(nowMs + ARM_AHEAD_MS).map(({ lane }) => lane));
+        const rest = [...due].filter((lane) =>
+          lane.startsWith(`${read.group}/`) && lane > (read.after ?? "")
+        );
+        const lanes = rest.sort().slice(0, read.most);
+        return {
+          kind: "group-read",
+          read,
+          lanes,
+          next: rest.length > read.most ? lanes.at(-1)! : null,
+        };
       }
+      case "read-lane":
+        return { kind: "lane-read", ...this.#answerOf(read, nowMs) };
+      case "read-keyed":
+        return {
+          kind: "keyed-read",
+          answers: read.lanes.map((part) => this.#answerOf(part, nowMs)),
+          stuck: [],
+        };
       case "read-ahead": {
         const ahead = [...this.entries.values()]
           .filter(({ wakeAtMs }) => wakeAtMs >= read.fromMs && wakeAtMs < read.untilMs)

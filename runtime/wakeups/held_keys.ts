@@ -69,9 +69,11 @@ export class HeldKeys {
     return this.#change(lane).admits(lane);
   }
 
-  added(lane: string): void {
+  added(lane: string): QueueKeys {
+    const queue = this.#of(lane);
     this.#lanes++;
-    this.#of(lane).added(lane);
+    queue.added(lane);
+    return queue;
   }
 
   removed(lane: string): void {

@@ -12,9 +12,16 @@ import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
 
 const NOW_MS = 1_000_000;
-const BOUNDS = { futureMax: 6, laneReadyMax: 4, queueReadyMax: 8, lanesMax: 5 };
+const BOUNDS = {
+  futureMax: 6,
+  laneReadyMax: 4,
+  queueReadyMax: 8,
+  lanesMax: 4,
+  parkedMax: 8,
+  pageMax: 2,
+};
 /** More lanes than may be held. */
-const LANES = ["job/a", "job/b", "job/b/1", "job/b/2", "job/b/3", "job/b/4"];
+const LANES = ["job/a", "job/b", "job/b%40x/1", ...[1, 2, 3, 4, 5, 6].map((key) => `job/b/${key}`)];
 const PAGE_MAX = 2;
 /** No lane. */
 const NONE = LANES.length;
@@ -239,8 +246,7 @@ Deno.test("announced entries are taken in time without any rescan, as long as re
     },
   );
   fc.assert(fc.property(announce, (ops) => {
-    // Lanes that find no room wait for a rescan.
-    const world = new World({ ...BOUNDS, lanesMax: 1_000 });
+    const world = new World();
     world.feed({ kind: "tick" });
     world.answerAll();
     for (const op of ops) world.do(op);

@@ -7,7 +7,14 @@ import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
 
 const NOW_MS = 1_000_000;
-const BOUNDS = { futureMax: 8, laneReadyMax: 4, queueReadyMax: 16, lanesMax: 8 };
+const BOUNDS = {
+  futureMax: 8,
+  laneReadyMax: 4,
+  queueReadyMax: 16,
+  lanesMax: 8,
+  parkedMax: 8,
+  pageMax: 8,
+};
 const OPEN = (run: Run) => run.length;
 
 /** A window over a model of the store; reads wait in `reads` until they are answered. */

@@ -8,7 +8,7 @@
  *   wakeups.L3. A queue's lanes together hold about `queueReadyMax` entries, whatever their number, and many queues
  *     share `ALL_READY_MAX`.
  *   wakeups.L4. At most `LANE_READS_MAX` lanes without keys are being read at once. Those with keys are read together,
- *     and are listed no faster than that.
+ *     for the queues in turn.
  *   wakeups.L9. A paused lane is neither held nor read, so it takes no memory from the others. When limits change,
  *     the store's lanes are listed again.
  * Not here: whose turn it is (matcher.ts), and which keys are in memory (held_keys.ts).
@@ -27,6 +27,7 @@ import { HeldKeys, type HeldKeysOptions } from "./held_keys.ts";
 import { type Lanes, Matcher } from "./matcher.ts";
 import { ReadyLane } from "./ready_lane.ts";
 import type { DueActors, Reserved, Run } from "./wake_admission.ts";
+import { WantedReads } from "./wanted_reads.ts";
 import type { LanePart, WindowBounds, WindowRead } from "./window_events.ts";
 
 export interface ReadyQueuesOptions<Entry> extends Pick<HeldKeysOptions, "tooManyBlocked"> {
@@ -84,6 +85,8 @@ class QueueLane<Entry extends DueEntry> extends ReadyLane<Entry> {
   isChanged = false;
   readonly glanceEntries: number;
   readonly hasKey: boolean;
+  /** With a key: what stands for its queue and pool. */
+  owner: unknown;
 
   constructor(name: string, isLive: (entry: Entry) => boolean, readonly queue: ReadyQueue) {
     const isLarge = isLargeLane(name);
@@ -110,8 +113,10 @@ export class ReadyQueues<Entry extends DueEntry> {
   readonly #matcher: Matcher;
   /** Changed lanes, which may need a read, or be dropped. */
   #changed: QueueLane<Entry>[] = [];
-  /** Lanes to be read, first come first served. */
-  readonly #wanting = { plain: new Set<QueueLane<Entry>>(), keyed: new Set<QueueLane<Entry>>() };
+  readonly #wanting = {
+    plain: new WantedReads<QueueLane<Entry>>(),
+    keyed: new WantedReads<QueueLane<Entry>>(),
+  };
   /** The lanes being read, by name. They may have been dropped since. */
   readonly #reading = new Map<string, QueueLane<Entry>>();
   /** The reads under way (wakeups.L4). */
@@ -276,19 +281,18 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#calls.keyed++;
       reads.push({ kind: "read-keyed", lanes });
     }
-    if (keyed.size < pageMax) reads.push(...this.keys.reads());
+    reads.push(...this.keys.reads());
     return reads;
   }
 
   #beginScans(
-    wanting: Set<QueueLane<Entry>>,
+    wanting: WantedReads<QueueLane<Entry>>,
     room: { lanes: number; entries: number },
   ): LanePart[] {
     const begun: LanePart[] = [];
     let entries = 0;
-    for (const lane of wanting) {
-      if (begun.length >= room.lanes || entries >= room.entries) break;
-      wanting.delete(lane);
+    if (wanting.size === 0 || room.lanes === 0) return begun;
+    for (const lane of wanting.take(room.lanes)) {
       if (!lane.wantsScan || this.#reading.has(lane.name)) continue;
       const from = lane.knownTo;
       const most = lane.wantsGlance ? lane.glanceEntries : lane.bounds.readyMax;
@@ -296,6 +300,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       this.#reading.set(lane.name, lane);
       begun.push({ lane: lane.name, most, ...from && { from } });
       entries += most;
+      if (begun.length === room.lanes || entries >= room.entries) break;
     }
     return begun;
   }
@@ -392,7 +397,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     const lane = new QueueLane<Entry>(name, this.#options.isLive, queue);
     queue.lanes++;
     this.#lanes.set(name, lane);
-    if (lane.hasKey) this.keys.added(name);
+    if (lane.hasKey) lane.owner = this.keys.added(name);
     return lane;
   }
 

@@ -1,12 +1,26 @@
 import assert from "node:assert/strict";
 import { fc } from "../testing/fast_check.ts";
-import { LANE_READS_MAX } from "../limits.ts";
+import { KEYED_READS_MAX, LANE_READS_MAX } from "../limits.ts";
 import type { DueEntry } from "../snapshot.ts";
 import { dueEntry, firstOnly } from "../testing/due_model.ts";
 import type { AdmissionResult, NoRoom, Run } from "./wake_admission.ts";
 import { ReadyQueues } from "./ready_queues.ts";
+import type { LanePart, WindowRead } from "./window_events.ts";
 
-const BOUNDS = { futureMax: 9, laneReadyMax: 4, queueReadyMax: 8, lanesMax: 6 };
+const BOUNDS = {
+  futureMax: 9,
+  laneReadyMax: 4,
+  queueReadyMax: 8,
+  lanesMax: 6,
+  parkedMax: 9,
+  pageMax: 4,
+};
+
+function partsOf(reads: readonly WindowRead[]): LanePart[] {
+  return reads.flatMap((read) =>
+    read.kind === "read-keyed" ? read.lanes : read.kind === "read-lane" ? [read] : []
+  );
+}
 
 function setup(bounds = BOUNDS) {
   const left: string[] = [];
@@ -82,8 +96,8 @@ Deno.test("paused lanes are neither held nor read, and leave the others their sh
   assert.equal(lines.reviewPauses(), false);
   for (const name of names) announce(name);
   assert.deepEqual([left.length, take(9)], [21, []]);
-  lines.lanesFound([...names, "job/a/free"], { first: true });
-  assert.deepEqual(lines.reads(), [{ lane: "job/a/free", most: BOUNDS.laneReadyMax }]);
+  lines.lanesFound([...names, "job/a/free"]);
+  assert.deepEqual(partsOf(lines.reads()), [{ lane: "job/a/free", most: BOUNDS.laneReadyMax }]);
   paused.clear();
   assert.deepEqual([lines.reviewPauses(), lines.reviewPauses()], [true, false]);
 });
@@ -100,17 +114,17 @@ Deno.test("a queue without capacity delays no other, and keeps its turn", () => 
 
 Deno.test("reads() begins no more reads than are answered (wakeups.L4)", () => {
   const { lines } = setup({ ...BOUNDS, lanesMax: 99 });
-  const names = Array.from({ length: LANE_READS_MAX + 3 }, (_, at) => `job/a/${at}`);
-  lines.lanesFound(names, { first: true });
-  const first = lines.reads().map(({ lane }) => lane);
+  const names = Array.from({ length: LANE_READS_MAX + 3 }, (_, at) => `job/${at}`);
+  lines.lanesFound(names);
+  const first = partsOf(lines.reads()).map(({ lane }) => lane);
   assert.deepEqual(first, names.slice(0, LANE_READS_MAX));
   assert.deepEqual(lines.reads(), []);
   assert.ok(!lines.keepsUp);
   lines.scanDone(first[0]!, { last: undefined, whole: true });
   lines.scanFailed(first[1]!);
-  assert.deepEqual(lines.reads().map(({ lane }) => lane), names.slice(LANE_READS_MAX, -1));
+  assert.deepEqual(partsOf(lines.reads()).map(({ lane }) => lane), names.slice(LANE_READS_MAX, -1));
   for (const lane of first.slice(2)) lines.scanDone(lane, { last: undefined, whole: true });
-  assert.deepEqual(lines.reads().map(({ lane }) => lane), [names.at(-1), first[1]]);
+  assert.deepEqual(partsOf(lines.reads()).map(({ lane }) => lane), [names.at(-1), first[1]]);
   assert.ok(lines.keepsUp);
 });
 
@@ -124,57 +138,28 @@ Deno.test("reads() goes on from where a lane was cut, and begins a stale lane fr
   const { lines, announce, take } = setup();
   announce("job/a", 9);
   assert.equal(take(9).length, 4);
-  const readFrom = () => lines.reads().map(({ from }) => from?.wakeAtMs);
+  const readFrom = () => partsOf(lines.reads()).map(({ from }) => from?.wakeAtMs);
   assert.deepEqual(readFrom(), [4]);
   lines.scanDone("job/a", { last: dueEntry("last", 6, { lane: "job/a" }), whole: false });
   assert.deepEqual(readFrom(), [6]);
   lines.scanDone("job/a", { last: dueEntry("last", 7, { lane: "job/a" }), whole: false });
-  lines.lanesFound(["job/a"], { first: true });
+  lines.lanesFound(["job/a"]);
   assert.deepEqual(readFrom(), [undefined]);
 });
 
-Deno.test("while lanes find no room, each is dropped after its turn (wakeups.L3)", () => {
-  const { lines, left, announce, take } = setup();
-  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a/${key}`, 2);
-  announce("job/a/late");
-  assert.deepEqual(left.splice(0), [`job/a/late#${2 * BOUNDS.lanesMax}`]);
-  assert.deepEqual(take(1), ["job/a/0"]);
-  assert.deepEqual(left, ["job/a/0#1"]);
-  assert.ok(lines.hasPlaceForOthers);
-  assert.deepEqual(take(1), ["job/a/1"]);
-  assert.equal(left.length, 1, "there is place now");
-});
-
-Deno.test("listed lanes wait until there is room (wakeups.L3)", () => {
-  const { lines, announce, take } = setup();
-  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a/${key}`);
-  lines.lanesFound(["job/a/0", "job/a/new"], { first: true });
-  assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a/0"]);
-  assert.ok(!lines.keepsUp);
-  take(1);
-  assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a/new"]);
-});
-
-Deno.test("a blocked key makes room for a new one, and is read only when it is unblocked (wakeups.L3)", () => {
-  const { lines, left, announce, take } = setup();
-  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a%40x/${key}`);
-  take(9, () => "no-key");
-  announce("job/a/late");
-  assert.deepEqual([take(9), left], [["job/a/late"], ["job/a%40x/0#0"]]);
-  lines.lanesFound(["job/a%40x/0"], { first: true, isRoutine: true });
-  assert.deepEqual(lines.reads(), []);
-  lines.capacityFreed("job/a/0");
-  assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a%40x/0"]);
-});
-
-Deno.test("lanes that nobody takes are dropped at a rescan when others find no room (wakeups.L3)", () => {
-  const { lines, left, announce } = setup();
-  for (let key = 0; key < BOUNDS.lanesMax; key++) announce(`job/a/${key}`);
-  lines.retrySome();
-  assert.deepEqual(left, [], "all have place");
-  announce("job/a/late");
-  lines.retrySome();
-  assert.ok(lines.hasPlaceForOthers);
+Deno.test("one read is for many lanes with keys, and for each queue's first (wakeups.L4)", () => {
+  const { lines } = setup({ ...BOUNDS, lanesMax: 99 });
+  lines.lanesFound([...Array.from({ length: 50 }, (_, at) => `job/a/${at}`), "job/b/0"]);
+  const reads = lines.reads();
+  assert.deepEqual(partsOf(reads.slice(0, 1)).map(({ lane }) => lane), [
+    "job/a/0",
+    "job/a/1",
+    "job/b/0",
+    "job/a/2",
+  ]);
+  assert.deepEqual([reads.length, lines.reads()], [KEYED_READS_MAX, []]);
+  lines.keyedReadEnded();
+  assert.equal(partsOf(lines.reads()).length, BOUNDS.pageMax);
 });
 
 Deno.test("the keys of a paused queue don't keep those of another out of memory (wakeups.L3)", () => {
@@ -188,7 +173,7 @@ Deno.test("a rescan reads a lane that is at its limit, whose best entry may not 
   const { lines, announce, take } = setup();
   announce("job/a");
   take(1, () => "no-queue");
-  lines.lanesFound(["job/a"], { first: true, isRoutine: true });
+  lines.lanesFound(["job/a"], { isRoutine: true });
   assert.equal(lines.reads().length, 1);
 });
 
@@ -201,7 +186,7 @@ Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => 
   );
   fc.assert(fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
     const { lines, announce, take } = setup({
-      futureMax: 9,
+      ...BOUNDS,
       laneReadyMax: 999,
       queueReadyMax: 9_999,
       lanesMax: 9,
@@ -287,8 +272,8 @@ Deno.test("a lane and its sub-lanes have one turn, for the oldest entry among th
 Deno.test("a lane waits while its sub-lane is being read, and goes on if that was empty (wakeups.L6)", () => {
   const { lines, announce, take } = setup();
   announce("job/a");
-  lines.lanesFound(["job/a%40x"], { first: true });
-  assert.deepEqual(lines.reads().map(({ lane }) => lane), ["job/a%40x"]);
+  lines.lanesFound(["job/a%40x"]);
+  assert.deepEqual(partsOf(lines.reads()).map(({ lane }) => lane), ["job/a%40x"]);
   assert.deepEqual(take(9), []);
   lines.scanDone("job/a%40x", { last: undefined, whole: true });
   lines.reads();
@@ -298,7 +283,7 @@ Deno.test("a lane waits while its sub-lane is being read, and goes on if that wa
 Deno.test("a routine look at a sub-lane holds up no other (wakeups.L6)", () => {
   const { lines, announce, take } = setup();
   announce("job/a");
-  lines.lanesFound(["job/a%40x"], { first: true, isRoutine: true });
+  lines.lanesFound(["job/a%40x"], { isRoutine: true });
   assert.deepEqual([lines.reads().length, take(9)], [1, ["job/a"]]);
 });
 
@@ -333,6 +318,6 @@ Deno.test("a lane is admitted in runs only while no other waits for its turn (wa
 
 Deno.test("the more queues have a backlog, the less of each is read (wakeups.L3)", () => {
   const { lines } = setup({ ...BOUNDS, laneReadyMax: 4_096, queueReadyMax: 32_768 });
-  lines.lanesFound(Array.from({ length: 512 }, (_, queue) => `job/${queue}`), { first: true });
-  assert.deepEqual(new Set(lines.reads().map(({ most }) => most)), new Set([256]));
+  lines.lanesFound(Array.from({ length: 512 }, (_, queue) => `job/${queue}`));
+  assert.deepEqual(new Set(partsOf(lines.reads()).map(({ most }) => most)), new Set([256]));
 });

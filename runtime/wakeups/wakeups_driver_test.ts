@@ -13,7 +13,7 @@ import { type DueEntry, LARGE_MARK, subLane } from "../snapshot.ts";
 import { dueEntry, DueModel, forAllKinds } from "../testing/due_model.ts";
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { BACKLOGS_RESCAN_MAX } from "./lane_pager.ts";
-import type { WakeEnd, WindowRead } from "./window_events.ts";
+import type { LanePart, WakeEnd, WindowRead } from "./window_events.ts";
 import type { WakeAdmission } from "./wake_admission.ts";
 import { WakeupsDriver, type WakeupsOptions } from "./wakeups_driver.ts";
 
@@ -49,6 +49,19 @@ function setup(
           ...from && { from: { ...dueEntry("known", from.wakeAtMs), rank: from.rank } },
         });
         return event.kind === "lane-read" ? event.entries : [];
+      },
+      keyedLanes: async ({ group, after, limit }) => {
+        const event = await answer({ kind: "read-group", group, after, most: limit });
+        assert.ok(event.kind === "group-read");
+        return { lanes: event.lanes, next: event.next };
+      },
+      dueInLanes: async (query) => {
+        const lanes = query.lanes.map(({ limit, ...part }) =>
+          ({ ...part, most: limit }) as LanePart
+        );
+        const event = await answer({ kind: "read-keyed", lanes });
+        assert.ok(event.kind === "keyed-read");
+        return event.answers.map(({ entries }) => entries);
       },
       dueBetween: async ({ fromMs, untilMs }) => {
         const event = await answer({ kind: "read-ahead", fromMs, untilMs });
@@ -369,4 +382,16 @@ Deno.test("a backlog of large actors is read a few entries at a time, and woken 
   }
   assert.deepEqual(woken, ids);
   assert.equal(Math.max(...sizes()), LARGE_LANE_READY_MAX);
+});
+
+Deno.test("an actor with a key that a read has passed over is woken soon after it has left memory", async () => {
+  const { clock, model, driver, woken, active } = setup();
+  active.add("busy");
+  model.put(dueEntry("busy", clock.wallMs() - 60_000, { lane: "job/a/key" }));
+  driver.start();
+  await clock.pass(3 * STORE_RETRY_MIN_MS);
+  assert.deepEqual(woken, []);
+  active.clear();
+  await clock.pass(STORE_RETRY_MIN_MS);
+  assert.deepEqual(woken, ["busy"]);
 });

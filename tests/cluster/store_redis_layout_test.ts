@@ -18,8 +18,8 @@ import { hasRedis } from "../../tools/redis.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 
 const ignore = !await hasRedis();
-/** Keys that outlive every actor: parameters, the two counters of serials and shapes, fences and sessions. */
-const KEYS_OF_EMPTY = 5;
+/** Keys that outlive every actor: parameters, the two counters of serials and shapes, fences, sessions, two marks. */
+const KEYS_OF_EMPTY = 7;
 async function open(url: string): Promise<Store> {
   return await countedEpochs(await openStore(url, { shards: SHARDS }, { clock: systemClock }));
 }

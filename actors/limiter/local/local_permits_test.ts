@@ -10,15 +10,20 @@ import {
 } from "../../../runtime/limits.ts";
 import { UNLIMITED } from "../limits.ts";
 import type { PermitGrant } from "../messages.ts";
-import { type Claim, LocalPermits, type SharedLimits } from "./local_permits.ts";
+import {
+  type Claim,
+  LocalPermits,
+  type LocalPermitsOptions,
+  type SharedLimits,
+} from "./local_permits.ts";
 
 const LINE = "job/q";
 const KEY = "job/q/k";
 
-function setup(limits: Partial<SharedLimits>) {
+function setup(limits: Partial<SharedLimits>, options: LocalPermitsOptions = {}) {
   const taken = new Map<string, number>();
   const clock = { nowMs: 10_000 };
-  const permits = new LocalPermits((name) => taken.get(name) ?? 0);
+  const permits = new LocalPermits((name) => taken.get(name) ?? 0, options);
   const shared = { queue: "q", version: 1, ...UNLIMITED, perKey: UNLIMITED, ...limits };
   permits.limit(LINE, shared, clock.nowMs);
   const admit = (lane = LINE) => {
@@ -211,9 +216,9 @@ Deno.test("throttled keys need no claims and no limits until their next starts (
   const { permits, admit, granted, pass, clock } = setup({ perKey });
   const keys = Array.from({ length: PERMIT_GATES_MAX + 1 }, (_, at) => `${KEY}${at}`);
   const nextMs = clock.nowMs + HOUR_MS;
-  assert.deepEqual(keys.map((key) => admit(key)).slice(-2), ["claiming", "no-key"]);
+  assert.deepEqual(keys.map((key) => admit(key)).slice(-2), ["claiming", "claiming"]);
   while (permits.hasClaims) assert.deepEqual(granted({ nextInMs: HOUR_MS }).opened, []);
-  assert.deepEqual(permits.review(clock.nowMs, { trusted: true }), [keys.pop()]);
+  assert.deepEqual(permits.review(clock.nowMs, { trusted: true }), []);
   pass(5_000);
   assert.ok(keys.every((key) => admit(key) === "no-key"));
   assert.deepEqual([permits.size, permits.hasClaims], [0, false]);
@@ -309,4 +314,41 @@ Deno.test("a key whose start was returned doesn't wait for the later one that it
   assert.deepEqual(granted({ nextInMs: 0 }).opened, [KEY]);
   pass(5_000);
   assert.equal(admit(KEY), "claiming");
+});
+
+Deno.test("any number of keys have permits; only a slow limiter makes the queue wait (limiter.PB3)", () => {
+  const { permits, admit, granted, clock } = setup({ perKey: { concurrency: 1, rate: null } }, {
+    gatesMax: 4,
+  });
+  for (let at = 0; at < 20; at++) {
+    assert.equal(admit(`${KEY}${at}`), "claiming");
+    granted({ held: 1 });
+    assert.equal(admit(`${KEY}${at}`), "held");
+  }
+  for (let at = 20; at < 999; at++) admit(`${KEY}${at}`);
+  const claims = permits.claims(clock.nowMs);
+  clock.nowMs += CLAIM_WAIT_MS;
+  assert.deepEqual([admit(KEY), permits.size], ["no-queue", 999]);
+  for (const { limiter } of claims) permits.answered(limiter, [], clock.nowMs);
+  assert.ok(permits.review(clock.nowMs, { trusted: true }).includes(LINE));
+  assert.equal(admit(KEY), "claiming");
+});
+
+Deno.test("only the only node keeps the permit of a key that comes again and again (limiter.PB7)", () => {
+  for (const isOnly of [true, false]) {
+    const { admit, end, granted, pass } = setup({ perKey: { concurrency: 1, rate: null } }, {
+      isOnlyNode: () => isOnly,
+    });
+    const answers = Array.from({ length: 4 }, () => {
+      const answer = admit(KEY);
+      granted({ held: 1 });
+      if (answer !== "held") admit(KEY);
+      end(KEY);
+      pass(100);
+      granted({});
+      pass(100);
+      return answer;
+    });
+    assert.equal(answers.filter((answer) => answer === "claiming").length, isOnly ? 2 : 4);
+  }
 });

@@ -9,7 +9,7 @@ import type * as Client from "../../../gateway/client.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import type * as Worker from "../../../sdk/typescript/worker.ts";
 import { serveRequests } from "../../harness/process.ts";
-import { CONCURRENCY, installed } from "./side.ts";
+import { installed } from "./side.ts";
 
 export interface Backlog {
   readonly jobs: number;
@@ -19,6 +19,7 @@ export interface Backlog {
   readonly perKey?: { readonly concurrency: number } | { readonly ordered: true };
 }
 
+const SLOTS = 50;
 const LIST_JOBS = 1_000;
 /** Some of them are in the shards of any node. */
 const URGENT_JOBS = 20;
@@ -71,7 +72,7 @@ const REQUESTS = {
       { length },
       (_, at) => ({ name: `task${at}`, run: () => void begun++ }),
     );
-    const workers = urls.map((url) => createWorker({ url, concurrency: CONCURRENCY, handlers }));
+    const workers = urls.map((url) => createWorker({ url, concurrency: SLOTS, handlers }));
     await Promise.all(workers.map((worker) => worker.start()));
     const [counts, startMs] = [[0], performance.now()];
     while (begun < jobs && counts.length <= secondsMax) {

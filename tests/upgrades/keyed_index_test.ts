@@ -1,0 +1,83 @@
+/**
+ * Redis has an index of the lanes with keys that 0.6.0 doesn't keep. Here both versions' drivers write to one store.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { pathToFileURL } from "node:url";
+import { actorId, type ShardId } from "../../runtime/ids.ts";
+import type { Claimant, Store, Write } from "../../runtime/store/port.ts";
+import { RedisStore } from "../../runtime/store/redis/driver.ts";
+import { insert, lanesOf, move, SHARDS } from "../../runtime/store/testing/fixtures.ts";
+import { Random } from "../../sim/world/random.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
+import { RedisProcess } from "../support/redis_process.ts";
+
+const LANES = Array.from({ length: 12 }, (_, at) => `job/q${at % 2}/key-${at}`);
+const ALL_SHARDS = Array.from({ length: SHARDS }, (_, at) => at as ShardId);
+
+for (const groups of [1, 2]) {
+  Deno.test(`keys are read rightly through upgrades and rollbacks, in ${groups} storage groups (redis.K1)`, async () => {
+    await using redis = await RedisProcess.start();
+    const released = await import(
+      pathToFileURL(`${await folderOfRelease("0.6.0")}runtime/store/redis/driver.ts`).href
+    );
+    const options = { url: redis.url, shards: SHARDS, groups, warn: () => {} };
+    const [old, now]: [Store, Store] = [
+      await released.RedisStore.open(options),
+      await RedisStore.open(options),
+    ];
+    const claimantOf = (store: Store) =>
+      ({ node: store === old ? "old" : "now", boot: "b" }) as Claimant;
+    const random = new Random(groups);
+    const owners = new Map<ShardId, { store: Store; epoch: number }>();
+    const handOver = async (shard: ShardId, store: Store) => {
+      const before = owners.get(shard)?.store;
+      await before?.release(claimantOf(before), [shard]);
+      const [outcome] = await store.acquire(claimantOf(store), [shard]);
+      assert.ok(outcome?.kind === "acquired");
+      owners.set(shard, { store, epoch: outcome.epoch });
+    };
+    const place = () => ({
+      lane: random.pick([...LANES, "job/plain"]),
+      rank: random.pick([0, 0, 9]),
+      wakeAtMs: random.pick([null, 1, 2, 3, 99]),
+    });
+    let made = 0;
+    const insertSome = (store: Store, length: number) =>
+      store.apply(Array.from({ length }, () => insert(`j${made++}`, place())));
+    try {
+      for (const shard of ALL_SHARDS) await handOver(shard, old);
+      for (let times = 0; times < 8; times++) await insertSome(old, 500);
+      for (let step = 0; step < 40; step++) {
+        await handOver(random.pick(ALL_SHARDS), random.pick([old, now, now]));
+        await insertSome(random.pick([old, now]), random.pick([1, 20, 300]));
+        const ids = new Set(
+          Array.from({ length: 30 }, () => actorId(`j${random.int(0, made - 1)}`)),
+        );
+        for (const { id, shard, version } of (await now.load([...ids])).map((one) => one!)) {
+          const { store, epoch } = owners.get(shard)!;
+          assert.deepEqual(await store.apply([{ ...move(id, version, place()), epoch } as Write]), [
+            { kind: "applied" },
+          ]);
+        }
+        if (random.chance(0.3)) continue;
+        const due = {
+          untilMs: 9,
+          shards: ALL_SHARDS.filter((shard) => owners.get(shard)!.store === now),
+        };
+        const lanes = LANES.map((lane) => ({ lane, limit: made }));
+        const sorted = (all: readonly (readonly object[])[]) =>
+          all.flat().map((one) => JSON.stringify(one)).sort();
+        const expected = await Promise.all(lanes.map((one) => old.dueInLane({ ...one, ...due })));
+        assert.deepEqual(
+          sorted(await now.dueInLanes({ lanes, ...due })),
+          sorted(expected),
+          `step ${step}`,
+        );
+      }
+      assert.deepEqual(await lanesOf(now), ["job/plain", ...LANES].sort());
+    } finally {
+      await Promise.all([old.close(), now.close()]);
+    }
+  });
+}
