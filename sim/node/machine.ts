@@ -10,6 +10,7 @@
 import { actorId, type InstanceId, type NodeName } from "../../runtime/ids.ts";
 import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
+import { CLOCK_SKEW_MS_MAX } from "../../runtime/limits.ts";
 import { faultyStore } from "../../runtime/store/faulty_store.ts";
 import type { Observe, SimEvent } from "../record/events.ts";
 import type { Mutation } from "../mutations/mutation.ts";
@@ -73,7 +74,8 @@ export class Machine {
   get nodeWall(): Pick<WallClock, "nowMs" | "latestSince"> {
     const keptMs = () => {
       const clock = this.process?.checkedClock;
-      return clock?.hasWitness && clock.isFar ? clock.wallMs() : 0;
+      const ownMs = clock?.hasWitness ? clock.wallMs() : 0;
+      return clock?.isFar || ownMs - this.wall.nowMs() > CLOCK_SKEW_MS_MAX ? ownMs : 0;
     };
     return {
       nowMs: () => Math.max(this.wall.nowMs(), keptMs()),
