@@ -334,7 +334,7 @@ export interface Store {
    */
   lanes(query: LanesQuery): Promise<LanesPage>;
   /**
-   * Lanes of a group that have due actors, and perhaps others of it, at a cost that no other group adds to. The pages
+   * Lanes of a group that have due actors, perhaps only in other shards, at a cost that no other group adds to. The pages
    * follow the order of the keys, at least of printable ASCII; `next` is the last lane passed. A page may be empty.
    */
   keyedLanes(query: KeyedLanesQuery): Promise<LanesPage>;

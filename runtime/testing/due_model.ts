@@ -74,7 +74,9 @@ export class DueModel {
         return { kind: "recent-read", entries: due.slice(0, this.readMax) };
       }
       case "read-group": {
-        const due = new Set(this.due(nowMs + ARM_AHEAD_MS).map(({ lane }) => lane));
+        const due = new Set(
+          this.due((read.dueAtMs ?? nowMs) + ARM_AHEAD_MS).map(({ lane }) => lane),
+        );
         const rest = [...due].filter((lane) =>
           lane.startsWith(`${read.group}/`) && lane > (read.after ?? "")
         );

@@ -49,8 +49,10 @@ export class HeldKeys {
       open,
       close,
       hasRoom: ({ lanes }) => this.#lanes < bounds.lanesMax || lanes < this.#share,
-      mayPark: ({ name }) => {
-        if (this.#parked++ < bounds.parkedMax) return true;
+      mayPark: ({ name, parked }) => {
+        if (this.#parked++ < bounds.parkedMax || parked < bounds.parkedMax / this.#all.size) {
+          return true;
+        }
         tooManyBlocked?.(name);
         return false;
       },
@@ -65,8 +67,8 @@ export class HeldKeys {
   }
 
   /** These are as in {@link QueueKeys}. */
-  admits(lane: string): boolean {
-    return this.#change(lane).admits(lane);
+  admits(lane: string, rank: number): boolean {
+    return this.#change(lane).admits(lane, rank);
   }
 
   added(lane: string): QueueKeys {
@@ -139,10 +141,10 @@ export class HeldKeys {
   }
 
   /** Lets keys in where there is room. */
-  fill(): void {
+  fill(nowMs: number): void {
     if (this.#toFill.size === 0) return;
     for (const queue of this.#toFill) {
-      queue.fill();
+      queue.fill(nowMs);
       if (queue.round.isUnderWay) this.#toList.add(queue);
     }
     this.#toFill.clear();

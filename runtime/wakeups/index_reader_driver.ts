@@ -48,12 +48,9 @@ export class IndexReader {
       case "read-lanes":
         return { kind: "lanes-read", after: read.after, ...await this.#lanes(read.after, due) };
       case "read-group": {
-        const { group, after, most: limit } = read;
-        return {
-          kind: "group-read",
-          read,
-          ...await store.keyedLanes({ group, after, limit, ...due }),
-        };
+        const { group, after, most: limit, dueAtMs = clock.wallMs() } = read;
+        const query = { ...due, group, after, limit, untilMs: dueAtMs + ARM_AHEAD_MS };
+        return { kind: "group-read", read, ...await store.keyedLanes(query) };
       }
       case "read-lane": {
         const query = queryOf(read, this.#awakeIn(read.lane));

@@ -5,7 +5,10 @@
  * ahead, and the lists are merged, so that a key comes with all of its lanes.
  *
  * Invariants: wakeups.KR1. A group of which a lane was left to the store is listed from its beginning in a later round.
- * wakeups.KR2. A key comes once in a round. A lane that is left to the store before its key has come, comes with it.
+ * wakeups.KR2. A key comes once in a round, and only if it had something due when that began. Otherwise new keys with
+ * ascending names would keep the round from ending.
+ * wakeups.KR3. A lane that gets an entry above rank 0 during the round comes with its key. If there are too many to
+ * remember, its group's lane comes with every key.
  * @module
  */
 import { laneWithoutKey } from "../snapshot.ts";
@@ -17,10 +20,12 @@ export interface GroupRead {
   readonly group: string;
   readonly after: string | null;
   readonly most: number;
+  /** Only lanes that were due at this time, ms; absent: now. */
+  readonly dueAtMs?: number;
 }
 
-/** Pages that a group's list may grow to. */
-const PAGES_MAX = 4;
+/** Pages of keys that a group remembers (wakeups.KR3). */
+const LATE_PAGES_MAX = 16;
 
 /** What is known of one group in this round. */
 class GroupList {
@@ -29,17 +34,13 @@ class GroupList {
   /** The key up to which they are known; null: none is; undefined: all are. */
   listedTo: string | null | undefined;
   reading: GroupRead | undefined;
+  /** (wakeups.KR3) */
+  late: Set<string> | "any" = new Set();
   /** (wakeups.KR1) */
   needsRound = true;
 
   knows(key: string): boolean {
     return this.listedTo === undefined || this.listedTo !== null && key <= this.listedTo;
-  }
-
-  add(key: string): void {
-    const { keys } = this;
-    const before = keys.findLastIndex((other) => other <= key);
-    if (keys[before] !== key) keys.splice(before + 1, 0, key);
   }
 }
 
@@ -47,6 +48,7 @@ export class KeyRound {
   readonly #lists = new Map<string, GroupList>();
   /** The last key that has come; null: none yet; undefined: no round is under way. */
   #position: string | null | undefined;
+  #beganMs = 0;
   #passed = { keys: 0, lanes: 0 };
 
   /** `pageMax`: the lanes of one read, for so many groups. */
@@ -68,9 +70,9 @@ export class KeyRound {
 
   /** Any lane of this group may be missing in memory. */
   addGroup(group: string): void {
-    const list = this.#lists.get(group);
-    if (list === undefined) this.#lists.set(group, new GroupList());
-    else list.needsRound = true;
+    const isNew = !this.#lists.has(group);
+    const list = this.#needRound(group);
+    if (isNew) list.listedTo = this.#position;
   }
 
   /** Nothing of this group is wanted any more. */
@@ -78,25 +80,25 @@ export class KeyRound {
     this.#lists.delete(group);
   }
 
-  /** This lane was left to the store (wakeups.KR1, wakeups.KR2). */
-  addLane(lane: string): void {
+  /** This lane was left to the store, with an entry of this rank (wakeups.KR1, wakeups.KR3). */
+  addLane(lane: string, rank: number): void {
     const group = laneWithoutKey(lane);
-    this.addGroup(group);
-    const [list, key] = [this.#lists.get(group)!, lane.slice(group.length + 1)];
-    if (this.#position === undefined || this.#position !== null && key <= this.#position) return;
-    if (list.reading !== undefined || list.knows(key)) list.add(key);
-    const most = PAGES_MAX * this.pageMax(this.#lists.size);
-    if (list.keys.length <= most) return;
-    list.keys.length = most / 2;
-    if (list.knows(list.keys.at(-1)!)) list.listedTo = list.keys.at(-1);
-    // Its answer would claim that the keys which are dropped here are known.
-    if (list.listedTo === list.keys.at(-1)) list.reading = undefined;
+    const [list, key] = [this.#needRound(group), lane.slice(group.length + 1)];
+    if (rank === 0 || list.late === "any" || !this.isUnderWay || key <= (this.#position ?? "")) {
+      return;
+    }
+    if (list.late.add(key).size > LATE_PAGES_MAX * this.pageMax(this.#lists.size)) {
+      list.late = "any";
+    }
   }
 
-  begin(): void {
+  begin(nowMs: number): void {
     this.#position = null;
+    this.#beganMs = nowMs;
     this.#passed = { keys: 0, lanes: 0 };
-    for (const list of this.#lists.values()) [list.listedTo, list.needsRound] = [null, false];
+    for (const list of this.#lists.values()) {
+      [list.listedTo, list.late, list.needsRound] = [null, new Set(), false];
+    }
   }
 
   /** The key that comes next. Undefined: a read must tell, or the round is over. */
@@ -116,8 +118,9 @@ export class KeyRound {
   /** The lanes of the key that `peek` returned. */
   pop(key: string): string[] {
     const lanes: string[] = [];
-    for (const [group, { keys }] of this.#lists) {
-      if (keys[0] === key) lanes.push(`${group}/${keys.shift()}`);
+    for (const [group, { keys, late }] of this.#lists) {
+      const isListed = keys[0] === key && keys.shift() !== undefined;
+      if (late === "any" || late.delete(key) || isListed) lanes.push(`${group}/${key}`);
     }
     this.#position = key;
     this.#passed.keys++;
@@ -135,7 +138,7 @@ export class KeyRound {
       if (listedTo === undefined || list.reading !== undefined) continue;
       if (keys.length >= most && list.knows(keys[0]!)) continue;
       const after = listedTo === null ? null : `${group}/${listedTo}`;
-      reads.push(list.reading = { kind: "read-group", group, after, most });
+      reads.push(list.reading = { kind: "read-group", group, after, most, dueAtMs: this.#beganMs });
     }
     return reads;
   }
@@ -149,6 +152,13 @@ export class KeyRound {
     const keyOf = (lane: string) => lane.slice(read.group.length + 1);
     list.keys = [...new Set([...list.keys, ...page.lanes.map(keyOf)])].sort();
     list.listedTo = page.next === null ? undefined : keyOf(page.next);
+  }
+
+  #needRound(group: string): GroupList {
+    const list = this.#lists.get(group) ?? new GroupList();
+    this.#lists.set(group, list);
+    list.needsRound = true;
+    return list;
   }
 
   #end(): void {

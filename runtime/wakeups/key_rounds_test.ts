@@ -28,11 +28,15 @@ function setup(bounds = BOUNDS) {
     isPaused: (lane) => paused.has(subLaneName(lane) ?? ""),
     tooManyBlocked: (queue) => void warned.push(queue),
   });
+  const clock = { nowMs: NOW_MS };
   const feed = (event: WindowEvent) => {
-    const open = [...window.step(event, NOW_MS), ...window.step({ kind: "tick" }, NOW_MS)];
+    const open = [
+      ...window.step(event, clock.nowMs),
+      ...window.step({ kind: "tick" }, clock.nowMs),
+    ];
     for (const read of open) {
       assert.ok(reads.push(read) < 100_000, "the window reads in circles");
-      open.push(...window.step(model.answer(read, NOW_MS), NOW_MS));
+      open.push(...window.step(model.answer(read, clock.nowMs), clock.nowMs));
     }
   };
   let made = 0;
@@ -49,7 +53,10 @@ function setup(bounds = BOUNDS) {
     const taken: DueEntry[] = [];
     while (taken.length < most) {
       const before = reads.length;
-      const [entry] = window.take(NOW_MS, (due) => due.take({ pools: ["all"], count: 1, reserve }));
+      const [entry] = window.take(
+        clock.nowMs,
+        (due) => due.take({ pools: ["all"], count: 1, reserve }),
+      );
       if (entry) {
         assert.ok(model.entries.delete(entry.id));
         taken.push(entry);
@@ -62,6 +69,7 @@ function setup(bounds = BOUNDS) {
   const free = (lane: string) => (blocked.delete(lane), feed({ kind: "freed", lane }));
   const rescan = () => (window.markStale(), feed({ kind: "tick" }));
   return {
+    clock,
     model,
     window,
     blocked,
@@ -90,7 +98,7 @@ Deno.test("every key has the same turns in a round, for its best entries of all 
   assert.equal(new Set(taken.slice(0, 100).map(({ lane }) => baseLane(lane))).size, 50);
 });
 
-Deno.test("a lane that is announced before its key's turn comes with it (wakeups.KR2)", () => {
+Deno.test("a lane that is announced before its key's turn comes with it (wakeups.KR3)", () => {
   const { store, announce, take } = setup();
   for (let key = 10; key < 99; key++) store(`job/a%40low/${key}`);
   take(1);
@@ -198,4 +206,43 @@ Deno.test("whatever is announced, blocked, paused or regrouped, every entry that
     }),
     { numRuns: 300 },
   );
+});
+
+Deno.test("a stream of new keys with ascending names starves no other key (wakeups.KR2)", () => {
+  const { model, clock, feed, store, take } = setup();
+  const order = (at: number) => {
+    const entry = dueEntry(`order-${at}`, clock.nowMs += 100, {
+      lane: `job/a/order-${1_000 + at}`,
+    });
+    model.put(entry);
+    feed({ kind: "scheduled", entry });
+  };
+  for (let at = 0; at < 6; at++) ["job/a/acme", "job/a/zebra"].forEach((lane) => store(lane));
+  for (let at = 0; at < 400; at++) {
+    order(at);
+    if (at > 60) assert.equal(take(1).length, 1);
+  }
+  assert.deepEqual(model.due(clock.nowMs).filter(({ id }) => !id.startsWith("order")), []);
+});
+
+Deno.test("a handler that is resumed joins the round under way", () => {
+  const { store, take, paused, feed } = setup();
+  paused.add("high");
+  for (let key = 10; key < 99; key++) store(`job/a%40low/${key}`);
+  store("job/a%40high/90", 9);
+  take(5);
+  paused.clear();
+  feed({ kind: "limits-changed" });
+  assert.deepEqual(take().filter(({ lane }) => lane.endsWith("/90")).map(({ rank }) => rank), [
+    9,
+    0,
+  ]);
+});
+
+Deno.test("one rescan finds any number of keys whose announcements were lost (wakeups.KA2)", () => {
+  const { store, take, rescan } = setup();
+  take();
+  for (let key = 0; key < 100; key++) store(`job/a/${key}`);
+  rescan();
+  assert.equal(take().length, 100);
 });

@@ -29,6 +29,8 @@ export class LanePager {
   /** The page that follows; null: the first. */
   #after: string | null = null;
   #reading = false;
+  /** A round was requested since the read under way began, so its answer may be for fewer shards. */
+  #isOutdated = false;
   /** Lanes with a backlog, in the order of their turns (wakeups.LR3). */
   #backlogs: readonly string[] = [];
 
@@ -41,6 +43,7 @@ export class LanePager {
   wantAll(): void {
     this.#plain = true;
     this.#round = "wanted";
+    this.#isOutdated = true;
   }
 
   /** Requests the lanes without keys, and perhaps one page of the others. */
@@ -88,7 +91,7 @@ export class LanePager {
     this.#reading = false;
     if (after === null) {
       this.#start = next;
-      if (next === null) this.#round = "none";
+      if (next === null && !this.#isOutdated) this.#round = "none";
       return;
     }
     this.#after = next;
@@ -104,6 +107,7 @@ export class LanePager {
 
   #read(after: string | null): LanesRead {
     this.#reading = true;
+    this.#isOutdated = false;
     return { kind: "read-lanes", after };
   }
 }

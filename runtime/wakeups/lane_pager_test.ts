@@ -59,3 +59,11 @@ Deno.test("a page that could not be read is read again", () => {
   rounds.failed(page);
   assert.deepEqual(rounds.next(), page);
 });
+
+Deno.test("an answer without keys doesn't end a round that was requested after its read (wakeups.LR2)", () => {
+  const rounds = new LanePager();
+  rounds.next();
+  rounds.wantAll();
+  rounds.read({ after: null, next: null });
+  assert.deepEqual(readAll(rounds, 2), [null, "1", "2"]);
+});

@@ -31,7 +31,7 @@ import {
 } from "../limits.ts";
 import { invariant, unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, isLargeLane, kindOfLane } from "../snapshot.ts";
+import { type DueEntry, isLargeLane, kindOfLane, laneWithoutKey } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
 import type { DueActors } from "./wake_admission.ts";
@@ -135,9 +135,8 @@ export class NearWindow {
       case "lanes-read":
         return [...this.#lanesRead(event), ...this.step({ kind: "tick" }, nowMs)];
       case "group-read":
-        if (!this.#audit.ended(event.read, event.next)) {
-          this.#queues.keys.answered(event.read, event);
-        } else this.#queues.lanesFound(event.lanes, ROUTINE);
+        if (this.#audit.ended(event.read, event.next)) this.#audited(event.lanes);
+        else this.#queues.keys.answered(event.read, event);
         break;
       case "keyed-read":
         this.#queues.keyedReadEnded();
@@ -423,12 +422,21 @@ export class NearWindow {
   #laneRead(event: LaneAnswer, nowMs: number): void {
     for (const entry of this.#news(event.lane, event.entries)) {
       if (this.#held.has(entry.id)) continue;
+      if (this.#audit.wasMissed(entry, nowMs)) {
+        this.#queues.keys.recheck(laneWithoutKey(entry.lane));
+      }
       this.#queues.offer(this.#putFound(entry, nowMs), { scanned: true });
     }
     const { lane, entries, whole, passedOver } = event;
     const end = entries.at(-1);
     const last = end && { ...end, arrival: ++this.#arrivals };
     this.#queues.scanDone(lane, { last, whole, passedOver });
+  }
+
+  #audited(lanes: readonly string[]): void {
+    const unknown = lanes.filter((lane) => !this.#queues.holds(lane));
+    this.#queues.lanesFound(lanes, ROUTINE);
+    this.#audit.suspect(unknown.filter((lane) => this.#queues.holds(lane)));
   }
 
   /** Returns the reads of an audit. */
@@ -487,7 +495,7 @@ export class NearWindow {
 
   #reads(nowMs: number): WindowRead[] {
     const reads: WindowRead[] = [];
-    const lanes = this.#queues.reads();
+    const lanes = this.#queues.reads(nowMs);
     // Lanes are listed no faster than they can be read.
     const page = this.#queues.keepsUp &&
       this.#rounds.next();

@@ -33,8 +33,8 @@ export interface KnownKey {
 export interface KeysHost {
   /** Holds and reads a lane, unless it is paused. One that is held is read again only for a `recheck`. */
   open(lane: string, how: { readonly recheck: boolean }): void;
-  /** Leaves a held lane to the store. */
-  close(lane: string): void;
+  /** Leaves a held lane to the store, and returns the highest rank that it may have. */
+  close(lane: string): number;
   hasRoom(queue: QueueKeys): boolean;
   mayPark(queue: QueueKeys): boolean;
   /** The lanes of one read, for so many groups. */
@@ -80,12 +80,12 @@ export class QueueKeys {
   }
 
   /** Tells whether a lane that has something due can be held now. If not, it comes later (wakeups.QK1). */
-  admits(lane: string): boolean {
+  admits(lane: string, rank: number): boolean {
     const name = baseLane(lane);
     if (this.#held.has(name)) return true;
     if (this.#addToParked(name, [lane])) return false;
     if (this.#isCrowded || !this.#makeRoom()) {
-      this.round.addLane(lane);
+      this.round.addLane(lane, rank);
       return false;
     }
     const own = laneWithoutKey(lane);
@@ -164,7 +164,7 @@ export class QueueKeys {
   }
 
   /** Lets keys in while there is room (wakeups.QK4). */
-  fill(): void {
+  fill(nowMs: number): void {
     this.#isCrowded = !this.#fillWithReturning() || !this.#fillFromRound();
     if (this.round.isUnderWay || this.round.groups.size === 0) return;
     const isShort = this.#held.size - this.#blocked.size < this.host.pageMax(1);
@@ -172,7 +172,7 @@ export class QueueKeys {
     if (!isTime && !this.#recheck.next) return;
     this.#recheck = { now: this.#recheck.next, next: false };
     this.#takesOwed = 0;
-    this.round.begin();
+    this.round.begin(nowMs);
   }
 
   /** False: one has found no room. */
@@ -193,11 +193,7 @@ export class QueueKeys {
       const name = `${this.name}/${next}`;
       const isKnown = this.#held.has(name) || this.#parked.has(name);
       if (isKnown) this.#takesOwed++;
-      else if (!this.host.hasRoom(this)) {
-        // That may add a key to the round which comes before this one.
-        if (this.#makeRoom()) continue;
-        return false;
-      }
+      else if (!this.#makeRoom()) return false;
       const lanes = round.pop(next);
       if (this.#addToParked(name, lanes)) continue;
       for (const lane of lanes) this.host.open(lane, { recheck: this.#recheck.now });
@@ -216,7 +212,7 @@ export class QueueKeys {
   #makeRoom(): boolean {
     if (this.host.hasRoom(this)) return true;
     for (const key of this.#blocked) {
-      if (this.host.mayPark(this)) this.#parked.set(key.name, { ...key, lanes: this.#close(key) });
+      if (this.host.mayPark(this)) this.#park(key);
       else {
         this.#evict(key);
         this.#rescansOwed = REST_RESCANS;
@@ -226,14 +222,13 @@ export class QueueKeys {
     return false;
   }
 
-  #evict(key: KnownKey): void {
-    for (const lane of this.#close(key)) this.round.addLane(lane);
+  #evict({ lanes }: KnownKey): void {
+    for (const lane of [...lanes]) this.round.addLane(lane, this.host.close(lane));
   }
 
-  /** Returns the lanes that it had. */
-  #close(key: KnownKey): string[] {
+  #park(key: KnownKey): void {
     const lanes = [...key.lanes];
     for (const lane of lanes) this.host.close(lane);
-    return lanes;
+    this.#parked.set(key.name, { ...key, lanes });
   }
 }

@@ -132,13 +132,22 @@ export class ReadyQueues<Entry extends DueEntry> {
       ...options,
       isPaused: (name) => this.#staysInStore(name),
       open: (name, how) => this.#open(name, how),
-      close: (name) => this.#letGo(this.#lanes.get(name)!),
+      close: (name) => {
+        const lane = this.#lanes.get(name)!;
+        const rank = (lane.peek() ?? lane.unread)?.rank ?? 0;
+        this.#letGo(lane);
+        return rank;
+      },
     });
   }
 
   /** True when more lanes can be listed: all listed ones without keys are being read. */
   get keepsUp(): boolean {
     return this.#wanting.plain.size === 0;
+  }
+
+  holds(name: string): boolean {
+    return this.#lanes.has(name);
   }
 
   /** True when a lane has an entry that waits for its turn. */
@@ -165,7 +174,7 @@ export class ReadyQueues<Entry extends DueEntry> {
 
   /** Keeps an entry, or leaves it to the store; `scanned`: it is part of a read of its lane. */
   offer(entry: Entry, options: { scanned: boolean }): void {
-    const lane = options.scanned ? this.#beingRead(entry.lane) : this.#lane(entry.lane);
+    const lane = options.scanned ? this.#beingRead(entry.lane) : this.#lane(entry.lane, entry.rank);
     if (lane === undefined) return this.#options.left(entry);
     for (const left of lane.offer(entry, options)) this.#options.left(left);
     this.#touch(lane);
@@ -262,9 +271,9 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   /** The reads that must begin now (wakeups.L4). Each lane is to be answered by `scanDone` or `scanFailed`. */
-  reads(): WindowRead[] {
+  reads(nowMs: number): WindowRead[] {
     this.#lookAtChanged();
-    this.keys.fill();
+    this.keys.fill(nowMs);
     this.#lookAtChanged();
     const { plain, keyed } = this.#wanting;
     const { pageMax } = this.#options.bounds;
@@ -373,11 +382,11 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   /** The lane of this name; undefined when it is paused, or its key has to wait for room. */
-  #lane(name: string): QueueLane<Entry> | undefined {
+  #lane(name: string, rank = 0): QueueLane<Entry> | undefined {
     const known = this.#lanes.get(name);
     if (known || this.#staysInStore(name)) return known;
     if (!hasKey(name)) return this.#add(name);
-    if (!this.keys.admits(name)) return undefined;
+    if (!this.keys.admits(name, rank)) return undefined;
     const lane = this.#add(name);
     if (this.keys.isInRound(laneWithoutKey(name))) lane.markUnread();
     return lane;

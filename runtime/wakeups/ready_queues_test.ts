@@ -97,7 +97,7 @@ Deno.test("paused lanes are neither held nor read, and leave the others their sh
   for (const name of names) announce(name);
   assert.deepEqual([left.length, take(9)], [21, []]);
   lines.lanesFound([...names, "job/a/free"]);
-  assert.deepEqual(partsOf(lines.reads()), [{ lane: "job/a/free", most: BOUNDS.laneReadyMax }]);
+  assert.deepEqual(partsOf(lines.reads(0)), [{ lane: "job/a/free", most: BOUNDS.laneReadyMax }]);
   paused.clear();
   assert.deepEqual([lines.reviewPauses(), lines.reviewPauses()], [true, false]);
 });
@@ -116,15 +116,18 @@ Deno.test("reads() begins no more reads than are answered (wakeups.L4)", () => {
   const { lines } = setup({ ...BOUNDS, lanesMax: 99 });
   const names = Array.from({ length: LANE_READS_MAX + 3 }, (_, at) => `job/${at}`);
   lines.lanesFound(names);
-  const first = partsOf(lines.reads()).map(({ lane }) => lane);
+  const first = partsOf(lines.reads(0)).map(({ lane }) => lane);
   assert.deepEqual(first, names.slice(0, LANE_READS_MAX));
-  assert.deepEqual(lines.reads(), []);
+  assert.deepEqual(lines.reads(0), []);
   assert.ok(!lines.keepsUp);
   lines.scanDone(first[0]!, { last: undefined, whole: true });
   lines.scanFailed(first[1]!);
-  assert.deepEqual(partsOf(lines.reads()).map(({ lane }) => lane), names.slice(LANE_READS_MAX, -1));
+  assert.deepEqual(
+    partsOf(lines.reads(0)).map(({ lane }) => lane),
+    names.slice(LANE_READS_MAX, -1),
+  );
   for (const lane of first.slice(2)) lines.scanDone(lane, { last: undefined, whole: true });
-  assert.deepEqual(partsOf(lines.reads()).map(({ lane }) => lane), [names.at(-1), first[1]]);
+  assert.deepEqual(partsOf(lines.reads(0)).map(({ lane }) => lane), [names.at(-1), first[1]]);
   assert.ok(lines.keepsUp);
 });
 
@@ -138,7 +141,7 @@ Deno.test("reads() goes on from where a lane was cut, and begins a stale lane fr
   const { lines, announce, take } = setup();
   announce("job/a", 9);
   assert.equal(take(9).length, 4);
-  const readFrom = () => partsOf(lines.reads()).map(({ from }) => from?.wakeAtMs);
+  const readFrom = () => partsOf(lines.reads(0)).map(({ from }) => from?.wakeAtMs);
   assert.deepEqual(readFrom(), [4]);
   lines.scanDone("job/a", { last: dueEntry("last", 6, { lane: "job/a" }), whole: false });
   assert.deepEqual(readFrom(), [6]);
@@ -150,16 +153,16 @@ Deno.test("reads() goes on from where a lane was cut, and begins a stale lane fr
 Deno.test("one read is for many lanes with keys, and for each queue's first (wakeups.L4)", () => {
   const { lines } = setup({ ...BOUNDS, lanesMax: 99 });
   lines.lanesFound([...Array.from({ length: 50 }, (_, at) => `job/a/${at}`), "job/b/0"]);
-  const reads = lines.reads();
+  const reads = lines.reads(0);
   assert.deepEqual(partsOf(reads.slice(0, 1)).map(({ lane }) => lane), [
     "job/a/0",
     "job/a/1",
     "job/b/0",
     "job/a/2",
   ]);
-  assert.deepEqual([reads.length, lines.reads()], [KEYED_READS_MAX, []]);
+  assert.deepEqual([reads.length, lines.reads(0)], [KEYED_READS_MAX, []]);
   lines.keyedReadEnded();
-  assert.equal(partsOf(lines.reads()).length, BOUNDS.pageMax);
+  assert.equal(partsOf(lines.reads(0)).length, BOUNDS.pageMax);
 });
 
 Deno.test("the keys of a paused queue don't keep those of another out of memory (wakeups.L3)", () => {
@@ -174,7 +177,7 @@ Deno.test("a rescan reads a lane that is at its limit, whose best entry may not 
   announce("job/a");
   take(1, () => "no-queue");
   lines.lanesFound(["job/a"], { isRoutine: true });
-  assert.equal(lines.reads().length, 1);
+  assert.equal(lines.reads(0).length, 1);
 });
 
 Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => {
@@ -273,10 +276,10 @@ Deno.test("a lane waits while its sub-lane is being read, and goes on if that wa
   const { lines, announce, take } = setup();
   announce("job/a");
   lines.lanesFound(["job/a%40x"]);
-  assert.deepEqual(partsOf(lines.reads()).map(({ lane }) => lane), ["job/a%40x"]);
+  assert.deepEqual(partsOf(lines.reads(0)).map(({ lane }) => lane), ["job/a%40x"]);
   assert.deepEqual(take(9), []);
   lines.scanDone("job/a%40x", { last: undefined, whole: true });
-  lines.reads();
+  lines.reads(0);
   assert.deepEqual(take(9), ["job/a"]);
 });
 
@@ -284,7 +287,7 @@ Deno.test("a routine look at a sub-lane holds up no other (wakeups.L6)", () => {
   const { lines, announce, take } = setup();
   announce("job/a");
   lines.lanesFound(["job/a%40x"], { isRoutine: true });
-  assert.deepEqual([lines.reads().length, take(9)], [1, ["job/a"]]);
+  assert.deepEqual([lines.reads(0).length, take(9)], [1, ["job/a"]]);
 });
 
 Deno.test("many queues that take turns fast give runs, and each gets the same (wakeups.L7)", () => {
@@ -319,5 +322,5 @@ Deno.test("a lane is admitted in runs only while no other waits for its turn (wa
 Deno.test("the more queues have a backlog, the less of each is read (wakeups.L3)", () => {
   const { lines } = setup({ ...BOUNDS, laneReadyMax: 4_096, queueReadyMax: 32_768 });
   lines.lanesFound(Array.from({ length: 512 }, (_, queue) => `job/${queue}`));
-  assert.deepEqual(new Set(partsOf(lines.reads()).map(({ most }) => most)), new Set([256]));
+  assert.deepEqual(new Set(partsOf(lines.reads(0)).map(({ most }) => most)), new Set([256]));
 });

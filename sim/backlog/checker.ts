@@ -7,9 +7,11 @@
  * with the starts, the time and the bounds, and not with the jobs that wait. sim.B3. While a key waits, no other key of
  * its queue has more than a few starts on the same node. sim.B4. On a node, a key's higher priorities start first,
  * unless the node has taken shards over: it learns of their jobs in the key's next turn.
- * sim.B5. No key exceeds its limits.
+ * sim.B5. No key exceeds its limits. sim.B6. Without limits, a key waits for no more starts than the keys that were there
+ * have in a few rounds.
  * @module
  */
+import { RATE_START_KEPT_MS } from "../../runtime/limits.ts";
 import type { BacklogJob, BacklogPlan } from "./plan.ts";
 
 /** How long a slot may be free in vain, ms: a call of the store takes up to 11. Longer if another node has the permit. */
@@ -18,6 +20,8 @@ const PATIENCE_MS = { usual: 300, permit: 2_500 } as const;
 const TRANSIT_MS = 200;
 /** Starts of one key while another waits: its turns in the round under way, in the next, and in memory. */
 const LEAD_MAX = 12;
+/** The round under way, the next, and the keys in memory. */
+const ROUNDS_MAX = 3;
 /** Calls, and lanes and entries in their answers: for each start, each second of a node, and each lane of its bound. */
 const READS_MAX = {
   calls: { start: 4, second: 16, lane: 4 },
@@ -45,6 +49,8 @@ export class BacklogChecker {
   readonly #lastStartMs = new Map<string, number>();
   /** By node and key. */
   readonly #startsMs = new Map<string, number[]>();
+  /** By key: the number of starts by which it must have had one. */
+  readonly #dueBy = new Map<string, number>();
   #starts = 0;
   #reads = { calls: 0, rows: 0 };
   #countedSinceMs = 0;
@@ -58,6 +64,7 @@ export class BacklogChecker {
   setSteady(isSteady: boolean): void {
     this.#steadySinceMs = isSteady ? this.options.time.nowMs : Infinity;
     this.#startsMs.clear();
+    this.#dueBy.clear();
   }
 
   /** Forgets the reads so far. */
@@ -73,12 +80,14 @@ export class BacklogChecker {
 
   began(job: SeenJob): void {
     const { time: { nowMs }, fail } = this.options;
-    if (!this.#isAllowed(job, TRANSIT_MS)) fail("limits", `${job.key} is over its limit`); // (sim.B5)
+    if (!this.#isAllowed(job, RATE_START_KEPT_MS)) fail("limits", `${job.key} is over its limit`); // (sim.B5)
     this.#running.push(job);
     this.#lastStartMs.set(job.key, nowMs);
     this.#idleSinceMs = Infinity;
     this.#starts++;
-    if (this.waiting.delete(job) && nowMs >= this.#steadySinceMs) this.#checkOrder(job);
+    if (!this.waiting.delete(job) || nowMs < this.#steadySinceMs) return;
+    this.#checkOrder(job);
+    this.#checkWaits(job);
   }
 
   ended(job: SeenJob): void {
@@ -112,6 +121,20 @@ export class BacklogChecker {
     }
   }
 
+  /** (sim.B6) */
+  #checkWaits(started: SeenJob): void {
+    const { plan: { limits, nodes }, time: { nowMs }, fail } = this.options;
+    if (limits.length > 0 || nodes > 1) return;
+    this.#dueBy.delete(started.key);
+    const due = [...this.waiting].filter(({ sinceMs }) => sinceMs <= nowMs);
+    for (const { key } of due) {
+      if (!this.#dueBy.has(key)) {
+        this.#dueBy.set(key, this.#starts + ROUNDS_MAX * due.length + LEAD_MAX);
+      }
+      if (this.#starts > this.#dueBy.get(key)!) fail("shares", `later keys keep ${key} waiting`);
+    }
+  }
+
   /** (sim.B3, sim.B4) */
   #checkOrder(job: SeenJob): void {
     const { plan: { nodes, crash }, time, ownerOf, fail } = this.options;
@@ -135,7 +158,7 @@ export class BacklogChecker {
     }
   }
 
-  /** `slackMs`: so much earlier than its rate says. */
+  /** `slackMs`: so much earlier than its rate says, because the start before may have been used late. */
   #isAllowed({ key }: SeenJob, slackMs = 0): boolean {
     const { plan: { limits }, time: { nowMs } } = this.options;
     const { concurrency, rate } = limits[0]?.perKey ?? {};

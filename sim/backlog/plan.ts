@@ -60,6 +60,14 @@ const SHAPES = {
       ...jobs(60, () => ({ atMs: random.int(0, 2_000) })),
     ],
   }),
+  /** Keys with ascending names keep coming, between those of two tenants. */
+  "order numbers": ({ jobs }) => ({
+    slots: 2,
+    jobs: [
+      ...jobs(12, (at) => ({ key: at % 2 === 0 ? "acme" : "zebra" })),
+      ...jobs(400, (at) => ({ key: `order-${1_000 + at}`, atMs: 25 * at - 2_000 })),
+    ],
+  }),
   "one moment": ({ jobs }) => ({ jobs: jobs(300, () => ({ dueMs: 1_500 })) }),
   /** Most keys belong to jobs that can't start. */
   "idle backlog": ({ random, jobs }) => {

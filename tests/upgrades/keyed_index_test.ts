@@ -7,12 +7,13 @@ import { pathToFileURL } from "node:url";
 import { actorId, type ShardId } from "../../runtime/ids.ts";
 import type { Claimant, Store, Write } from "../../runtime/store/port.ts";
 import { RedisStore } from "../../runtime/store/redis/driver.ts";
+import { groupPrefixes } from "../../runtime/store/redis/group_mapping.ts";
 import { insert, lanesOf, move, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { Random } from "../../sim/world/random.ts";
 import { folderOfRelease } from "../support/previous_release.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 
-const LANES = Array.from({ length: 12 }, (_, at) => `job/q${at % 2}/key-${at}`);
+const LANES = Array.from({ length: 60 }, (_, at) => `job/q${at % 2}/key-${at}`);
 const ALL_SHARDS = Array.from({ length: SHARDS }, (_, at) => at as ShardId);
 
 for (const groups of [1, 2]) {
@@ -75,7 +76,21 @@ for (const groups of [1, 2]) {
           `step ${step}`,
         );
       }
+      for (const shard of ALL_SHARDS) await handOver(shard, now);
       assert.deepEqual(await lanesOf(now), ["job/plain", ...LANES].sort());
+      for (let times = 0; times < 50; times++) await now.sweep({ nowMs: 0, limit: 1 });
+      const stored = await Promise.all(
+        LANES.map((lane) => old.dueInLane({ lane, untilMs: 99, limit: made })),
+      );
+      let members = 0;
+      for (const prefix of groupPrefixes(groups)) {
+        members += Number((await redis.send(`ZCARD ${prefix}o`)).slice(1));
+      }
+      assert.equal(
+        members,
+        stored.flat().length,
+        "nothing is left of what the old version has moved",
+      );
     } finally {
       await Promise.all([old.close(), now.close()]);
     }

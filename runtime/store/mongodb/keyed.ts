@@ -15,24 +15,27 @@ import { LANE_ENTRIES_MAX, LISTING_QUERIES_MAX, SHORT_LANE_MAX } from "./limits.
 export async function laneGroups(reader: Reader, after: string, limit: number): Promise<LanesPage> {
   const groups = new Set<string>();
   for (let left = LISTING_QUERIES_MAX; left > 0 && groups.size < limit; left--) {
-    const found = await firstIn(reader, { $gte: after && `${after}0` }, LANE_ENTRIES_MAX);
+    const found = await firstIn(reader, { l: { $gte: after && `${after}0` } }, LANE_ENTRIES_MAX);
     for (const { l } of found) groups.add(after = laneWithoutKey(l));
     if (found.length < LANE_ENTRIES_MAX) return { lanes: [...groups], next: null };
   }
   return { lanes: [...groups], next: after };
 }
 
-/** See `Store.keyedLanes`. It skips the rest of the last lane of each query, which may be due. */
+/** See `Store.keyedLanes`. It skips the rest of the last lane of each query. */
 export async function keyedLanes(reader: Reader, query: KeyedLanesQuery): Promise<LanesPage> {
   const { group, limit, untilMs, shards } = query;
   const [lanes, mine] = [new Set<string>(), shards && new Set(shards)];
   let [after, most] = [query.after, limit + 1];
   for (let left = LISTING_QUERIES_MAX; left > 0 && lanes.size < limit; left--) {
     const from = after === null ? { $gte: `${group}/` } : { $gt: after };
-    const found = await firstIn(reader, { ...from, $lt: `${group}0` }, most);
+    const found = await firstIn(reader, { l: { ...from, $lt: `${group}0` } }, most);
     for (const { l, w, s } of found) if (w! <= untilMs && mine?.has(s) !== false) lanes.add(l);
     if (found.length < most) return { lanes: [...lanes], next: null };
-    lanes.add(after = found.at(-1)!.l);
+    after = found.at(-1)!.l;
+    if (
+      !lanes.has(after) && (await firstIn(reader, { l: after, w: { $lte: untilMs } }, 1)).length > 0
+    ) lanes.add(after);
     most = found[0]!.l === after ? Math.min(most, LANE_ENTRIES_MAX) : limit + 1;
   }
   return { lanes: [...lanes], next: after };
@@ -68,8 +71,8 @@ export async function dueInShortLanes(
 }
 
 /** It reads only the index. */
-function firstIn({ collections, options }: Reader, lanes: Document, limit: number) {
-  return collections.actors.find({ y: true, l: lanes, w: { $lte: Infinity } }, {
+function firstIn({ collections, options }: Reader, filter: Document, limit: number) {
+  return collections.actors.find({ y: true, w: { $lte: Infinity }, ...filter }, {
     ...options,
     hint: "lanes",
     sort: { l: 1 },

@@ -120,7 +120,11 @@ export class RedisStore implements Store {
     this.#groups = groupPrefixes(groups).map((prefix) => new StorageGroup(calls, prefix, shards));
     this.#laneReader = new LaneReader(this.#groups);
     this.#spread = new GroupMapping(shards, groups);
-    this.#keyedReader = new KeyedReader(this.#groups, this.#spread);
+    this.#keyedReader = new KeyedReader(
+      this.#groups,
+      this.#spread,
+      (query) => this.dueInLane(query),
+    );
     this.#shards = Array.from({ length: shards }, (_, shard) => shard as ShardId);
     this.commitWritesMax = REDIS_COMMIT_WRITES_MAX * groups;
   }
@@ -247,7 +251,7 @@ export class RedisStore implements Store {
     return this.#keyedReader.lanes(query);
   }
 
-  dueInLanes(query: ManyLanesQuery): Promise<DueEntry[][]> {
+  dueInLanes(query: ManyLanesQuery): Promise<(readonly DueEntry[])[]> {
     return this.#keyedReader.entries(query);
   }
 

@@ -6,21 +6,22 @@ import { Buffer } from "node:buffer";
 import type { ActorId, ShardId } from "../../ids.ts";
 import { REDIS_KEYED_VISITS_MAX } from "../../limits.ts";
 import { type DueEntry, RANK_MAX } from "../../snapshot.ts";
-import type { DueFilter, KeyedLanesQuery, LanesPage, ManyLanesQuery } from "../port.ts";
+import type { DueFilter, KeyedLanesQuery, LanesPage, ManyLanesQuery, Store } from "../port.ts";
 import { byWake, type Due } from "./due_parts.ts";
 import { allOf, type GroupMapping } from "./group_mapping.ts";
 import type { StorageGroup } from "./storage_group.ts";
 
 const TEXT = new TextDecoder();
+const START = { rank: RANK_MAX, wakeAtMs: 0 };
 
 /** Runs the script in one storage group. */
 type Ask = (what: "groups" | "lanes" | "entries", ...args: unknown[]) => Promise<unknown>;
-type Start = readonly [rank: number, wakeAtMs: number, serial: number];
 
 export class KeyedReader {
   constructor(
     private readonly groups: readonly Pick<StorageGroup, "readKeyed">[],
     private readonly spread: GroupMapping,
+    private readonly readAlone: Store["dueInLane"],
   ) {}
 
   /** A page of the groups of lanes; `after` is empty for the first. */
@@ -45,12 +46,16 @@ export class KeyedReader {
   }
 
   /** See `Store.dueInLanes`. */
-  async entries({ lanes, ...due }: ManyLanesQuery): Promise<DueEntry[][]> {
+  async entries({ lanes, ...due }: ManyLanesQuery): Promise<(readonly DueEntry[])[]> {
     const parts = await this.#inAll("dueInLanes", due, (ask) => entriesOf(lanes, ask));
-    return lanes.map(({ limit }, at) =>
-      parts.flatMap((part) => part[at]!)
-        .sort((one, other) => other.entry.rank - one.entry.rank || byWake(one, other))
-        .slice(0, limit).map(({ entry }) => entry)
+    return await Promise.all(
+      lanes.map((one, at) =>
+        parts.some((part) => part[at] === undefined)
+          ? this.readAlone({ ...one, ...due })
+          : parts.flatMap((part) => part[at]!)
+            .sort((one, other) => other.entry.rank - one.entry.rank || byWake(one, other))
+            .slice(0, one.limit).map(({ entry }) => entry)
+      ),
     );
   }
 
@@ -73,19 +78,16 @@ export class KeyedReader {
   }
 }
 
-/** Many or long lanes take several scripts. */
-async function entriesOf(lanes: ManyLanesQuery["lanes"], ask: Ask): Promise<Due[][]> {
-  const found = lanes.map((): Due[] => []);
-  const starts = lanes.map(({ from }): Start =>
-    from === undefined || from.rank > RANK_MAX
-      ? [RANK_MAX, 0, 0]
-      : [from.rank, Math.max(0, Math.ceil(from.wakeAtMs)), 0]
-  );
-  for (let first = 0; first < lanes.length;) {
-    const asked = lanes.flatMap(({ lane, limit }, at) =>
-      at < first ? [] : [lane, ...starts[at]!, limit - found[at]!.length]
-    );
-    const [text, done, ...start] = await ask("entries", asked) as [Uint8Array, number, ...Start];
+/** Many lanes take several scripts. Undefined for one that is too much for a script, if only by other shards' entries. */
+async function entriesOf(lanes: ManyLanesQuery["lanes"], ask: Ask): Promise<(Due[] | undefined)[]> {
+  const found: (Due[] | undefined)[] = [];
+  while (found.length < lanes.length) {
+    const first = found.length;
+    const asked = lanes.slice(first).flatMap((
+      { lane, limit, from = START },
+    ) => [lane, from.rank, Math.max(0, Math.ceil(from.wakeAtMs)), limit]);
+    const [done, text] = await ask("entries", asked) as [number, Uint8Array];
+    found.push(...done === 0 ? [undefined] : Array.from({ length: done }, () => []));
     const words = text.length === 0 ? [] : TEXT.decode(text).split(" ");
     for (let at = 0; at < words.length; at += 5) {
       const place = first + Number(words[at]);
@@ -93,7 +95,6 @@ async function entriesOf(lanes: ManyLanesQuery["lanes"], ask: Ask): Promise<Due[
       const entry = { id: words[at + 4] as ActorId, wakeAtMs, lane: lanes[place]!.lane, rank };
       found[place]!.push({ entry, age: Number(words[at + 3]) });
     }
-    starts[first += done] = start;
   }
   return found;
 }

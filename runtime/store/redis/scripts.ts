@@ -48,7 +48,7 @@ export const SCRIPTS = {
   keyed: PRELUDE + TIMES + KEYED + KEYED_REPAIR + KEYED_READ,
   names: PRELUDE + NAMES,
   expired: PRELUDE + TIMES + EXPIRED,
-  sweep: PRELUDE + INDEXING + SWEEP,
+  sweep: PRELUDE + INDEXING + KEYED_REPAIR + SWEEP,
   journal: PRELUDE + JOURNAL,
   sessions: PRELUDE + SESSIONS,
   probe: PRELUDE + PROBE,

@@ -28,6 +28,10 @@ export function keyedContract(check: Check): void {
           { length: 600 },
           (_, at) => insert(`b${at}`, { lane: laneOf(1), wakeAtMs: 99, rank: at % 2 * 9 }),
         ),
+        ...Array.from(
+          { length: 300 },
+          (_, at) => insert(`d${at}`, { lane: laneOf(2), wakeAtMs: 99, rank: at % 3 }),
+        ),
         insert("hidden", { lane: laneOf(1), wakeAtMs: 5, rank: 4 }),
         ...["job/a", "job/a%40x/k", "job/a0/k", "job/a./k"].map((lane, at) =>
           insert(`c${at}`, { lane, wakeAtMs: 1 })
@@ -47,7 +51,7 @@ export function keyedContract(check: Check): void {
         assert.ok(listed.includes(laneOf(at)) || !isDue(at) && at !== 1, laneOf(at));
       }
       assert.equal(new Set(listed).size, listed.length);
-      assert.ok(listed.length < 300, "most of the others are left out");
+      assert.equal(listed.length, 201);
     },
   );
 

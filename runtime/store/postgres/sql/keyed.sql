@@ -20,7 +20,7 @@ begin
   return to_json(groups);
 end $$;
 
--- About `most` lanes of a group that may have something due, and the last lane that was passed, null at the end. It reads
+-- About `most` lanes of a group that have something due, and the last lane that was passed, null at the end. It reads
 -- many entries at once while lanes are short, and skips the rest of a long one.
 create function store_lanes_of_group(
   of_group text, after_lane text, until_ms int8, most int4, shards int4[], visits int4
@@ -28,6 +28,8 @@ create function store_lanes_of_group(
 language plpgsql stable as $$
 declare
   lanes text[] := '{}';
+  -- As a parameter, it keeps every plan from taking the index by time.
+  has_key boolean := true;
   size int4 := most + 1;
   part record;
 begin
@@ -43,8 +45,16 @@ begin
       ) entries group by lane
     ) passed;
     if part.entries < size then return json_build_object('lanes', lanes || part.due, 'next', null); end if;
-    lanes := lanes || array_remove(part.due, part.last) || part.last;
+    lanes := lanes || part.due;
     after_lane := part.last;
+    if after_lane <> all (part.due) then
+      lanes := lanes || array(
+        select after_lane from generate_series(0, 9) r, lateral (
+          select from actor where keyed = has_key and lane = after_lane and rank = r and wake <= until_ms
+          order by wake limit 1
+        ) due limit 1
+      );
+    end if;
     visits := visits - size - 16;
     size := case when 16 * part.seen > size then least(2 * size, most + 1) else greatest(16, part.seen) end;
   end loop;
@@ -75,7 +85,6 @@ begin
           string_agg(concat(id, e'\x1f', wake, e'\x1f', rank, e'\x1f', r.place), e'\x1e') collate "default" as lines
         from (
           select id, wake, rank from actor
-          -- As a parameter, `keyed` keeps every plan from taking the index by time.
           where keyed = has_key and lane = r.lane and rank = next.rank
             and wake between greatest(front_ms, case when next.rank = r.from_rank then r.from_ms end) and until_ms
             and (shards is null or shard = any (shards))

@@ -4,7 +4,6 @@ local q = cmsgpack.unpack(ARGV[1])
 local what, visits, till, shards = q[1], q[2], q[3], q[4]
 -- What a seek costs, and an entry that is answered, in members; and the members of one call.
 local SEEK_VISITS, ENTRY_VISITS, MEMBERS_MIN, MEMBERS_MAX = 4, 4, 4, 256
-local UNESCAPED = { ['\1\1'] = '\0', ['\1\2'] = '\1' }
 local sub, unpackPosition = string.sub, struct.unpack
 if not isRepaired() then return false end
 
@@ -15,10 +14,6 @@ local function membersIn(from, to, most)
   local members = call('ZRANGEBYLEX', KEYED, from, to, 'LIMIT', '0', digits(most))
   visits = visits - SEEK_VISITS - #members
   return members
-end
-
-local function laneOf(name)
-  return find(name, '\1', 1, true) and string.gsub(name, '\1.', UNESCAPED) or name
 end
 
 -- The groups behind `after`. Like `lanes`, it answers the last name that it has passed, false at the end, and the names.
@@ -34,7 +29,15 @@ local function groups(after, limit)
   return answer
 end
 
--- Reads many members at once while lanes are short, and skips the rest of a long one, which may be due.
+-- Whether a lane has a due member in any shard, from this order of ranks on.
+local function hasDue(name, order)
+  local first = order <= 9 and membersIn('[' .. name .. '\0' .. string.char(order), '(' .. name .. '\1', 1)[1]
+  if not first then return false end
+  local own, wake = unpackPosition(POSITION, first, #name + 2)
+  return wake <= till or hasDue(name, own + 1)
+end
+
+-- Reads many members at once while lanes are short, and skips the rest of a long one.
 local function lanes(group, after, limit)
   local answer, name, most = { false }, after and sortable(after), math.min(MEMBERS_MAX, limit + 1)
   local start, behind = '[' .. sortable(group) .. '/', '(' .. sortable(group) .. '0'
@@ -44,8 +47,8 @@ local function lanes(group, after, limit)
       local own = sub(one, 1, -POSITION_BYTES - 2)
       if own ~= name then name, seen = own, seen + 1 end
       if own ~= listed then
-        local _, wake, _, shard = unpackPosition(POSITION, one, #own + 2)
-        if at == most or wake <= till and (not shards or mine[shard]) then
+        local order, wake, _, shard = unpackPosition(POSITION, one, #own + 2)
+        if wake <= till and (not shards or mine[shard] or at == most) or at == most and hasDue(own, order + 1) then
           answer[#answer + 1], listed = laneOf(own), own
           if #answer > limit then break end
         end
@@ -59,16 +62,9 @@ local function lanes(group, after, limit)
   return answer
 end
 
--- Whether the shard's due index, which every version keeps, has this entry.
-local function isStored(name, wake, seq)
-  local time = call('ZSCORE', chunkKey(name, FIRST), member(seq)) or
-    call('ZSCORE', chunkKey(name, chunkAt(name, boundOf(wake, seq))), member(seq))
-  return time and tonumber(time) == wake
-end
-
--- Adds a lane's next entries to `found`. If the visits run out, returns the rank, time and serial to go on from.
-local function readLane(found, place, lane, rank, from, least, room)
-  local name, most, order = sortable(lane), room, 9 - rank
+-- Adds a lane's next entries to `found`; false if the visits run out before.
+local function readLane(found, place, lane, rank, from, room)
+  local name, most, order, least = sortable(lane), room, 9 - rank, 0
   while visits > 0 do
     most = math.min(MEMBERS_MAX, shards and 2 * most or most)
     local members = membersIn('[' .. name .. '\0' .. struct.pack(POSITION, order, from, least, 0), '(' .. name .. '\1', most)
@@ -80,28 +76,27 @@ local function readLane(found, place, lane, rank, from, least, room)
       elseif not shards or mine[shard] then
         visits = visits - ENTRY_VISITS
         local id = call('HGET', G .. 's:' .. digits((seq - seq % BUCKET) / BUCKET), digits(seq % BUCKET))
-        if id and isStored('u:' .. digits(shard) .. ':' .. digits(9 - own) .. ':' .. lane, wake, seq) then
+        if id and isStored(lane, own, wake, seq, shard) then
           found[#found + 1], room = format('%d %d %d %d ', place, 9 - own, wake, seq) .. id, room - 1
-          if room == 0 then return end
+          if room == 0 then return true end
         else
           call('ZREM', KEYED, one)
         end
       end
     end
-    if #members < most or order > 9 then return end
+    if #members < most or order > 9 then return true end
   end
-  return 9 - order, from, least
+  return false
 end
 
--- `asked`: lane, rank, time and serial from which on, and limit of each lane. Answers one text with place (from 0), rank,
--- time, serial and id of each entry; how many lanes are done; and from where the next one goes on, if any.
+-- `asked`: lane, rank and time from which on, and limit of each lane. Answers how many lanes it has read, and one text
+-- with place (from 0), rank, time, serial and id of each of their entries.
 local function entries(asked)
-  local found = {}
-  for place = 0, #asked / 5 - 1 do
-    local rank, from, least = readLane(found, place, unpack(asked, 5 * place + 1, 5 * place + 5))
-    if rank then return { table.concat(found, ' '), place, rank, from, least } end
+  local found, size, done = {}, 0, 0
+  while asked[4 * done + 1] and readLane(found, done, unpack(asked, 4 * done + 1, 4 * done + 4)) do
+    size, done = #found, done + 1
   end
-  return { table.concat(found, ' '), #asked / 5 }
+  return { done, table.concat(found, ' ', 1, size) }
 end
 
 return ({ groups = groups, lanes = lanes, entries = entries })[what](q[5], q[6], q[7])

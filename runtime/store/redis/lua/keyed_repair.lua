@@ -1,7 +1,33 @@
--- Keyed, repair: adds the actors that versions up to 0.6.0 have written to the sorted set of keyed.lua.
+-- Keyed, repair: brings the sorted set of keyed.lua in step with what versions up to 0.6.0 have written.
 -- Invariant: redis.K1. The set lacks only actors with serials beyond `oseq`, which such a version has inserted, and
 -- those of shards in `od`, which it has owned (sessions.lua), or of shards that it owns now.
 local REPAIRS_MAX = 256
+local UNESCAPED = { ['\1\1'] = '\0', ['\1\2'] = '\1' }
+
+local function laneOf(name)
+  return find(name, '\1', 1, true) and string.gsub(name, '\1.', UNESCAPED) or name
+end
+
+-- Whether the shard's due index, which every version keeps, has the entry of a member.
+local function isStored(lane, order, wake, seq, shard)
+  local name = 'u:' .. digits(shard) .. ':' .. digits(9 - order) .. ':' .. lane
+  local time = call('ZSCORE', chunkKey(name, FIRST), member(seq)) or
+    call('ZSCORE', chunkKey(name, chunkAt(name, boundOf(wake, seq))), member(seq))
+  return time and tonumber(time) == wake
+end
+
+-- Removes some of the members that no read may come across. `os` has the bound from which they are still to be checked.
+local function sweepKeyed()
+  local from = call('GET', G .. 'os')
+  if not from then return end
+  letIn()
+  local members = call('ZRANGEBYLEX', KEYED, from, '+', 'LIMIT', '0', digits(REPAIRS_MAX))
+  for _, one in ipairs(members) do
+    local name = string.sub(one, 1, -POSITION_BYTES - 2)
+    if not isStored(laneOf(name), struct.unpack(POSITION, one, #name + 2)) then call('ZREM', KEYED, one) end
+  end
+  if #members < REPAIRS_MAX then call('DEL', G .. 'os') else call('SET', G .. 'os', '(' .. members[#members]) end
+end
 
 local function addKeyed(id)
   local record, seq, created, shard = recordOf(id)

@@ -18,7 +18,7 @@
 --             times.lua
 --   lanes, r:LANE      how many due actors each lane without a key, and each rank of any lane, has; keyed  the lanes
 --             with keys
---   o         the due index of lanes with keys, by lane: keyed.lua; oseq, od, oe  how far it is complete:
+--   o         the due index of lanes with keys, by lane: keyed.lua; oseq, od, oe, os  how far it is complete:
 --             keyed_repair.lua
 --   t:KIND    how many actors each tally has
 --   j:ID:STREAM  the lines of a journal; n:ID  by stream, how many there ever were

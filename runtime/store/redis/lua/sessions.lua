@@ -33,6 +33,7 @@ end
 local function noteOwner(shard, before, epoch)
   local isKept = tonumber(call('HGET', G .. 'oe', shard) or -1) == before
   if not isKept and call('ZSCORE', G .. 'v:' .. shard, '0:') then call('HSET', G .. 'od', shard, '') end
+  if not isKept and call('EXISTS', G .. 'o') == 1 then call('SET', G .. 'os', '-') end
   call('HSET', G .. 'oe', shard, digits(epoch))
 end
 
@@ -62,8 +63,6 @@ elseif what == 'release' then
   for at = 6, #ARGV do release(ARGV[at], successor, till) end
   return 1
 elseif what == 'acquire' then
-  -- Older versions leave members in it, which no read would come across.
-  if call('EXISTS', G .. 'keyed') == 0 then call('DEL', G .. 'o') end
   local outcomes = {}
   for at = 4, #ARGV do
     local fence = fenceOf(ARGV[at])

@@ -1,5 +1,6 @@
 -- Sweep: deletes up to ARGV[2] actors that expire at or before ARGV[1], with all that belongs to them; tells how many.
 letIn()
+sweepKeyed()
 local expired, times = readTimes('x', 0, ARGV[1], tonumber(ARGV[2]), -1)
 local chunks = {}
 for at, seq in ipairs(expired) do
