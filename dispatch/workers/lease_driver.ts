@@ -10,13 +10,15 @@
  * worker.L3. An attempt ends as never begun only if its worker is known not to have it. worker.L4. A report that is
  * sent again has no further effect. worker.L5. The polls of a worker that misses heartbeats are ended, so that it
  * gets neither new jobs nor those that it is about to lose. worker.L6. The silence of a worker counts against a job
- * only if the worker was there to receive it, and its process had no other.
+ * only if the worker was there to receive it, and its process had no other. worker.L7. While a large answer is on its
+ * way to a worker that sends heartbeats, neither the leases nor the time-outs of its attempts run.
  * @module
  */
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
 import type { WaitReport, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { Execution } from "../attempts_driver.ts";
@@ -30,7 +32,7 @@ import {
 import type { JobReply } from "../../actors/job/messages.ts";
 import type { AssignedWorker } from "../../actors/job/state.ts";
 import type { AttemptHooks } from "./attempt_hooks.ts";
-import { GRACE_MS, heartbeatMsOf } from "./limits.ts";
+import { GRACE_MS, heartbeatMsOf, TRANSFER_CHARS_PER_MS_MIN } from "./limits.ts";
 import type { Neighbours } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
@@ -73,6 +75,8 @@ export interface Handout {
   readonly workerId: string;
   /** Their poll had waited, so its worker may have gone before. */
   readonly isOld: boolean;
+  /** The size of all of them. */
+  readonly chars: number;
   /** The other nodes of the cluster at that time. */
   readonly nodes: readonly InstanceId[];
 }
@@ -126,6 +130,8 @@ export class Lease implements Execution {
   #renewedMs = 0;
   /** When the other nodes are asked for its worker's heartbeat, unless that comes (monotonic, ms). */
   #inquireAtMs = Infinity;
+  /** Until when its answer may be on its way (monotonic), and when that was last known (wall clock), ms. */
+  #transfer: { readonly untilMs: number; seenAtMs: number } | undefined;
   /** Heartbeats that were missed in a row, at the last look. */
   #missed = 0;
   /** Absent: not yet, or by another node. */
@@ -218,7 +224,23 @@ export class Lease implements Execution {
     this.#handout = handout;
     this.#renewedMs = nowMs;
     this.#inquireAtMs = handout === undefined ? nowMs : nowMs + this.#overdueMs;
+    if (handout !== undefined && handout.chars > SMALL_BYTES) {
+      this.#transfer = { untilMs: nowMs + handout.chars / TRANSFER_CHARS_PER_MS_MIN, seenAtMs: 0 };
+    }
     this.#host.held();
+  }
+
+  /** At this time its worker was still reading the answer to its poll (worker.L7). */
+  awaited(heardMs: number): void {
+    if (!this.isReceived && heardMs <= (this.#transfer?.untilMs ?? -Infinity)) this.extend(heardMs);
+  }
+
+  /** Renews the lease without taking the attempt for received, so it can still end as never begun. */
+  extend(heardMs: number): void {
+    this.#renewedMs = Math.max(this.#renewedMs, heardMs);
+    if (this.isReceived || this.#transfer === undefined) return;
+    this.#transfer.seenAtMs = this.#host.clock.wallMs();
+    if (this.stop?.reason === "timeout") this.stop = undefined;
   }
 
   /** Its worker was heard at this time. */
@@ -429,7 +451,10 @@ export class Lease implements Execution {
     const { clock, neighbours, hasRevision, reports, onLoss } = this.#host;
     onLoss();
     const { terms: { worker: { id: workerId, leaseMs } }, order: { key }, startedAtMs } = this;
-    const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms`);
+    const hint = this.#transfer && !this.isReceived
+      ? `, and may not have received the answer of ${this.#handout?.chars} characters`
+      : "";
+    const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms${hint}`);
     // An older node wouldn't find a suspect in its lane.
     if (hasRevision?.() === false) return this.end(outcome);
     const silentMs = clock.monotonicMs() - this.#renewedMs;
@@ -460,7 +485,7 @@ export class Lease implements Execution {
   #lookAtStop({ nowMs, deafMs }: { nowMs: number; deafMs: number }): void {
     const { stop } = this;
     if (stop === undefined) {
-      const ranMs = this.#host.clock.wallMs() - this.startedAtMs;
+      const ranMs = this.#host.clock.wallMs() - (this.#transfer?.seenAtMs || this.startedAtMs);
       if (ranMs >= (this.#timeoutMs ?? Infinity)) this.stop = { reason: "timeout", sinceMs: nowMs };
       return;
     }

@@ -5,7 +5,7 @@
  * wherever the job's shard moves. Leases are in memory, so heartbeats commit nothing. When that node ends, the job's
  * owner takes the attempt over, and the worker notices nothing.
  *
- * Invariants: worker.L1–worker.L6 (lease_driver.ts).
+ * Invariants: worker.L1–worker.L7 (lease_driver.ts).
  * @module
  */
 import type { WorkerKey } from "../../actors/declaration/worker_handler.ts";
@@ -242,6 +242,9 @@ export class Leases {
         answer.stop.push({ token, reason: "stale" });
       } else if (lease?.hasReportedEnd) answer.ended.push(token);
     }
+    for (const lease of leases?.values() ?? []) {
+      if (lease.terms.worker.poll > heartbeat.finishedPoll) lease.awaited(nowMs - ageMs);
+    }
     this.endUnlisted(sender.id, heartbeat, sender.key);
     return answer;
   }
@@ -346,6 +349,11 @@ export class Leases {
     if (lease === undefined) return answer(this.#afterStoredEnd(sender, report));
     if (!covers(sender.key.namespaces, lease.terms.queue)) return answer(null);
     if (lease.state === "held") {
+      const isCheck = report.kind === "log" && report.lines.length === 0;
+      if (isCheck) {
+        lease.extend(nowMs);
+        return answer({ verdict: "ok" });
+      }
       lease.renew(nowMs);
       return lease.report(report, sender.key, answer);
     }

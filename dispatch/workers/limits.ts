@@ -16,6 +16,8 @@ export const WORKERS_MAX = 10_000;
 export const DECLARATIONS_CHARS_MAX = 64 * 1024 * 1024;
 /** An answer takes only small attempts once it has this many characters, histories included: it must fit into a message between nodes. */
 export const ANSWER_CHARS_MAX = 512 * 1024;
+/** The slowest transfer of a large answer that keeps its leases, characters per ms: the gateway cuts slower readers. */
+export const TRANSFER_CHARS_PER_MS_MIN = 25;
 /** How long a node waits for the store before it answers a report with `retry`, or a poll with what it has, ms. */
 export const STORE_WAIT_MS = 4_000;
 /** How long a node waits for another one about a worker, ms: one that hangs must not delay the next heartbeat. */

@@ -272,7 +272,8 @@ export class WorkerDispatcher {
     this.#takes.set(id, take);
     const attempts = await take.attempts();
     this.#takes.delete(id);
-    return leases.handOut(attempts, { workerId, isOld, nodes: peers.all() });
+    const chars = attempts.reduce((sum, attempt) => sum + charsOf(attempt), 0);
+    return leases.handOut(attempts, { workerId, isOld, chars, nodes: peers.all() });
   }
 
   #reserve(

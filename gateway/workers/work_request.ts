@@ -262,6 +262,7 @@ const reportSchema = z.discriminatedUnion(
   "kind",
   [
     report("progress", { percent: z.number().min(0).max(100) }),
+    report("check", {}),
     report("status", { value: jsonText(STATUS_CHARS_MAX) }),
     report("begun", { steps: z.array(begunSchema).max(BEGUN_STEPS_MAX) }),
     report("log", { lines: z.array(z.string()).min(1).max(JOURNAL_LINES_MAX) }),
@@ -507,6 +508,9 @@ export function readReport(
     case "status":
     case "checkpoint":
       return { ...report, value: inOneLine(report.value) };
+    case "check":
+      // In this form, older supervisors answer it too.
+      return { kind: "log", token, lines: [] };
     case "log":
       return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };
     case "step": {

@@ -132,6 +132,8 @@ type request struct {
 
 	// onFirstLine asks for early verdicts, and gets the first line of a 200 as soon as it arrives.
 	onFirstLine func([]byte)
+	// onTransfer is called for each piece of a large answer, with which the time limit begins anew.
+	onTransfer func()
 }
 
 type response struct {
@@ -209,13 +211,16 @@ func (c *Client) read(res response, out any) error {
 }
 
 func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duration) (response, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, onPiece, cancel := withTimeLimit(ctx, timeout, req.onTransfer)
 	defer cancel()
 	res, err := c.open(ctx, req)
 	if err != nil {
 		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
 	}
 	defer res.Body.Close()
+	if onPiece != nil {
+		res.Body = &transferReader{ReadCloser: res.Body, onPiece: onPiece}
+	}
 	body, err := readBody(res, req.onFirstLine)
 	if err != nil {
 		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}

@@ -169,5 +169,5 @@ func postWork(ctx context.Context, client *Client, work workRequest, timeout tim
 	if err != nil {
 		return response{}, err
 	}
-	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, onFirstLine: onFirstLine}, timeout)
+	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, onFirstLine: onFirstLine, onTransfer: work.onTransfer}, timeout)
 }

@@ -54,7 +54,7 @@ func (w *Worker) nextHeartbeat() (beat *heartbeat, needed bool) {
 		beat.State = "stopping"
 	}
 	// A paused worker has no poll to show that it is there.
-	return beat, w.paused || len(beat.Held) > 0 || w.polls.lost > 0 || beat.State != ""
+	return beat, w.paused || len(beat.Held) > 0 || w.transfers.Load() > 0 || w.polls.lost > 0 || beat.State != ""
 }
 
 func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*report) error {

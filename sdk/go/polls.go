@@ -80,6 +80,9 @@ func (w *Worker) closePoll(p *poll, answer *workAnswer, sentAt time.Time) {
 
 // isTooLate tells whether the process was paused for so long that the attempts may run elsewhere.
 func (w *Worker) isTooLate(answer *workAnswer, sentAt time.Time) bool {
+	if !answer.renewedAt.IsZero() {
+		return time.Since(answer.renewedAt) > w.lease/2
+	}
 	return time.Since(sentAt)-time.Duration(answer.WaitedMs)*time.Millisecond > w.lease/2
 }
 
@@ -115,7 +118,7 @@ func (w *Worker) pollOnce(ctx context.Context) (polled bool, err error) {
 		return false, nil
 	}
 	sentAt := time.Now()
-	answer, err := w.exchange(ctx, workRequest{Poll: p}, pollWait+requestTimeout)
+	answer, err := w.exchangePatiently(ctx, workRequest{Poll: p}, pollWait+requestTimeout)
 	if err != nil {
 		w.noteFailure(ctx, err)
 	}

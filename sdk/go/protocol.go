@@ -1,6 +1,9 @@
 package orrery
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"time"
+)
 
 // The messages of POST /work, as docs/reference/worker-protocol.md describes them. Users' values are JSON text
 // inside strings.
@@ -19,6 +22,7 @@ type workRequest struct {
 	Worker    json.RawMessage   `json:"worker"`
 
 	onVerdicts func([]verdict) // gets those that the node sends ahead of the attempts; may be nil
+	onTransfer func()          // as in request
 }
 
 type poll struct {
@@ -40,6 +44,8 @@ type workAnswer struct {
 	HeartbeatMs int64         `json:"heartbeatMs"`
 	WaitedMs    float64       `json:"waitedMs"`
 	Declaration string        `json:"declaration"` // the digest to send in its place, or ""
+
+	renewedAt time.Time // when a check renewed the leases of its attempts, if one did
 }
 
 // assignment is an attempt as a node hands it out.

@@ -306,7 +306,7 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 		settled <- nil
 	}}
 	sentAt := time.Now()
-	answer, err := w.exchange(ctx, work, requestTimeout)
+	answer, err := w.exchangePatiently(ctx, work, requestTimeout)
 	if isSettled && err != nil {
 		w.noteFailure(ctx, err)
 	}

@@ -71,7 +71,8 @@ type Worker struct {
 	endLoops      context.CancelFunc
 	loops         sync.WaitGroup
 	heartbeatMs   atomic.Int64
-	failing       atomic.Bool // the last request failed
+	transfers     atomic.Int32 // large answers that are arriving
+	failing       atomic.Bool  // the last request failed
 	slotsFreed    signal
 	reportsQueued signal
 	heartbeatDue  signal

@@ -228,3 +228,31 @@ Deno.test("large jobs keep their priority, although each fills an answer", async
   }
   assert.deepEqual(sizes, [300_000, 300_000, 300_000, 300_000, 1, 1]);
 });
+
+Deno.test("heartbeats keep the lease and the time-out of a large answer that is on its way (worker.L7)", async () => {
+  const { submit, workerOf, job, pass } = await protocolNode();
+  const worker = workerOf("w");
+  const { id } = await submit({
+    payload: textOf(500_000),
+    timeout: "2s",
+    delivery: "at-most-once",
+  });
+  const transfer = async (finishedPoll: number, seconds: number) => {
+    const attempt = only(await worker.poll());
+    for (let at = 0; at < seconds; at++) {
+      await pass(1_000);
+      await worker.beat([], { finishedPoll });
+    }
+    return { attempt, ...only(await worker.report(attempt, { kind: "check" })) };
+  };
+  assert.equal((await transfer(0, 15)).verdict, "ok");
+  await worker.beat([]); // The verdict didn't reach it, so it gives the attempt back.
+  const { attempt } = await transfer(1, 15);
+  assert.deepEqual(await worker.beat([attempt]), []);
+  await worker.report(attempt, { kind: "completed" });
+  assert.equal(only((await job(id)).attempts).outcome, "ok");
+
+  const endless = await submit({ payload: textOf(500_000) });
+  assert.equal((await transfer(2, 30)).verdict, "stale");
+  assert.match((await job(endless.id)).error!.message, /not have received the answer of 5000\d\d /);
+});

@@ -4681,6 +4681,11 @@ export interface components {
         } | {
             readonly token: string;
             /** @constant */
+            readonly kind: "check";
+            readonly seq?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
             readonly kind: "status";
             readonly seq?: number;
             readonly value: string;

@@ -20,6 +20,8 @@ import { untraced } from "./spans.ts";
 import { Streaming } from "./streaming.ts";
 
 const LINE_BREAK = 10;
+/** An answer of more bytes is large: its time limit begins anew with each further piece. */
+const SMALL_BYTES_MAX = 64 * 1024;
 
 /** Where requests go and who sends them; plain data, because the heartbeat thread gets a copy. */
 export interface Endpoint {
@@ -50,8 +52,12 @@ export interface Exchange {
   abort(): void;
 }
 
-/** Gets the verdicts that a node sends ahead. Only for requests whose poll may wait. */
-type OnVerdicts = (verdicts: readonly Verdict[]) => void;
+interface Listeners {
+  /** Gets the verdicts that a node sends ahead. Only for requests whose poll may wait. */
+  readonly onVerdicts?: ((verdicts: readonly Verdict[]) => void) | undefined;
+  /** Called for each piece of a large answer. */
+  readonly onTransfer?: (() => void) | undefined;
+}
 
 interface Target {
   readonly streaming: Streaming;
@@ -60,14 +66,14 @@ interface Target {
   readonly options: http.RequestOptions & { readonly agent: http.Agent };
 }
 
-interface OpenRequest {
+interface OpenRequest extends Listeners {
   /** The index of its address. */
   readonly at: number;
   readonly fields: string;
-  readonly onVerdicts: OnVerdicts | undefined;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: Error) => void;
-  readonly timer: ReturnType<typeof setTimeout>;
+  readonly startTimer: () => ReturnType<typeof setTimeout>;
+  timer: ReturnType<typeof setTimeout>;
   outgoing: http.ClientRequest | undefined;
 }
 
@@ -121,13 +127,24 @@ export class Connection {
   }
 
   /** `fields`: the request's other fields as JSON text, each after a comma. */
-  send(fields: string, timeoutMs: number, onVerdicts?: OnVerdicts): Exchange {
+  send(fields: string, timeoutMs: number, { onVerdicts, onTransfer }: Listeners = {}): Exchange {
     const at = Atomics.load(this.#endpoint.current, 0);
     let open: OpenRequest;
     const answer = new Promise<Answer>((resolve, reject) => {
       const timeOut = () => this.#fail(open, new Error(`timed out after ${timeoutMs} ms`));
-      const timer = setTimeout(timeOut, timeoutMs);
-      open = { at, fields, onVerdicts, resolve, reject, timer, outgoing: undefined };
+      const startTimer = () => setTimeout(timeOut, timeoutMs);
+      const timer = startTimer();
+      open = {
+        at,
+        fields,
+        onVerdicts,
+        onTransfer,
+        resolve,
+        reject,
+        startTimer,
+        timer,
+        outgoing: undefined,
+      };
       this.#open.push(open);
       this.#post(open);
     });
@@ -156,10 +173,13 @@ export class Connection {
     const outgoing = open.outgoing = untraced(() => request(options));
     outgoing.on("error", fail).on("response", (response) => {
       const parts: Buffer[] = [];
+      let bytes = 0;
       let seeksLine = open.onVerdicts !== undefined && response.statusCode === 200;
       let firstLineMs = Infinity;
       response.on("data", (part: Buffer) => {
         parts.push(part);
+        bytes += part.length;
+        if (bytes > SMALL_BYTES_MAX) this.#transferring(open);
         if (!seeksLine || !part.includes(LINE_BREAK)) return;
         seeksLine = false;
         const verdicts = earlyVerdicts(joined(parts));
@@ -188,6 +208,13 @@ export class Connection {
     const worker = digest === undefined ? declaration : JSON.stringify({ id, declaration: digest });
     // In Node.js 20, Sentry sees a request only when its headers are written.
     untraced(() => outgoing.end(`{"worker":${worker}${open.fields}}`));
+  }
+
+  #transferring(open: OpenRequest): void {
+    if (!this.#open.includes(open)) return;
+    clearTimeout(open.timer);
+    open.timer = open.startTimer();
+    open.onTransfer?.();
   }
 
   #fail(open: OpenRequest, error: unknown): void {

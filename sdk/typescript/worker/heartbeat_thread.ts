@@ -9,7 +9,7 @@ import { parentPort } from "node:worker_threads";
 import { aged, type BegunList } from "./begun_list.ts";
 import { Connection } from "./connection.ts";
 import type { FromThread, Start, ToThread } from "./heartbeats.ts";
-import { giveUpPoll, readHoldings } from "./holdings.ts";
+import { giveUpPoll, hasTransfer, readHoldings } from "./holdings.ts";
 
 /** How much longer than the interval a heartbeat may take, ms. */
 const SLACK_MS = 2_000;
@@ -84,8 +84,9 @@ class Sender {
   async #beat({ isNeeded }: { readonly isNeeded: boolean }): Promise<void> {
     const { holdings, endpoint, intervalMs } = this.#start;
     const { all, told } = this.#lostPolls;
+    const isReceiving = hasTransfer(holdings);
     const heartbeat = { ...readHoldings(holdings), state: this.#state };
-    const isIdle = !isNeeded && heartbeat.held.length === 0 && told === all;
+    const isIdle = !isNeeded && !isReceiving && heartbeat.held.length === 0 && told === all;
     const lists = this.#listsOf(heartbeat.held);
     if (isIdle && endpoint.urls.length === 1) return;
     try {

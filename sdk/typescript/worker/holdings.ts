@@ -21,6 +21,8 @@ export interface SharedHoldings {
   /** The number of the poll that is under way; 0: none, or it was given up. */
   readonly openPoll: BigInt64Array<SharedArrayBuffer>;
   readonly finishedPoll: BigInt64Array<SharedArrayBuffer>;
+  /** 1: a large answer to the open poll is arriving, or being checked. */
+  readonly transfer: Int32Array<SharedArrayBuffer>;
   /** Places of equal size for tokens, in UTF-16. */
   readonly tokens: SharedArrayBuffer;
   /** The bytes in each place; 0: it is free. */
@@ -43,6 +45,7 @@ export class Holdings {
     this.shared = {
       openPoll: new BigInt64Array(new SharedArrayBuffer(8)),
       finishedPoll: new BigInt64Array(new SharedArrayBuffer(8)),
+      transfer: new Int32Array(new SharedArrayBuffer(4)),
       tokens: new SharedArrayBuffer(length * TOKEN_BYTES_MAX),
       sizes: new Int32Array(new SharedArrayBuffer(length * 4)),
     };
@@ -70,6 +73,11 @@ export class Holdings {
     return this.#polls;
   }
 
+  /** Heartbeats are sent until the open poll is finished, so that the leases in its answer last. */
+  beginTransfer(): void {
+    Atomics.store(this.shared.transfer, 0, 1);
+  }
+
   /** `attempts` is undefined if the answer was lost. Tells whether they may be started (worker.H1). */
   finishPoll(attempts: readonly { readonly token: string }[] | undefined): boolean {
     const { openPoll, finishedPoll, sizes } = this.shared;
@@ -81,6 +89,7 @@ export class Holdings {
       this.#places.set(token, place);
     }
     Atomics.store(finishedPoll, 0, BigInt(this.#polls));
+    Atomics.store(this.shared.transfer, 0, 0);
     return isKept;
   }
 
@@ -117,4 +126,8 @@ export function giveUpPoll({ openPoll, finishedPoll }: SharedHoldings): boolean 
   // The main thread may have gone on by now.
   if (number !== 0n) Atomics.compareExchange(finishedPoll, 0, number - 1n, number);
   return number !== 0n;
+}
+
+export function hasTransfer({ transfer }: SharedHoldings): boolean {
+  return Atomics.load(transfer, 0) === 1;
 }

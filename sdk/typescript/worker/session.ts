@@ -27,7 +27,7 @@ import { CLOCK } from "./clock.ts";
 import { Connection, endpointOf, type Exchange } from "./connection.ts";
 import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
-import { Holdings } from "./holdings.ts";
+import { hasTransfer, Holdings } from "./holdings.ts";
 import { Outbox } from "./outbox.ts";
 import { type Answer, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
@@ -235,7 +235,10 @@ export class Session {
     const exchange: Exchange = this.#connection.send(
       fields,
       reports === undefined ? waitMs + ANSWER_MS : ANSWER_MS,
-      waitMs > 0 ? (verdicts) => this.#settleEarly(exchange, verdicts) : undefined,
+      {
+        onVerdicts: waitMs > 0 ? (verdicts) => this.#settleEarly(exchange, verdicts) : undefined,
+        onTransfer: free > 0 ? () => this.#holdings.beginTransfer() : undefined,
+      },
     );
     if (reports === undefined) this.#waitingPoll = exchange;
     else this.#reporting = exchange;
@@ -252,7 +255,28 @@ export class Session {
     if (this.#reporting === exchange) this.#reporting = undefined;
     else this.#waitingPoll = undefined;
     this.#schedule();
-    if (free > 0) this.#finishPoll(answer, CLOCK.monotonicMs() - sentAtMs);
+    if (free === 0) return;
+    const isUsable = answer !== undefined && (answer.attempts.length === 0 ||
+      this.#mayStart(sentAtMs + answer.waitedMs) ||
+      hasTransfer(this.#holdings.shared) && await this.#stillHolds(answer));
+    this.#finishPoll(isUsable ? answer?.attempts : undefined);
+  }
+
+  /** For attempts whose leases began then. After a pause of this process, they may already run elsewhere. */
+  #mayStart(leasedAtMs: number): boolean {
+    return this.#state === "working" &&
+      CLOCK.monotonicMs() - leasedAtMs <= this.#settings.leaseMs / 2;
+  }
+
+  /** Asks whether the leases have outlasted a long transfer, which renews them. */
+  async #stillHolds({ attempts }: Answer): Promise<boolean> {
+    if (this.#state !== "working") return false;
+    const checks = JSON.stringify(attempts.map(({ token }) => ({ token, kind: "check" })));
+    const sentAtMs = CLOCK.monotonicMs();
+    const areHeld = await this.#connection.send(`,"reports":${checks}`, ANSWER_MS).answer
+      .then(({ verdicts }) => verdicts.every(({ verdict }) => verdict === "ok"), () => false);
+    this.#schedule();
+    return areHeld && this.#mayStart(sentAtMs);
   }
 
   #settle(verdicts: readonly Verdict[]): void {
@@ -277,12 +301,9 @@ export class Session {
     if (withPoll) this.#pause("polls", pauseMs);
   }
 
-  #finishPoll(answer: Answer | undefined, tookMs: number): void {
+  /** `attempts` is undefined if the answer counts as lost. */
+  #finishPoll(attempts: Answer["attempts"] | undefined): void {
     this.#isPolling = false;
-    // After a pause of this process, the attempts may already run elsewhere.
-    const isUsable = answer !== undefined && (answer.attempts.length === 0 ||
-      this.#state === "working" && tookMs - answer.waitedMs <= this.#settings.leaseMs / 2);
-    const attempts = isUsable ? answer.attempts : undefined;
     if (!this.#holdings.finishPoll(attempts)) return this.#heartbeats.reportLostPoll();
     for (const attempt of attempts ?? []) {
       if (this.#freeSlots > 0) this.#attempts.start(attempt); // (worker.S2)

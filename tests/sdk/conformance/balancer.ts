@@ -24,6 +24,8 @@ export class Balancer implements AsyncDisposable {
   drops: (request: Seen, answer: string) => boolean = () => false;
   /** Returns another body for the node, and the function that changes its answer. */
   edits: ((body: string) => { body: string; answer: (text: string) => string }) | undefined;
+  /** Returns what the last byte of an answer waits for. */
+  delays: (answer: string) => Promise<unknown> | undefined = () => undefined;
   /** True: it passes each piece of an answer on at once, and neither drops nor edits it. */
   streams = false;
   readonly #server = createServer((incoming, outgoing) => {
@@ -74,6 +76,12 @@ export class Balancer implements AsyncDisposable {
     }
     const text = await buffer(answer);
     if (this.drops(seen, text.toString())) return void outgoing.destroy();
+    const delay = this.delays(text.toString());
+    if (delay !== undefined) {
+      outgoing.writeHead(answer.statusCode!, answerHeaders).write(text.subarray(0, -1));
+      await delay;
+      return void outgoing.end(text.subarray(-1));
+    }
     if (edit !== undefined) delete answerHeaders["content-length"];
     outgoing.writeHead(answer.statusCode!, answerHeaders).end(
       edit?.answer(text.toString()) ?? text,

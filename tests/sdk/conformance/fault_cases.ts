@@ -144,6 +144,20 @@ export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.equal(droppedMs.size, ids.length);
   },
 
+  async "a large job whose transfer outlasts the lease runs once"(scene) {
+    const balancer = await scene.balancer();
+    const heartbeats = () => balancer.seen.filter(({ body }) => JSON.parse(body).heartbeat).length;
+    balancer.delays = (answer) => {
+      if (answer.length < 300_000) return undefined;
+      // There are four in a lease.
+      const enough = heartbeats() + 6;
+      return until(() => heartbeats() >= enough, () => "heartbeats during the transfer");
+    };
+    await scene.worker({ ...SHORT_LEASE, url: balancer.url });
+    const id = await scene.submit("echo", "x".repeat(1_000_000), ONCE);
+    assert.deepEqual(outcomes(await scene.ends(id)), ["ok"]);
+  },
+
   async "reports count once although they are refused or their answers dropped"(scene) {
     const balancer = await scene.balancer();
     const isFirstOfKind = (seen: Set<string>, body: string) => {

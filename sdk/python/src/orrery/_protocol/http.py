@@ -24,6 +24,9 @@ from .tls import TlsSettings, context_of
 
 OnLine = Callable[[bytes, Callable[[], None]], None]
 """Gets the first line of a 200 as soon as it arrives, and a function that gives the request up."""
+OnTransfer = Callable[[], None]
+"""Called when a response turns out to be large, before its rest is read."""
+_SMALL_BYTES_MAX = 64 * 1024
 
 
 @dataclass(frozen=True)
@@ -87,6 +90,7 @@ class Transport:
         timeout: float,
         headers: Mapping[str, str] | None = None,
         on_line: OnLine | None = None,
+        on_transfer: OnTransfer | None = None,
     ) -> Response:
         """Sends one request, once. Raises an `UnreachableError` if there is no response."""
         with self._sending(method, path, body, timeout, headers) as connection:
@@ -94,8 +98,12 @@ class Transport:
             response = connection.getresponse()
             data = b""
             if on_line is not None and response.status == 200:
-                data = response.readline()
+                data = response.readline(_SMALL_BYTES_MAX)
                 on_line(data, functools.partial(self._pool().give_up, connection, sock))
+            if on_transfer is not None:
+                data += response.read(_SMALL_BYTES_MAX + 1 - len(data))
+                if len(data) > _SMALL_BYTES_MAX:
+                    on_transfer()
             data += response.read()
         return Response(response.status, response.headers, self._parse(response, data))
 

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, Literal, NamedTuple, get_args
 
 from .._errors import RefusedError, UnreachableError
-from .._protocol.http import OnLine, Response, Transport
+from .._protocol.http import OnLine, OnTransfer, Response, Transport
 from .._protocol.options import JobDefaults, camel_case
 from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
@@ -80,7 +80,12 @@ class Connection:
         return self._streaming[self.turn % len(self._urls)].works
 
     def send(
-        self, kind: Kind, fields: bytes, timeout: float, on_verdicts: OnVerdicts | None = None
+        self,
+        kind: Kind,
+        fields: bytes,
+        timeout: float,
+        on_verdicts: OnVerdicts | None = None,
+        on_transfer: OnTransfer | None = None,
     ) -> dict[str, Any]:
         """`fields` has the request's other fields as JSON, each after a comma.
 
@@ -91,9 +96,9 @@ class Connection:
         transport = self._transports[at][kind]
         try:
             if on_verdicts is None:
-                return self._exchange(transport, fields, timeout, None)
+                return self._exchange(transport, fields, timeout, None, on_transfer)
             first_line = _FirstLine(on_verdicts)
-            answer = self._exchange(transport, fields, timeout, first_line.read)
+            answer = self._exchange(transport, fields, timeout, first_line.read, on_transfer)
             self._streaming[at].note(first_line.after_ms, answer["waitedMs"])
             return answer
         except (RefusedError, UnreachableError) as error:
@@ -141,19 +146,26 @@ class Connection:
                 transport.close()
 
     def _exchange(
-        self, transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None
+        self,
+        transport: Transport,
+        fields: bytes,
+        timeout: float,
+        on_line: OnLine | None,
+        on_transfer: OnTransfer | None,
     ) -> dict[str, Any]:
         response, declared = None, self._worker
         if (digest := self.digest) is not None:
             worker = f'{{"id":"{self._id}","declaration":"{digest}"}}'.encode()
-            response = self._post(transport, worker + fields, timeout, on_line)
+            response = self._post(transport, worker + fields, timeout, on_line, on_transfer)
         # With 400, the node doesn't know the digest, or is too old to read one. It applied nothing.
         if response is None or response.status == 400:
             self.digest = None
-            response = self._post(transport, _declaration(declared) + fields, timeout, on_line)
+            response = self._post(
+                transport, _declaration(declared) + fields, timeout, on_line, on_transfer
+            )
             if "delivery" in _unknown_options(response):
                 older = _declaration(_without_delivery(declared))
-                response = self._post(transport, older + fields, timeout, on_line)
+                response = self._post(transport, older + fields, timeout, on_line, on_transfer)
         if unknown := ", ".join(sorted(_unknown_options(response))):
             detail = f"this node is too old for a handler's or schedule's {unknown}: it needs 0.6.0"
             raise RefusedError(response.status, {**response.body, "detail": detail})
@@ -170,14 +182,19 @@ class Connection:
         return answer
 
     def _post(
-        self, transport: Transport, fields: bytes, timeout: float, on_line: OnLine | None
+        self,
+        transport: Transport,
+        fields: bytes,
+        timeout: float,
+        on_line: OnLine | None,
+        on_transfer: OnTransfer | None,
     ) -> Response:
         body = b'{"worker":%b}' % fields
         if len(body) > self._bytes_max:
             # A node may close the connection before its 413 is read, and that would be repeated.
             detail = f"the request has {len(body)} bytes, but a node takes {self._bytes_max}"
             raise RefusedError(413, {"status": 413, "detail": detail + "; see limits.valueKiB"})
-        return transport.send("POST", "/work", body, timeout, _EARLY_VERDICTS, on_line)
+        return transport.send("POST", "/work", body, timeout, _EARLY_VERDICTS, on_line, on_transfer)
 
 
 class _FirstLine:

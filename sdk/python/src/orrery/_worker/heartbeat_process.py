@@ -5,7 +5,8 @@ lease. This process ends with its parent, and is silent while the parent is stop
 
 It reads lines of JSON. The first has the settings. The others have `startedPoll`, `finishedPoll`,
 `turn` (of the addresses) and any of `held` (all tokens), `add`, `drop`, `state`, `begun` (by token:
-a `seq` and the tries of steps), `concurrency`, `paused` and `now` (send a heartbeat at once).
+a `seq` and the tries of steps), `concurrency`, `paused`, `transfer` (a poll whose large answer is
+arriving) and `now` (send a heartbeat at once).
 It writes stop orders, problems, and the turns whose addresses have failed.
 
 Waking for each line would cost a third as much as the job. So it reads before each heartbeat, now
@@ -72,6 +73,7 @@ class _Sender:
         self._begun: dict[str, tuple[int, list[StepTry]]] = {}
         self._started_poll = 0
         self._finished_poll = 0
+        self._transfer_poll = 0
         self._state: str | None = None
         self._is_paused = False
         self._owed = False
@@ -110,8 +112,9 @@ class _Sender:
             blocked = now - self._heard_at > self._settings["silenceSeconds"]
             if blocked:
                 self._finished_poll = self._started_poll
+            has_leases = self._held or self._transfer_poll > self._finished_poll
             # A paused worker has no poll to show that it is there.
-            if not (self._held or self._owed or self._state or blocked or self._is_paused):
+            if not (has_leases or self._owed or self._state or blocked or self._is_paused):
                 return None
             self._owed = False
             self._ordered &= self._held
@@ -191,6 +194,7 @@ class _Sender:
         self._connection.advance(message["turn"])
         self._started_poll = message["startedPoll"]
         self._finished_poll = max(self._finished_poll, message["finishedPoll"])
+        self._transfer_poll = max(self._transfer_poll, message.get("transfer", 0))
         self._state = message.get("state", self._state)
         self._is_paused = message.get("paused", self._is_paused)
         if "concurrency" in message:

@@ -24,7 +24,7 @@ from .._protocol.failure import failure_report
 from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
 from .._protocol.step_starts import begun_report
 from .._protocol.task_results import unsent_result
-from .._values.json_text import to_text
+from .._values.json_text import to_bytes, to_text
 from .connection import Connection, Endpoint, OnVerdicts
 from .heartbeat import Heartbeat
 from .queue_warnings import QueueWarnings
@@ -85,6 +85,8 @@ class Session:
         self._closed_slots = 0
         self._dropped: list[str] = []
         self._open_polls: dict[int, int] = {}
+        self._transfers: set[int] = set()
+        """The open polls whose answers are large."""
         self._waiting_poll: _Poll | None = None
         """Only one poll may wait, so that a thread is left for the reports."""
         self._give_up_poll: Callable[[], None] | None = None
@@ -252,6 +254,7 @@ class Session:
             b"".join(parts),
             timeout,
             on_verdicts if poll and poll.wait_ms else None,
+            (lambda: self._begin_transfer(poll)) if poll else None,
         )
         if len(answer["verdicts"]) != len(reports):
             raise UnreachableError(f"the response from {self._connection.url} isn't one of Orrery")
@@ -259,6 +262,21 @@ class Session:
             self._warned_at = None
             logger.info("The worker reaches %s again", self._connection.url)
         return answer
+
+    def _begin_transfer(self, poll: _Poll) -> None:
+        """Heartbeats are sent until the poll is finished, so that the leases in its answer last."""
+        with self.lock:
+            self._transfers.add(poll.number)
+            self._tell(transfer=poll.number)
+
+    def _still_holds(self, tokens: list[str]) -> bool:
+        """Asks whether the leases have outlasted a long transfer, which renews them."""
+        checks = to_bytes([{"token": token, "kind": "check"} for token in tokens])
+        try:
+            answer = self._connection.send("poll", b',"reports":' + checks, _RESPONSE_SECONDS)
+        except (RefusedError, UnreachableError):
+            return False
+        return all(one["verdict"] == "ok" for one in answer["verdicts"])
 
     def _warn(self, error: Exception) -> None:
         now = time.monotonic()
@@ -318,7 +336,13 @@ class Session:
         received = answer["attempts"] if answer else []
         tokens = [data["token"] for data in received]
         attempts = []
+        leased_at = sent_at + (answer["waitedMs"] / 1000 if answer else 0)
+        now = time.monotonic()
+        is_late = now - leased_at > self._lease_seconds / 2
+        if is_late and tokens and poll.number in self._transfers and self._still_holds(tokens):
+            leased_at = now
         with self.lock:
+            self._transfers.discard(poll.number)
             del self._open_polls[poll.number]
             if poll is self._waiting_poll:
                 self._waiting_poll = self._give_up_poll = None
@@ -328,7 +352,7 @@ class Session:
                 answer is None
                 or self._state is not None
                 or poll.number <= self._heartbeat.given_up_poll
-                or now - sent_at - answer["waitedMs"] / 1000 > self._lease_seconds / 2
+                or now - leased_at > self._lease_seconds / 2
             )
             room = 0 if is_lost else self._room()
             if is_lost or len(tokens) > room:
