@@ -44,6 +44,7 @@ import { encodeSpec } from "./codec.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
+import { afterReturns, returnsLine } from "./returns.ts";
 import { orderOf } from "./start.ts";
 import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
 import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "./attempt/postponement.ts";
@@ -123,8 +124,9 @@ export function ended(
   if (message.log === undefined) {
     return carries === undefined ? { state, reply, effects } : { state, reply, effects, carries };
   }
-  invariant(carries?.lines === undefined, "a commit has lines for one journal");
-  const lines = { stream: LOG_STREAM, texts: message.log };
+  const { stream = LOG_STREAM, texts = [] } = carries?.lines ?? {};
+  invariant(stream === LOG_STREAM, "a commit has lines for one journal");
+  const lines = { stream, texts: [...message.log, ...texts] };
   return { state, reply, effects, carries: carries ? { ...carries, lines } : { lines } };
 }
 
@@ -218,8 +220,16 @@ function withStepsEnded(ending: Ending, { kind }: AttemptOutcome): Ending {
   return { ...ending, job: { ...job, begun } };
 }
 
+/** Any other end than a return ends their row. */
+function withoutReturns(ending: Ending, outcome: AttemptOutcome): Ending {
+  if (ending.job.returns === undefined) return ending;
+  if (outcome.kind === "interrupted" && outcome.begun === false) return ending;
+  const { returns: _, ...job } = ending.job;
+  return { ...ending, job };
+}
+
 function conclude(given: Ending, outcome: AttemptOutcome): JobStep {
-  const ending = withStepsEnded(given, outcome);
+  const ending = withoutReturns(withStepsEnded(given, outcome), outcome);
   if (outcome.kind === "ok") {
     const { continues } = outcome;
     return continues ? continued(ending, outcome, continues.unread) : completed(ending, outcome);
@@ -237,7 +247,7 @@ function conclude(given: Ending, outcome: AttemptOutcome): JobStep {
     case "interrupted":
       return interrupted(ending, outcome);
     case "unknown-handler":
-      return sentBack(ending, "handler");
+      return sentBack(ending, { waiting: "handler" });
     default:
       return unreachable(outcome);
   }
@@ -393,7 +403,7 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
   const { job } = ending;
-  if (outcome.begun === false) return sentBack(ending, outcome.noWorker ? "handler" : null);
+  if (outcome.begun === false) return returned(ending, outcome);
   if (outcome.waits !== undefined) {
     return suspended(ending, outcome.waits, outcome.storedSteps);
   }
@@ -453,13 +463,23 @@ function suspended(ending: Ending, report: WaitReport, steps: number | undefined
   return carries === undefined ? step : { ...step, carries };
 }
 
+function returned(ending: Ending, { error, noWorker, isSurplus }: End<"interrupted">): JobStep {
+  const { job, nowMs } = ending;
+  const waiting = noWorker ? "handler" : null;
+  if (isSurplus) return sentBack(ending, { waiting });
+  const returns = (job.returns ?? 0) + 1;
+  const step = sentBack(ending, { waiting, ...afterReturns(returns, nowMs) });
+  const line = returnsLine(returns, error.message, nowMs);
+  return line ? { ...step, carries: { lines: { stream: LOG_STREAM, texts: [line] } } } : step;
+}
+
 /**
  * Its handler was never called. For lack of a handler or a sandbox it waits in its handler's lane. Its expiry may have
  * passed meanwhile, and is not announced again.
  */
-function sentBack(ending: Ending, waiting: "handler" | null): JobStep {
+function sentBack(ending: Ending, wait: JobPatch): JobStep {
   const { job, nowMs } = ending;
-  const patch: JobPatch = { ...AGAIN, ...neverBegan(ending), waiting, ...laneAfter(ending) };
+  const patch: JobPatch = { ...AGAIN, ...neverBegan(ending), ...wait, ...laneAfter(ending) };
   const expiry = isExpired({ ...job, ...patch }, nowMs) && expiryOf(job, nowMs);
   return transitionTo(job, { ...patch, ...expiry }, ending);
 }

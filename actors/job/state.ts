@@ -65,6 +65,8 @@ export interface JobState {
   readonly counted: number;
   /** Lost attempts, counted separately, bounded by `LOST_ATTEMPTS_MAX`. */
   readonly lost: number;
+  /** How often in a row it came back before its handler was called (returns.ts). */
+  readonly returns?: number;
   /** Present: its last attempts were lost with their remote workers. */
   readonly suspicion?: Suspicion;
   /** Attempts allowed in all; a manual retry raises it. */

@@ -52,10 +52,23 @@ const NOT_CANCELLED: Verdict = {
   message: "the job was not cancelled: report cancelled only after a stop order with that reason",
 };
 
-export const NOT_RECEIVED: AttemptOutcome = {
-  kind: "interrupted",
-  error: { name: "AttemptInterrupted", message: "its worker never received the attempt" },
-  begun: false,
+function neverBegan(message: string): Extract<AttemptOutcome, { kind: "interrupted" }> {
+  return { kind: "interrupted", error: { name: "AttemptInterrupted", message }, begun: false };
+}
+
+export const NOT_RECEIVED = neverBegan(
+  "its worker never received the attempt, or too late. Check that the worker isn't blocked, " +
+    "and its connection; for large jobs, upgrade its library or give it a longer lease",
+);
+export const NOT_READY = neverBegan(
+  "its worker's poll ended before the job and its steps were read; check the store's speed",
+);
+export const NO_MEMORY = neverBegan(
+  "the node had no memory free to send its steps; raise node.memoryBudgetMiB",
+);
+export const SURPLUS: AttemptOutcome = {
+  ...neverBegan("the answer to its worker had no room for it"),
+  isSurplus: true,
 };
 
 /** Frees the attempt's slot here and ends its span. Its job refuses it (worker.L1). */
@@ -311,7 +324,8 @@ export class Lease implements Execution {
 
   end(outcome: AttemptOutcome): void {
     if (this.state === "ending") return;
-    this.#close({ mayRun: !this.hasReportedEnd && outcome !== NOT_RECEIVED });
+    const mayHaveBegun = outcome.kind !== "interrupted" || outcome.begun !== false;
+    this.#close({ mayRun: !this.hasReportedEnd && mayHaveBegun });
     const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
     const retry = hasFailed ? this.#handler?.retry : undefined;
     this.#host.reports.ended(this.order.key, hasFailed && retry ? { ...outcome, retry } : outcome);

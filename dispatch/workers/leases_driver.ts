@@ -19,7 +19,7 @@ import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { TimeoutQueue } from "../../runtime/timeout_queue.ts";
 import type { SignalJob } from "../attempt_writer_driver.ts";
 import type { Attempts } from "../attempts_driver.ts";
-import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
+import type { AttemptKey, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
 import type {
   ExecutorPlace,
@@ -37,6 +37,7 @@ import {
   type LocalVerdict,
   NOT_RECEIVED,
   type OnVerdict,
+  SURPLUS,
   TAKEN_OVER,
 } from "./lease_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
@@ -202,12 +203,16 @@ export class Leases {
   }
 
   /** Gives back the worker's attempts that it won't get: one by its token, or those of a take (worker.L3). */
-  giveBack(workerId: string, which: { token: string } | { takeId: string }): void {
+  giveBack(
+    workerId: string,
+    which: { token: string } | { takeId: string },
+    why: AttemptOutcome = NOT_RECEIVED,
+  ): void {
     const found = "token" in which
       ? [this.#byWorker.get(workerId)?.get(which.token)]
       : this.#ofTake(workerId, which.takeId);
     for (const lease of found) {
-      if (lease?.state === "held" && !lease.isReceived) lease.end(NOT_RECEIVED);
+      if (lease?.state === "held" && !lease.isReceived) lease.end(why);
     }
   }
 
@@ -222,7 +227,7 @@ export class Leases {
   /** Gives back the attempts of a take that are not ready to be handed out yet. */
   giveBackUnready(workerId: string, takeId: string): void {
     for (const lease of this.#ofTake(workerId, takeId)) {
-      if (lease.state === "started") lease.end(NOT_RECEIVED);
+      if (lease.state === "started") lease.end(SURPLUS);
     }
   }
 

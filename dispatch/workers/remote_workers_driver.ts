@@ -30,6 +30,7 @@ import {
 import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Heartbeats } from "./heartbeats_driver.ts";
+import { NO_MEMORY } from "./lease_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Peers } from "./peers_driver.ts";
 import { Polls } from "./polls_driver.ts";
@@ -157,7 +158,7 @@ export class RemoteWorkers implements Runner {
     });
     this.returns = nodes.channel(
       "workers/return",
-      ({ workerId, token }) => leases.giveBack(workerId, { token }),
+      ({ workerId, token }) => leases.giveBack(workerId, { token }, NO_MEMORY),
     );
     this.reports = nodes.channel("workers/report", ({ sender, reports }) => {
       const verdicts = leases.report(sender, reports);

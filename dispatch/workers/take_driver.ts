@@ -7,6 +7,7 @@
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { Run } from "../../runtime/wakeups/wake_admission.ts";
+import { NOT_READY, SURPLUS } from "./lease_driver.ts";
 import type { Leases } from "./leases_driver.ts";
 import { ANSWER_CHARS_MAX } from "./limits.ts";
 import type { HandedAttempt, WorkerInfo } from "./protocol.ts";
@@ -137,7 +138,8 @@ export class Take {
     const { clock, leases, worker } = this.#parts;
     const chars = charsOf(attempt);
     if (this.#attempts === null || !fits(this.#chars, chars)) {
-      return leases.giveBack(worker.id, { token: attempt.token });
+      const why = this.#chars < ANSWER_CHARS_MAX ? NOT_READY : SURPLUS;
+      return leases.giveBack(worker.id, { token: attempt.token }, why);
     }
     this.#chars = plus(this.#chars, chars);
     this.#attempts.push(attempt);

@@ -256,3 +256,26 @@ Deno.test("heartbeats keep the lease and the time-out of a large answer that is 
   assert.equal((await transfer(2, 30)).verdict, "stale");
   assert.match((await job(endless.id)).error!.message, /not have received the answer of 5000\d\d /);
 });
+
+Deno.test("a job that keeps coming back says why, and then waits between tries", async () => {
+  const { submit, workerOf, job, ask, pass } = await protocolNode();
+  const worker = workerOf("w");
+  const { id } = await submit({ retry: { attempts: 2, backoff: "fixed", base: "1s" } });
+  const stateAfterReturn = async () => {
+    only(await worker.poll(1, 5_000));
+    await worker.beat([]);
+    await pass(100);
+    return (await job(id)).state;
+  };
+  for (let at = 1; at <= 9; at++) {
+    assert.equal(await stateAfterReturn(), at < 8 ? "pending" : "scheduled");
+  }
+  assert.deepEqual([await worker.poll(1, 1_500), (await job(id)).attempts], [[], []]);
+  const { lines } = await ask<{ lines: { text: string }[] }>(`GET /job/${id}/logs`);
+  assert.equal(lines.length, 2);
+  assert.match(lines[0]!.text, /came back 4 times .* its worker never received/);
+  assert.match(lines[1]!.text, /came back 8 times .* waits up to a minute/);
+  const error = { name: "Error", message: "once" };
+  await worker.report(only(await worker.poll()), { kind: "failed", error });
+  assert.equal(await stateAfterReturn(), "pending");
+});

@@ -230,6 +230,8 @@ export type AttemptOutcome =
     readonly error: ErrorReport;
     readonly begun?: false;
     readonly noWorker?: true;
+    /** With `begun: false`: more jobs were started than their runner could take, so it doesn't count as a return. */
+    readonly isSurplus?: true;
     readonly postponedToMs?: number;
     /** With `postponedToMs`: as for an error. */
     readonly rerun?: Rerun;

@@ -51,7 +51,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
- * children escape its key.
+ * children escape its key · r returns in a row.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -96,6 +96,7 @@ export function encodeHead(job: JobState): string {
     s: job.status,
     b: job.begun,
     c: job.keyWarning,
+    r: job.returns,
   });
 }
 
@@ -119,6 +120,7 @@ export function decodeHead(
   const cancelledBy = annotations.text("d", fields.text("d", null));
   const status = annotations.text("s", null);
   const keyWarning = annotations.text("c", null);
+  const returns = annotations.number("r", null);
   const job: Mutable<JobState> = {
     spec,
     createdAtMs,
@@ -157,6 +159,7 @@ export function decodeHead(
   if (changedBy !== null) job.changedBy = changedBy;
   if (cancelledBy !== null) job.cancelledBy = cancelledBy;
   if (status !== null) job.status = status;
+  if (returns !== null) job.returns = returns;
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   return job;
