@@ -54,6 +54,7 @@ import {
 } from "./attempt_writer_driver.ts";
 import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
 import { NewsSender } from "./news_driver.ts";
+import { pacedSignals } from "./paced_signals_driver.ts";
 import { type StepFailures, withFailureOf, withFailures } from "./step_failures.ts";
 import { StepNeighbours } from "./step_neighbours_driver.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
@@ -169,6 +170,8 @@ interface Attempt {
   neighbours: StepNeighbours | undefined;
   /** Of the large values in its job's history. */
   largeChars: number;
+  /** A worker runs it, and its job has a large input. */
+  readonly isPaced: boolean;
   /** It has ended, and still has room in the memory budget. */
   holdsRoom: boolean;
 }
@@ -191,17 +194,25 @@ export class Attempts implements AttemptReports {
   /** By the supervisor that signs their messages. */
   readonly #writerOptions = new Map<InstanceId | undefined, AttemptWriterOptions>();
   readonly #reader: HistoryReader;
+  readonly #pacedSignal: SignalJob;
   #checkTimed = false;
 
   constructor(options: AttemptsOptions) {
     this.#options = options;
     this.#news = new NewsSender(options.clock, ({ id, execution }, message, failed) => {
-      options.signal(id, signed(message, execution.supervisor), ({ kind }) => {
+      this.signal(id, signed(message, execution.supervisor), ({ kind }) => {
         if (kind !== "handled" && kind !== "missing") failed();
       });
     });
     this.#reader = new HistoryReader(options.system);
+    this.#pacedSignal = pacedSignals(options.signal);
   }
+
+  /** Sends an attempt's message to its job. */
+  readonly signal: SignalJob = (id, message, settle) => {
+    const isPaced = "token" in message && this.#attempts.get(message.token)?.isPaced;
+    (isPaced ? this.#pacedSignal : this.#options.signal)(id, message, settle);
+  };
 
   /** Ended attempts whose jobs have not handled the end yet: a node that left now would lose them (dispatch.X1). */
   get unacknowledged(): number {
@@ -222,6 +233,7 @@ export class Attempts implements AttemptReports {
   begin({ order, lane, repeated }: AttemptDispatch, execution: Execution): void {
     const { key, run } = order;
     const hasHistory = repeated || order.waitSummary !== undefined;
+    const inputChars = largeInputChars(order);
     const attempt: Attempt = {
       id: key.jobId as ActorId,
       key,
@@ -237,12 +249,12 @@ export class Attempts implements AttemptReports {
       failures: undefined,
       neighbours: undefined,
       largeChars: 0,
+      isPaced: execution.supervisor !== undefined && (inputChars > 0 || !!order.hadLargeInput),
       holdsRoom: false,
     };
     execution.slots.began();
     this.#attempts.set(key.token, attempt);
     if (this.#options.isInCluster && execution.supervisor === undefined) this.#checkLater();
-    const inputChars = largeInputChars(order);
     if (hasHistory || inputChars > 0) {
       const isCounted = hasHistory && execution.histories !== undefined;
       this.#options.histories
@@ -251,6 +263,11 @@ export class Attempts implements AttemptReports {
     if (hasHistory) return void this.#runWithSteps(attempt, order);
     const valueBytesMax = this.#options.valueBytesMax?.();
     execution.run({ ...order, steps: [], revision: this.#revision(), valueBytesMax });
+  }
+
+  /** A worker has the attempt's input, which needs no more room here (dispatch.HG4). */
+  inputReceived({ token }: AttemptKey): void {
+    this.#options.histories?.release(token);
   }
 
   progress({ token }: AttemptKey, percent: number): void {
@@ -412,11 +429,11 @@ export class Attempts implements AttemptReports {
   #writerOptionsOf(supervisor: InstanceId | undefined): AttemptWriterOptions {
     const known = this.#writerOptions.get(supervisor);
     if (known !== undefined) return known;
-    const { clock, system, signal, mayEndWithLog, quotas } = this.#options;
+    const { clock, system, mayEndWithLog, quotas } = this.#options;
     const options: AttemptWriterOptions = {
       clock,
       system,
-      signal: (id, message, settle) => signal(id, signed(message, supervisor), settle),
+      signal: (id, message, settle) => this.signal(id, signed(message, supervisor), settle),
       mayEndWithLog,
       quotas,
       outdated: ({ token }) => this.abort(token, "lost"), // (dispatch.X7)
@@ -556,7 +573,7 @@ export class Attempts implements AttemptReports {
   }
 
   #sendOutcome(sender: Sender, outcome: AttemptOutcome, log?: readonly string[]): void {
-    const { clock, signal, system } = this.#options;
+    const { clock, system } = this.#options;
     const { id, key, execution } = sender;
     const submits = outcome.kind === "ok" && outcome.submissions !== undefined;
     const message: Mutable<Extract<JobMessage, { outcome: AttemptOutcome }>> = {
@@ -567,7 +584,7 @@ export class Attempts implements AttemptReports {
     if (log !== undefined) message.log = log;
     if (sender.news !== undefined) message.news = sender.news;
     if (execution.supervisor !== undefined) message.supervisor = execution.supervisor;
-    signal(id, message, (settled) => {
+    this.signal(id, message, (settled) => {
       if (settled.kind !== "handled" && settled.kind !== "missing") {
         // A job that crashed on the message still has the attempt as running, and can't be activated for a while.
         const pauseMs = settled.kind === "crashed" ? QUARANTINE_MS : STORE_RETRY_MIN_MS;

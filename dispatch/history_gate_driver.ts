@@ -9,7 +9,8 @@
  *
  * Invariants: dispatch.HG1. A small history never waits. dispatch.HG2. Histories count for the first part of their
  * queue's name, so one namespace leaves room for the others. dispatch.HG3. Room that is held for a job which does not
- * start is given up. dispatch.HG4. A large payload or result counts until its job has handled the attempt's end.
+ * start is given up. dispatch.HG4. A large payload or result counts until its job has handled the attempt's end; a
+ * worker's payload only until that has shown that it has it.
  * @module
  */
 import { type Claim, type MemoryBudget, SMALL_BYTES } from "../runtime/memory/budget.ts";

@@ -119,6 +119,7 @@ export function jobBehaviour(
         ? job.running?.token !== message.token
         : !isSupervisor(job, message)),
     resident: (job) => job.running !== null,
+    givesWay: (job) => job.running?.worker !== undefined,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakesOnInsert: true,
     wakes: {

@@ -45,7 +45,7 @@ import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { afterReturns, returnsLine } from "./returns.ts";
-import { orderOf } from "./start.ts";
+import { orderOf, withoutInput } from "./start.ts";
 import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
 import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "./attempt/postponement.ts";
 import {
@@ -159,7 +159,9 @@ export function adopted(job: JobState, context: ReducerContext): JobStep {
   }
   if (worker !== undefined) {
     // The worker has the fence already.
-    const order = orderOf(job, running, { id: context.id, fence: 0, beginByMs: undefined });
+    const order = withoutInput(
+      orderOf(job, running, { id: context.id, fence: 0, beginByMs: undefined }),
+    );
     return { ...unchanged(job), effects: [{ kind: "take-over", order, worker, startedAtMs }] };
   }
   const step = givenUp(job, running, context);

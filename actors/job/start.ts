@@ -27,6 +27,7 @@ import { wasPostponed } from "./attempt/postponement.ts";
 import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } from "./state.ts";
 import { firstRunOf, summaryOf } from "./waits/state.ts";
 import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
+import { largeInputChars } from "./value_limit.ts";
 import { traceparentOf } from "./job_trace.ts";
 
 /** Whether a job has a sandbox: now; perhaps in a moment, when it is woken again; or not for the time being. */
@@ -162,6 +163,16 @@ export function orderOf(
   if (waits.undoRounds || waits.fromStep) order.idempotencyKey = id + keySuffixOf(job);
   if (waits.stepKeys) order.stepKeys = stepKeysOf(id, waits.stepKeys);
   return order;
+}
+
+/** Less is not worth a copy of the order. */
+const KEPT_INPUT_CHARS = 1_024;
+
+/** The order as a node keeps it while a worker runs the attempt. */
+export function withoutInput(order: AttemptOrder): AttemptOrder {
+  if (order.payload.length <= KEPT_INPUT_CHARS && order.parents === undefined) return order;
+  const { parents: _, ...rest } = order;
+  return { ...rest, payload: "null", hadLargeInput: largeInputChars(order) > 0 };
 }
 
 function isExclusive({ spec }: JobState): boolean {

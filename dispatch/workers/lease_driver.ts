@@ -25,11 +25,13 @@ import type { Execution } from "../attempts_driver.ts";
 import { tryKeyOf } from "../history.ts";
 import type { Slots } from "../slots.ts";
 import {
+  type AttemptKey,
   type AttemptOrder,
   type AttemptOutcome,
   type AttemptReports,
 } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
+import { withoutInput } from "../../actors/job/start.ts";
 import type { AssignedWorker } from "../../actors/job/state.ts";
 import type { AttemptHooks } from "./attempt_hooks.ts";
 import { GRACE_MS, heartbeatMsOf, TRANSFER_CHARS_PER_MS_MIN } from "./limits.ts";
@@ -106,6 +108,8 @@ export interface LeaseHost {
   reports: AttemptReports;
   /** A lease has run out. */
   readonly onLoss: () => void;
+  /** A worker has shown that it has this attempt's large input. */
+  readonly inputReceived: (key: AttemptKey) => void;
   /** A lease has begun to run. */
   readonly held: () => void;
   /** The job has handled the attempt's end. `answer`: that end came from its worker, and was stored. */
@@ -203,6 +207,7 @@ export class Lease implements Execution {
     this.state = "held";
     const [firstStep] = order.steps;
     this.#tellReady(this.#handedAttempt({ hasSteps: firstStep !== undefined }));
+    this.order = withoutInput(this.order);
   }
 
   /** `drain`: the job has refused a write of this node (worker.L1). */
@@ -258,6 +263,7 @@ export class Lease implements Execution {
 
   /** Its worker was heard at this time. */
   renew(heardMs: number): void {
+    if (!this.isReceived && this.order.hadLargeInput) this.#host.inputReceived(this.order.key);
     this.isReceived = true;
     this.terms.trial?.heard(false);
     this.#renewedMs = Math.max(this.#renewedMs, heardMs);

@@ -17,7 +17,6 @@ import { actorId } from "../../runtime/ids.ts";
 import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { TimeoutQueue } from "../../runtime/timeout_queue.ts";
-import type { SignalJob } from "../attempt_writer_driver.ts";
 import type { Attempts } from "../attempts_driver.ts";
 import type { AttemptKey, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
@@ -84,7 +83,6 @@ export interface LeasesOptions
     Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
-  readonly signal: SignalJob;
   readonly mayWork: () => boolean;
   /** Tells for now whether a fault between nodes may keep a worker's heartbeats away (worker.L2). */
   readonly unheard: () => (worker: LeaseTerms["worker"]) => boolean;
@@ -130,6 +128,7 @@ export class Leases {
       supervisor: options.self.boot,
       hooks: undefined,
       reports: options.attempts,
+      inputReceived: (key) => options.attempts.inputReceived(key),
       held: () => this.#isLooking || this.#lookLater(),
       gone: (lease, answer) => this.#remove(lease, answer),
     };
@@ -380,10 +379,10 @@ export class Leases {
 
   /** Repeats a message until the attempt's job has handled it; false: it was refused. */
   async #tell({ jobId }: AttemptKey, message: JobMessage): Promise<boolean> {
-    const { clock, signal } = this.#options;
+    const { clock, attempts } = this.#options;
     for (;;) {
       const settled = await new Promise<MessageOutcome<JobReply>>((settle) =>
-        signal(actorId(jobId), message, settle)
+        attempts.signal(actorId(jobId), message, settle)
       );
       if (settled.kind === "missing") return false;
       if (settled.kind === "handled") return settled.reply?.kind === "done";

@@ -270,7 +270,8 @@ export class WorkerDispatcher {
     const { leases, peers } = this.#options;
     const { id, workerId, isOld = false } = take.request;
     this.#takes.set(id, take);
-    const attempts = await take.attempts();
+    // Taken out, because their leases keep the take in memory.
+    const attempts = (await take.attempts()).splice(0);
     this.#takes.delete(id);
     const chars = attempts.reduce((sum, attempt) => sum + charsOf(attempt), 0);
     return leases.handOut(attempts, { workerId, isOld, chars, nodes: peers.all() });

@@ -91,6 +91,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   needsUnusedVersion?(message: Message): boolean;
   /** True while the actor must stay in memory, e.g. because an attempt of it is running here; absent: never. */
   resident?(state: State): boolean;
+  /** True: a resident actor stays only while there is room (system.Y6); absent: it always does. */
+  givesWay?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */
   readonly cached?: true;
   /**

@@ -19,9 +19,13 @@ import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { ADOPTED_PAGE_MAX, STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
-import type { Snapshot } from "../snapshot.ts";
+import { LARGE_LABEL, type Snapshot } from "../snapshot.ts";
 import type { FindQuery, Store } from "../store/port.ts";
+import { Turns } from "../turns_driver.ts";
 import type { ReindexMarks } from "./reindex_marks.ts";
+
+/** Large actors that are read at once for their adoption. */
+const LARGE_AT_ONCE_MAX = 8;
 
 type Settled = Pick<MessageOutcome<unknown>, "kind">;
 
@@ -130,8 +134,13 @@ export async function adopt(
   options: AdoptionOptions,
 ): Promise<void> {
   const { kind, label, message } = adopting;
+  const large = new Turns(LARGE_AT_ONCE_MAX);
   for await (const found of pagesOf({ kind, labels: [label] }, shards, options)) {
-    for (const { id, shard } of found) options.tell({ kind, id, shard }, message);
+    for (const { id, shard, index } of found) {
+      const to = { kind, id, shard };
+      if (!index.labels.includes(LARGE_LABEL)) options.tell(to, message);
+      else void large.during(() => new Promise((settled) => options.tell(to, message, settled)));
+    }
   }
 }
 

@@ -351,9 +351,14 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     if (this.#unstored && !this.#isListed) return this.#forgetUnstored();
     if (this.#mailbox.size > 0) return this.#list();
     const state = this.#state as State;
-    if (this.behaviour.resident?.(state)) return;
+    if (this.behaviour.resident?.(state) && !this.#mustGiveWay(state)) return;
     if (this.behaviour.wakesSoon?.(state)) this.host.keep?.(this.#snapshot!);
     this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state });
+  }
+
+  #mustGiveWay(state: State): boolean {
+    if (!this.behaviour.givesWay?.(state)) return false;
+    return this.host.mayStay?.(this, this.#snapshot!) === false;
   }
 
   #list(): void {

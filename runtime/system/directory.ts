@@ -33,6 +33,7 @@ import { Cell } from "./cell.ts";
 import type { CellHost, FirstWrite, HostedCell } from "./cell_host.ts";
 import { type Move, Rounds } from "./rounds.ts";
 import type { UnreadableRecords } from "./unreadable_records.ts";
+import { Residents } from "./activation/residents.ts";
 import { type NextInLane, SnapshotLoader } from "./activation/snapshot_loader.ts";
 
 /** What the directory needs of its node. */
@@ -46,6 +47,8 @@ export interface DirectoryOptions {
   readonly unreadable: Pick<UnreadableRecords, "setAside" | "assertReadable">;
   /** Absent: nothing is read ahead. */
   readonly nextInLane?: NextInLane;
+  /** An actor has left for lack of room, so this snapshot is garbage. */
+  readonly gaveWay?: (snapshot: Snapshot) => void;
   /** Uniform in [0, 1). */
   readonly chance: () => number;
   /** See `ReducerContext.isAlive`. */
@@ -74,6 +77,7 @@ type AnyCell = HostedCell & {
 export class Directory {
   readonly #options: DirectoryOptions;
   readonly #cells = new ChurnMap<ActorId, AnyCell>();
+  readonly #residents = new Residents();
   readonly #kinds = new Map<string, Kind>();
   readonly #reacquiring = new Map<ShardId, Promise<boolean>>();
   /** Until when (monotonic, ms) stopped actors are not activated, oldest first (system.Y4). */
@@ -195,6 +199,11 @@ export class Directory {
       crashed: (id, crash) => this.#crashed(id, crash),
       unreadable: (snapshot, error, done) => void unreadable.setAside(snapshot, error).then(done),
       assertReadable: (before, stored, body) => unreadable.assertReadable(before, stored, body),
+      mayStay: (cell, snapshot) => {
+        const stays = this.#residents.admits(cell, snapshot, this.#cells.size);
+        if (!stays) this.#options.gaveWay?.(snapshot);
+        return stays;
+      },
       keep: (snapshot) => this.loader.keep(snapshot),
       left: (cell, idle) => {
         if (idle) this.loader.idle.keep(idle);
@@ -216,6 +225,7 @@ export class Directory {
   }
 
   #left(cell: HostedCell): void {
+    this.#residents.left(cell);
     if (this.#cells.get(cell.id) === cell) this.#cells.delete(cell.id);
     for (const awaited of this.#awaited) {
       if (!awaited.cells.delete(cell) || awaited.cells.size > 0) continue;

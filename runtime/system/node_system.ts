@@ -146,6 +146,7 @@ export class NodeSystem implements ActorSystem {
       chance: options.chance,
       // A node that is alone is the only one that can have run anything since its session began.
       isAlive: (boot) => boot === claimant.boot || elsewhere?.isAlive(boot) === true,
+      gaveWay: (snapshot) => this.#noted([snapshot]),
       moved: (moves) => this.#moved(moves),
       crashed: (id, { directive, error }) => this.#crashed(id, directive.kind, error),
     });

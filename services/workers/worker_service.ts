@@ -35,8 +35,10 @@ import {
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";
-import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import { JOURNAL_LINES_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
+import { ReadPace } from "../../runtime/memory/read_pace.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { Refused } from "../refused.ts";
@@ -398,30 +400,36 @@ export class WorkerService {
     return stop;
   }
 
-  /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Empty if the store is away. */
+  /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Only those that were read in time. */
   async #supervisors(
     sender: Sender,
     tokens: readonly string[],
   ): Promise<Map<string, InstanceId | null>> {
     const { system, clock } = this.#deps;
-    const ids = [...new Set(tokens.map((token) => parseWorkerToken(token).jobId))].filter(
-      isActorId,
-    );
-    const snapshots = ids.length === 0
-      ? []
-      : await deadline(system.readAll(ids), PEER_WAIT.deadlineMs * 2, { clock }).catch(() => null);
-    if (snapshots === null) return new Map();
-    const jobs = new Map(snapshots.map((snapshot, at) => [
-      ids[at] as string,
-      snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined,
-    ]));
-    return new Map(tokens.map((text) => {
-      const { token, jobId } = parseWorkerToken(text);
-      const { running, spec } = jobs.get(jobId) ?? {};
-      const isHeld = running?.token === token && running.worker?.id === sender.id &&
-        covers(sender.key.namespaces, spec?.queue ?? "");
-      return [text, isHeld ? running.boot : null];
-    }));
+    const supervisors = new Map<string, InstanceId | null>();
+    const tokensOf = Map.groupBy(tokens, (token) => parseWorkerToken(token).jobId);
+    const note = (id: string, snapshot?: Snapshot) => {
+      const job = snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined;
+      const { running, spec } = job ?? {};
+      for (const text of tokensOf.get(id)!) {
+        const isHeld = running?.token === parseWorkerToken(text).token &&
+          running.worker?.id === sender.id && covers(sender.key.namespaces, spec?.queue ?? "");
+        supervisors.set(text, isHeld ? running.boot : null);
+      }
+    };
+    for (const id of tokensOf.keys()) if (!isActorId(id)) note(id);
+    const unread = [...tokensOf.keys()].filter(isActorId);
+    const pace = new ReadPace(LOAD_IDS_MAX);
+    const untilMs = clock.monotonicMs() + PEER_WAIT.deadlineMs * 2;
+    while (unread.length > 0) {
+      const [ids, leftMs] = [unread.splice(0, pace.count), untilMs - clock.monotonicMs()];
+      const read = leftMs > 0 &&
+        await deadline(system.readAll(ids), leftMs, { clock }).catch(() => null);
+      if (!read) break;
+      pace.loaded(read);
+      ids.forEach((id, at) => note(id, read[at]));
+    }
+    return supervisors;
   }
 }
 

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { LARGE_RECIPIENTS_MAX } from "../../actors/outbox/outbox.ts";
+import { LARGE_SIGNALS_MAX } from "../../dispatch/paced_signals_driver.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 import { fatal, start } from "../support/workflow_node.ts";
 
@@ -278,4 +279,30 @@ Deno.test("a job that keeps coming back says why, and then waits between tries",
   const error = { name: "Error", message: "once" };
   await worker.report(only(await worker.poll()), { kind: "failed", error });
   assert.equal(await stateAfterReturn(), "pending");
+});
+
+Deno.test("payloads that a worker has take no room, and their jobs are read a few at a time (system.Y6)", async () => {
+  const { world: { store }, submit, workerOf } = await protocolNode();
+  const worker = workerOf("w", { leaseMs: 600_000 });
+  const held = [];
+  const jobIds = new Set<string>();
+  for (let at = 0; at < 50; at++) {
+    jobIds.add((await submit({ payload: FULL })).id);
+    held.push({ token: only(await worker.poll()).token });
+    await worker.beat(held);
+  }
+  const load = store.load.bind(store);
+  let [reading, mostRead, read] = [0, 0, 0];
+  store.load = async (ids, ...rest) => {
+    const count = ids.filter((id) => jobIds.has(id)).length;
+    read += count;
+    mostRead = Math.max(mostRead, reading += count);
+    return await load(ids, ...rest).finally(() => reading -= count);
+  };
+  const reports = held.map(({ token }) => ({ token, kind: "completed" }));
+  for (const { state } of (await worker.work({ reports })).verdicts) {
+    assert.equal(state, "completed");
+  }
+  assert.equal(read, 35, "15 have stayed in memory");
+  assert.ok(mostRead <= LARGE_SIGNALS_MAX, `${mostRead} at once`);
 });

@@ -123,6 +123,8 @@ export interface AttemptOrder {
   readonly waits?: StoredWaits | undefined;
   /** From the dispatcher: the size of that journal, characters; absent: it was not read. */
   readonly historyChars?: number;
+  /** The job's input is large, and is left out because its worker has it. */
+  readonly hadLargeInput?: boolean;
   /** True: an at-most-once attempt shares its sandbox with no other, and its process with no other kind of attempt. */
   readonly exclusive: boolean;
   /** If no sandbox has begun it before this time (ms, wall clock), its job must learn that; absent: no such deadline. */
