@@ -5,7 +5,7 @@
  * the limiters. A namespace's slots are the concurrency of an internal queue that stands for all of its queues.
  * @module
  */
-import { covers, OWN_PREFIX } from "../actors/queue/namespaces.ts";
+import { namespacesOver, OWN_PREFIX } from "../actors/queue/namespaces.ts";
 import { type GroupsOf, Slots } from "../dispatch/slots.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import { JOB_KIND, laneOf, queueOfLane } from "../actors/job/codec.ts";
@@ -28,7 +28,7 @@ import type { NodeSystem } from "../runtime/system/node_system.ts";
 import { DELIVERY_CAPACITY } from "./alerts.ts";
 import { RELAY_CAPACITY } from "./executor/submissions.ts";
 
-/** Queues whose namespaces are cached; those beyond it are computed each time. */
+/** Queues whose namespaces are cached; beyond it they are found anew. */
 const GROUPS_KEPT_MAX = 10_000;
 
 /** The parts that apply the settings. */
@@ -127,15 +127,15 @@ function groupQueue(namespace: string): string {
 
 /** Returns a function that finds a queue's namespaces. Undefined: there are none. */
 function groupsOf(config: Config): GroupsOf | undefined {
-  const names = slottedNamespaces(config).map(({ name }) => name);
-  if (names.length === 0) return undefined;
+  const names = new Set(slottedNamespaces(config).map(({ name }) => name));
+  if (names.size === 0) return undefined;
   const known = new Map<string, readonly string[]>();
   return (line) => {
     const there = known.get(line);
     if (there !== undefined) return there;
     if (known.size >= GROUPS_KEPT_MAX) known.clear();
     const queue = queueOfLane(line);
-    const groups = names.filter((name) => queue !== null && covers([name], queue))
+    const groups = (queue === null ? [] : namespacesOver(queue)).filter((name) => names.has(name))
       .map((name) => laneOf(groupQueue(name)));
     known.set(line, groups);
     return groups;

@@ -12,3 +12,9 @@ export function covers(namespaces: readonly string[] | null, queue: string): boo
   return !queue.startsWith(OWN_PREFIX) &&
     namespaces.some((one) => queue === one || queue.startsWith(`${one}.`));
 }
+
+/** All names of namespaces that cover `queue`, the widest first. */
+export function namespacesOver(queue: string): string[] {
+  if (queue.startsWith(OWN_PREFIX)) return [];
+  return queue.split(".").map((_, at, parts) => parts.slice(0, at + 1).join("."));
+}

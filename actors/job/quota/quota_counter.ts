@@ -13,7 +13,7 @@
  * @module
  */
 import { utf8Bytes } from "../../../runtime/json/text.ts";
-import { covers } from "../../queue/namespaces.ts";
+import { covers, namespacesOver } from "../../queue/namespaces.ts";
 import { parseTally } from "../codec.ts";
 import type { JobSpec } from "../spec.ts";
 import { bytesOfCaller } from "../stored/indexing.ts";
@@ -70,6 +70,8 @@ interface QueueLoad {
   underWay?: number;
 }
 
+/** Stands for all queues: no namespace has this name. */
+const ALL = "*";
 const MIB = 2 ** 20;
 /** What a job takes besides these. */
 const BYTES_BESIDE = 512;
@@ -77,21 +79,21 @@ const WAITING: ReadonlySet<string> = new Set(["scheduled", "pending", "retrying"
 
 /** The quota counts of one node. */
 export class QuotaCounter {
+  /** By namespace, and {@link ALL}: a queue counts in each that covers it. */
   #loads = new Map<string, QueueLoad>();
-  /** Jobs accepted since the count under way began. */
+  /** Jobs accepted since the count under way began, by queue. */
   #since = new Map<string, QueueLoad>();
-  /** Sums over several namespaces, by their names. */
-  readonly #sums = new Map<
-    string,
-    QueueLoad & { readonly namespaces: RequestedJob["namespaces"] }
-  >();
+  /** MiB by namespace. */
+  readonly #storage: ReadonlyMap<string, number>;
 
-  constructor(private readonly storage: readonly StorageQuota[]) {}
+  constructor(storage: readonly StorageQuota[]) {
+    this.#storage = new Map(storage.map(({ namespace, mib }) => [namespace, mib]));
+  }
 
   /** Tells whether there is a quota for this job (quota.QB1). */
   holds({ queue, limits }: Omit<RequestedJob, "payload">): boolean {
     return typeof limits?.waitingMax === "number" ||
-      this.storage.some(({ namespace }) => covers([namespace], queue));
+      this.#limitedOver(queue).length > 0;
   }
 
   /** A count begins. */
@@ -108,20 +110,19 @@ export class QuotaCounter {
       const { queue, state, bytesEach, waits } = parsed;
       const waiting = WAITING.has(state) ? count : 0;
       const bytes = count * bytesEach;
-      add(this.#loads, queue, {
+      this.#count(queue, {
         waiting,
         bytes,
         underWay: waits || state === "running" ? bytes : 0,
       });
     }
-    for (const [queue, load] of this.#since) add(this.#loads, queue, load); // (quota.QB3)
-    this.#sums.clear();
+    for (const [queue, load] of this.#since) this.#count(queue, load); // (quota.QB3)
   }
 
   /** Accepts the jobs of one request, or returns the quota that they exceed (quota.QB1, quota.QB2). */
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     if (!jobs.some((job) => this.holds(job))) return null;
-    const full = this.#fullStorage((namespace) => bytesIn(namespace, jobs)) ??
+    const full = this.#fullStorage(jobs, (namespace) => bytesIn(namespace, jobs)) ??
       this.#fullWaiting(jobs);
     if (full === null) {
       for (const job of jobs) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
@@ -131,14 +132,14 @@ export class QuotaCounter {
 
   /** See {@link FanOutQuotas.takeItems}. */
   takeItems(queue: string, bytes: number): QuotaExceeded | null {
-    const full = this.#fullStorage((namespace) => covers([namespace], queue) ? bytes : 0);
+    const full = this.#fullStorage([{ queue }], () => bytes);
     if (full === null) this.#add(queue, { waiting: 0, bytes, underWay: bytes });
     return full;
   }
 
   /** See {@link FanOutQuotas.takeOnlyChild}. */
   takeOnlyChild(job: SizedJob): QuotaExceeded | null {
-    const full = this.#fullStorage((namespace) => bytesIn(namespace, [job]), { atRest: true });
+    const full = this.#fullStorage([job], () => bytesOf(job), { atRest: true });
     if (full === null) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
     return full;
   }
@@ -151,27 +152,30 @@ export class QuotaCounter {
 
   /** See {@link QuotaAccount.change}. Room that a change frees is seen by the next count: it may yet be refused. */
   change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
-    const full = this.#fullStorage((namespace) =>
-      bytesIn(namespace, [after]) - bytesIn(namespace, [before])
+    const full = this.#fullStorage(
+      [after],
+      (namespace) => bytesIn(namespace, [after]) - bytesIn(namespace, [before]),
     );
     if (full !== null) return full;
-    const stays = this.storage.every(({ namespace }) =>
-      covers([namespace], before.queue) || !covers([namespace], after.queue)
+    const stays = this.#limitedOver(after.queue).every((namespace) =>
+      covers([namespace], before.queue)
     );
     const bytes = bytesOf(after) - (stays ? bytesOf(before) : 0);
     if (bytes > 0) this.#add(after.queue, { waiting: 0, bytes });
     return null;
   }
 
-  /** `comingTo`: the bytes that a namespace would gain. `atRest`: those of jobs under way don't count. */
+  /** `comingTo`: the bytes that a namespace of `jobs` would gain. `atRest`: those of jobs under way don't count. */
   #fullStorage(
+    jobs: readonly Pick<SizedJob, "queue">[],
     comingTo: (namespace: string) => number,
     { atRest = false } = {},
   ): QuotaExceeded | null {
-    for (const { namespace, mib } of this.storage) {
+    for (const namespace of new Set(jobs.flatMap(({ queue }) => this.#limitedOver(queue)))) {
+      const mib = this.#storage.get(namespace)!;
       const coming = comingTo(namespace);
       if (coming <= 0) continue;
-      const { bytes: there, underWay = 0 } = this.#sumOf([namespace]);
+      const { bytes: there = 0, underWay = 0 } = this.#loads.get(namespace) ?? {};
       if (there - (atRest ? underWay : 0) + coming <= mib * MIB) continue;
       const detail =
         `the namespace ${namespace} has a storage quota of ${mib} MiB and uses about ` +
@@ -186,7 +190,7 @@ export class QuotaCounter {
   #fullWaiting([first, ...more]: readonly RequestedJob[]): QuotaExceeded | null {
     const max = first?.limits?.waitingMax ?? null;
     if (max === null) return null;
-    const { waiting } = this.#sumOf(first?.namespaces);
+    const waiting = this.#waitingIn(first?.namespaces);
     if (waiting + 1 + more.length <= max) return null;
     const coming = more.length === 0 ? "" : `, and this request would add ${1 + more.length}`;
     const detail = `the key is limited to ${max} waiting jobs in its queues, and ${waiting} are ` +
@@ -194,23 +198,29 @@ export class QuotaCounter {
     return { quota: "waiting", detail };
   }
 
-  #sumOf(namespaces: RequestedJob["namespaces"]): QueueLoad {
-    const key = JSON.stringify(namespaces ?? null);
-    const known = this.#sums.get(key);
-    if (known !== undefined) return known;
-    const sum = { namespaces, waiting: 0, bytes: 0 };
-    for (const [queue, load] of this.#loads) {
-      if (covers(namespaces ?? null, queue)) addTo(sum, load);
+  #waitingIn(namespaces: RequestedJob["namespaces"]): number {
+    const names = new Set(namespaces ?? [ALL]);
+    let waiting = 0;
+    for (const name of names) {
+      const isNested = namespacesOver(name).some((over) => over !== name && names.has(over));
+      if (!isNested) waiting += this.#loads.get(name)?.waiting ?? 0;
     }
-    this.#sums.set(key, sum);
-    return sum;
+    return waiting;
+  }
+
+  /** The queue's namespaces that have a storage quota. */
+  #limitedOver(queue: string): string[] {
+    if (this.#storage.size === 0) return [];
+    return namespacesOver(queue).filter((namespace) => this.#storage.has(namespace));
   }
 
   #add(queue: string, load: QueueLoad): void {
-    for (const loads of [this.#loads, this.#since]) add(loads, queue, load);
-    for (const sum of this.#sums.values()) {
-      if (covers(sum.namespaces ?? null, queue)) addTo(sum, load);
-    }
+    add(this.#since, queue, load);
+    this.#count(queue, load);
+  }
+
+  #count(queue: string, load: QueueLoad): void {
+    for (const name of [ALL, ...namespacesOver(queue)]) add(this.#loads, name, load);
   }
 }
 
