@@ -17,6 +17,7 @@ import { readDeclaredSchedules } from "../gateway/schedules/declared_schedule.ts
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
 import { withDeclarations } from "../services/declarations/declared_schedules.ts";
+import { WorkerDeclarers } from "../services/declarations/worker_declarers.ts";
 import { ScheduleMonitor } from "../services/schedules/schedule_monitor.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 
@@ -34,6 +35,7 @@ export interface NodeDeclarationsOptions {
 export class NodeDeclarations {
   readonly #options: NodeDeclarationsOptions;
   readonly #declarations = new Declarations(() => this.#declarers(), () => this.#changed());
+  readonly #workers = new WorkerDeclarers();
   readonly #writer: DeclarationWriter;
   readonly #monitor: ScheduleMonitor;
   readonly #peers: PeerAnnouncements<Declarer> | undefined;
@@ -72,7 +74,10 @@ export class NodeDeclarations {
         this.#peers?.hasHeardAll() !== false,
     });
     host.keep(this.#declarations.cache);
-    registry.onChange(changed);
+    registry.onChange((worker) => {
+      this.#workers.update(worker);
+      changed();
+    });
   }
 
   readonly queueOf: QueueOf = (name, namespaces) => this.#declarations.queueOf(name, namespaces);
@@ -134,14 +139,7 @@ export class NodeDeclarations {
   }
 
   #declarers(): Declarer[] {
-    const workers = this.#options.registry.all()
-      .map(({ worker: { handlers, key, queues }, connectedAtMs }) => ({
-        handlers,
-        key,
-        queues,
-        sinceMs: connectedAtMs,
-      }));
-    return [this.#own, ...this.#peers?.all() ?? [], ...workers];
+    return [this.#own, ...this.#peers?.all() ?? [], ...this.#workers.all()];
   }
 
   #schedulesOf({ handler, key }: LiveVersion) {

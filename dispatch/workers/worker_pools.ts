@@ -10,7 +10,7 @@ import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/cod
 import { fnv1a } from "../../runtime/ids.ts";
 import { isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
-import { type DueJobs, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
 
 /** Pairs of queue and handler whose pools are remembered; beyond it they are found anew. */
 const KINDS_KEPT_MAX = 32_768;
@@ -34,6 +34,15 @@ export interface WorkerPool {
   readonly fleets: ReadonlySet<Fleet>;
 }
 
+/** The lanes of one queue and handler. */
+interface Kind {
+  readonly jobs: JobKind;
+  /** Those that take them, the oldest first. */
+  fleets: readonly Fleet[];
+  /** Undefined: it is not found yet, or there are no fleets. */
+  pool: WorkerPool | undefined;
+}
+
 /** One per node. */
 export class WorkerPools {
   /** By signature. */
@@ -41,7 +50,7 @@ export class WorkerPools {
   /** By the worker's id. */
   readonly #members = new Map<string, { readonly fleet: Fleet; readonly slots: number }>();
   readonly #pools = new Map<string, WorkerPool>();
-  readonly #byKind = new Map<string, WorkerPool | undefined>();
+  readonly #byKind = new Map<string, Kind>();
   #made = 0;
 
   /** A worker has connected, changed or gone. True: all pools are void, and lanes must be sorted anew. */
@@ -53,18 +62,26 @@ export class WorkerPools {
     if (isGone) this.#fleets.delete(before.fleet.signature);
     if (!isNew && !isGone) return false;
     this.#pools.clear();
-    this.#byKind.clear();
+    const added = isNew ? this.fleetOf(worker.id) : undefined;
+    for (const kind of this.#byKind.values()) {
+      kind.pool = undefined;
+      if (isGone) kind.fleets = kind.fleets.filter((fleet) => fleet !== before.fleet);
+      if (added && takes(worker, kind.jobs)) kind.fleets = [...kind.fleets, added];
+    }
     return true;
   }
 
   /** Of a lane of the handler `name`; undefined: no worker takes its jobs. */
   ofLane(lane: string, name: string): WorkerPool | undefined {
-    const kind = laneWithoutKey(lane);
-    if (!this.#byKind.has(kind)) {
+    const key = laneWithoutKey(lane);
+    let kind = this.#byKind.get(key);
+    if (kind === undefined) {
       if (this.#byKind.size >= KINDS_KEPT_MAX) this.#byKind.clear();
-      this.#byKind.set(kind, this.#find(lane, name));
+      const jobs = { queue: queueOfLane(lane) ?? "", name };
+      const fleets = [...this.#fleets.values()].filter(({ worker }) => takes(worker, jobs));
+      this.#byKind.set(key, kind = { jobs, fleets, pool: undefined });
     }
-    return this.#byKind.get(kind);
+    return kind.pool ??= this.#find(lane, kind);
   }
 
   /** Undefined: the worker takes no jobs now. */
@@ -106,9 +123,7 @@ export class WorkerPools {
     return known === undefined;
   }
 
-  #find(lane: string, handler: string): WorkerPool | undefined {
-    const kind = { queue: queueOfLane(lane) ?? "", name: handler };
-    const fleets = [...this.#fleets.values()].filter(({ worker }) => takes(worker, kind));
+  #find(lane: string, { jobs: kind, fleets }: Kind): WorkerPool | undefined {
     if (fleets.length === 0) return undefined;
     const level = levelOfLane(lane);
     const needsNewPoll = level > 0 || isAtMostOnceLane(lane);

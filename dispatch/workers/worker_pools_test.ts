@@ -41,3 +41,16 @@ Deno.test("workers with the same handlers get only the jobs of their keys' names
   );
   assert.deepEqual(["red.eu", "blue", "other"].map(takersOf), [["a"], ["b"], []]);
 });
+
+Deno.test("a lane that is known follows the fleets that come, change and go", () => {
+  const pools = new WorkerPools();
+  const takersAfter = (id: string, queues: string[], takesJobs = true) => {
+    pools.update(mailWorker(id, { queues }), { takesJobs });
+    const pool = pools.ofLane(subLane(laneOf("red"), "mail"), "mail");
+    return Array.from(pool?.fleets ?? [], ({ worker }) => worker.id);
+  };
+  assert.deepEqual(takersAfter("a", ["blue"]), []);
+  assert.deepEqual(takersAfter("b", ["red"]), ["b"]);
+  assert.deepEqual(takersAfter("a", ["red", "blue"]), ["b", "a"]);
+  assert.deepEqual(takersAfter("b", ["red"], false), ["a"]);
+});
