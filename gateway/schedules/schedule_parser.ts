@@ -176,6 +176,9 @@ export class ScheduleParser {
     if (spec.endAtMs !== null && spec.endAtMs <= nowMs) {
       return { path: "endAt", message: "is in the past, so the schedule would never fire" };
     }
+    // Usually the first one fires. All of a yearly rule's would take a century of its time zone.
+    const first = this.schedules.preview(spec, { afterMs: nowMs, limit: 1 });
+    if (first.kind !== "unreadable" && first.occurrences[0]?.fires) return null;
     const preview = this.schedules.preview(spec, { afterMs: nowMs, limit: FIRES_CHECKED_MAX });
     if (preview.kind === "unreadable") return preview;
     const { occurrences } = preview;

@@ -331,6 +331,7 @@ class Schedules implements ScheduleService {
     const afterMs = this.deps.clock.wallMs();
     const left = leftOf(spec, known);
     const options = { anchorMs: known.createdAtMs, afterMs, limit: FIRES_CHECKED_MAX, left };
+    if (this.#occurrences(spec, { ...options, limit: 1 })[0]?.fires) return false;
     const coming = this.#occurrences(spec, options);
     return coming.length < FIRES_CHECKED_MAX && !coming.some(({ fires }) => fires);
   }
