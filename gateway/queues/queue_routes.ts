@@ -79,7 +79,9 @@ function listRoute(): Route {
         if (name.startsWith(OWN_PREFIX) || isQueuePattern(name)) continue;
         const settings = byName.get(name) ?? defaultQueueSettings(name);
         const counted = { running: counts.get(name)?.get("running") ?? 0, starts: null };
-        const inUse = settings.rate === null ? counted : await jobs.queueUse(settings);
+        const inUse = settings.rate === null
+          ? counted
+          : await jobs.queueUse(settings, counted.running);
         queues.push(view(settings, { inUse, patterns }));
       }
       return { queues, paused: pausesView(patterns) };
@@ -171,7 +173,10 @@ function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> 
 }
 
 async function currentView(settings: QueueSettings, jobs: JobService) {
-  const [inUse, known] = await Promise.all([jobs.queueUse(settings), jobs.queueSettings()]);
+  const [inUse, known] = await Promise.all([
+    jobs.queueUse(settings),
+    jobs.queueSettings(settings.name),
+  ]);
   return view(settings, { inUse, patterns: pausedPatterns(known) });
 }
 

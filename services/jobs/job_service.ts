@@ -354,7 +354,8 @@ class Jobs implements JobService {
     return settings;
   }
 
-  async queueSettings(): Promise<readonly QueueSettings[]> {
+  async queueSettings(over?: string): Promise<readonly QueueSettings[]> {
+    if (over !== undefined) return await this.#deps.queues.readPatternsOver(over, this.#system);
     await this.#deps.queues.stored.load(this.#system);
     return this.#deps.queues.all();
   }
@@ -379,8 +380,12 @@ class Jobs implements JobService {
     return committed;
   }
 
-  queueUse(settings: QueueSettings): Promise<QueueUse> {
-    return readQueueUse(settings, { system: this.#system, nowMs: this.#deps.clock.wallMs() });
+  queueUse(settings: QueueSettings, running?: number): Promise<QueueUse> {
+    return readQueueUse(settings, {
+      running,
+      system: this.#system,
+      nowMs: this.#deps.clock.wallMs(),
+    });
   }
 
   isOrdered(queue: string): boolean {

@@ -18,10 +18,12 @@ import {
   sameSettings,
 } from "../../actors/queue/behaviour.ts";
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
-import { covers } from "../../actors/queue/namespaces.ts";
-import { isQueuePattern, patternOver } from "../../actors/queue/pauses.ts";
+import { covers, namespacesOver } from "../../actors/queue/namespaces.ts";
+import { isQueuePattern, patternOver, queuePattern } from "../../actors/queue/pauses.ts";
 import { isLimited, limitsOfKey, UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
 import type { QueueSettings } from "./service.ts";
 
 /** Told of settings, and of the version of them: 0 for those of the configuration. */
@@ -80,6 +82,19 @@ export class QueueSettingsCache {
   /** The settings of the queues that are configured or were ever set. */
   all(): readonly QueueSettings[] {
     return [...this.#settings.values()];
+  }
+
+  /** The settings of the patterns that include the queue, as the store has them. Rejects with a `Fault`. */
+  async readPatternsOver(
+    name: string,
+    system: Pick<ActorSystem, "readAll">,
+  ): Promise<QueueSettings[]> {
+    const patterns = [queuePattern(), ...namespacesOver(name).map(queuePattern)];
+    for (const snapshot of await system.readAll(patterns.map(queueId))) {
+      const revision = snapshot && ifReadable(() => QUEUES.read(snapshot));
+      if (revision !== undefined) this.stored.apply(revision);
+    }
+    return patterns.map((pattern) => this.settings(pattern));
   }
 
   /** The namespaces that the queue shares slots with others in. */

@@ -10,18 +10,21 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import type { QueueSettings, QueueUse } from "./service.ts";
 
-/** Reads it. Cost: O(tallies). */
+/** Reads it. Cost: O(tallies), unless `running` is known. */
 export async function readQueueUse(
   { name, rate }: QueueSettings,
-  { system, nowMs }: {
+  { system, nowMs, running }: {
     readonly system: Pick<ActorSystem, "read" | "tallies">;
     readonly nowMs: number;
+    readonly running?: number | undefined;
   },
 ): Promise<QueueUse> {
-  let running = 0;
-  for (const [tally, count] of await system.tallies(JOB_KIND)) {
-    const parsed = parseTally(tally);
-    if (parsed?.queue === name && parsed.state === "running") running += count;
+  if (running === undefined) {
+    running = 0;
+    for (const [tally, count] of await system.tallies(JOB_KIND)) {
+      const parsed = parseTally(tally);
+      if (parsed?.queue === name && parsed.state === "running") running += count;
+    }
   }
   if (rate === null) return { running, starts: null };
   const snapshot = await system.read(limiterId(name, null));

@@ -272,10 +272,11 @@ export interface JobService {
   /** Puts a signal into a job's mailbox. */
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome>;
   queue(name: string): Promise<QueueSettings>;
-  /** The queues that are configured or were ever set. */
-  queueSettings(): Promise<readonly QueueSettings[]>;
+  /** The queues that are configured or were ever set. With `over`, only the patterns that include that queue. */
+  queueSettings(over?: string): Promise<readonly QueueSettings[]>;
   setQueue(settings: QueueUpdate): Promise<QueueSettings>;
-  queueUse(settings: QueueSettings): Promise<QueueUse>;
+  /** `running`: its running jobs, if the caller has counted them. */
+  queueUse(settings: QueueSettings, running?: number): Promise<QueueUse>;
   /** Whether the queue has `perKey.ordered`, as far as this node knows. */
   isOrdered(queue: string): boolean;
   handlers(): readonly HandlerInfo[];

@@ -186,19 +186,19 @@ export class NamespacedJobs implements JobService {
     return await this.jobs.queue(name);
   }
 
-  async queueUse(settings: QueueSettings): ReturnType<JobService["queueUse"]> {
+  async queueUse(settings: QueueSettings, running?: number): ReturnType<JobService["queueUse"]> {
     assertInNamespaces(this.namespaces, settings.name);
-    return await this.jobs.queueUse(settings);
+    return await this.jobs.queueUse(settings, running);
   }
 
   isOrdered(queue: string): boolean {
     return covers(this.namespaces, queue) && this.jobs.isOrdered(queue);
   }
 
-  async queueSettings(): Promise<readonly QueueSettings[]> {
+  async queueSettings(over?: string): Promise<readonly QueueSettings[]> {
     const holdsOurs = (name: string) =>
       isQueuePattern(name) && this.namespaces.some((own) => patternOver([name], own) !== undefined);
-    return (await this.jobs.queueSettings())
+    return (await this.jobs.queueSettings(over))
       .filter(({ name }) => covers(this.namespaces, name) || holdsOurs(name));
   }
 
