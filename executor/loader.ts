@@ -68,11 +68,17 @@ export class Loader {
       workingDir,
       checkSchedule: parts.env.checkSchedule,
     };
-    const { clock } = parts.env;
+    const { clock, log } = parts.env;
+    const warn = (warning: string) =>
+      log("warn", "the handlers folder has too many files", {
+        event: "handlers.warning",
+        file: handlersDir,
+        warning,
+      });
     this.#folder = new HandlerFolder({
       clock,
       list: () =>
-        listHandlerFiles(handlersDir).catch((error) => {
+        listHandlerFiles(handlersDir, warn).catch((error) => {
           const isUnused = parts.options.handlersDirOptional &&
             this.#folder.state.found.length === 0;
           if (isUnused && error instanceof Deno.errors.NotFound) return [];

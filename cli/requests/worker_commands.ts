@@ -15,7 +15,7 @@ export const WORKER_COMMANDS: Commands = {
   },
 };
 
-function workerTables({ workers, unserved, unreachable }: WorkerList): string {
+function workerTables({ workers, unserved, unservedLimit, unreachable }: WorkerList): string {
   const parts = [
     workers.length === 0
       ? "No worker is connected. A key with namespaces sees only the workers of its team."
@@ -42,6 +42,11 @@ function workerTables({ workers, unserved, unreachable }: WorkerList): string {
   if (unserved.length > 0) {
     const rows = unserved.map(({ name, queue, waiting }) => [name, queue, String(waiting)]);
     parts.push(table(rows, ["NO WORKER FOR", "QUEUE", "WAITING"]));
+  }
+  if (unservedLimit !== undefined) {
+    parts.push(
+      `Only the first ${unservedLimit} pairs of name and queue were checked for jobs without a worker.`,
+    );
   }
   if (unreachable.length > 0) {
     parts.push(`Some running jobs are missing: no answer from node ${unreachable.join(", ")}.`);

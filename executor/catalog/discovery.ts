@@ -6,7 +6,7 @@
  */
 
 /** Most handler files of one folder; beyond it the configured folder is probably the wrong one. */
-const FILES_MAX = 2_000;
+export const FILES_MAX = 2_000;
 const HANDLER_FILE = /\.([cm]?[jt]s|[jt]sx)$/;
 /** Files that change with the installed packages: those of npm, pnpm, yarn and Deno. */
 const PACKAGE_FILES = [
@@ -34,7 +34,10 @@ export function isCandidate(name: string, isFile: boolean): boolean {
 }
 
 /** The handler files below `dir`, in the order of their paths. Rejects when `dir` cannot be read. */
-export async function listHandlerFiles(dir: string): Promise<HandlerFile[]> {
+export async function listHandlerFiles(
+  dir: string,
+  warn?: (warning: string) => void,
+): Promise<HandlerFile[]> {
   const root = await Deno.realPath(dir);
   const files: HandlerFile[] = [];
   const walk = async (folder: string): Promise<void> => {
@@ -42,12 +45,19 @@ export async function listHandlerFiles(dir: string): Promise<HandlerFile[]> {
       // Mounted configuration often consists of links to files; links to folders could be circular.
       const isFile = entry.isFile ||
         (entry.isSymlink && await isFileBehind(`${root}/${folder}${name}`));
-      if (!isCandidate(name, isFile) || files.length >= FILES_MAX) continue;
+      if (!isCandidate(name, isFile) || files.length > FILES_MAX) continue;
       if (isDirectory) await walk(`${folder}${name}/`);
       else if (isFile) files.push({ file: folder + name, url: urlOf(`${root}/${folder}${name}`) });
     }
   };
   await walk("");
+  if (files.length > FILES_MAX) {
+    const { file } = files.pop()!;
+    warn?.(
+      `the handlers folder has more than ${FILES_MAX} files, so the others are ignored, such as ` +
+        `${file}. Move files that define no handler into a folder whose name begins with _`,
+    );
+  }
   return files.sort((a, b) => a.file < b.file ? -1 : 1);
 }
 

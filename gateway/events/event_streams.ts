@@ -14,13 +14,23 @@
  */
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { Problem } from "../http/problem.ts";
-import { EVENT_BUFFER_BYTES, EVENT_RETRY_MS, type GatewayLimits } from "../limits.ts";
+import {
+  EVENT_BUFFER_BYTES,
+  EVENT_RETRY_MS,
+  GATEWAY_LIMITS,
+  type GatewayLimits,
+  WAIT_IDS_PER_STREAM,
+} from "../limits.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
 
 const ENCODER = new TextEncoder();
 
 export const EVENT_STREAM_TYPE = "text/event-stream";
-export const TOO_MANY_STREAMS = new Problem("overloaded", "too many event streams are open");
+export const TOO_MANY_STREAMS = new Problem(
+  "overloaded",
+  `too many event streams are open: a node takes ${GATEWAY_LIMITS.eventStreamsMax}, and a wait ` +
+    `counts as one for each ${WAIT_IDS_PER_STREAM} jobs. Close some, or add nodes`,
+);
 
 /** A response of server-sent events. */
 export function eventResponse(body: ReadableStream<Uint8Array> | string | null): Response {

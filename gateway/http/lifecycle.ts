@@ -61,7 +61,6 @@ export const WAIT_PATH = "/jobs/wait";
 const WHILE_STOPPING: ReadonlySet<string> = new Set([WORK_PATH, WAIT_PATH]);
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 const NAME_IT = "add the name to node.hosts";
-const FULL = new Problem("overloaded", "too many requests are in progress");
 export const STOPPING = new Problem("draining", "the node is stopping and accepts no new work");
 
 /** Makes the policy. `hosts` are the host names that are served, undefined for any; `names` those of our own pages. */
@@ -89,7 +88,12 @@ export function createRequestPolicy(
     return null;
   };
   return (request) => {
-    if (lifecycle.underWay >= requestsMax) return FULL;
+    if (lifecycle.underWay >= requestsMax) {
+      return new Problem(
+        "overloaded",
+        `too many requests are in progress: a node takes ${requestsMax}. Send fewer at once, or add nodes`,
+      );
+    }
     const wrong = wrongHost(request.url);
     if (wrong !== null) return wrong;
     if (READS.has(request.method)) return null;

@@ -173,11 +173,15 @@ export const workerListSchema = z.object({
   workers: z.array(workerSchema),
   unserved: z.array(z.object({ name: z.string(), queue: z.string(), waiting: z.int() }))
     .meta({ description: "Due jobs that neither a worker nor a node handles." }),
+  unservedLimit: z.int().optional().meta({
+    description:
+      "Present if `unserved` may be incomplete: more pairs of name and queue than this have waiting jobs.",
+  }),
   unreachable: z.array(z.string())
     .meta({ description: "Nodes that didn't answer: the jobs that they supervise are missing." }),
 }).meta({ id: "WorkerList" });
 
-export function workerListView({ workers, unserved, unreachable }: WorkerList) {
+export function workerListView({ workers, unserved, unservedLimit, unreachable }: WorkerList) {
   const iso = (ms: number) => new Date(ms).toISOString();
   return {
     workers: workers.map((
@@ -195,6 +199,7 @@ export function workerListView({ workers, unserved, unreachable }: WorkerList) {
       recent: recentView(recent),
     })),
     unserved,
+    unservedLimit,
     unreachable,
   };
 }

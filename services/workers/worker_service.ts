@@ -14,7 +14,7 @@ import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec
 import type { VersionGate } from "../versions/version_gate.ts";
 import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
 import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
-import { PEER_WAIT } from "../../dispatch/workers/limits.ts";
+import { PEER_WAIT, POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
 import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
 import {
   type HandedAttempt,
@@ -111,6 +111,8 @@ export interface WorkerList {
   readonly workers: readonly WorkerRecord[];
   /** Due jobs that neither a worker nor a node handles. */
   readonly unserved: readonly { name: string; queue: string; waiting: number }[];
+  /** Present: only so many pairs of name and queue were checked for that, and there are more. */
+  readonly unservedLimit?: number;
   /** Names of the nodes that didn't answer. */
   readonly unreachable: readonly string[];
 }
@@ -192,7 +194,7 @@ export class WorkerService {
         return { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent };
       })
       .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
-    return { workers, unserved, unreachable: unreachable.sort() };
+    return { workers, ...unserved, unreachable: unreachable.sort() };
   }
 
   /** The declarations of those workers. It asks no other node. */
@@ -201,14 +203,17 @@ export class WorkerService {
       .filter((worker) => isVisible(worker, namespaces));
   }
 
-  async #unserved(namespaces: readonly string[] | null): Promise<WorkerList["unserved"]> {
+  async #unserved(
+    namespaces: readonly string[] | null,
+  ): Promise<Pick<WorkerList, "unserved" | "unservedLimit">> {
     const { system, isMissing } = this.#deps;
     const prefix = HANDLER_LANE_LABELS;
-    const counts = await system.labelCounts({ kind: JOB_KIND, prefix, limit: UNSERVED_MAX });
-    return [...counts].flatMap(([label, waiting]) => {
+    const counts = await system.labelCounts({ kind: JOB_KIND, prefix, limit: UNSERVED_MAX + 1 });
+    const unserved = [...counts].flatMap(([label, waiting]) => {
       const [name = "", queue = ""] = label.slice(prefix.length).split(" ");
       return covers(namespaces, queue) && isMissing(name, queue) ? [{ name, queue, waiting }] : [];
     });
+    return { unserved, ...(counts.size > UNSERVED_MAX && { unservedLimit: UNSERVED_MAX }) };
   }
 
   #admit({ worker, poll, heartbeat }: WorkRequest, { isRunning }: { isRunning: boolean }): void {
@@ -218,7 +223,8 @@ export class WorkerService {
       if (!polls.hasRoom(worker)) {
         throw new Refused(
           "busy",
-          `too many polls of the key ${worker.key.name} are waiting at this node`,
+          `too many polls of the key ${worker.key.name} are waiting at this node: ` +
+            `the limit is ${POLLS_MAX}, or less while other keys have many. Add nodes`,
         );
       }
       const why = this.#whyNoPoll(id, poll.number);
@@ -228,7 +234,8 @@ export class WorkerService {
     if (admitted === "full") {
       const why =
         `the key ${worker.key.name} has too many workers, or their declarations are too large: ` +
-        "stop some; a worker counts until its lease has run out";
+        "stop some; a worker counts until its lease has run out. " +
+        `The limit is ${WORKERS_MAX} workers, or less while other keys have many`;
       throw new Refused("busy", why);
     }
     if (admitted === "id-taken") {

@@ -114,6 +114,14 @@ export class ResendDriver {
       found.push(...page.snapshots);
       cursor = page.cursor;
     } while (cursor !== null && found.length < INCIDENTS_MAX);
+    if (cursor !== null) {
+      const problem =
+        `only the oldest ${INCIDENTS_MAX} firing alerts are resent, so Alertmanager takes the others for resolved`;
+      this.options.log("warn", "could not resend ongoing alerts", {
+        event: "alerts.resend",
+        problem,
+      });
+    }
     return found;
   }
 

@@ -62,7 +62,11 @@ interface Asked extends BulkDeps {
 const OPERATION = "submitJobs";
 const LINES = "application/x-ndjson";
 const TYPES = ["application/json", LINES];
-const TOO_MANY = new Problem("overloaded", "too many streams of jobs are in progress");
+const TOO_MANY = new Problem(
+  "overloaded",
+  `too many streams of jobs are in progress: a node takes ${JOB_STREAMS_MAX.key} of one key, ` +
+    `and ${JOB_STREAMS_MAX.all} in all. Send fewer at once`,
+);
 
 /** `POST /jobs`. */
 export function bulkRoute(deps: BulkDeps): Route {

@@ -4939,6 +4939,8 @@ export interface components {
                 readonly queue: string;
                 readonly waiting: number;
             }[];
+            /** @description Present if `unserved` may be incomplete: more pairs of name and queue than this have waiting jobs. */
+            readonly unservedLimit?: number;
             /** @description Nodes that didn't answer: the jobs that they supervise are missing. */
             readonly unreachable: readonly string[];
         };
