@@ -5,7 +5,7 @@
  * wherever the job's shard moves. Leases are in memory, so heartbeats commit nothing. When that node ends, the job's
  * owner takes the attempt over, and the worker notices nothing.
  *
- * Invariants: worker.L1–worker.L6 (lease_driver.ts).
+ * Invariants: worker.L1–worker.L7 (lease_driver.ts).
  * @module
  */
 import type { WorkerKey } from "../../actors/declaration/worker_handler.ts";
@@ -17,9 +17,8 @@ import { actorId } from "../../runtime/ids.ts";
 import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { TimeoutQueue } from "../../runtime/timeout_queue.ts";
-import type { SignalJob } from "../attempt_writer_driver.ts";
 import type { Attempts } from "../attempts_driver.ts";
-import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
+import type { AttemptKey, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { queueOfLane } from "../../actors/job/codec.ts";
 import type {
   ExecutorPlace,
@@ -37,6 +36,7 @@ import {
   type LocalVerdict,
   NOT_RECEIVED,
   type OnVerdict,
+  SURPLUS,
   TAKEN_OVER,
 } from "./lease_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
@@ -83,7 +83,6 @@ export interface LeasesOptions
     Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
-  readonly signal: SignalJob;
   readonly mayWork: () => boolean;
   /** Tells for now whether a fault between nodes may keep a worker's heartbeats away (worker.L2). */
   readonly unheard: () => (worker: LeaseTerms["worker"]) => boolean;
@@ -129,6 +128,7 @@ export class Leases {
       supervisor: options.self.boot,
       hooks: undefined,
       reports: options.attempts,
+      inputReceived: (key) => options.attempts.inputReceived(key),
       held: () => this.#isLooking || this.#lookLater(),
       gone: (lease, answer) => this.#remove(lease, answer),
     };
@@ -202,12 +202,16 @@ export class Leases {
   }
 
   /** Gives back the worker's attempts that it won't get: one by its token, or those of a take (worker.L3). */
-  giveBack(workerId: string, which: { token: string } | { takeId: string }): void {
+  giveBack(
+    workerId: string,
+    which: { token: string } | { takeId: string },
+    why: AttemptOutcome = NOT_RECEIVED,
+  ): void {
     const found = "token" in which
       ? [this.#byWorker.get(workerId)?.get(which.token)]
       : this.#ofTake(workerId, which.takeId);
     for (const lease of found) {
-      if (lease?.state === "held" && !lease.isReceived) lease.end(NOT_RECEIVED);
+      if (lease?.state === "held" && !lease.isReceived) lease.end(why);
     }
   }
 
@@ -222,7 +226,7 @@ export class Leases {
   /** Gives back the attempts of a take that are not ready to be handed out yet. */
   giveBackUnready(workerId: string, takeId: string): void {
     for (const lease of this.#ofTake(workerId, takeId)) {
-      if (lease.state === "started") lease.end(NOT_RECEIVED);
+      if (lease.state === "started") lease.end(SURPLUS);
     }
   }
 
@@ -241,6 +245,9 @@ export class Leases {
         answer.ended.push(token);
         answer.stop.push({ token, reason: "stale" });
       } else if (lease?.hasReportedEnd) answer.ended.push(token);
+    }
+    for (const lease of leases?.values() ?? []) {
+      if (lease.terms.worker.poll > heartbeat.finishedPoll) lease.awaited(nowMs - ageMs);
     }
     this.endUnlisted(sender.id, heartbeat, sender.key);
     return answer;
@@ -346,6 +353,11 @@ export class Leases {
     if (lease === undefined) return answer(this.#afterStoredEnd(sender, report));
     if (!covers(sender.key.namespaces, lease.terms.queue)) return answer(null);
     if (lease.state === "held") {
+      const isCheck = report.kind === "log" && report.lines.length === 0;
+      if (isCheck) {
+        lease.extend(nowMs);
+        return answer({ verdict: "ok" });
+      }
       lease.renew(nowMs);
       return lease.report(report, sender.key, answer);
     }
@@ -367,10 +379,10 @@ export class Leases {
 
   /** Repeats a message until the attempt's job has handled it; false: it was refused. */
   async #tell({ jobId }: AttemptKey, message: JobMessage): Promise<boolean> {
-    const { clock, signal } = this.#options;
+    const { clock, attempts } = this.#options;
     for (;;) {
       const settled = await new Promise<MessageOutcome<JobReply>>((settle) =>
-        signal(actorId(jobId), message, settle)
+        attempts.signal(actorId(jobId), message, settle)
       );
       if (settled.kind === "missing") return false;
       if (settled.kind === "handled") return settled.reply?.kind === "done";

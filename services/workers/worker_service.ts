@@ -14,7 +14,7 @@ import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec
 import type { VersionGate } from "../versions/version_gate.ts";
 import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
 import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
-import { PEER_WAIT } from "../../dispatch/workers/limits.ts";
+import { PEER_WAIT, POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
 import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
 import {
   type HandedAttempt,
@@ -35,8 +35,10 @@ import {
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";
-import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import { JOURNAL_LINES_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
+import { ReadPace } from "../../runtime/memory/read_pace.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { Refused } from "../refused.ts";
@@ -109,6 +111,8 @@ export interface WorkerList {
   readonly workers: readonly WorkerRecord[];
   /** Due jobs that neither a worker nor a node handles. */
   readonly unserved: readonly { name: string; queue: string; waiting: number }[];
+  /** Present: only so many pairs of name and queue were checked for that, and there are more. */
+  readonly unservedLimit?: number;
   /** Names of the nodes that didn't answer. */
   readonly unreachable: readonly string[];
 }
@@ -190,7 +194,7 @@ export class WorkerService {
         return { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent };
       })
       .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
-    return { workers, unserved, unreachable: unreachable.sort() };
+    return { workers, ...unserved, unreachable: unreachable.sort() };
   }
 
   /** The declarations of those workers. It asks no other node. */
@@ -199,14 +203,17 @@ export class WorkerService {
       .filter((worker) => isVisible(worker, namespaces));
   }
 
-  async #unserved(namespaces: readonly string[] | null): Promise<WorkerList["unserved"]> {
+  async #unserved(
+    namespaces: readonly string[] | null,
+  ): Promise<Pick<WorkerList, "unserved" | "unservedLimit">> {
     const { system, isMissing } = this.#deps;
     const prefix = HANDLER_LANE_LABELS;
-    const counts = await system.labelCounts({ kind: JOB_KIND, prefix, limit: UNSERVED_MAX });
-    return [...counts].flatMap(([label, waiting]) => {
+    const counts = await system.labelCounts({ kind: JOB_KIND, prefix, limit: UNSERVED_MAX + 1 });
+    const unserved = [...counts].flatMap(([label, waiting]) => {
       const [name = "", queue = ""] = label.slice(prefix.length).split(" ");
       return covers(namespaces, queue) && isMissing(name, queue) ? [{ name, queue, waiting }] : [];
     });
+    return { unserved, ...(counts.size > UNSERVED_MAX && { unservedLimit: UNSERVED_MAX }) };
   }
 
   #admit({ worker, poll, heartbeat }: WorkRequest, { isRunning }: { isRunning: boolean }): void {
@@ -216,7 +223,8 @@ export class WorkerService {
       if (!polls.hasRoom(worker)) {
         throw new Refused(
           "busy",
-          `too many polls of the key ${worker.key.name} are waiting at this node`,
+          `too many polls of the key ${worker.key.name} are waiting at this node: ` +
+            `the limit is ${POLLS_MAX}, or less while other keys have many. Add nodes`,
         );
       }
       const why = this.#whyNoPoll(id, poll.number);
@@ -226,7 +234,8 @@ export class WorkerService {
     if (admitted === "full") {
       const why =
         `the key ${worker.key.name} has too many workers, or their declarations are too large: ` +
-        "stop some; a worker counts until its lease has run out";
+        "stop some; a worker counts until its lease has run out. " +
+        `The limit is ${WORKERS_MAX} workers, or less while other keys have many`;
       throw new Refused("busy", why);
     }
     if (admitted === "id-taken") {
@@ -398,30 +407,36 @@ export class WorkerService {
     return stop;
   }
 
-  /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Empty if the store is away. */
+  /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Only those that were read in time. */
   async #supervisors(
     sender: Sender,
     tokens: readonly string[],
   ): Promise<Map<string, InstanceId | null>> {
     const { system, clock } = this.#deps;
-    const ids = [...new Set(tokens.map((token) => parseWorkerToken(token).jobId))].filter(
-      isActorId,
-    );
-    const snapshots = ids.length === 0
-      ? []
-      : await deadline(system.readAll(ids), PEER_WAIT.deadlineMs * 2, { clock }).catch(() => null);
-    if (snapshots === null) return new Map();
-    const jobs = new Map(snapshots.map((snapshot, at) => [
-      ids[at] as string,
-      snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined,
-    ]));
-    return new Map(tokens.map((text) => {
-      const { token, jobId } = parseWorkerToken(text);
-      const { running, spec } = jobs.get(jobId) ?? {};
-      const isHeld = running?.token === token && running.worker?.id === sender.id &&
-        covers(sender.key.namespaces, spec?.queue ?? "");
-      return [text, isHeld ? running.boot : null];
-    }));
+    const supervisors = new Map<string, InstanceId | null>();
+    const tokensOf = Map.groupBy(tokens, (token) => parseWorkerToken(token).jobId);
+    const note = (id: string, snapshot?: Snapshot) => {
+      const job = snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined;
+      const { running, spec } = job ?? {};
+      for (const text of tokensOf.get(id)!) {
+        const isHeld = running?.token === parseWorkerToken(text).token &&
+          running.worker?.id === sender.id && covers(sender.key.namespaces, spec?.queue ?? "");
+        supervisors.set(text, isHeld ? running.boot : null);
+      }
+    };
+    for (const id of tokensOf.keys()) if (!isActorId(id)) note(id);
+    const unread = [...tokensOf.keys()].filter(isActorId);
+    const pace = new ReadPace(LOAD_IDS_MAX);
+    const untilMs = clock.monotonicMs() + PEER_WAIT.deadlineMs * 2;
+    while (unread.length > 0) {
+      const [ids, leftMs] = [unread.splice(0, pace.count), untilMs - clock.monotonicMs()];
+      const read = leftMs > 0 &&
+        await deadline(system.readAll(ids), leftMs, { clock }).catch(() => null);
+      if (!read) break;
+      pace.loaded(read);
+      ids.forEach((id, at) => note(id, read[at]));
+    }
+    return supervisors;
   }
 }
 

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { LARGE_RECIPIENTS_MAX } from "../../actors/outbox/outbox.ts";
+import { LARGE_SIGNALS_MAX } from "../../dispatch/paced_signals_driver.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 import { fatal, start } from "../support/workflow_node.ts";
 
@@ -227,4 +228,81 @@ Deno.test("large jobs keep their priority, although each fills an answer", async
     sizes.push(...(await worker.poll(6 - sizes.length)).map(({ payload }) => payload.length));
   }
   assert.deepEqual(sizes, [300_000, 300_000, 300_000, 300_000, 1, 1]);
+});
+
+Deno.test("heartbeats keep the lease and the time-out of a large answer that is on its way (worker.L7)", async () => {
+  const { submit, workerOf, job, pass } = await protocolNode();
+  const worker = workerOf("w");
+  const { id } = await submit({
+    payload: textOf(500_000),
+    timeout: "2s",
+    delivery: "at-most-once",
+  });
+  const transfer = async (finishedPoll: number, seconds: number) => {
+    const attempt = only(await worker.poll());
+    for (let at = 0; at < seconds; at++) {
+      await pass(1_000);
+      await worker.beat([], { finishedPoll });
+    }
+    return { attempt, ...only(await worker.report(attempt, { kind: "check" })) };
+  };
+  assert.equal((await transfer(0, 15)).verdict, "ok");
+  await worker.beat([]); // The verdict didn't reach it, so it gives the attempt back.
+  const { attempt } = await transfer(1, 15);
+  assert.deepEqual(await worker.beat([attempt]), []);
+  await worker.report(attempt, { kind: "completed" });
+  assert.equal(only((await job(id)).attempts).outcome, "ok");
+
+  const endless = await submit({ payload: textOf(500_000) });
+  assert.equal((await transfer(2, 30)).verdict, "stale");
+  assert.match((await job(endless.id)).error!.message, /not have received the answer of 5000\d\d /);
+});
+
+Deno.test("a job that keeps coming back says why, and then waits between tries", async () => {
+  const { submit, workerOf, job, ask, pass } = await protocolNode();
+  const worker = workerOf("w");
+  const { id } = await submit({ retry: { attempts: 2, backoff: "fixed", base: "1s" } });
+  const stateAfterReturn = async () => {
+    only(await worker.poll(1, 5_000));
+    await worker.beat([]);
+    await pass(100);
+    return (await job(id)).state;
+  };
+  for (let at = 1; at <= 9; at++) {
+    assert.equal(await stateAfterReturn(), at < 8 ? "pending" : "scheduled");
+  }
+  assert.deepEqual([await worker.poll(1, 1_500), (await job(id)).attempts], [[], []]);
+  const { lines } = await ask<{ lines: { text: string }[] }>(`GET /job/${id}/logs`);
+  assert.equal(lines.length, 2);
+  assert.match(lines[0]!.text, /came back 4 times .* its worker never received/);
+  assert.match(lines[1]!.text, /came back 8 times .* waits up to a minute/);
+  const error = { name: "Error", message: "once" };
+  await worker.report(only(await worker.poll()), { kind: "failed", error });
+  assert.equal(await stateAfterReturn(), "pending");
+});
+
+Deno.test("payloads that a worker has take no room, and their jobs are read a few at a time (system.Y6)", async () => {
+  const { world: { store }, submit, workerOf } = await protocolNode();
+  const worker = workerOf("w", { leaseMs: 600_000 });
+  const held = [];
+  const jobIds = new Set<string>();
+  for (let at = 0; at < 50; at++) {
+    jobIds.add((await submit({ payload: FULL })).id);
+    held.push({ token: only(await worker.poll()).token });
+    await worker.beat(held);
+  }
+  const load = store.load.bind(store);
+  let [reading, mostRead, read] = [0, 0, 0];
+  store.load = async (ids, ...rest) => {
+    const count = ids.filter((id) => jobIds.has(id)).length;
+    read += count;
+    mostRead = Math.max(mostRead, reading += count);
+    return await load(ids, ...rest).finally(() => reading -= count);
+  };
+  const reports = held.map(({ token }) => ({ token, kind: "completed" }));
+  for (const { state } of (await worker.work({ reports })).verdicts) {
+    assert.equal(state, "completed");
+  }
+  assert.equal(read, 35, "15 have stayed in memory");
+  assert.ok(mostRead <= LARGE_SIGNALS_MAX, `${mostRead} at once`);
 });

@@ -4681,6 +4681,11 @@ export interface components {
         } | {
             readonly token: string;
             /** @constant */
+            readonly kind: "check";
+            readonly seq?: number;
+        } | {
+            readonly token: string;
+            /** @constant */
             readonly kind: "status";
             readonly seq?: number;
             readonly value: string;
@@ -4934,6 +4939,8 @@ export interface components {
                 readonly queue: string;
                 readonly waiting: number;
             }[];
+            /** @description Present if `unserved` may be incomplete: more pairs of name and queue than this have waiting jobs. */
+            readonly unservedLimit?: number;
             /** @description Nodes that didn't answer: the jobs that they supervise are missing. */
             readonly unreachable: readonly string[];
         };
