@@ -21,6 +21,7 @@ import {
   measureScaling,
   STEADY,
 } from "./application/fleet.ts";
+import { measureJobOptions } from "./application/job_options.ts";
 import { measureLag } from "./application/lag.ts";
 import type { CaseName } from "./application/program/cases.ts";
 import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./application/project.ts";
@@ -75,6 +76,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   /** Six nodes beside one, and behind HAProxy beside three. Here `workers`, `jobs` and `rate` are for each node. */
   "fleet-scaling": (options) => measureScaling(options, { from: 1 }),
   "fleet-balancer": (options) => measureScaling(options, { from: 3, balancer: 1 }),
+  /** What each option of a job costs, on the first store, beside BullMQ and the commit of `--against`. */
+  "options": measureJobOptions,
   /** 12,000 tenants that have reached their rate limit, on three nodes. */
   "throttled": measureThrottled,
   /** How late the first jobs of a new node start. */

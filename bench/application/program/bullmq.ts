@@ -18,14 +18,17 @@ interface Connected {
 }
 
 interface Queue extends Connected {
-  add(name: string, data: Payload, options?: object): Promise<Job>;
+  add(name: string, data: object, options?: object): Promise<Job>;
   addBulk(jobs: readonly object[]): Promise<unknown>;
   getCompletedCount(): Promise<number>;
   getCompleted(): Promise<Job[]>;
   setGlobalConcurrency(concurrency: number): Promise<unknown>;
 }
 
-interface BullMq {
+export interface BullMq {
+  readonly FlowProducer: new (
+    options: object,
+  ) => Connected & { add(flow: object): Promise<unknown> };
   readonly Queue: new (name: string, options: object) => Queue;
   readonly QueueEvents: new (name: string, options: object) => Connected;
   readonly Worker: new (name: string, run: (job: Job) => unknown, options: object) => Connected;

@@ -7,10 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { BatchJob, Payload, Producer } from "./side.ts";
 
 export const PAYLOAD: Payload = { text: "x".repeat(500) };
-const IN_FLIGHT = 50;
-const BATCH = 1_000;
+export const IN_FLIGHT = 50;
+export const BATCH = 1_000;
 const HOUR_MS = 3_600_000;
-const COMPLETION_MS_MAX = 180_000;
+export const COMPLETION_MS_MAX = 180_000;
 
 /** Resolves with the number of jobs that it handled. */
 export type Timed = () => Promise<number>;
@@ -99,7 +99,12 @@ async function completing(
   };
 }
 
-async function inFlight(width: number, calls: number, call: () => Promise<unknown>) {
+/** Makes `calls` calls, `width` at a time. */
+export async function inFlight(
+  width: number,
+  calls: number,
+  call: () => Promise<unknown>,
+): Promise<number> {
   let left = calls;
   await Promise.all(Array.from({ length: width }, async () => {
     while (left-- > 0) await call();

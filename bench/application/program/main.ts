@@ -20,6 +20,7 @@ import {
 } from "./cases.ts";
 import { prepareRound, type Shape, startWorkers, takeWaits } from "./fleet.ts";
 import { graphileWorker } from "./graphile_worker.ts";
+import { type OptionRound, prepareOption } from "./job_options.ts";
 import { orrery } from "./orrery.ts";
 import { pgBoss } from "./pg_boss.ts";
 import type { Producer, Route, Side } from "./side.ts";
@@ -49,6 +50,8 @@ const REQUESTS = {
   setPaused: async (paused: boolean) => void await (await queue()).setPaused!(paused),
   prepare: async (name: CaseName, jobs: number) =>
     void (timed = await CASES[name](await queue(), jobs)),
+  prepareOption: async (round: OptionRound) =>
+    void ([timed, stopWorker] = await prepareOption(address, round)),
   run: () => timed!(),
   fill: async (jobs: number, queues: number) => fill(await queue(), jobs, queues),
   untilCompleted: async (jobs: number, everyMs: number) =>
