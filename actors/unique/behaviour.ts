@@ -55,12 +55,20 @@ export interface ReadHolder {
   readonly insteadRetried?: number | null;
   /** Its {@link claimOf}. Absent from versions before 0.6.0. */
   readonly insteadClaim?: string | null;
+  /** The key had no record, and its owner needn't look for one. */
+  readonly isNew?: true;
 }
 
 /** A unique key's messages. */
 export type UniqueKeyMessage =
   /** Makes the job the holder, if the one that was read is the present one. */
-  | ReadHolder & { readonly kind: "admit"; readonly holder: KeyHolder; readonly spec: JobSpec }
+  | ReadHolder & {
+    readonly kind: "admit";
+    readonly holder: KeyHolder;
+    readonly spec: JobSpec;
+    /** No earlier try can have created the job. */
+    readonly hasNewId?: boolean;
+  }
   /** The same without creating a job: it exists and is about to be retried, or the key is reserved for it. */
   | ReadHolder & { readonly kind: "readmit"; readonly holder: KeyHolder }
   /** The job for which the key was reserved exists now. */
@@ -112,6 +120,14 @@ export const uniqueKeyBehaviour: Behaviour<
   encode: (state) => ({ head: JSON.stringify(state), index: indexingOf(state) }),
   receive: (state, message, { nowMs }) => receive(state, message, nowMs),
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
+  insertsNewIds: (message) => message.kind === "admit" && message.hasNewId === true,
+  blank: {
+    draft: draftOfUniqueKey,
+    createdBy: (message) => {
+      if (!("instead" in message) || message.instead !== null) return "never";
+      return message.isNew ? "unread" : "if-missing";
+    },
+  },
 };
 
 /** The unique key of a hash, and of all jobs `<hash>@…`; throws `InvariantError` when the hash is invalid. */

@@ -75,6 +75,14 @@ export interface Reindexing<Message> {
   readonly message: Message;
 }
 
+/** How a message creates its own recipient (system.C7). */
+export interface BlankActors<Message> {
+  /** The actor before its first message. Version 1 of every actor of the kind must mean the same as this. */
+  readonly draft: (id: ActorId, nowMs: number) => Omit<Draft, "shard">;
+  /** Whether the message creates it. `unread`: its sender has just found it missing, so it isn't read again. */
+  createdBy(message: Message): "never" | "if-missing" | "unread";
+}
+
 /** A kind of actor. `State`s are immutable. */
 export interface Behaviour<State, Message, Reply, Effect> {
   /** As stored in `Snapshot.kind`. */
@@ -100,6 +108,10 @@ export interface Behaviour<State, Message, Reply, Effect> {
   readonly sharesCommits?: true;
   /** True: it is due and only waits for capacity, so its snapshot is kept with those of new actors; absent: never. */
   wakesSoon?(state: State): boolean;
+  /** Absent: no message creates an actor. Senders must still handle `missing`, which nodes before 0.7.0 answer. */
+  readonly blank?: BlankActors<Message>;
+  /** True: no actor has the ids of those that this message inserts, so their first wake-up needs no read. */
+  insertsNewIds?(message: Message): boolean;
   /** A new actor that is due may handle its wake-up before it is stored, so that one write does for both. */
   readonly wakesOnInsert?: true;
   /**

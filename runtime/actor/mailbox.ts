@@ -43,6 +43,11 @@ export class Mailbox<Item> {
     return this.#system.shift() ?? this.#user.shift();
   }
 
+  /** The same without taking it. */
+  peek(): Item | undefined {
+    return this.#system[0] ?? this.#user[0];
+  }
+
   /** Empties both queues, oldest first, system before user. */
   drain(): Item[] {
     const items = [...this.#system, ...this.#user];

@@ -45,6 +45,8 @@ export interface ActorSystem extends Pick<Store, "tallies" | "labelCounts" | "jo
   create(draft: NewActor): Promise<CreateOutcome>;
   /** The same for a batch, in its order. */
   createAll(drafts: readonly NewActor[], done: OnCreated): void;
+  /** True: `create` may refuse everything, so no message of this node should create an actor either. */
+  readonly mayRefuseActors?: boolean | undefined;
   /** A handle on an actor of `kind`; nothing is loaded yet. */
   ref<Message, Reply>(kind: string, id: ActorId): ActorRef<Message, Reply>;
   /** The committed snapshot of `id`. */

@@ -14,10 +14,14 @@
  *   system.C3. After an unknown outcome nothing is handled before the shard was re-acquired and the store read. If the
  *     outcome is still unknown, a user's message is answered `unknown`.
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
- *   system.C5. No fence protects an answer without a write, and another node may have changed the actor. So a system
- *     message that changes nothing is handled again on the stored state if the lease has run out, or it doesn't fit the state.
+ *   system.C5. No fence protects an answer without a write, and another node may have changed the actor. So a message
+ *     that changes nothing is handled again on the stored state if it doesn't fit the state; a system message also if the
+ *     lease has run out.
  *   system.C6. A cell whose actor is not stored yet handles only its wake-up, and leaves the write to the inserter. That
  *     wake-up is never repeated: a stored actor of the same id may be another one.
+ *   system.C7. A cell may assume, once, that its actor is blank (`Behaviour.blank`). It then sends the insert and its first
+ *     change together. If the actor has a later version, the store refuses both. Only a write proves the assumption, so
+ *     nothing is answered from it without one.
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
@@ -73,6 +77,9 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   #transition: Transition | undefined;
   /** Set while the actor is not known to be stored: takes its first write (system.C6). */
   #unstored: ((write: FirstWrite) => void) | undefined;
+  #onAnswer: ((isApplied: boolean) => void) | undefined;
+  /** (system.C7) */
+  #blank: "untried" | "assumed" | "tried" = "untried";
 
   constructor(
     readonly id: ActorId,
@@ -95,6 +102,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   /** The host's answer to `load`: the committed snapshot, or undefined when there is none. */
   loaded(snapshot: Snapshot | undefined, state?: unknown): void {
     if (this.#status !== "loading") return;
+    if (this.#blank === "assumed") this.#blank = "tried";
+    if (snapshot === undefined && this.assumeBlank("if-missing")) return;
     if (snapshot?.kind === UNKNOWN_KIND) {
       return this.#unreadable(snapshot, new UnreadableRecord(this.id, `a valid ${this.kind}`));
     }
@@ -104,6 +113,18 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     this.#state = state as State | undefined;
     this.#status = "ready";
     this.#list();
+  }
+
+  /** In place of `loaded`, if the next message creates the actor in this case (system.C7); false: it doesn't. */
+  assumeBlank(when: "if-missing" | "unread"): boolean {
+    const { blank } = this.behaviour;
+    if (blank === undefined || this.#blank !== "untried") return false;
+    const next = this.#mailbox.peek();
+    if (next === undefined || blank.createdBy(next.message) !== when) return false;
+    const draft = blank.draft(this.id, this.host.clock.wallMs());
+    this.loaded({ ...draft, shard: this.shard, version: 1 });
+    this.#blank = "assumed";
+    return true;
   }
 
   /** In place of `loaded`, for an actor that is about to be inserted (system.C6). */
@@ -260,6 +281,11 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       stored,
       step,
     });
+    if (this.#blank === "assumed") this.host.insert(before);
+    const carried = this.behaviour.insertsNewIds?.(envelope.message)
+      ? transition.carries?.inserts
+      : undefined;
+    this.#onAnswer = carried && this.host.keepCarried?.(carried);
     if (this.#unstored === undefined) return transition;
     return void this.#unstored({
       transition,
@@ -269,6 +295,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   }
 
   applied(): Move | undefined {
+    this.#onAnswer?.(this.#status === "committing");
     if (this.#status !== "committing") return void this.#envelope!.settle({ kind: "unknown" });
     const before = this.#snapshot as Snapshot;
     const { head, index, carries } = this.#transition!;
@@ -276,6 +303,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const [version, body] = [this.#nextVersion, carries?.body ?? before.body];
     const after: Snapshot = { id, shard, kind, version, createdAtMs, index, head, body };
     this.#snapshot = after;
+    this.#blank = "tried";
     this.#unstored = undefined;
     this.#state = this.#step!.state;
     this.#status = "performing";
@@ -283,6 +311,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   }
 
   refused(outcome: Refusal | Fault): void {
+    this.#onAnswer?.(false);
     const envelope = this.#envelope!;
     if (this.#status !== "committing") return envelope.settle(afterDrop(outcome));
     if (outcome instanceof Fault) return this.#faulted(envelope, outcome);
@@ -331,9 +360,10 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   /** True once for a message that must not be answered from a state that may be out of date (system.C5). */
   #mustReadAgain(envelope: Envelope<Message, Reply>): boolean {
-    if (envelope.lane === "user" || this.#readFor === envelope || this.#unstored) return false;
+    if (this.#blank === "assumed") return true; // (system.C7)
+    if (this.#readFor === envelope || this.#unstored) return false;
     const isDoubted = this.behaviour.mayBeOutdated?.(this.#state as State, envelope.message);
-    if (!isDoubted && this.host.hasValidLease()) return false;
+    if (!isDoubted && (envelope.lane === "user" || this.host.hasValidLease())) return false;
     this.#readFor = envelope;
     return true;
   }

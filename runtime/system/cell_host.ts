@@ -5,7 +5,7 @@
 import type { ReducerContext, Stored } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
-import type { Snapshot } from "../snapshot.ts";
+import type { Draft, Snapshot } from "../snapshot.ts";
 import type { Transition } from "../store/port.ts";
 import type { DeadLetter } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
@@ -34,6 +34,8 @@ export interface CellHost<Effect> {
   context(id: ActorId, nextVersion: number, nowMs: number): ReducerContext;
   /** Reads the cell's snapshot; answers with `loaded` or `loadFailed`. */
   load(cell: HostedCell): void;
+  /** Inserts the actor unless it exists, ahead of the writes of this round. Their outcomes tell what became of it. */
+  insert(blank: Snapshot): void;
   /** Re-acquires the shard, reads the actor, then calls `done`; repeats until the store answers (system.C3). */
   readBehindFence(
     id: ActorId,
@@ -55,6 +57,8 @@ export interface CellHost<Effect> {
   assertReadable(before: Snapshot, stored: Stored, body: string | undefined): void;
   /** Keeps the committed snapshot of an actor that leaves, to save its next load. */
   keep?(snapshot: Snapshot): void;
+  /** The same for new actors that a write carries. The function that it returns is called with the write's answer. */
+  keepCarried?(drafts: readonly Draft[]): (isApplied: boolean) => void;
   /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
   left(cell: HostedCell, idle?: IdleActor): void;
   /** Calls `act` after the pause that a store fault asks for. */

@@ -22,9 +22,10 @@ import {
   QUARANTINE_MS,
   QUARANTINED_MAX,
   STORE_RETRY_MIN_MS,
+  WINDOW_RESCAN_MS,
 } from "../limits.ts";
 import type { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Snapshot } from "../snapshot.ts";
+import type { Draft, Snapshot } from "../snapshot.ts";
 import type { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, Store } from "../store/port.ts";
 import type { DeadLetters } from "../supervision/dead_letters.ts";
@@ -67,6 +68,7 @@ interface Kind {
 type AnyCell = HostedCell & {
   readonly kind: string;
   offer(envelope: Envelope<unknown, unknown>): boolean;
+  assumeBlank(when: "unread"): boolean;
   unstored(snapshot: Snapshot, onWrite: (write: FirstWrite) => void): void;
 };
 
@@ -144,7 +146,8 @@ export class Directory {
     const cell = kind.create(to.id, to.shard);
     this.#cells.set(to.id, cell);
     cell.offer(envelope);
-    this.loader.load(cell);
+    if (cell.assumeBlank("unread")) this.loader.forget(to.id);
+    else this.loader.load(cell);
   }
 
   /** Activates an actor that is about to be inserted; false: not now. Its wake-up and a round must follow at once. */
@@ -188,6 +191,7 @@ export class Directory {
       hasValidLease: () => ownership.hasValidLease,
       context: (id, nextVersion, nowMs) => this.#context(id, nextVersion, nowMs),
       load: (cell) => this.loader.load(cell),
+      insert: (draft) => this.#options.commits.submit({ kind: "insert", draft }, () => {}),
       readBehindFence: (id, shard, done) => void this.#readBehindFence({ id, shard }, done),
       fenced: (shard, epoch) => ownership.fenced(shard, epoch),
       perform,
@@ -196,11 +200,24 @@ export class Directory {
       unreadable: (snapshot, error, done) => void unreadable.setAside(snapshot, error).then(done),
       assertReadable: (before, stored, body) => unreadable.assertReadable(before, stored, body),
       keep: (snapshot) => this.loader.keep(snapshot),
+      keepCarried: (drafts) => this.#keepCarried(drafts),
       left: (cell, idle) => {
         if (idle) this.loader.idle.keep(idle);
         this.#left(cell);
       },
       retryLater: (act) => void clock.after(STORE_RETRY_MIN_MS, act),
+    };
+  }
+
+  #keepCarried(drafts: readonly Draft[]): (isApplied: boolean) => void {
+    const soonMs = this.#options.clock.wallMs() + WINDOW_RESCAN_MS;
+    const due = drafts.filter(({ index }) => (index.wakeAtMs ?? Infinity) < soonMs);
+    for (const { id } of due) this.loader.expect(id);
+    return (isApplied) => {
+      for (const { id, shard, kind, createdAtMs, index, head, body } of due) {
+        if (!isApplied) this.loader.unexpect(id);
+        else this.loader.remember({ id, shard, kind, version: 1, createdAtMs, index, head, body });
+      }
     };
   }
 

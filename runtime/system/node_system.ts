@@ -281,6 +281,10 @@ export class NodeSystem implements ActorSystem {
     drafts.forEach((_, at) => done(at, fault));
   }
 
+  get mayRefuseActors(): boolean {
+    return (this.participation.firstLook ?? this.participation.whyNoJobs) !== undefined;
+  }
+
   repair(id: ActorId, content?: Content): Promise<Snapshot | "readable" | "missing"> {
     return this.#unreadable.repair(id, content);
   }

@@ -52,6 +52,7 @@ export function setup() {
     performed: () => {},
   });
   const host: CellHost<string> = {
+    insert: () => {},
     clock,
     rounds: {
       // At once, so that tests needn't wait.

@@ -18,13 +18,6 @@ import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messa
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts";
-import {
-  draftOfUniqueKey,
-  UNIQUE_KEY_KIND,
-  uniqueKeyId,
-  type UniqueKeyMessage,
-  type UniqueKeyReply,
-} from "../../../actors/unique/behaviour.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -34,7 +27,14 @@ import type { SubmitOutcome } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
-import { BUSY_MS_MAX, BUSY_PAUSE_MS, readSharedKey, type SharedKeyState } from "./shared_key.ts";
+import { KeyReader } from "./key_reader.ts";
+import {
+  askForKey,
+  BUSY_MS_MAX,
+  BUSY_PAUSE_MS,
+  readSharedKey,
+  type SharedKeyState,
+} from "./shared_key.ts";
 import { otherHandler } from "./other_handler.ts";
 import { admitNamed, type OwnId } from "./named_admission.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
@@ -58,12 +58,13 @@ interface DedupSubmission {
   readonly own: OwnId | undefined;
 }
 
-/** Submits `spec` by the rule of `gate` (submit.U3). Rejects with `Fault`. */
+/** Submits `spec` by the rule of `gate` (submit.U3). Submissions with the same `keys` share their reads. Rejects with `Fault`. */
 export async function submitDeduplicated(
   deps: SubmissionDeps,
   asked: JobSpec,
   gate: DedupRule,
-  own?: OwnId,
+  { own, keys = new KeyReader(deps.system) }: { readonly own?: OwnId; readonly keys?: KeyReader } =
+    {},
 ): Promise<SubmitOutcome> {
   const spec = gate.mode === "unique" ? { ...asked, uniqueKey: gate.key } : asked;
   const { namespaces } = spec;
@@ -76,7 +77,8 @@ export async function submitDeduplicated(
     own,
   };
   for (let tries = 0, waitedMs = 0; tries < TRIES_MAX && waitedMs < BUSY_MS_MAX;) {
-    const outcome = await trySubmit(deps, gated);
+    const found = await readSharedKey(deps, gated, keys.read(gated));
+    const outcome = found === "busy" ? found : await trySubmit(deps, gated, found);
     if (outcome === "outrun") tries++;
     else if (outcome !== "busy" && outcome !== "starting") return outcome;
     else {
@@ -104,11 +106,13 @@ function withKeyRetention(spec: JobSpec, gate: DedupRule): JobSpec {
  */
 type SubmitAttempt = SubmitOutcome | "outrun" | "busy" | "starting";
 
-/** One look and what follows from it. */
-async function trySubmit(deps: SubmissionDeps, gated: DedupSubmission): Promise<SubmitAttempt> {
+/** What follows from one look. */
+async function trySubmit(
+  deps: SubmissionDeps,
+  gated: DedupSubmission,
+  found: SharedKeyState,
+): Promise<SubmitAttempt> {
   const { gate, spec, own } = gated;
-  const found = await readSharedKey(deps, gated);
-  if (found === "busy") return found;
   const nowMs = deps.clock.wallMs();
   const job = found.job === null ? null : decodeJob(found.job);
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
@@ -155,19 +159,15 @@ async function admit(
     readonly verdict: Extract<DedupDecision, { readonly kind: "admit" }>;
   },
 ): Promise<SubmitAttempt> {
-  const { system, clock, ids } = deps;
-  const nowMs = clock.wallMs();
-  const keeper = uniqueKeyId(hash);
-  if (!found.exists) await system.create(draftOfUniqueKey(keeper, nowMs));
-  const id = actorId(`${hash}@${ids.next(nowMs)}`);
+  const id = actorId(`${hash}@${deps.ids.next(deps.clock.wallMs())}`);
   const due: JobSpec = { ...spec, runAtMs: verdict.holder.dueAtMs };
-  const outcome = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keeper)
-    .ask({
-      kind: "admit",
-      ...found.read,
-      holder: { jobId: id, ...verdict.holder },
-      spec: due,
-    });
+  const outcome = await askForKey(deps, { hash, found }, {
+    kind: "admit",
+    ...found.read,
+    holder: { jobId: id, ...verdict.holder },
+    spec: due,
+    hasNewId: !deps.ids.mayRepeat,
+  });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   const { reply } = outcome;
   if (reply.kind !== "admitted") return "outrun";

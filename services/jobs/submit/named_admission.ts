@@ -10,7 +10,6 @@ import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import {
-  draftOfUniqueKey,
   UNIQUE_KEY_KIND,
   uniqueKeyId,
   type UniqueKeyMessage,
@@ -23,7 +22,7 @@ import { recordOfState } from "../record.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { freeId } from "./free_id.ts";
 import type { SubmissionDeps } from "./needs.ts";
-import type { SharedKeyState } from "./shared_key.ts";
+import { askForKey, type SharedKeyState } from "./shared_key.ts";
 
 /** The id that a submission with a unique key asks for. */
 export interface OwnId {
@@ -49,10 +48,9 @@ export async function admitNamed(
   // The job that it was to follow has ended since the key was read, and left it its id.
   if (isFree && holder.after === id) return "outrun";
   const nowMs = clock.wallMs();
-  if (!found.exists) await system.create(draftOfUniqueKey(uniqueKeyId(hash), nowMs));
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
   const claim = ids.next(nowMs);
-  const reserved = await key.ask({
+  const reserved = await askForKey(deps, { hash, found }, {
     kind: "readmit",
     ...found.read,
     holder: { ...holder, jobId: id, claim, stage: "reserved", reservedAtMs: nowMs },

@@ -121,16 +121,16 @@ Deno.test("`replace` leaves a job alone that has got the holder's id since the k
   const id = actorId("a");
   await submit(id);
   let isReused = false;
-  const read: FakeSystem["read"] = async (wanted) => {
-    const found = await system.read(wanted);
-    if (wanted !== id || isReused) return found;
+  const readAll: FakeSystem["readAll"] = async (wanted) => {
+    const found = await system.readAll(wanted);
+    if (!wanted.includes(id) || isReused) return found;
     isReused = true;
     system.remove(id);
     const other = { spec: specOf({ payload: "1" }), naming: { kind: "own", id } } as const;
     assert.equal(told(await submitOne(new UnorderedSubmissions(deps), other)), "accepted a");
     return found;
   };
-  const slow = new UnorderedSubmissions({ ...deps, system: decorate(deps.system, { read }) });
+  const slow = new UnorderedSubmissions({ ...deps, system: decorate(deps.system, { readAll }) });
   const outcome = await submitOne(slow, {
     spec: specOf({ payload: "2" }),
     naming: { kind: "gated", gate: { ...gate, onConflict: "replace" }, id: "b" },

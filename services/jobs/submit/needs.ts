@@ -15,10 +15,11 @@ import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 export interface SubmissionDeps {
   readonly system: Pick<
     ActorSystem,
-    "create" | "createAll" | "read" | "readAll" | "ref" | "shardOf" | "sweep"
+    "create" | "createAll" | "mayRefuseActors" | "read" | "readAll" | "ref" | "shardOf" | "sweep"
   >;
   readonly clock: Pick<Clock, "wallMs" | "after">;
-  readonly ids: { next(nowMs: number): ActorId };
+  /** `mayRepeat`: an earlier try of the submission got the same id. */
+  readonly ids: { next(nowMs: number): ActorId; readonly mayRepeat?: boolean };
   readonly feed: WritableJobFeed;
   readonly queues: QueueSettingsCache;
   /** Absent: the node is alone. */

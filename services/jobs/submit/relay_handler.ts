@@ -54,7 +54,9 @@ function submitRelayed(
   submissions: OrderedSubmissions,
 ): Promise<SubmitOutcome> {
   const isOfKey = gate !== null && id.startsWith(`${sharedKeyHash(gate)}@`);
-  const ids = isOfKey ? { next: () => actorId(id.slice(id.indexOf("@") + 1)) } : CLAIMS;
+  const ids = isOfKey
+    ? { next: () => actorId(id.slice(id.indexOf("@") + 1)), mayRepeat: true }
+    : CLAIMS;
   const naming: JobNaming = gate === null
     ? { kind: "own", id }
     : { kind: "gated", gate, ...(!isOfKey && { id }) };

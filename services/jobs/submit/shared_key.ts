@@ -1,5 +1,5 @@
 /**
- * SharedKey: reads who holds a unique, debounce or throttle key, for submissions and retries.
+ * SharedKey: reads who holds a unique, debounce or throttle key, and asks for it, for submissions and retries.
  * @module
  */
 import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
@@ -8,10 +8,15 @@ import { isOwn } from "../../../actors/job/ownership.ts";
 import {
   claimOf,
   decodeUniqueKey,
+  draftOfUniqueKey,
   type ReadHolder,
+  UNIQUE_KEY_KIND,
   uniqueKeyId,
+  type UniqueKeyMessage,
+  type UniqueKeyReply,
 } from "../../../actors/unique/behaviour.ts";
 import { holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -38,12 +43,20 @@ export interface SharedKeyState {
   readonly reservedAtMs?: number;
 }
 
+/** A key without a record. */
+export const NEW_KEY: SharedKeyState = {
+  exists: false,
+  read: { instead: null, insteadRetried: null, insteadClaim: null },
+  holder: null,
+  job: null,
+};
+
 export interface SharedKeyDeps {
-  readonly system: Pick<ActorSystem, "create" | "read" | "ref">;
+  readonly system: Pick<ActorSystem, "create" | "mayRefuseActors" | "read" | "ref">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
 }
 
-interface KeyQuery {
+export interface KeyQuery {
   readonly hash: string;
   readonly onBehalfOf: OnBehalfOf;
 }
@@ -52,8 +65,9 @@ interface KeyQuery {
 export async function readSharedKey(
   { system, clock }: SharedKeyDeps,
   query: KeyQuery,
+  stored: Promise<SharedKeyState> = storedKey(system, query),
 ): Promise<SharedKeyState | "busy"> {
-  const key = await storedKey(system, query);
+  const key = await stored;
   const { holder, job, reservedAtMs = -Infinity } = key;
   if (Math.abs(clock.wallMs() - reservedAtMs) < RESERVATION_MS) return "busy";
   if (job === null || job.version !== holder?.retriedVersion || !isOver(job)) return key;
@@ -96,6 +110,21 @@ export async function storedKey(
     }
   }
   return { exists, read, holder, job: job ?? null, ...reserved };
+}
+
+/** Asks for the key that was `found`. A new one is created in the same commit (system.C7). Rejects with `Fault`. */
+export async function askForKey(
+  { system, clock }: SharedKeyDeps,
+  { hash, found }: { readonly hash: string; readonly found: SharedKeyState },
+  message: Extract<UniqueKeyMessage, ReadHolder>,
+): Promise<AskOutcome<UniqueKeyReply>> {
+  const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
+  if (found.exists) return await key.ask(message);
+  const first = system.mayRefuseActors ? undefined : await key.ask(message);
+  if (first !== undefined && first.kind !== "missing" && first.kind !== "busy") return first;
+  // Its owner is an older node, or something refuses new records: then this rejects with the reason.
+  await system.create(draftOfUniqueKey(key.id, clock.wallMs()));
+  return first?.kind === "busy" ? first : await key.ask(message);
 }
 
 /** The latest job of a unique key, while it is unfinished or holds the key. Rejects with `Fault`. */

@@ -25,6 +25,7 @@ import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from 
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { withOwnId } from "./unique_ids.ts";
+import { KeyReader } from "./key_reader.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { freeId } from "./free_id.ts";
 import type { OwnId } from "./named_admission.ts";
@@ -55,6 +56,8 @@ interface Insert {
 
 /** Accepts jobs under the names that they ask for (submit.U1, submit.U2). */
 export class UnorderedSubmissions {
+  #keys: KeyReader | undefined;
+
   constructor(private readonly deps: SubmissionDeps) {}
 
   /** As `JobService.submitAll`, for jobs that need no place in an ordered key. */
@@ -85,7 +88,8 @@ export class UnorderedSubmissions {
     { gate, id, mayBeDeleted }: Extract<JobNaming, { readonly kind: "gated" }>,
   ): Promise<SubmitOutcome> {
     const { deps } = this;
-    if (id === undefined) return submitDeduplicated(deps, spec, gate);
+    const keys = this.#keys ??= new KeyReader(deps.system);
+    if (id === undefined) return submitDeduplicated(deps, spec, gate, { keys });
     const refusal = refusalOfId(id, spec);
     if (refusal !== null) return Promise.resolve(refusal);
     const naming = { kind: "own", id, ...(mayBeDeleted && { mayBeDeleted }) } as const;
@@ -95,7 +99,7 @@ export class UnorderedSubmissions {
       insert: (spec) => this.#insertAlone(this.#prepare({ spec, naming, waitsForKey: true }, 1)),
       taken: () => takenOutcome(deps, actorId(id), { spec, naming }),
     };
-    return submitDeduplicated(deps, spec, gate, own);
+    return submitDeduplicated(deps, spec, gate, { own, keys });
   }
 
   /** Without waiting, unless the store must be asked first: later submissions would get ahead of this one. */
@@ -200,6 +204,9 @@ export function withJobDrafts<Deps extends SubmissionDeps>(
 ): Deps {
   const inner = deps.system;
   const system: SubmissionDeps["system"] = {
+    get mayRefuseActors() {
+      return inner.mayRefuseActors;
+    },
     read: (id) => inner.read(id),
     readAll: (ids, options) => inner.readAll(ids, options),
     ref: (kind, id) => inner.ref(kind, id),
