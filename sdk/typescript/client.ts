@@ -18,6 +18,7 @@ import { handlerName } from "../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
+import type { Accepted } from "./client/batcher.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
@@ -48,7 +49,8 @@ import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
-import { Requester, type RequesterOptions } from "./client/requester.ts";
+import { SerialBatches } from "./client/serial_batches.ts";
+import { type EarlierAttempt, Requester, type RequesterOptions } from "./client/requester.ts";
 import { Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 import type {
   HistoryQuery,
@@ -180,10 +182,12 @@ export class Client<Handlers extends object> {
   readonly handlers: NodeHandlers;
   readonly #requester: Requester;
   readonly #submitter: Submitter;
+  readonly #serial: SerialBatches;
 
   constructor(options: RequesterOptions) {
     this.#requester = new Requester(options);
     this.#submitter = new Submitter(this.#requester);
+    this.#serial = new SerialBatches(this.#requester);
     this.schedules = new Schedules(this.#requester);
     this.flows = new Flows(this.#requester);
     this.queues = new Queues(this.#requester);
@@ -310,7 +314,7 @@ export class Client<Handlers extends object> {
   /**
    * Submits many jobs in their order, with few requests, and tells each one's fate; a job that is refused spoils no
    * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
-   * submitted one by one. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
+   * repeated as by `submit`. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
    */
   submitMany<_List extends BulkNames, _Use extends unknown>(
     jobs: readonly BulkJob<Handlers>[],
@@ -359,13 +363,19 @@ export class Client<Handlers extends object> {
     });
     const outcomes: BulkOutcome[] = [];
     for (let from = 0; from < jobs.length; from = outcomes.length) {
-      if (sharesKey(jobs[from]!)) {
-        outcomes.push(await this.#submitAlone(jobs[from]!, signal));
+      // Only up to the next job that takes another way, so that later jobs don't overtake it.
+      const way = wayOf(jobs[from]!);
+      let until = from + 1;
+      while (way !== "alone" && until < jobs.length && wayOf(jobs[until]!) === way) until++;
+      if (way !== "bulk") {
+        const texts = written.slice(from, until).map(({ text }) => text);
+        for await (const attempts of this.#serial.firstAttempts(texts, signal)) {
+          for (const first of attempts) {
+            outcomes.push(await this.#submitKeyed(jobs[outcomes.length]!, { first, signal }));
+          }
+        }
         continue;
       }
-      // Only up to the next job with a shared key, so that later jobs don't overtake it.
-      let until = from + 1;
-      while (until < jobs.length && !sharesKey(jobs[until]!)) until++;
       const fates = await submitItems(this.#requester, written.slice(from, until), signal);
       for (let at = from; at < until; at++) {
         const [job, fate] = [jobs[at]!, fates[at - from]!];
@@ -451,14 +461,17 @@ export class Client<Handlers extends object> {
     return { kind: "accepted", job: new JobHandle(this.#requester, id, submission) };
   }
 
-  async #submitAlone(
+  async #submitKeyed(
     { name, payload, ...how }: BulkJob<AnyHandlers>,
-    signal: AbortSignal | undefined,
+    { first, signal }: {
+      readonly first: EarlierAttempt<Accepted> | undefined;
+      readonly signal: AbortSignal | undefined;
+    },
   ): Promise<BulkOutcome> {
     try {
       const options = { ...(how as SubmitOptions), ...(signal !== undefined && { signal }) };
-      const job = await this.submit(name as JobName<Handlers>, payload as never, options);
-      return { kind: "accepted", job };
+      const made = await this.#submitter.submit(name, payload, options, first);
+      return { kind: "accepted", job: new JobHandle(this.#requester, made.id, made) };
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       const { problem } = error;
@@ -466,4 +479,10 @@ export class Client<Handlers extends object> {
       return { kind: isIdTaken(problem) ? "exists" : "refused", problem };
     }
   }
+}
+
+/** How a job of a list is sent. Programs without types can give it fields that only `submit` understands. */
+function wayOf(job: BulkJob<AnyHandlers>): "bulk" | "serial" | "alone" {
+  if (!sharesKey(job)) return "bulk";
+  return "schedule" in job || "idempotencyKey" in job || "signal" in job ? "alone" : "serial";
 }

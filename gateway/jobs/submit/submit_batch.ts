@@ -4,10 +4,12 @@
  *
  * Invariants: submit.SB1. Each submission gets the outcome, the rate limit token and the audit log line that it would
  * get from `POST /job`. submit.SB2. Submissions begin in their order, and those that share a key run one after the other.
- * Not here: the order of batches (batch_order.ts).
+ * submit.SB3. A `serial` batch goes a stretch at a time, and begins none after a submission that its sender may repeat.
+ * Not here: the order of batches (batch_order.ts), what a stretch is (stretch.ts).
  * @module
  */
 import { z } from "../../../deps.ts";
+import type { Clock } from "../../../runtime/clock.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
@@ -16,7 +18,7 @@ import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem, type Unexpected } from "../../http/refusals.ts";
 import { checkIdempotencyKey, traceIdOf, TRACEPARENT } from "../../http/request_headers.ts";
-import { RETRY_AGE } from "../../http/retry_age.ts";
+import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
@@ -25,10 +27,12 @@ import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
 import { batchResponseSchema } from "../job_responses.ts";
 import { BATCH_NAME_CHARS_MAX, type BatchOrder } from "./batch_order.ts";
+import { Stretch } from "./stretch.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 
 /** What the route needs. */
 export interface BatchDeps {
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly order: BatchOrder;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
@@ -36,6 +40,9 @@ export interface BatchDeps {
   readonly bodyBytesMax: number;
   readonly unexpected: Unexpected;
 }
+
+/** A serial batch begins no further stretch after this long, ms: its sender must not run into a time-out. */
+const SERIAL_MS_MAX = 2_000;
 
 const batchName = z.string().max(BATCH_NAME_CHARS_MAX).optional();
 
@@ -48,6 +55,11 @@ const batchOf = <Job extends z.ZodType>(job: Job) =>
         description: "As the header of `POST /job`; defaults to that of this request.",
       }),
     })).max(BATCH_SUBMISSIONS_MAX, `must be at most ${BATCH_SUBMISSIONS_MAX} submissions`),
+    serial: z.boolean().optional().meta({
+      description:
+        "The submissions get the outcomes and the order of calls that are made one after another. " +
+        "The node may stop early, as after a 429: those without an outcome have not begun, so send them again.",
+    }),
     name: batchName.meta({ description: "A unique name, for `after` of the next batch." }),
     after: batchName.meta({
       description: "The name of a batch that is not answered yet and must begin before this one.",
@@ -90,7 +102,9 @@ export function batchRoute(deps: BatchDeps): Route {
       if (body instanceof Problem) return body;
       const isInTurn = body.after === undefined || order.hasBegun(body.after);
       if (isInTurn !== true && !await isInTurn) return { outcomes: [], early: true as const };
-      const batch = new Batch(deps, { request, caller, traceId: request.headers.traceparent });
+      const { traceparent: traceId, "Retry-Age": ageOf } = request.headers;
+      const batch = new Batch(deps, { request, caller, traceId, ageOf });
+      if (body.serial) return { outcomes: await batch.submitSerially(body.submissions) };
       let refusal: Problem | null = null;
       for (let at = 0; at < body.submissions.length; at++) {
         // The request itself has paid for the first one. None gets ahead of one that was over the rate limit.
@@ -98,7 +112,7 @@ export function batchRoute(deps: BatchDeps): Route {
           const checked = caller.recheck();
           refusal = checked instanceof Promise ? await checked : checked;
         }
-        batch.add(body.submissions[at]!, refusal, request.headers["Retry-Age"](at));
+        batch.add(body.submissions[at]!, refusal);
       }
       const outcomes = batch.submit();
       if (body.name !== undefined && refusal === null) order.begun(body.name);
@@ -152,12 +166,46 @@ class Batch {
       readonly request: RouteRequest;
       readonly caller: Caller;
       readonly traceId: string | null;
+      readonly ageOf: RetryAges;
     },
   ) {}
 
   /** Takes the next item; `refusal`: why it may not be submitted. */
-  add(item: Item, refusal: Problem | null, ageS: number): void {
-    const submission = refusal ?? this.#parse(item, ageS);
+  add(item: Item, refusal: Problem | null): void {
+    this.#add(item, refusal ?? this.#parseNext(item));
+  }
+
+  /** In place of `add` and `submit`. Resolves with the outcomes of the first items, at least one (submit.SB3). */
+  async submitSerially(items: readonly Item[]): Promise<Outcome[]> {
+    const { clock } = this.deps;
+    for (const untilMs = clock.monotonicMs() + SERIAL_MS_MAX;;) {
+      const from = this.#outcomes.length;
+      await this.#addStretch(items);
+      const outcomes = await this.submit();
+      const mayBeRepeated = outcomes.slice(from).some(({ status }) =>
+        status === 429 || status >= 500
+      );
+      if (mayBeRepeated || outcomes.length === items.length || clock.monotonicMs() >= untilMs) {
+        return outcomes;
+      }
+    }
+  }
+
+  async #addStretch(items: readonly Item[]): Promise<void> {
+    const { caller } = this.asked;
+    const stretch = new Stretch(caller.jobs);
+    for (let at = this.#outcomes.length; at < items.length; at++) {
+      // One that doesn't fit is parsed again in its turn, because that sets its time.
+      const submission = this.#parseNext(items[at]!);
+      if (!(submission instanceof Problem) && !stretch.takes(submission)) return;
+      const checked = at === 0 ? null : caller.recheck();
+      const refusal = checked instanceof Promise ? await checked : checked;
+      this.#add(items[at]!, refusal ?? submission);
+      if (refusal !== null) return;
+    }
+  }
+
+  #add(item: Item, submission: Submission | Problem): void {
     if (submission instanceof Problem) return void this.#outcomes.push(this.#refused(submission));
     const at = this.#outcomes.push(undefined) - 1;
     const warnings = jobWarnings(item.job, this.asked.caller);
@@ -173,10 +221,11 @@ class Batch {
 
   /** Submits what was added, and resolves with the outcome of each item (submit.SB1). */
   submit(): Promise<Outcome[]> {
+    this.#latestOfKey.clear();
     return new Promise((resolve) => {
       const finish = () => resolve(this.#outcomes as Outcome[]);
       if (this.#unanswered === 0) finish();
-      else this.#send(this.#leading, finish);
+      else this.#send(this.#leading.splice(0), finish);
     });
   }
 
@@ -194,14 +243,14 @@ class Batch {
     });
   }
 
-  #parse({ job, idempotencyKey: key, traceparent }: Item, ageS: number): Submission | Problem {
+  #parseNext({ job, idempotencyKey: key, traceparent }: Item): Submission | Problem {
     const idempotencyKey = checkIdempotencyKey(key ?? null);
     if (idempotencyKey instanceof Problem) return idempotencyKey;
     const traceId = traceIdOf(traceparent ?? null);
     try {
       const submission = this.deps.submissions.parse(job, {
         idempotencyKey,
-        ageS,
+        ageS: this.asked.ageOf(this.#outcomes.length),
         traceId: traceId ?? this.asked.traceId,
         caller: this.asked.caller.principal,
       });

@@ -5684,6 +5684,8 @@ export interface operations {
                         /** @description As the header of `POST /job`; defaults to that of this request. */
                         readonly traceparent?: string;
                     }[];
+                    /** @description The submissions get the outcomes and the order of calls that are made one after another. The node may stop early, as after a 429: those without an outcome have not begun, so send them again. */
+                    readonly serial?: boolean;
                     /** @description A unique name, for `after` of the next batch. */
                     readonly name?: string;
                     /** @description The name of a batch that is not answered yet and must begin before this one. */

@@ -18,7 +18,7 @@ import { onAbort } from "./aborts.ts";
 import { BATCH_CALLS_MAX, CallQueue, type QueuedCall } from "./call_queue.ts";
 import type { RetryAge } from "./retry_age.ts";
 import type { ProblemDocument } from "./failures.ts";
-import type { ApiAnswer, Attempt, Requester, WrittenRequest } from "./requester.ts";
+import type { ApiAnswer, Attempt, EarlierAttempt, Requester, WrittenRequest } from "./requester.ts";
 import { newKey } from "./random_key.ts";
 import { outsideTraces, type TraceContext } from "./trace_context.ts";
 
@@ -29,11 +29,11 @@ const FOLLOW_MS = 10;
 /** How long no batch follows another after one went to another node than the one before it, ms. */
 const NO_FOLLOWING_MS = 10_000;
 /** Characters of one request: below the API's 2 MiB, even if each takes three bytes. */
-const BATCH_CHARS_MAX = 640 * 1024;
+export const BATCH_CHARS_MAX = 640 * 1024;
 /** A longer submission may be too large for `POST /job`, which alone can tell. */
-const CALL_CHARS_MAX = 160 * 1024;
+export const CALL_CHARS_MAX = 160 * 1024;
 /** What a submission takes in a batch beside its job and its key, characters. */
-const CALL_OVERHEAD_CHARS = 100;
+export const CALL_OVERHEAD_CHARS = 100;
 /** Calls wait no longer than this for an earlier request, ms: its node may be dead while others work. */
 const STALL_MS = 2_000;
 /** How long a route that the node doesn't have is left alone, ms: the node may be upgraded. */
@@ -62,7 +62,7 @@ type BatchOutcome =
   & { readonly status: number }
   & (Accepted | { readonly problem: ProblemDocument; readonly retryAfterS?: number });
 
-interface BatchAnswer {
+export interface BatchAnswer {
   readonly outcomes?: readonly BatchOutcome[];
   readonly early?: boolean;
 }
@@ -110,8 +110,8 @@ export class Batcher {
     this.#aloneUntilMs = requester.batches ? 0 : Infinity;
   }
 
-  /** Sends a submission until it is answered. Rejects as `Requester.send` does. */
-  send(request: SubmitRequest): Promise<ApiAnswer<Accepted>> {
+  /** Sends a submission until it is answered, unless its `first` attempt was. Rejects as `Requester.send` does. */
+  send(request: SubmitRequest, first?: EarlierAttempt<Accepted>): Promise<ApiAnswer<Accepted>> {
     const { alone, text, headers, concurrencyKey, signal } = request;
     const chars = text.length + (headers?.["idempotency-key"]?.length ?? 0) + CALL_OVERHEAD_CHARS;
     const call: Call = {
@@ -127,7 +127,7 @@ export class Batcher {
       reject: NOTHING,
     };
     this.#queue.begin(call);
-    const answer = this.#requester.retrying(request, () => this.#attempt(call));
+    const answer = this.#requester.retrying(request, () => this.#attempt(call), first);
     if (signal == null && concurrencyKey === undefined) return answer;
     const unwatch = onAbort(signal, () => call.reject(signal?.reason));
     return answer.finally(() => {
@@ -290,7 +290,7 @@ function itemOf({ text, headers, trace }: SubmitRequest): string {
   return `${item}}`;
 }
 
-function attemptOf(outcome: BatchOutcome, jitter: () => number): Attempt<Accepted> {
+export function attemptOf(outcome: BatchOutcome, jitter: () => number): Attempt<Accepted> {
   if (!("problem" in outcome)) {
     return { kind: "answer", status: outcome.status, headers: NO_HEADERS, body: outcome };
   }
@@ -299,7 +299,7 @@ function attemptOf(outcome: BatchOutcome, jitter: () => number): Attempt<Accepte
 }
 
 /** True for refusals that have nothing to do with the request being a batch. */
-function isAboutEveryCall(status: number): boolean {
+export function isAboutEveryCall(status: number): boolean {
   return status === 401 || status === 429 || (status >= 500 && status !== 501);
 }
 

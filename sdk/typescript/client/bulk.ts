@@ -9,7 +9,7 @@
  * {@link CHUNK_JOBS_MAX} jobs and, unless one job alone is larger, {@link CHUNK_CHARS_MAX} characters. client.B3. A job that
  * may have been accepted is never reported as refused.
  *
- * Not here: jobs that share a key, which have no id of their own choice (client.ts submits them one by one).
+ * Not here: jobs that share a key, which have no id of their own choice (serial_batches.ts).
  * @module
  */
 import { RetryAge } from "./retry_age.ts";

@@ -115,6 +115,13 @@ export type Attempt<Body> =
   }
   | { readonly kind: "unreachable"; readonly cause: unknown; readonly jitter?: number };
 
+/** An attempt that was made together with those of other calls; the times are as `Date.now()`. */
+export interface EarlierAttempt<Body> {
+  readonly attempt: Attempt<Body>;
+  readonly beganMs: number;
+  readonly endedMs: number;
+}
+
 /** Sends requests. */
 export class Requester {
   readonly #fetch: typeof fetch;
@@ -168,15 +175,17 @@ export class Requester {
     return await this.retrying(request, () => this.attempt<Body>(request));
   }
 
-  /** Makes attempts of `request` with `once` until it is answered. Rejects as {@link send} does. */
+  /** Makes attempts of `request` with `once`, after the `first` if given, until it is answered. Rejects as {@link send} does. */
   async retrying<Body>(
     request: WrittenRequest,
     once: () => Promise<Attempt<Body>>,
+    first?: EarlierAttempt<Body>,
   ): Promise<ApiAnswer<Body>> {
     let doubtful = false;
     for (let count = 1;; count++) {
-      const beganMs = Date.now();
-      const attempt = await once();
+      const earlier = count === 1 ? first : undefined;
+      const beganMs = earlier?.beganMs ?? Date.now();
+      const attempt = earlier?.attempt ?? await once();
       if (attempt.kind === "answer") {
         return { status: attempt.status, headers: attempt.headers, body: attempt.body, doubtful };
       }
@@ -201,7 +210,9 @@ export class Requester {
       if (isUnknown && !(attempt.kind === "unreachable" && wasNotSent(attempt.cause))) {
         for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
       }
-      await this.wait(Math.max(afterMs, this.backoffMs(count, attempt.jitter)), request.signal); // (client.R3)
+      const pauseMs = Math.max(afterMs, this.backoffMs(count, attempt.jitter)); // (client.R3)
+      const passedMs = earlier === undefined ? 0 : Date.now() - earlier.endedMs;
+      await this.wait(Math.max(0, pauseMs - passedMs), request.signal);
     }
   }
 

@@ -9,13 +9,13 @@
  */
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
-import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
+import { type Accepted, Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
 import { RetryAge } from "./retry_age.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
-import { checkHeaders, type Requester } from "./requester.ts";
+import { checkHeaders, type EarlierAttempt, type Requester } from "./requester.ts";
 import type { Job, SubmitOptions } from "./shapes.ts";
 import { activeTraceContext } from "./trace_context.ts";
 
@@ -45,6 +45,7 @@ export class Submitter {
     name: string,
     payload: unknown,
     { idempotencyKey, signal, ...how }: SubmitOptions,
+    first?: EarlierAttempt<Accepted>,
   ): Promise<Submission & { readonly id: string }> {
     const isNamed = how.id !== undefined || sharesKey(how);
     const generated = isNamed
@@ -71,7 +72,7 @@ export class Submitter {
       alone: "schedule" in how,
     };
     try {
-      const answer = await this.#batcher.send(request);
+      const answer = await this.#batcher.send(request, first);
       const { id, warnings, deduplicated } = answer.body;
       const header = answer.headers.get("deduplicated") as Deduplicated | null;
       return { id, bigint, deduplicated: deduplicated ?? header, warnings };

@@ -1,0 +1,93 @@
+/**
+ * SerialBatches: makes the first attempts of a list's unique, debounced and throttled jobs in few requests.
+ *
+ * Intuition: the node treats a `serial` batch like calls of `POST /job` one after another, and stops where one may be
+ * repeated. Each job then goes on as its own call of `submit` would, so one set of rules decides what is safe to repeat.
+ * Nodes before 0.7.0 refuse such a batch, and get the jobs one by one.
+ * @module
+ */
+import {
+  type Accepted,
+  attemptOf,
+  BATCH_CHARS_MAX,
+  type BatchAnswer,
+  CALL_CHARS_MAX,
+  CALL_OVERHEAD_CHARS,
+  isAboutEveryCall,
+  UNSUPPORTED_MS,
+} from "./batcher.ts";
+import { BATCH_CALLS_MAX } from "./call_queue.ts";
+import type { Attempt, EarlierAttempt, Requester } from "./requester.ts";
+import { wasNotSent } from "./retry_age.ts";
+import { activeTraceContext } from "./trace_context.ts";
+
+/** After a batch that stopped early, the next has twice as many jobs as were answered, and at least so many. */
+const JOBS_MIN = 16;
+
+/** One per client. */
+export class SerialBatches {
+  readonly #requester: Requester;
+  /** As `Date.now()`. */
+  #aloneUntilMs = 0;
+
+  constructor(requester: Requester) {
+    this.#requester = requester;
+  }
+
+  /**
+   * The first attempt of each job, given as JSON; undefined: it has had none, and is to be sent alone. A request is
+   * made only when the caller is done with the jobs of the one before.
+   */
+  async *firstAttempts(
+    texts: readonly string[],
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<readonly (EarlierAttempt<Accepted> | undefined)[]> {
+    for (let from = 0, most = BATCH_CALLS_MAX; from < texts.length;) {
+      const beganMs = Date.now();
+      const batch = fitting(texts.slice(from, from + most));
+      const isWorthIt = batch.length > 1 && beganMs >= this.#aloneUntilMs;
+      const attempts = isWorthIt ? await this.#send(batch, signal) : undefined;
+      const endedMs = Date.now();
+      yield attempts?.map((attempt) => ({ attempt, beganMs, endedMs })) ??
+        batch.map(() => undefined);
+      const { length } = attempts ?? batch;
+      from += length;
+      most = Math.min(BATCH_CALLS_MAX, Math.max(JOBS_MIN, 2 * length));
+    }
+  }
+
+  /** The attempts of the first jobs, at least one; undefined: the batch was refused as such. */
+  async #send(
+    texts: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<Attempt<Accepted>[] | undefined> {
+    const traceparent = activeTraceContext().traceparent();
+    const more = traceparent === undefined ? "" : `,"traceparent":${JSON.stringify(traceparent)}`;
+    const text = `{"serial":true,"submissions":[${texts.map((job) => `{"job":${job}${more}}`)}]}`;
+    const request = { method: "POST", path: "/jobs/batch", text, signal } as const;
+    const attempt = await this.#requester.attempt<BatchAnswer | null>(request);
+    if (attempt.kind === "unreachable") {
+      return wasNotSent(attempt.cause) ? [attempt] : texts.map(() => attempt);
+    }
+    if (attempt.kind === "answer") {
+      const outcomes = attempt.body?.outcomes;
+      if (outcomes?.length) return outcomes.map((one) => attemptOf(one, this.#requester.random));
+    } else {
+      const { status } = attempt.problem;
+      if (status === 429 || status === 503) return [attempt];
+      if (isAboutEveryCall(status)) return texts.map(() => attempt);
+      if (status === 400) return undefined; // One of its jobs can't be read.
+    }
+    this.#aloneUntilMs = Date.now() + UNSUPPORTED_MS;
+    return undefined;
+  }
+}
+
+/** The first of the jobs that fit into one request, at least one. */
+function fitting(texts: readonly string[]): readonly string[] {
+  let chars = 0;
+  const end = texts.findIndex(({ length }) =>
+    length > CALL_CHARS_MAX || (chars += length + CALL_OVERHEAD_CHARS) > BATCH_CHARS_MAX
+  );
+  return end < 0 ? texts : texts.slice(0, Math.max(1, end));
+}

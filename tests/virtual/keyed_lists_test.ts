@@ -1,0 +1,193 @@
+/** Lists of unique, debounced and throttled jobs: their outcomes, their order and their cost. */
+import assert from "node:assert/strict";
+import { Fault } from "../../runtime/fault.ts";
+import { fnv1a } from "../../runtime/ids.ts";
+import {
+  type AnyHandlers,
+  type BulkJob,
+  type BulkOutcome,
+  createClient,
+} from "../../sdk/typescript/client.ts";
+import { commandNode } from "../support/command_node.ts";
+import { storeCallsOf } from "../support/store_calls.ts";
+
+type Job = BulkJob<AnyHandlers>;
+/** Stands between client and node; `pass` gets the node's response. */
+type Proxy = (body: string, pass: () => Promise<Response>) => Promise<Response>;
+
+const RULES = {
+  unique: (key: string) => ({ unique: { key } }),
+  debounce: (key: string) => ({ debounce: { key, wait: "1s" } }),
+  throttle: (key: string) => ({ throttle: { key, every: "1m" } }),
+} as const;
+
+const listOf = (length: number, options: (key: string) => object): Job[] =>
+  Array.from({ length }, (_, at) => ({ name: "note", payload: at, ...options(`k${at}`) }));
+const refusal = (status: number) => Promise.resolve(Response.json({ status }, { status }));
+const kindsOf = (outcomes: readonly BulkOutcome[]) => outcomes.map(({ kind }) => kind);
+
+/** A node whose queues are paused until `run`, which returns the payloads of each in the order of their starts. */
+async function setup(proxy: Proxy = (_, pass) => pass()) {
+  const ran: unknown[] = [];
+  const node = commandNode({ note: (_, payload) => void ran.push(payload) });
+  await node.client.queues.put("default", { paused: true, concurrency: 1 });
+  await node.client.queues.put("ordered", { paused: true, perKey: { ordered: true } });
+  const requests: string[] = [];
+  const client = createClient({
+    url: "http://localhost",
+    wait: () => Promise.resolve(),
+    fetch: (url, init) => {
+      requests.push(new URL(String(url)).pathname);
+      return proxy(String(init?.body), () => node.send(url, init));
+    },
+  });
+  const run = async () => {
+    for (const queue of ["default", "ordered"]) {
+      await node.client.queues.put(queue, { paused: false });
+      await node.pass("5m");
+    }
+    return ran;
+  };
+  return { ...node, client, requests, run };
+}
+
+/** Runs of jobs with like options. Keys and ids repeat, and some jobs are invalid. */
+function drawList(seed: number): Job[] {
+  const draw = (what: string, below: number) => (fnv1a(`${what} ${seed} of a list`) >>> 8) % below;
+  return Array.from({ length: 120 }, (_, at) => {
+    const key = `k${draw(`${at} key`, 25)}`;
+    const onConflict =
+      (["reject", "keep", "replace", "queue-one"] as const)[draw(`${at} rule`, 4)]!;
+    const unique = { key, onConflict };
+    const choices = [
+      {},
+      { unique },
+      { unique },
+      { unique, id: `id-${draw(`${at} id`, 8)}` },
+      { unique: { key: `ordered-${key}`, onConflict }, queue: "ordered", concurrencyKey: "a" },
+      RULES.debounce(key),
+      RULES.throttle(key),
+    ];
+    const options = choices[draw(`${at >> seed % 5} options`, choices.length)];
+    return {
+      name: "note",
+      payload: at,
+      ...options,
+      ...(draw(`${at} bad`, 15) === 0 && { priority: 99 }),
+    };
+  });
+}
+
+/** With each id replaced by the place where it is first named. */
+function comparable(outcomes: readonly BulkOutcome[]) {
+  const ids = outcomes.map((one) =>
+    one.kind === "accepted" ? one.job.id : Reflect.get(one.problem, "id")
+  );
+  return outcomes.map((one, at) => [
+    one.kind,
+    ids.indexOf(ids[at]),
+    one.kind === "accepted"
+      ? [one.job.deduplicated, one.job.warnings]
+      : [one.problem.status, one.problem.detail?.replace(ids[at], "ID")],
+  ]);
+}
+
+Deno.test("a list has the outcomes and the order of its jobs submitted one by one", async () => {
+  let requests = 0;
+  const proxies: Record<string, Proxy> = {
+    direct: (_, pass) => pass(),
+    "refused now and then": (_, pass) =>
+      ++requests % 3 ? pass() : refusal(requests % 2 ? 429 : 503),
+    "an older node": (body, pass) => body.includes('"serial"') ? refusal(422) : pass(),
+  };
+  for (let seed = 0; seed < 10; seed++) {
+    const jobs = drawList(seed);
+    const alone = await setup();
+    const outcomes: BulkOutcome[] = [];
+    for (const job of jobs) outcomes.push(...await alone.client.submitMany([job]));
+    assert.ok(!alone.requests.includes("/jobs/batch"));
+    const ran = await alone.run();
+    for (const [name, proxy] of Object.entries(proxies)) {
+      const { client, run } = await setup(proxy);
+      assert.deepEqual(
+        comparable(await client.submitMany(jobs)),
+        comparable(outcomes),
+        `${name}, seed ${seed}`,
+      );
+      assert.deepEqual(await run(), ran, `${name}, seed ${seed}`);
+    }
+  }
+});
+
+Deno.test("a new key takes one read and one commit, and a list of them few requests", async () => {
+  for (const rule of Object.values(RULES)) {
+    const { client, world: { store }, requests } = await setup();
+    const jobs = listOf(1_000, rule);
+    const list = await storeCallsOf(store, () => client.submitMany(jobs));
+    assert.deepEqual(requests, ["/jobs/batch", "/jobs/batch"]);
+    assert.deepEqual(list, { loads: 2, reads: 1_000, commits: 6, writes: 3_000 });
+    const one = await storeCallsOf(store, () => client.submit("note", null, rule("new")));
+    assert.deepEqual(one, { loads: 1, reads: 1, commits: 1, writes: 3 });
+    const again = await storeCallsOf(store, () => client.submitMany(jobs));
+    assert.ok(again.loads <= 40 && again.commits <= 20, JSON.stringify(again));
+  }
+});
+
+Deno.test("jobs with new keys don't overtake those whose keys were used before (submit.KR1)", async () => {
+  const { client, run } = await setup();
+  const jobs = listOf(200, RULES.unique);
+  for (const one of await client.submitMany(jobs.filter((_, at) => at % 3 === 0))) {
+    if (one.kind === "accepted") await one.job.cancel();
+  }
+  await client.submitMany(jobs);
+  assert.deepEqual(await run(), jobs.map(({ payload }) => payload));
+});
+
+Deno.test("a key that is taken after it was read as new keeps its holder (system.C7)", async () => {
+  const { client, world: { store }, run } = await setup();
+  const { id } = await client.submit("note", 1, RULES.unique("a"));
+  const { load } = store;
+  store.load = () => {
+    store.load = load;
+    return Promise.resolve([undefined]);
+  };
+  const second = await client.submit("note", 2, { unique: { key: "a", onConflict: "keep" } });
+  assert.deepEqual([second.id, await run()], [id, [1]]);
+});
+
+Deno.test("after a lost answer, only the jobs that are safe to repeat are sent again", async () => {
+  const { client, requests, run } = await setup((body, pass) =>
+    body.includes('"serial"') ? pass().then(() => refusal(504)) : pass()
+  );
+  const jobs = [...listOf(2, RULES.unique), ...listOf(4, RULES.debounce).slice(2)];
+  assert.deepEqual(kindsOf(await client.submitMany(jobs)), [
+    "accepted",
+    "accepted",
+    "unknown",
+    "unknown",
+  ]);
+  assert.equal(requests.filter((path) => path === "/job").length, 2);
+  assert.deepEqual(await run(), [0, 1, 2, 3]);
+});
+
+Deno.test("a job that is repeated doesn't replace a later one of its key (submit.SB3)", async () => {
+  const { client, world: { store }, run } = await setup();
+  const { load } = store;
+  store.load = () => {
+    store.load = load;
+    return Promise.reject(new Fault("store.load", "unavailable", { message: "down" }));
+  };
+  const outcomes = await client.submitMany(listOf(3, () => RULES.debounce("a")));
+  assert.deepEqual([kindsOf(outcomes), await run()], [["accepted", "accepted", "accepted"], [2]]);
+});
+
+Deno.test("a full store refuses a new key as it does a plain job", async () => {
+  const { client, world: { store } } = await setup();
+  const apply = store.apply.bind(store);
+  const full = new Fault("store.apply", "full", { message: "full" });
+  store.apply = (batch) =>
+    batch.some(({ kind }) => kind === "insert") ? Promise.reject(full) : apply(batch);
+  const problemOf = (options: object) =>
+    client.submit("note", 1, options).then(() => assert.fail(), (error) => error.problem);
+  assert.deepEqual(await problemOf(RULES.unique("a")), await problemOf({}));
+});
