@@ -130,10 +130,8 @@ func (b *batcher) send(calls []*batchCall) []batchAnswer {
 	if err != nil && isAboutEveryCall(statusOf(err)) {
 		return slices.Repeat([]batchAnswer{{res: res, err: err}}, len(calls))
 	}
-	var batch struct {
-		Outcomes []json.RawMessage `json:"outcomes"`
-	}
-	if err != nil || json.Unmarshal(res.body, &batch) != nil || len(batch.Outcomes) != len(calls) {
+	answers := answersOf(res.body)
+	if len(answers) != len(calls) {
 		if statusOf(err) != http.StatusBadRequest {
 			b.mu.Lock()
 			b.aloneUntil = time.Now().Add(unsupportedFor)
@@ -141,7 +139,18 @@ func (b *batcher) send(calls []*batchCall) []batchAnswer {
 		}
 		return slices.Repeat([]batchAnswer{{alone: true}}, len(calls))
 	}
-	answers := make([]batchAnswer, len(calls))
+	return answers
+}
+
+// answersOf reads the response to a batch. It returns none for any other text.
+func answersOf(body []byte) []batchAnswer {
+	var batch struct {
+		Outcomes []json.RawMessage `json:"outcomes"`
+	}
+	if json.Unmarshal(body, &batch) != nil {
+		return nil
+	}
+	answers := make([]batchAnswer, len(batch.Outcomes))
 	for i, outcome := range batch.Outcomes {
 		answers[i] = answerOf(outcome)
 	}

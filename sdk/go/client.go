@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode"
 )
@@ -53,6 +54,8 @@ type Client struct {
 	// Both are nil if calls don't share requests.
 	batcher *batcher
 	ends    *endWatcher
+
+	noSerialUntilMs *atomic.Int64 // set when a node has refused a serial batch
 }
 
 // NewClient checks the options. It opens no connection.
@@ -74,6 +77,8 @@ func NewClient(options ClientOptions) (*Client, error) {
 		attempts: cmp.Or(options.Attempts, defaultAttempts),
 		http:     cmp.Or(options.HTTPClient, newHTTPClient()),
 		sleep:    sleep,
+
+		noSerialUntilMs: new(atomic.Int64),
 	}
 	if _, isPlain := cmp.Or(client.http.Transport, http.DefaultTransport).(*http.Transport); isPlain {
 		client.batcher, client.ends = &batcher{client: client}, &endWatcher{client: client}
@@ -130,6 +135,8 @@ type request struct {
 	repeatable     bool        // may be sent again when its outcome is unknown
 	retryAges      []*retryAge // one for each job or flow that it submits
 
+	first *firstAttempt // nil unless its first attempt was made already
+
 	// onFirstLine asks for early verdicts, and gets the first line of a 200 as soon as it arrives.
 	onFirstLine func([]byte)
 }
@@ -143,13 +150,17 @@ type response struct {
 // send repeats a request until it is answered, as far as that is safe. The response's inDoubt is
 // also set with an error.
 func (c *Client) send(ctx context.Context, req request, out any) (response, error) {
-	if err := ctx.Err(); err != nil {
+	if err := ctx.Err(); err != nil && req.first == nil {
 		return response{}, err
 	}
 	inDoubt := false
 	for attempt := 1; ; attempt++ {
-		began := time.Now()
+		began, passed := time.Now(), time.Duration(0)
 		res, err := c.attempt(ctx, req)
+		if req.first != nil {
+			began, passed = req.first.began, time.Since(req.first.ended)
+			req.first = nil
+		}
 		res.inDoubt = inDoubt
 		if err == nil {
 			return res, c.read(res, out)
@@ -171,7 +182,7 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		inDoubt = inDoubt || unknown && req.method != http.MethodGet
 		wait := max(retryAfter(res.header), backoff(attempt))
 		if attempt < c.attempts && wait <= retryAfterMax && (untouched || req.repeatable) {
-			if err = c.sleep(ctx, wait); err == nil {
+			if err = c.sleep(ctx, max(0, wait-passed)); err == nil {
 				continue
 			}
 		}
@@ -183,6 +194,9 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 }
 
 func (c *Client) attempt(ctx context.Context, req request) (response, error) {
+	if req.first != nil {
+		return req.first.res, req.first.err
+	}
 	if req.minimal && c.batcher != nil {
 		return c.batcher.sendOnce(ctx, req)
 	}

@@ -46,6 +46,11 @@ const idAsKeyPrefix = "orrery-job-"
 var idAsKey = regexp.MustCompile(`^` + idAsKeyPrefix + `[0-9a-hjkmnp-tv-z]{26}$`)
 
 func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
+	return c.submitAfter(ctx, job, nil)
+}
+
+// submitAfter goes on from the first attempt, or makes that too if it is nil.
+func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAttempt) (Accepted, error) {
 	// A job whose id the client chose can't be made twice, and costs the store less than one with a key.
 	key, generated := job.Options.IdempotencyKey, ""
 	if job.Options.ID == "" && !job.Options.sharesKey() && (key == "" || idAsKey.MatchString(key)) {
@@ -62,7 +67,7 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 	options := job.Options
 	var accepted Accepted
 	res, err := c.send(ctx, request{
-		method: http.MethodPost, path: "/job", body: body,
+		method: http.MethodPost, path: "/job", body: body, first: first,
 		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
 	}, &accepted)
 	if generated != "" && isIDTaken(err) {

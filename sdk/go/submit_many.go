@@ -26,7 +26,7 @@ type Outcome struct {
 	Err error
 }
 
-// bulkItem is a job that has an id, so that sending it twice can't create two.
+// bulkItem is a job of a list. Unless it shares a key it has an id, so that sending it twice can't create two.
 type bulkItem struct {
 	job      JobRequest
 	text     []byte
@@ -56,13 +56,12 @@ func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, 
 		items[i] = &bulkItem{job: jobs[i], text: text, outcome: &outcomes[i]}
 	}
 	for len(items) > 0 {
-		if first := items[0]; first.job.Options.sharesKey() {
-			first.outcome.Accepted, first.outcome.Err = c.submit(ctx, first.job)
-			items = items[1:]
-			continue
-		}
 		length := chunkLength(items)
-		c.submitChunk(ctx, items[:length])
+		if items[0].job.Options.sharesKey() {
+			c.submitSerially(ctx, items[:length])
+		} else {
+			c.submitChunk(ctx, items[:length])
+		}
 		items = items[length:]
 	}
 	for i, outcome := range outcomes {
@@ -73,12 +72,12 @@ func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, 
 	return outcomes, nil
 }
 
-// chunkLength stops before a job with a shared key, so that later jobs don't overtake it.
+// chunkLength stops where jobs with shared keys begin or end, so that none overtakes another.
 func chunkLength(items []*bulkItem) int {
-	size := 0
+	size, sharesKey := 0, items[0].job.Options.sharesKey()
 	for i, item := range items {
 		size += len(item.text)
-		if i > 0 && (i == chunkJobsMax || size > chunkBytesMax || item.job.Options.sharesKey()) {
+		if i > 0 && (i == chunkJobsMax || size > chunkBytesMax || item.job.Options.sharesKey() != sharesKey) {
 			return i
 		}
 	}

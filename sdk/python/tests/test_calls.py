@@ -138,3 +138,45 @@ def test_a_flow_with_a_new_id_is_repeated_after_a_lost_answer() -> None:
     taken = answer(409, {"status": 409, "errors": [{"path": "id"}]})
     assert play(Calls(2).submit_flow(flow, has_new_id=True), LOST, taken)[0] is None
     assert isinstance(play(Calls(2).submit_flow(flow), LOST)[0], orrery.UnreachableError)
+
+
+def keyed(count: int) -> list[Any]:
+    return [{"name": "a", "unique": {"key": str(at)}} for at in range(count)]
+
+
+def batch_answer(*statuses: int) -> Response:
+    outcomes = [
+        {"status": one, "id": "j"} if one < 300 else {"status": one, "problem": {"status": one}}
+        for one in statuses
+    ]
+    return answer(200, {"outcomes": outcomes})
+
+
+def test_keyed_jobs_of_a_list_share_requests() -> None:
+    full = batch_answer(*[202] * 500)
+    outcomes, requests, _ = play(Calls(2).submit_many(keyed(1_000)), full, full)
+    assert [one.kind for one in outcomes] == ["accepted"] * 1_000
+    assert [json.loads(one.body or "")["serial"] for one in requests] == [True, True]
+
+
+def test_a_keyed_job_is_repeated_before_the_rest_of_its_list_is_sent() -> None:
+    answers = batch_answer(409, 503), answer(202, {"id": "j"}), batch_answer(202, 200)
+    outcomes, requests, _ = play(Calls(2).submit_many(keyed(4)), *answers)
+    assert [one.kind for one in outcomes] == ["refused", "accepted", "accepted", "accepted"]
+    assert json.loads(requests[1].body or "")["unique"] == {"key": "1"}
+    rest = json.loads(requests[2].body or "")["submissions"]
+    assert [one["job"]["unique"]["key"] for one in rest] == ["2", "3"]
+
+
+def test_an_older_node_gets_keyed_jobs_one_by_one() -> None:
+    calls, accepted = Calls(1), answer(202, {"id": "j"})
+    _, first, _ = play(calls.submit_many(keyed(2)), answer(422), accepted, accepted)
+    _, second, _ = play(calls.submit_many(keyed(2)), accepted, accepted)
+    assert [one.path for one in first + second] == ["/jobs/batch"] + ["/job"] * 4
+
+
+def test_after_a_batch_in_doubt_only_safe_jobs_are_repeated() -> None:
+    jobs: list[Any] = [*keyed(1), {"name": "a", "debounce": {"key": "k", "wait": "1s"}}]
+    outcomes, requests, _ = play(Calls(2).submit_many(jobs), answer(504), answer(202, {"id": "j"}))
+    assert [one.kind for one in outcomes] == ["accepted", "unknown"]
+    assert "retry-age" in requests[1].headers

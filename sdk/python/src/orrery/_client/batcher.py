@@ -5,42 +5,37 @@ nothing. Under little load, the next request doesn't wait for the answer of a di
 below the retries: to each call it looks like one attempt of its own `POST /job`.
 """
 
-import json
 import re
 import threading
 import time
 from collections import deque
 from concurrent.futures import Future, wait
-from http.client import HTTPMessage
-from typing import Any
 
 from .._errors import UnreachableError
 from .._protocol.http import Response, Transport
+from .batch_format import (
+    BYTES_MAX,
+    CALL_BYTES_MAX,
+    CALLS_MAX,
+    UNSUPPORTED_SECONDS,
+    batch_item,
+    is_about_every_call,
+    responses_of,
+)
 from .calls import Request
 from .retry_age import retry_age_header
 
 STALL_SECONDS = 2
 """Calls wait no longer for an earlier request: its node may be dead while others work."""
-UNSUPPORTED_SECONDS = 60
-"""How long a route that the node doesn't have is left alone: the node may be upgraded."""
 
 _FEW_CALLS = 16
 _FOLLOW_SECONDS = 0.01
 """While only few calls are under way, the next request follows after this long."""
 _KEYED = re.compile(rb'"(?:concurrencyKey|unique|debounce|throttle)"')
 """The order of such jobs matters, so no request follows theirs early."""
-_CALLS_MAX = 500
-_BYTES_MAX = 900_000
-_CALL_BYTES_MAX = 256_000
-"""A larger job may be too large for `POST /job`, which alone can tell."""
 
 Answer = Future[Response | None]
 """None: send the request alone."""
-
-
-def is_about_every_call(status: int) -> bool:
-    """True for refusals that have nothing to do with a request being shared."""
-    return status in (401, 429) or (status >= 500 and status != 501)
 
 
 class _Turn:
@@ -68,7 +63,7 @@ class Batcher:
         return (
             (request.method, request.path) == ("POST", "/job")
             and request.headers.get("prefer") == "return=minimal"
-            and len(request.body or b"") <= _CALL_BYTES_MAX
+            and len(request.body or b"") <= CALL_BYTES_MAX
             and time.monotonic() >= self._alone_until
         )
 
@@ -160,10 +155,10 @@ class Batcher:
         calls: list[tuple[Request, Answer]] = []
         size = 0
         with self._lock:
-            while turn is self._turn and self._waiting and len(calls) < _CALLS_MAX:
+            while turn is self._turn and self._waiting and len(calls) < CALLS_MAX:
                 request, answer = self._waiting[0]
                 size += len(request.body or b"") + 300
-                if calls and size > _BYTES_MAX:
+                if calls and size > BYTES_MAX:
                     break
                 self._waiting.popleft()
                 if answer.set_running_or_notify_cancel():
@@ -174,32 +169,14 @@ class Batcher:
     def _send(self, requests: list[Request]) -> list[Response | None]:
         if len(requests) == 1:
             return [self._transport.send(*requests[0])]
-        body = b'{"submissions":[' + b",".join(map(_item, requests)) + b"]}"
+        items = (batch_item(request.body or b"", request.headers) for request in requests)
+        body = b'{"submissions":[' + b",".join(items) + b"]}"
         headers = retry_age_header(int(request.headers.get("retry-age", 0)) for request in requests)
         response = self._transport.send("POST", "/jobs/batch", body, requests[0].timeout, headers)
         if is_about_every_call(response.status):
             return [response] * len(requests)
-        outcomes = response.body.get("outcomes") if isinstance(response.body, dict) else None
-        if response.ok and isinstance(outcomes, list) and len(outcomes) == len(requests):
-            return [_response(outcome) for outcome in outcomes]
+        if len(responses := responses_of(response)) == len(requests):
+            return [*responses]
         if response.status != 400:
             self._alone_until = time.monotonic() + UNSUPPORTED_SECONDS
         return [None] * len(requests)
-
-
-def _item(request: Request) -> bytes:
-    key = request.headers.get("idempotency-key")
-    more = b"" if key is None else b',"idempotencyKey":' + json.dumps(key.strip()).encode()
-    if parent := request.headers.get("traceparent"):
-        more += b',"traceparent":' + json.dumps(parent).encode()
-    return b'{"job":%b%b}' % (request.body or b"", more)
-
-
-def _response(outcome: dict[str, Any]) -> Response:
-    """What `POST /job` would have answered."""
-    headers = HTTPMessage()
-    if "deduplicated" in outcome:
-        headers["deduplicated"] = outcome["deduplicated"]
-    if "retryAfterS" in outcome:
-        headers["retry-after"] = str(outcome["retryAfterS"])
-    return Response(outcome["status"], headers, outcome.get("problem", outcome))

@@ -32,7 +32,9 @@ from .._protocol.keys import Key, key_text
 from .._protocol.options import NewJob, for_api, job_request, with_caller
 from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.json_text import to_bytes, to_text
+from .batch_format import batch_item
 from .retry_age import RetryAge, retry_age_header
+from .serial_batches import FirstAttempt, SerialBatches
 
 logger = logging.getLogger("orrery")
 
@@ -150,6 +152,13 @@ def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
     return left
 
 
+def _way_of(request: Mapping[str, Any]) -> Literal["bulk", "serial", "alone"]:
+    """How a job of a list is sent."""
+    if not any(name in request for name in _SHARED_KEYS):
+        return "bulk"
+    return "alone" if "schedule" in request else "serial"
+
+
 def key_for_id(job_id: str) -> str:
     """The idempotency key with which `submit` gives a job this generated id."""
     return f"orrery-job-{job_id}"
@@ -179,6 +188,7 @@ def _with_each_job(
 class Calls:
     def __init__(self, attempts: int) -> None:
         self._attempts = max(1, attempts)
+        self._serial = SerialBatches()
 
     def request(self, method: str, path: str, body: object = None) -> Call[Any]:
         data = None if body is None else to_bytes(body)
@@ -208,7 +218,11 @@ class Calls:
         return Submitted(job_id)
 
     def _submit(
-        self, request: Mapping[str, Any], key: str | None, compares: bool = True
+        self,
+        request: Mapping[str, Any],
+        key: str | None,
+        compares: bool = True,
+        first: FirstAttempt | None = None,
     ) -> Call[Submitted]:
         headers = {"prefer": "return=minimal", **trace_header(request)}
         if key is not None:
@@ -220,7 +234,7 @@ class Calls:
         plain = (lambda: untraced(request)) if "traceContext" in request else None
         try:
             response, _ = yield from self._send(
-                "POST", "/job", body, headers, repeatable, [RetryAge()], plain
+                "POST", "/job", body, headers, repeatable, [RetryAge()], plain, first
             )
         except RefusedError as error:
             if (
@@ -242,23 +256,24 @@ class Calls:
     def submit_many(self, jobs: Iterable[NewJob]) -> Call[list[Outcome]]:
         # All are written before the first is sent, so that an invalid one doesn't leave half.
         batches: list[list[_BulkItem]] = []
-        size = 0
+        size, last_way = 0, ""
         for at, job in enumerate(jobs):
             options = {"payload": None, **job, "name": None}
             request = job_request(job["name"], options, f"the payload of job {at}")
             has_own_id = "id" in request
-            alone = any(name in request for name in _SHARED_KEYS)
-            if not has_own_id and not alone:
+            way = _way_of(request)
+            if not has_own_id and way == "bulk":
                 request["id"] = new_id()
             item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"))
             size += len(item.body) + 1
-            if not batches or alone or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
+            is_apart = way == "alone" or way != last_way
+            if is_apart or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
                 batches.append([])
-                size = _BULK_BYTES_MAX if alone else len(item.body)
+                size, last_way = len(item.body), way
             batches[-1].append(item)
         for batch in batches:
-            if any(name in batch[0].request for name in _SHARED_KEYS):
-                batch[0].outcome = yield from self._submit_alone(batch[0].request)
+            if _way_of(batch[0].request) != "bulk":
+                yield from self._submit_serially(batch)
             else:
                 yield from self._submit_batch(batch)
                 if again := _to_repeat_untraced(batch):
@@ -417,11 +432,12 @@ class Calls:
         repeatable: bool | None = None,
         ages: Sequence[RetryAge] = (),
         plain: Callable[[], object] | None = None,
+        first: FirstAttempt | None = None,
     ) -> Call[tuple[Response, bool]]:
         """Returns the response, and whether an earlier attempt may have been applied too.
 
         `ages` has one for each job or flow that the request submits. `plain` gives the body
-        without trace contexts.
+        without trace contexts. `first` is an attempt that was made already.
         """
         if repeatable is None:
             repeatable = method in ("GET", "PUT", "DELETE")
@@ -429,12 +445,13 @@ class Calls:
         attempt = 0
         while True:
             attempt += 1
-            began = time.time()
+            earlier, first = first, None
+            began = earlier.began if earlier else time.time()
             all_headers = {**(headers or {}), **retry_age_header(age.seconds for age in ages)}
             request = Request(method, path, body, _RESPONSE_SECONDS_MAX, all_headers)
             error: RefusedError | UnreachableError
             try:
-                response: Response = yield request
+                response: Response = earlier.response() if earlier else (yield request)
             except UnreachableError as unreachable:
                 error, untouched, again, wait = unreachable, False, repeatable, 0.0
             else:
@@ -458,7 +475,8 @@ class Calls:
             if not untouched and (isinstance(error, RefusedError) or error._was_sent):
                 for age in ages:
                     age.start(began)
-            yield max(wait, _backoff(attempt))
+            passed = time.time() - earlier.ended if earlier else 0
+            yield max(0, max(wait, _backoff(attempt)) - passed)
 
     def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool | None]:
         """None: the job was deleted meanwhile."""
@@ -471,9 +489,34 @@ class Calls:
         payload = json.loads(to_text(request.get("payload"), "the payload"))
         return bool(job.name == request["name"] and job.payload == payload)
 
-    def _submit_alone(self, request: Mapping[str, Any]) -> Call[Outcome]:
+    def _submit_serially(self, items: list[_BulkItem]) -> Call[None]:
+        """Sets the outcome of each. All have shared keys."""
+        texts = [batch_item(item.body, trace_header(item.request)) for item in items]
+        done, answered = 0, len(items)
+        while done < len(items):
+            batch = self._serial.next_batch(texts[done:], answered)
+            attempts = yield from self._first_attempts(batch)
+            for item, first in zip(items[done:], attempts, strict=False):
+                item.outcome = yield from self._submit_keyed(item.request, first)
+            answered = len(attempts)
+            done += answered
+
+    def _first_attempts(self, batch: Sequence[bytes]) -> Call[Sequence[FirstAttempt | None]]:
+        if len(batch) == 1:
+            return [None]
+        body = b'{"serial":true,"submissions":[%b]}' % b",".join(batch)
+        began = time.time()
         try:
-            return Outcome("accepted", (yield from self.submit(request)).id)
+            result = yield Request("POST", "/jobs/batch", body, _RESPONSE_SECONDS_MAX, {})
+        except UnreachableError as error:
+            result = error
+        return self._serial.attempts(result, len(batch), began)
+
+    def _submit_keyed(
+        self, request: Mapping[str, Any], first: FirstAttempt | None
+    ) -> Call[Outcome]:
+        try:
+            return Outcome("accepted", (yield from self._submit(request, None, first=first)).id)
         except RefusedError as error:
             if _is_id_taken(error.problem):
                 return Outcome("exists", request.get("id"), error.problem)

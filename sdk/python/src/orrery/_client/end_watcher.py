@@ -16,7 +16,7 @@ from typing import Any
 from .._errors import UnreachableError
 from .._protocol.http import Transport
 from .._values.parsing import parse
-from .batcher import UNSUPPORTED_SECONDS, is_about_every_call
+from .batch_format import UNSUPPORTED_SECONDS, is_about_every_call
 
 _REQUESTS_MAX = 3
 _IDS_MAX = 2_000

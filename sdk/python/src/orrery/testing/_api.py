@@ -84,6 +84,8 @@ class Api:
                 if how is not None:
                     headers["deduplicated"] = how
                 return parse(job.text())
+            case ["POST", "jobs", "batch"]:
+                raise Refusal(400, "requests cost the test node nothing: send the jobs one by one")
             case ["POST", "jobs"]:
                 return self._submit_many(body, next(iter(touched)))
             case ["GET", "jobs"] if query.keys() <= {"state", "name", "queue", "tag"}:

@@ -1,0 +1,77 @@
+package orrery
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// After a batch that stopped early, the next has twice as many jobs as were answered, and at least so many.
+const serialJobsMin = 16
+
+// firstAttempt is an attempt of a POST /job that was made in a serial batch.
+type firstAttempt struct {
+	batchAnswer
+	began, ended time.Time
+}
+
+// submitSerially submits unique, debounced and throttled jobs with few requests. The node treats a
+// serial batch like calls of POST /job one after another, and stops where one may be repeated. Each
+// job then goes on as its own call would.
+func (c *Client) submitSerially(ctx context.Context, items []*bulkItem) {
+	for most := batchCallsMax; len(items) > 0; {
+		began := time.Now()
+		answers := c.sendSerial(ctx, fitting(items[:min(most, len(items))]))
+		ended := time.Now()
+		for i, answer := range answers {
+			var first *firstAttempt
+			if !answer.alone {
+				first = &firstAttempt{answer, began, ended}
+			}
+			items[i].outcome.Accepted, items[i].outcome.Err = c.submitAfter(ctx, items[i].job, first)
+		}
+		items = items[len(answers):]
+		most = min(batchCallsMax, max(serialJobsMin, 2*len(answers)))
+	}
+}
+
+// fitting returns the submissions of the first items that fit into one request, at least one.
+func fitting(items []*bulkItem) (texts [][]byte) {
+	size := 0
+	for i, item := range items {
+		texts = append(texts, batchItem(request{body: item.text}))
+		if size += len(texts[i]) + 1; size > callsBytesMax || len(item.text) > callBytesMax {
+			return texts[:max(1, i)]
+		}
+	}
+	return texts
+}
+
+// sendSerial returns the answers for the first jobs, at least one. Nodes before 0.7.0 refuse the
+// batch, and get the jobs one by one.
+func (c *Client) sendSerial(ctx context.Context, texts [][]byte) []batchAnswer {
+	alone := slices.Repeat([]batchAnswer{{alone: true}}, len(texts))
+	if len(texts) == 1 || ctx.Err() != nil || time.Now().UnixMilli() < c.noSerialUntilMs.Load() {
+		return alone
+	}
+	body := fmt.Appendf(nil, `{"serial":true,"submissions":[%s]}`, bytes.Join(texts, []byte(",")))
+	res, err := c.sendOnce(ctx, request{method: http.MethodPost, path: "/jobs/batch", body: body}, responseTimeout)
+	status := statusOf(err)
+	if err != nil && isAboutEveryCall(status) {
+		failure := []batchAnswer{{res: res, err: err}}
+		if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable || wasNotSent(err) {
+			return failure
+		}
+		return slices.Repeat(failure, len(texts))
+	}
+	if answers := answersOf(res.body); len(answers) > 0 && len(answers) <= len(texts) {
+		return answers
+	}
+	if status != http.StatusBadRequest {
+		c.noSerialUntilMs.Store(time.Now().Add(unsupportedFor).UnixMilli())
+	}
+	return alone
+}

@@ -1,0 +1,53 @@
+package orrery
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+const acceptedAlone = `202 {"id":"alone"}`
+
+func uniqueJobs(count int) (jobs []JobRequest) {
+	for i := range count {
+		jobs = append(jobs, JobRequest{Name: "mail", Options: SubmitOptions{Unique: &Unique{Key: "k" + strconv.Itoa(i)}}})
+	}
+	return jobs
+}
+
+func keptInBatch(count int) string {
+	return `200 {"outcomes":[` + strings.Repeat(`,{"status":200,"id":"j","deduplicated":"kept"}`, count)[1:] + `]}`
+}
+
+func TestKeyedJobsOfAListShareRequests(t *testing.T) {
+	client, api := scripted(keptInBatch(500), keptInBatch(500))
+	outcomes := must(client.SubmitMany(t.Context(), uniqueJobs(1000)))
+	equal(t, outcomes[999].Deduplicated, "kept")
+	equal(t, len(api.requests), 2)
+}
+
+func TestAKeyedJobIsRepeatedBeforeTheRestOfItsListIsSent(t *testing.T) {
+	client, api := scripted(`200 {"outcomes":[{"status":503,"problem":{}}]}`, acceptedAlone, keptInBatch(2))
+	outcomes := must(client.SubmitMany(t.Context(), uniqueJobs(3)))
+	equal(t, outcomes[0].ID+" "+outcomes[2].ID, "alone j")
+	equal(t, strings.Contains(api.bodies[2], "k0"), false)
+}
+
+func TestAnOlderNodeGetsKeyedJobsOneByOne(t *testing.T) {
+	client, api := scripted("422 {}", acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
+	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
+	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
+	equal(t, api.requests[3].URL.Path, "/api/job")
+}
+
+func TestAfterALostBatchOnlySafeJobsAreRepeated(t *testing.T) {
+	client, api := scripted("lost", acceptedAlone)
+	debounced := JobRequest{Name: "mail", Options: SubmitOptions{Debounce: &Debounce{Key: "k", Wait: time.Second}}}
+	outcomes, _ := client.SubmitMany(t.Context(), append(uniqueJobs(1), debounced))
+	var unknown *UnknownOutcomeError
+	equal(t, outcomes[0].ID, "alone")
+	equal(t, errors.As(outcomes[1].Err, &unknown), true)
+	equal(t, api.requests[1].Header.Get("Retry-Age") != "", true)
+}
