@@ -364,7 +364,9 @@ export class Client<Handlers extends object> {
     const outcomes: BulkOutcome[] = [];
     for (let from = 0; from < jobs.length; from = outcomes.length) {
       // Only up to the next job that takes another way, so that later jobs don't overtake it.
-      const way = wayOf(jobs[from]!);
+      let way = wayOf(jobs[from]!);
+      // Alone, it waits behind earlier calls of `submit`, which may have its key.
+      if (way === "serial" && from === 0 && this.#submitter.isBusy) way = "alone";
       let until = from + 1;
       while (way !== "alone" && until < jobs.length && wayOf(jobs[until]!) === way) until++;
       if (way !== "bulk") {

@@ -191,3 +191,12 @@ Deno.test("a full store refuses a new key as it does a plain job", async () => {
     client.submit("note", 1, options).then(() => assert.fail(), (error) => error.problem);
   assert.deepEqual(await problemOf(RULES.unique("a")), await problemOf({}));
 });
+
+Deno.test("a list doesn't overtake an earlier call that isn't awaited", async () => {
+  const { client, run } = await setup();
+  await Promise.all([
+    client.submit("note", "early", RULES.debounce("k1")),
+    client.submitMany(listOf(3, RULES.debounce)),
+  ]);
+  assert.deepEqual((await run()).toSorted(), [0, 1, 2]);
+});

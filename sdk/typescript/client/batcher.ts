@@ -110,6 +110,11 @@ export class Batcher {
     this.#aloneUntilMs = requester.batches ? 0 : Infinity;
   }
 
+  /** True while calls wait or are under way. */
+  get isBusy(): boolean {
+    return this.#queue.size + this.#sent.length > 0;
+  }
+
   /** Sends a submission until it is answered, unless its `first` attempt was. Rejects as `Requester.send` does. */
   send(request: SubmitRequest, first?: EarlierAttempt<Accepted>): Promise<ApiAnswer<Accepted>> {
     const { alone, text, headers, concurrencyKey, signal } = request;
@@ -164,7 +169,9 @@ export class Batcher {
     if (this.#sent.length === 0) {
       const { size } = this.#queue;
       // Callers that wait for their answers would otherwise all be in one batch, with none to follow it.
-      const half = mayFollow && size >= 2 * FOLLOWING_CALLS_MIN ? Math.ceil(size / 2) : size;
+      const isSplit = mayFollow && size >= 2 * FOLLOWING_CALLS_MIN &&
+        !this.#queue.first!.request.sharesKey;
+      const half = isSplit ? Math.ceil(size / 2) : size;
       this.#send(this.#queue.take(Math.min(half, BATCH_CALLS_MAX), this.#charsMax));
     }
     if (mayFollow) this.#follow();

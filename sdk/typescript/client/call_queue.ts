@@ -34,6 +34,11 @@ export class CallQueue<Call extends QueuedCall> {
     return this.#waiting.length;
   }
 
+  /** The call that has waited longest. */
+  get first(): Call | undefined {
+    return this.#waiting[0];
+  }
+
   /** A call is made. {@link finish} must follow. */
   begin(call: Call): void {
     if (call.concurrencyKey === undefined) return;

@@ -40,6 +40,11 @@ export class Submitter {
     this.#batcher = new Batcher(requester);
   }
 
+  /** True while calls wait or are under way. */
+  get isBusy(): boolean {
+    return this.#batcher.isBusy;
+  }
+
   /** Resolves when the job is durable (client.C2). Rejects as `Requester.send` does. */
   async submit(
     name: string,
