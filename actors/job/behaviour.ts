@@ -293,7 +293,7 @@ function receive(
     case "observe":
       return observe(job, message.observer, context);
     case "your-turn":
-      return takeTurn(job, message.ticket, context);
+      return takeTurn(job, message, context);
     case "key-free":
       return keyFree(job, context);
     default:

@@ -190,8 +190,8 @@ type JobOrder =
   | { readonly kind: "observe"; readonly observer: ActorId }
   /** The job that held its key has ended. */
   | { readonly kind: "key-free" }
-  /** Its ordered key calls the place with this ticket. */
-  | { readonly kind: "your-turn"; readonly ticket: string }
+  /** Its ordered key calls the place with this ticket. `callsAgain`: it will do so again if the job takes its turn. */
+  | { readonly kind: "your-turn"; readonly ticket: string; readonly callsAgain?: boolean }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
   /** The same for one of many, at `atMs` at the latest. It ends no sleep but a step's backoff. */

@@ -78,7 +78,12 @@ export interface JobState {
    */
   readonly waiting: "handler" | "key" | null;
   /** Its place in the order of its key (actors/order/); absent: none. While it is held, it is not woken. */
-  readonly turn?: { readonly ticket: string; readonly isHeld: boolean };
+  readonly turn?: {
+    readonly ticket: string;
+    readonly isHeld: boolean;
+    /** Its key will call it again, so an end before this time needs no outbox entry (order.T5), ms. */
+    readonly watchedToMs?: number;
+  };
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
   /** The line for its log that says that its children escape its key; empty: it is logged. */

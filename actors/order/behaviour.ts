@@ -2,7 +2,7 @@
  * OrderedKey: the actor that lets the jobs of one concurrency key run one at a time, in the order in which they joined.
  *
  * Intuition: the jobs lie on any shard and clocks differ, so this actor's commits define the order. It holds a list of
- * places and calls the first job. A job that takes its turn reports its end through the outbox; one that has ended or
+ * places and calls the first job. A job that takes its turn reports its end; one that has ended or
  * has another ticket is skipped. So a job may join twice, and only its first place counts. The two ends of the list are
  * in the head, and the middle is in pages (page.ts).
  *
@@ -67,7 +67,12 @@ export type OrderedKeyMessage =
 
 /** A key has one task at a time, and repeats it until it is answered. */
 export type OrderedKeyTask =
-  | { readonly kind: "call"; readonly place: Place; readonly passed: number }
+  | {
+    readonly kind: "call";
+    readonly place: Place;
+    readonly passed: number;
+    readonly isRepeated: boolean;
+  }
   | { readonly kind: "read-page" | "delete-page"; readonly page: ActorId };
 
 type KeyStep = Step<OrderedKeyState, never, OrderedKeyTask>;
@@ -84,6 +89,14 @@ export const orderedKeyBehaviour: Behaviour<
   encode,
   receive,
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
+  blank: {
+    draft: draftOfOrderedKey,
+    createdBy: (message) =>
+      message.kind === "news" && message.news.some((one) => "join" in one) ? "if-missing" : "never",
+  },
+  // Its snapshot is kept while it awaits an answer. If that is out of date, a job's end must not be lost.
+  mayBeOutdated: (key, message) => message.kind === "news" && awaitsAnswer(key),
+  wakesSoon: awaitsAnswer,
 };
 
 /** The draft of a key without jobs. */
@@ -132,7 +145,7 @@ function receive(
     case "news":
       return heard(key, message.news, context);
     case "wake":
-      return isIdle(key) ? same : withTask(key, context);
+      return isIdle(key) ? same : withTask(key, context, { isRepeated: true });
     case "called":
       if (message.passed !== key.passed || !isFirst(key, message.place)) return same;
       if (!message.isTaken) return withTask(withoutFirst(key), context);
@@ -201,18 +214,26 @@ function withPages(key: OrderedKeyState, { id, nowMs, unique }: ReducerContext) 
 }
 
 /** Begins the key's task, and sets the time at which it is repeated. */
-function withTask(before: OrderedKeyState, { id, nowMs }: ReducerContext): KeyStep {
+function withTask(
+  before: OrderedKeyState,
+  { id, nowMs }: ReducerContext,
+  { isRepeated = false } = {},
+): KeyStep {
   const key = refilled(before);
   if (isIdle(key)) return { state: { ...key, untilMs: nowMs + IDLE_KEPT_MS }, effects: [] };
   const untilMs = nowMs + (key.isTaken ? TURN_CHECK_EVERY_MS : TASK_REPEAT_MS);
-  return { state: { ...key, untilMs }, effects: [taskOf(key, id)] };
+  return { state: { ...key, untilMs }, effects: [taskOf(key, id, isRepeated)] };
 }
 
-function taskOf(key: OrderedKeyState, id: ActorId): OrderedKeyTask {
+function taskOf(key: OrderedKeyState, id: ActorId, isRepeated: boolean): OrderedKeyTask {
   const { front: [place], series, firstPage, passed } = key;
   if (key.hasSpentPage) return { kind: "delete-page", page: pageId(id, series, firstPage - 1) };
   if (place === undefined) return { kind: "read-page", page: pageId(id, series, firstPage) };
-  return { kind: "call", place, passed };
+  return { kind: "call", place, passed, isRepeated };
+}
+
+function awaitsAnswer(key: OrderedKeyState): boolean {
+  return !key.isTaken && !isIdle(key);
 }
 
 function isIdle({ front, back, firstPage, nextPage, hasSpentPage }: OrderedKeyState): boolean {

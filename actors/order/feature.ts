@@ -6,7 +6,7 @@ import type { Feature } from "../feature.ts";
 import { storedEntries } from "../outbox/outbox.ts";
 import { decodeOrderedKey, ORDERED_KEY_KIND, orderedKeyBehaviour } from "./behaviour.ts";
 import { isOrderId } from "./ids.ts";
-import { performOrderTasks, turnEndsOn } from "./order_driver.ts";
+import { OrderDriver } from "./order_driver.ts";
 import { ORDER_OUTBOX, orderRoute } from "./outbox.ts";
 import { decodePage, PAGE_KIND, pageBehaviour } from "./page.ts";
 
@@ -24,10 +24,14 @@ export const orderedKeyFeature = {
   reservedIds: [{ has: isOrderId, rule: "must not contain @~order/, @~page- or @~turn-" }],
   install({ host }) {
     const { system, clock } = host;
-    const perform = performOrderTasks(system);
-    host.register({ behaviour: orderedKeyBehaviour, perform, admission: KEYS_AWAKE_MAX });
+    const driver = new OrderDriver(system, clock);
+    host.register({
+      behaviour: orderedKeyBehaviour,
+      perform: (task, { id }) => driver.perform(task, id),
+      admission: KEYS_AWAKE_MAX,
+    });
     host.register({ behaviour: pageBehaviour });
     host.outbox(orderRoute(() => clock.wallMs()), ENTRIES_AWAKE_MAX);
-    host.events.subscribe(turnEndsOn(system));
+    host.events.subscribe(driver);
   },
 } satisfies Feature;

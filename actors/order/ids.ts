@@ -27,6 +27,11 @@ export function entryId(owner: ActorId, ticket: string): ActorId {
   return beside(owner, `turn-${ticket}`);
 }
 
+/** The ticket of the entry that tells only that a job has left this place. */
+export function leavingTicket(jobId: ActorId, ticket: string): string {
+  return ticketOf(`${jobId} leaves ${ticket}`);
+}
+
 /** A short form of a unique text: 64 bits in 14 characters. */
 export function ticketOf(unique: string): string {
   return [unique, [...unique].reverse().join("")]

@@ -1,71 +1,125 @@
 /**
- * OrderDriver: performs the tasks of ordered keys. It has no state: a key repeats a task that gets no answer.
+ * OrderDriver: performs the tasks of ordered keys. A key repeats a task that gets no answer, so nothing here must
+ * survive a crash.
+ *
+ * Intuition: a job is called twice, a second apart, and its key hears only the second answer. So a job that ends in
+ * between saves its key a commit, and needs no outbox entry (order.T5).
  * @module
  */
+import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
-import type { JobSubscriber } from "../job/events.ts";
+import type { JobEvent, JobSubscriber } from "../job/events.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { ORDERED_KEY_KIND, type OrderedKeyMessage, type OrderedKeyTask } from "./behaviour.ts";
+import type { OutboxMessage } from "../outbox/outbox.ts";
+import { entryId, leavingTicket } from "./ids.ts";
+import { ORDER_OUTBOX } from "./outbox.ts";
 import { decodePage, PAGE_KIND } from "./page.ts";
-import { keyIdOf } from "./turns.ts";
+import { isWatched, keyIdOf, WATCHED_MS } from "./turns.ts";
+
+type Address = Pick<Snapshot, "kind" | "id">;
+type OnOutcome = (settled: MessageOutcome<unknown>) => void;
 
 /** The runtime, as far as ordered keys need it. */
 export interface OrderSystem {
   /** Messages go as a user's, because an actor that no longer exists is no dead letter. */
   readonly router: {
     send(
-      to: { readonly kind: string; readonly id: ActorId },
+      to: Address,
       letter: { readonly lane: "user"; readonly message: unknown },
-      settle: (settled: MessageOutcome<unknown>) => void,
+      settle: OnOutcome,
     ): void;
   };
   read(id: ActorId): Promise<Snapshot | undefined>;
 }
 
-/** Performs the tasks of ordered keys on `system`. */
-export function performOrderTasks(
-  system: OrderSystem,
-): (task: OrderedKeyTask, key: Pick<Snapshot, "id">) => void {
-  return (task, { id }) => {
-    const answer = (message: OrderedKeyMessage) => tellKey(system, id, message);
-    if (task.kind === "call") {
-      const { place, place: [jobId, ticket], passed } = task;
-      const message: JobMessage = { kind: "your-turn", ticket };
-      return system.router.send({ kind: JOB_KIND, id: jobId }, { lane: "user", message }, (got) => {
-        if (got.kind !== "handled" && got.kind !== "missing") return;
-        const isTaken = got.kind === "handled" && (got.reply as JobReply).kind === "done";
-        answer({ kind: "called", place, passed, isTaken });
-      });
-    }
+/** Second calls are made together, so often, ms. They come after `WATCHED_MS`, and before the key repeats its task. */
+const TICK_MS = 250;
+const TICKS_TO_SECOND_CALL = WATCHED_MS / TICK_MS + 1;
+
+type Call = Extract<OrderedKeyTask, { readonly kind: "call" }>;
+
+/** One per node. */
+export class OrderDriver implements JobSubscriber {
+  /** By key, for each of the latest ticks, newest first. Empty while no timer runs. */
+  #secondCalls: Map<ActorId, Call>[] = [];
+
+  constructor(private readonly system: OrderSystem, private readonly clock: Pick<Clock, "after">) {}
+
+  perform(task: OrderedKeyTask, key: ActorId): void {
+    this.#dropSecondCall(key);
+    if (task.kind === "call") return this.#call(task, key, { callsAgain: !task.isRepeated });
     const { page } = task;
     if (task.kind === "read-page") {
       // A page is missing only if an operator has deleted it as unreadable.
-      return void system.read(page).then((found) =>
-        answer({ kind: "page-read", page, places: found ? decodePage(found).places : [] })
+      return void this.system.read(page).then((found) =>
+        this.#tellKey(key, {
+          kind: "page-read",
+          page,
+          places: found ? decodePage(found).places : [],
+        })
       ).catch(() => {});
     }
-    const letter = { lane: "user", message: { kind: "delete" } } as const;
-    system.router.send({ kind: PAGE_KIND, id: page }, letter, ({ kind }) => {
-      if (kind === "handled" || kind === "missing") answer({ kind: "page-deleted", page });
+    this.#send({ kind: PAGE_KIND, id: page }, { kind: "delete" }, (got) => {
+      if (isAnswer(got)) this.#tellKey(key, { kind: "page-deleted", page });
     });
-  };
-}
+  }
 
-/** Tells a key at once that its job has left, so that it needn't wait for the outbox while that waits for other keys. */
-export function turnEndsOn(system: OrderSystem): JobSubscriber {
-  return {
-    changed: (events) => {
-      for (const { id, before: { turn, spec }, after } of events) {
-        if (turn === undefined || turn.isHeld || after.turn?.ticket === turn.ticket) continue;
-        tellKey(system, keyIdOf(spec), { kind: "news", news: [{ leave: [id, turn.ticket] }] });
+  /** Tells keys at once that their jobs have left. Their outbox entries then have nothing to do, unless that fails. */
+  changed(events: readonly JobEvent[]): void {
+    for (const { id, atMs, before, before: { turn, spec }, after } of events) {
+      if (turn === undefined || turn.isHeld || after.turn?.ticket === turn.ticket) continue;
+      const key = keyIdOf(spec);
+      this.#dropSecondCall(key);
+      this.#tellKey(key, { kind: "news", news: [{ leave: [id, turn.ticket] }] }, (got) => {
+        // It has no entry, or one that also has it join another key.
+        if (isWatched(before, atMs) || after.turn !== undefined) return;
+        const entry = { kind: ORDER_OUTBOX.kind, id: entryId(id, leavingTicket(id, turn.ticket)) };
+        if (isAnswer(got)) this.#send(entry, { kind: "told" } satisfies OutboxMessage);
+      });
+    }
+  }
+
+  #call(call: Call, key: ActorId, { callsAgain }: { readonly callsAgain: boolean }): void {
+    const { place, place: [id, ticket], passed } = call;
+    const message: JobMessage = { kind: "your-turn", ticket, callsAgain };
+    this.#send({ kind: JOB_KIND, id }, message, (got) => {
+      if (!isAnswer(got)) return;
+      const isTaken = got.kind === "handled" && (got.reply as JobReply).kind === "done";
+      if (!isTaken || !callsAgain) {
+        return this.#tellKey(key, { kind: "called", place, passed, isTaken });
       }
-    },
-  };
+      if (this.#secondCalls.length === 0) this.#beginTick();
+      this.#secondCalls[0]!.set(key, call);
+    });
+  }
+
+  #beginTick(): void {
+    this.#secondCalls.unshift(new Map());
+    this.clock.after(TICK_MS, () => {
+      const [due = []] = this.#secondCalls.splice(TICKS_TO_SECOND_CALL - 1);
+      if (this.#secondCalls.some(({ size }) => size > 0)) this.#beginTick();
+      else this.#secondCalls = [];
+      for (const [key, call] of due) this.#call(call, key, { callsAgain: false });
+    });
+  }
+
+  #dropSecondCall(key: ActorId): void {
+    for (const calls of this.#secondCalls) calls.delete(key);
+  }
+
+  #tellKey(id: ActorId, message: OrderedKeyMessage, settle?: OnOutcome): void {
+    this.#send({ kind: ORDERED_KEY_KIND, id }, message, settle);
+  }
+
+  #send(to: Address, message: unknown, settle: OnOutcome = () => {}): void {
+    this.system.router.send(to, { lane: "user", message }, settle);
+  }
 }
 
-function tellKey(system: OrderSystem, id: ActorId, message: OrderedKeyMessage): void {
-  system.router.send({ kind: ORDERED_KEY_KIND, id }, { lane: "user", message }, () => {});
+function isAnswer({ kind }: MessageOutcome<unknown>): boolean {
+  return kind === "handled" || kind === "missing";
 }

@@ -10,7 +10,8 @@
  * Invariants: order.T1. A held job doesn't start. order.T2. A job keeps its turn until it ends or moves, through
  * retries and lost attempts. order.T3. Joining and leaving are committed with the job's change (outbox.OB1), and a
  * ticket that a job has given up never returns. order.T4. The jobs that one actor creates join in the order of their
- * creation, also across its commits: each entry is told after the one before.
+ * creation, also across its commits: each entry is told after the one before. order.T5. A job leaves without an entry only
+ * while its key still repeats its call: the last call, whose answer the key stores, ends that time.
  * @module
  */
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
@@ -23,9 +24,14 @@ import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged, withState } from "../job/step.ts";
-import { entryId, orderedKeyId, ticketOf } from "./ids.ts";
+import { entryId, leavingTicket, orderedKeyId, ticketOf } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
+
+/** How long after taking its turn a job can leave without an outbox entry, ms. */
+export const WATCHED_MS = 1_000;
+/** When the entry of a job's end wakes, ms. Usually the key has been told directly by then (order_driver.ts). */
+const LEAVE_ANYWAY_AFTER_MS = 1_000;
 
 /** Tells whether a queue keeps its keys in order now. */
 export type IsOrdered = (queue: string) => boolean;
@@ -49,11 +55,27 @@ function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
 }
 
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
-export function takeTurn(job: JobState, ticket: string, { nowMs }: ReducerContext): JobStep {
+export function takeTurn(
+  job: JobState,
+  { ticket, callsAgain }: Extract<JobMessage, { readonly kind: "your-turn" }>,
+  { nowMs }: ReducerContext,
+): JobStep {
   if (job.turn?.ticket !== ticket) return refused(job, "it no longer has that place");
-  if (!job.turn.isHeld) return unchanged(job);
+  const turn = { ticket, isHeld: false };
+  if (!job.turn.isHeld) {
+    // (order.T5)
+    return callsAgain || !isWatched(job, nowMs)
+      ? unchanged(job)
+      : transitionTo(job, { turn }, { nowMs });
+  }
   const state = job.runAtMs <= nowMs ? "pending" : job.state;
-  return transitionTo(job, { state, turn: { ticket, isHeld: false } }, { nowMs });
+  const watched = callsAgain && { watchedToMs: nowMs + WATCHED_MS };
+  return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs });
+}
+
+/** Tells whether the job's key would find out by itself, within seconds, that it has left. */
+export function isWatched({ turn }: JobState, nowMs: number): boolean {
+  return nowMs < (turn?.watchedToMs ?? -Infinity);
 }
 
 /** The draft of a job, held with this ticket. */
@@ -67,6 +89,8 @@ export function withTurns(jobs: JobBehaviour, isOrdered: IsOrdered): JobBehaviou
   const needsTurn = ({ spec }: JobState) => takesPlace(spec) && isOrdered(spec.queue);
   return {
     ...jobs,
+    wakesSoon: (job) =>
+      job.turn?.isHeld === false && job.state === "pending" || jobs.wakesSoon?.(job) === true,
     receive: (job, message, context) => {
       if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
         if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
@@ -116,7 +140,7 @@ function moved(
   const ticket = ticketOf(context.unique);
   const news: AddressedNews[] = [];
   // A held job is skipped when it is called.
-  if (job.turn?.isHeld === false) {
+  if (job.turn?.isHeld === false && !isWatched(job, nowMs)) {
     news.push({ key: keyIdOf(job.spec), leave: [id, job.turn.ticket] });
   }
   if (joins) news.push({ key: keyIdOf(step.state.spec), join: [[id, ticket]] });
@@ -124,7 +148,10 @@ function moved(
   const inserts = step.carries?.inserts ?? [];
   // Only an end can fill a commit. The key then learns of it directly, or by its own check.
   if (news.length === 0 || inserts.length >= ATOMIC_INSERTS_MAX) return next;
-  const entry = draftOfNews(news, { owner: id, ticket, nowMs });
+  const terms = joins
+    ? { ticket }
+    : { ticket: leavingTicket(id, job.turn!.ticket), afterMs: LEAVE_ANYWAY_AFTER_MS };
+  const entry = draftOfNews(news, { owner: id, nowMs, ...terms });
   return { ...next, carries: { ...next.carries, inserts: [...inserts, entry] } };
 }
 

@@ -106,7 +106,7 @@ export interface Behaviour<State, Message, Reply, Effect> {
    * They get the same context, and its steps must have no `carries`.
    */
   readonly sharesCommits?: true;
-  /** True: it is due and only waits for capacity, so its snapshot is kept with those of new actors; absent: never. */
+  /** True: it only waits for capacity or for an answer, so its snapshot is kept with those of new actors; absent: never. */
   wakesSoon?(state: State): boolean;
   /** Absent: no message creates an actor. Senders must still handle `missing`, which nodes before 0.7.0 answer. */
   readonly blank?: BlankActors<Message>;

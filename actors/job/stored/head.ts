@@ -51,7 +51,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
- * children escape its key.
+ * children escape its key · o until when its ordered key watches it.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -83,6 +83,7 @@ export function encodeHead(job: JobState): string {
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
   const details = job.attempts.map(({ error }) => encodeDetails(error));
   const workers = job.attempts.map(({ worker }) => worker);
+  const watchedToMs = job.turn?.watchedToMs;
   return annotate(JSON.stringify(head), {
     e: encodeDetails(job.error),
     a: details.some(Boolean) ? details : undefined,
@@ -96,6 +97,7 @@ export function encodeHead(job: JobState): string {
     s: job.status,
     b: job.begun,
     c: job.keyWarning,
+    o: watchedToMs === undefined ? undefined : watchedToMs - birthMs,
   });
 }
 
@@ -147,7 +149,7 @@ export function decodeHead(
   };
   if (newsVersion !== null) job.newsVersion = newsVersion;
   if (run !== null) job.run = run;
-  if (turn !== null) job.turn = { ticket: turn.replace("-", ""), isHeld: turn[0] === "-" };
+  if (turn !== null) job.turn = decodeTurn(turn, annotations.number("o", null), createdAtMs);
   if (fields.number("z", 0) === 1) job.purged = true;
   if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
   if (fields.raw("y") !== undefined) job.waits = readWaits(fields.raw("y"));
@@ -248,4 +250,13 @@ function decodeBreach(value: unknown): ServiceLevel {
     throw corrupt(WHAT, 'field "x" is not a list of service levels');
   }
   return value;
+}
+
+function decodeTurn(
+  text: string,
+  watchedMs: number | null,
+  birthMs: number,
+): NonNullable<JobState["turn"]> {
+  const turn = { ticket: text.replace("-", ""), isHeld: text[0] === "-" };
+  return watchedMs === null ? turn : { ...turn, watchedToMs: birthMs + watchedMs };
 }

@@ -7,7 +7,7 @@
  *
  * Invariants: submit.OS1. A submission is answered only when its job has a place. submit.OS2. When one fails, those
  * behind it fail too, so that they can be repeated in their order.
- * Not here: the order itself (actors/order/).
+ * Not here: the order itself (actors/order/), that entry (late_joins.ts).
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
@@ -18,10 +18,8 @@ import {
   type OrderedKeyMessage,
 } from "../../../actors/order/behaviour.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
-import { draftOfNews, ORDER_OUTBOX } from "../../../actors/order/outbox.ts";
 import type { Place } from "../../../actors/order/page.ts";
-import { heldDraft, keyIdOf } from "../../../actors/order/turns.ts";
-import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
+import { keyIdOf } from "../../../actors/order/turns.ts";
 import { OPEN_GATE } from "../../versions/version_gate.ts";
 import { delay } from "../../../runtime/async.ts";
 import { Fault } from "../../../runtime/fault.ts";
@@ -32,14 +30,13 @@ import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { Refused } from "../../refused.ts";
 import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
+import { LateJoins } from "./late_joins.ts";
 import { layer, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
-import { namedId, UnorderedSubmissions, withJobDrafts } from "./submission.ts";
+import { namedId, UnorderedSubmissions } from "./submission.ts";
 
 /** The jobs of one round: as many as one commit of an actor can have join. */
 const ROUND_JOBS_MAX = ATOMIC_INSERTS_MAX;
-/** When the jobs of a round that was cut short join by themselves, ms: their sender has usually repeated them by then. */
-const JOIN_ANYWAY_AFTER_MS = 30_000;
 /** How long a round waits for a key whose node has died, and how often it asks, ms. */
 const JOIN_MS_MAX = 8_000;
 const JOIN_PAUSE_MS = 100;
@@ -63,6 +60,7 @@ export class OrderedSubmissions {
   readonly #waiting = new Map<ActorId, Request[]>();
   /** Keys that failed a moment ago: calls that were on their way here are behind the failure, too. */
   readonly #failures = new Map<ActorId, Error>();
+  readonly #lateJoins = new LateJoins();
   #rounds = 0;
 
   /** As `JobService.submitAll`; a job of an ordered key also takes its place (submit.OS1). */
@@ -108,22 +106,22 @@ export class OrderedSubmissions {
   async #round(key: ActorId, round: readonly Request[]): Promise<void> {
     const [{ deps }] = round as [Request];
     let results: readonly PromiseSettledResult<StoredJob>[] = [];
+    let end: ((haveAllJoined: boolean) => void) | undefined;
+    let haveAllJoined = false;
     try {
       const nowMs = deps.clock.wallMs();
       const ids = round.map((request) => plannedId(request, nowMs));
       const ticket = ticketOf(`${nowMs} ${this.#rounds++} ${ids}`);
       const join = ids.flatMap((id): Place[] => id === undefined ? [] : [[id, ticket]]);
-      const times = { nowMs, afterMs: JOIN_ANYWAY_AFTER_MS };
-      const entry = draftOfNews([{ key, join }], { owner: key, ticket, ...times });
-      await deps.system.create(entry);
+      end = await this.#lateJoins.store(deps, { key, join }, ticket);
       results = await Promise.allSettled(storeAll(round, { key, ids, ticket }));
       const stored = untilFailure(results);
       await joinKey(deps, key, stored.flatMap(({ place }) => place === undefined ? [] : [place]));
       stored.forEach(({ outcome }, at) => round[at]!.answer.resolve(outcome));
       const rest = results.slice(stored.length);
-      if (rest.every((one) => one.status === "rejected" && one.reason instanceof Refused)) {
-        deps.system.ref<OutboxMessage, never>(ORDER_OUTBOX.kind, entry.id).tell({ kind: "told" });
-      }
+      haveAllJoined = rest.every((one) =>
+        one.status === "rejected" && one.reason instanceof Refused
+      );
       if (rest[0]?.status === "rejected") throw rest[0].reason;
     } catch (error) {
       // Those that are answered already stay so. A stored job without a place has an unknown outcome.
@@ -134,6 +132,8 @@ export class OrderedSubmissions {
         else answer.reject(earlierFailure("timeout", error));
       });
       throw error;
+    } finally {
+      end?.(haveAllJoined);
     }
   }
 }
@@ -182,11 +182,8 @@ async function store(
   },
 ): Promise<StoredJob> {
   const ids = id === undefined || naming.kind === "gated" ? deps.ids : { next: () => id };
-  const holding = withJobDrafts({ ...deps, ids }, (draft) => {
-    onInsert();
-    return heldDraft(draft, ticket);
-  });
-  const outcome = await submitOne(new UnorderedSubmissions(holding), { spec, naming });
+  const holding = new UnorderedSubmissions({ ...deps, ids }, { ticket, onInsert });
+  const outcome = await submitOne(holding, { spec, naming });
   if (outcome.kind === "accepted" && id !== undefined) return { outcome, place: [id, ticket] };
   // The try that stored this job may have ended before it joined.
   const storedId = "record" in outcome ? outcome.record.id : outcome.id;
@@ -221,6 +218,7 @@ async function joinKey(
     const { kind } = asked;
     if (kind === "replied") return;
     if (kind === "crashed" && asked.unreadable) throw new UnreadableRecord(key, "an ordered key");
+    // The message creates a missing key, unless its owner is an older node or the store refuses it.
     if (kind === "missing") await system.create(draftOfOrderedKey(key, clock.wallMs()));
     else await delay(JOIN_PAUSE_MS, { clock });
   }

@@ -1,5 +1,7 @@
 /** Ordered keys on a node with virtual time, as its store sees them. */
 import assert from "node:assert/strict";
+import { decodeOrderedKey } from "../../../actors/order/behaviour.ts";
+import { orderedKeyId } from "../../../actors/order/ids.ts";
 import { defineJob } from "../../../mod.ts";
 import { makeWorld } from "../../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../../node/test_node/time_keeper.ts";
@@ -54,7 +56,7 @@ function setup() {
     const tallies = await Promise.all(kinds.map((kind) => world.store.tallies(kind)));
     return tallies.flatMap((tally) => [...tally]);
   };
-  return { time, ran, written, faults, submit, records };
+  return { time, ran, written, faults, submit, records, store: world.store };
 }
 
 const inserts = (id: string) => (write: Write) => write.kind === "insert" && write.draft.id === id;
@@ -127,5 +129,31 @@ Deno.test("stored jobs that could not join their key do so in order, when they a
     assert.deepEqual(ran, upTo(5));
     await time.pass("2m");
     assert.deepEqual([ran.length, await records()], [5, []]);
+  }
+});
+
+Deno.test("a key that fails gets an outbox entry of its own, and the others don't join again", async () => {
+  const { time, ran, faults, submit, records, store } = setup();
+  await submit([{ ...jobOf(0), delay: "1h" }]);
+  const key = orderedKeyId("q", "a");
+  faults.refuses = (write) => write.kind === "insert" && write.draft.kind === "order";
+  assert.deepEqual(await submit([jobOf(1), jobOf(2, "b")]), [202, 504]);
+  faults.refuses = () => false;
+  await time.pass("1m");
+  const { front, back } = decodeOrderedKey((await store.load([key]))[0]!);
+  assert.deepEqual([ran, front.length + back.length], [[2], 2]);
+  await time.pass("2h");
+  assert.deepEqual([ran, await records()], [[2, 0, 1], []]);
+});
+
+Deno.test("a key goes on within seconds if it misses the end of a quick or a slow job (order.T5)", async () => {
+  for (const delay of [500, 60_000]) {
+    const { time, ran, faults, submit } = setup();
+    await submit([{ ...jobOf(0), delay }, jobOf(1)]);
+    let endsTold = 0;
+    faults.refuses = (write) =>
+      write.kind === "transition" && write.head.includes('"passed":1') && ++endsTold === 1;
+    await time.pass(delay + 3_000);
+    assert.deepEqual([ran, endsTold > 1], [[0, 1], true]);
   }
 });

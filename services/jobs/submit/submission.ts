@@ -54,11 +54,17 @@ interface Insert {
   readonly tries: number;
 }
 
+/** For jobs that will join an ordered key: they are stored as held, with this ticket. */
+interface Holding {
+  readonly ticket: string;
+  readonly onInsert: () => void;
+}
+
 /** Accepts jobs under the names that they ask for (submit.U1, submit.U2). */
 export class UnorderedSubmissions {
   #keys: KeyReader | undefined;
 
-  constructor(private readonly deps: SubmissionDeps) {}
+  constructor(private readonly deps: SubmissionDeps, private readonly holding?: Holding) {}
 
   /** As `JobService.submitAll`, for jobs that need no place in an ordered key. */
   readonly submitAll: SubmitAll = layer(
@@ -114,7 +120,8 @@ export class UnorderedSubmissions {
     const job: JobState = submission.waitsForKey
       ? { ...made, waiting: "key" }
       : routed(made, isForWorkers);
-    const draft = draftOfState(job, id);
+    const turn = this.holding && { ticket: this.holding.ticket, isHeld: true };
+    const draft = draftOfState(turn ? { ...job, turn } : job, id);
     const { receipt } = naming;
     const insert = {
       submission,
@@ -152,6 +159,7 @@ export class UnorderedSubmissions {
   }
 
   #insertAll(inserts: readonly Insert[], answer: SubmitAnswer): void {
+    if (inserts.length > 0) this.holding?.onInsert();
     this.deps.system.createAll(inserts.map(({ draft }) => draft), (at, outcome) => {
       if (outcome instanceof Error) return answer(at, outcome);
       const insert = inserts[at]!;
@@ -195,27 +203,6 @@ export class UnorderedSubmissions {
       : `${id} is being created and deleted concurrently`;
     throw new Fault("job.submit", "unavailable", { message });
   }
-}
-
-/** `deps`, with `change` applied to the draft of each job that a submission inserts itself. */
-export function withJobDrafts<Deps extends SubmissionDeps>(
-  deps: Deps,
-  change: (draft: NewActor) => NewActor,
-): Deps {
-  const inner = deps.system;
-  const system: SubmissionDeps["system"] = {
-    get mayRefuseActors() {
-      return inner.mayRefuseActors;
-    },
-    read: (id) => inner.read(id),
-    readAll: (ids, options) => inner.readAll(ids, options),
-    ref: (kind, id) => inner.ref(kind, id),
-    shardOf: (id) => inner.shardOf(id),
-    sweep: (query) => inner.sweep(query),
-    create: (draft) => inner.create(draft),
-    createAll: (jobs, done) => inner.createAll(jobs.map(change), done),
-  };
-  return { ...deps, system };
 }
 
 /** The id that a request names, itself or by its Idempotency-Key; undefined: it gets a new one. */
