@@ -2,6 +2,7 @@
  * The feature of flows.
  * @module
  */
+import { SharedReads } from "../../runtime/actor/shared_reads_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { type Feature, idsEndingIn } from "../feature.ts";
 import { JOB_KIND } from "../job/codec.ts";
@@ -13,6 +14,7 @@ import { flowBehaviourWith } from "./behaviour.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "./codec.ts";
 import { FlowDriver } from "./flow_driver.ts";
 import { FLOW_ID_SUFFIX } from "./ids.ts";
+import { RecentEnds } from "./recent_ends.ts";
 
 /** Flows that check their jobs at once; the others wait for a moment. */
 const AWAKE_MAX = 128;
@@ -22,9 +24,13 @@ export const flowFeature = {
   reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
   install({ host, report, isOrdered, isForWorkers }) {
     const { system, clock } = host;
+    const recentEnds = new RecentEnds(clock);
+    host.events.subscribe(recentEnds);
+    const reads = new SharedReads((ids) => system.readAll(ids));
     const driver = new FlowDriver({
       clock,
-      read: (ids) => system.readAll(ids),
+      recentEnds,
+      read: (ids) => reads.readAll(ids),
       send: (id, message) => system.signal({ kind: FLOW_KIND, id }, message),
       notifySchedule: (scheduleId, jobId) =>
         system.signal({ kind: SCHEDULE_KIND, id: scheduleActorId(scheduleId) }, {

@@ -4,8 +4,8 @@
  * Intuition: in a wide flow many jobs end at once, and each end requires a check. While a flow's jobs are being read,
  * its further checks are joined, so that the next read answers all of them.
  *
- * Invariants: flow.D3. A check is answered once the store answers, however long that takes; at most one per flow is
- * under way at a time, and `FLOWS_READ_MAX` in all. flow.D4. A read has at most `JOBS_READ_MAX` jobs, and an answer
+ * Invariants: flow.D3. A check is answered once the store answers, however long that takes; at most one per flow
+ * reads at a time, and `FLOWS_READ_MAX` in all. flow.D4. A read has at most `JOBS_READ_MAX` jobs, and an answer
  * about `GATHERED_CHARS_MAX` characters: at least one child, the others are requested again. flow.D5. A job with
  * another creator does not belong to the flow: it is neither read, nor cancelled, nor run again (ownership.J20).
  * flow.D6. Of all flows with large jobs, `LARGE_RECIPIENTS_MAX` jobs are being cancelled at a time: each is read for it.
@@ -19,7 +19,7 @@ import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
-import { isMissing, ownJob } from "../job/ownership.ts";
+import { isMissing, isOwn, ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
 import { ReadPace } from "../../runtime/memory/read_pace.ts";
 import { LARGE_RECIPIENTS_MAX } from "../outbox/outbox.ts";
@@ -33,6 +33,7 @@ import type {
   ParentQuery,
 } from "./messages.ts";
 import { type ParentOutcome, parentsText, withinBound } from "./parents.ts";
+import type { RecentEnds } from "./recent_ends.ts";
 import { idTaken, type JobEnd } from "./state.ts";
 
 /** Flows whose jobs are read at once. */
@@ -46,6 +47,8 @@ export interface FlowDriverOptions {
   readonly clock: Clock;
   /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
+  /** Absent: every end is read. */
+  readonly recentEnds?: Pick<RecentEnds, "get">;
   /** Sends a flow a message about its own work. */
   readonly send: (flow: ActorId, message: FlowMessage) => void;
   /** Tells a schedule that this flow of it has ended. */
@@ -84,8 +87,10 @@ export class FlowDriver {
   /** Performs an effect of a flow (actor.B2). */
   perform(effect: FlowEffect, snapshot: Snapshot): void {
     switch (effect.kind) {
-      case "look":
-        return this.#ask(effect, snapshot);
+      case "look": {
+        const known = this.#knownAnswer(effect, snapshot);
+        return known ? this.options.send(snapshot.id, known) : this.#ask(effect, snapshot);
+      }
       case "cancel": {
         const { jobIds, by } = effect;
         const onBehalfOf = flowAsMaker(snapshot);
@@ -137,6 +142,25 @@ export class FlowDriver {
       const outcome = isMissing(settled) ? "gone" : settled.kind === "handled" ? "runs" : null;
       if (outcome !== null) this.options.send(flow.id, { kind: "retried", run, node, outcome });
     });
+  }
+
+  /** The answer to a check that needs no read, because it is only about one job that has just ended here. */
+  #knownAnswer(
+    { run, open: [only], children, isOnly }: FlowEffect & { kind: "look" },
+    flow: Snapshot,
+  ): FlowMessage | undefined {
+    if (!isOnly || only === undefined || children.some(({ parents }) => parents.length > 1)) {
+      return undefined;
+    }
+    const job = this.options.recentEnds?.get(only.jobId);
+    if (job === undefined || !isOwn(job, flowAsMaker(flow))) return undefined;
+    const { end, result, error } = remainsOf(job);
+    if (end === null) return undefined;
+    // All children share this text (flow.D4).
+    const key = children[0]?.parents[0]?.key;
+    const parents = key === undefined ? "" : parentsText([{ key, end, result, error }]);
+    const gathered = children.map(({ node }) => ({ node, parents, ends: end }));
+    return { kind: "looked", run, ends: [{ node: only.node, end }], gathered };
   }
 
   #ask(effect: FlowEffect & { kind: "look" }, { id: flow, createdAtMs }: Snapshot): void {
@@ -290,6 +314,10 @@ function leftBy(
 ): JobRemains {
   const job = ownJob(snapshot, flowAsMaker({ id: flow, createdAtMs }));
   if (job === undefined) return snapshot?.kind === JOB_KIND ? takenBy(snapshot) : GONE;
+  return remainsOf(job);
+}
+
+function remainsOf(job: JobState): JobRemains {
   const end = ENDS[job.state] ?? null;
   return { end, error: job.error, result: end === "c" ? job.result : null };
 }

@@ -68,6 +68,8 @@ export type FlowEffect =
     readonly run: number;
     readonly open: readonly NodeJob[];
     readonly children: readonly ChildQuery[];
+    /** The flow's only open job has reported its end, so no other end could share this check and its commit. */
+    readonly isOnly?: true;
   }
   /** Tell its schedule that it has ended. */
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }

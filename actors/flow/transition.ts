@@ -51,6 +51,9 @@ const CHECK_PER_JOB_MS = 20;
 /** The longest time between two such checks, ms. */
 const CHECK_LAST_MS = 300_000;
 
+/** A planned check stays if at least this share of the wanted time is left until it. */
+const CHECK_KEPT_SHARE = 0.75;
+
 /** One message's work on one flow. */
 export class FlowTransition {
   #state: FlowState;
@@ -142,7 +145,8 @@ export class FlowTransition {
         children.push(this.#queryOf(child));
       }
     }
-    this.#checkJobs(open, children);
+    const only = this.#nodes.openCount === 1 && { isOnly: true } as const;
+    this.#effects.push({ kind: "look", run: this.#state.run, open, children, ...only });
   }
 
   /** Reads every open job, and repeats messages that may have been lost. */
@@ -169,7 +173,7 @@ export class FlowTransition {
       maxTimeout: CHECK_LAST_MS,
     });
     const ended = hasEnded(this.#state.state);
-    const wakeAtMs = ended ? null : this.context.nowMs + afterMs;
+    const wakeAtMs = ended ? null : this.#nextCheckMs(afterMs);
     const carries: AtomicWrites = { inserts: this.#inserts };
     return {
       state: { ...this.#state, nodes, quiet, wakeAtMs },
@@ -177,6 +181,14 @@ export class FlowTransition {
       effects: this.#effects,
       ...(this.#inserts.length > 0 && { carries }),
     };
+  }
+
+  /** A check that is planned for a little earlier stays, which saves the store a change of its due index. */
+  #nextCheckMs(afterMs: number): number {
+    const { nowMs } = this.context;
+    const plannedInMs = (this.before.wakeAtMs ?? nowMs) - nowMs;
+    return nowMs +
+      (plannedInMs < afterMs && plannedInMs >= CHECK_KEPT_SHARE * afterMs ? plannedInMs : afterMs);
   }
 
   /** Creates the nodes that are ready and gathered; requests the results that the others need (flow.F1, flow.F4). */

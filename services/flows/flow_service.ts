@@ -18,6 +18,7 @@ import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { FLOW_STATES } from "../../actors/flow/state.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
 import type { QuotaAccount } from "../../actors/job/quota/quota_counter.ts";
+import { SharedReads } from "../../runtime/actor/shared_reads_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, unreachable } from "../../runtime/fault.ts";
@@ -53,7 +54,11 @@ export function createFlowService(deps: FlowServiceDeps): FlowService {
 }
 
 class Flows implements FlowService {
-  constructor(private readonly deps: FlowServiceDeps) {}
+  readonly #indexes: SharedReads;
+
+  constructor(private readonly deps: FlowServiceDeps) {
+    this.#indexes = new SharedReads((ids) => deps.system.readAll(ids, { indexOnly: true }));
+  }
 
   create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     return createWithinQuota(this.deps.quotas, {
@@ -152,9 +157,7 @@ class Flows implements FlowService {
 
   /** What speaks against a flow one of whose jobs could not be made: somebody has its id. */
   async #refusal(plan: FlowPlan, id: string): Promise<FlowCreation | undefined> {
-    const ids = plan.nodes.map(({ key }) => flowJobId(id, key));
-    if (plan.callback !== null) ids.push(callbackId(id, 1));
-    const taken = await firstTakenId(this.deps.system, ids);
+    const taken = await firstTakenId(this.#indexes, jobIdsOf(plan, id));
     // Where a flow of this id has come meanwhile, the job is its own.
     if (taken === undefined || await this.get(id) !== undefined) return undefined;
     return { kind: "taken", id: taken, why: "the id of one of the flow's jobs is already in use" };
@@ -165,6 +168,14 @@ class Flows implements FlowService {
     naming: Extract<Naming, { kind: "idempotent" }>,
   ): Promise<FlowCreation> {
     const id = idempotentJobId(naming.key);
+    const ids = [flowActorId(id), ...jobIdsOf(plan, id)];
+    // The usual case, in one read.
+    if (
+      !naming.mayBeDeleted && await firstTakenId(this.#indexes, ids) === undefined
+    ) {
+      const record = await this.#insert(plan, id);
+      if (record !== undefined) return { kind: "accepted", record };
+    }
     for (let tries = 0; tries < NAMING_TRIES_MAX; tries++) {
       const record = await this.get(id);
       if (record === undefined) {
@@ -201,6 +212,11 @@ class Flows implements FlowService {
     const { reply, snapshot } = outcome;
     return reply.kind === "refused" ? reply : { kind: reply.kind, record: recordOf(snapshot) };
   }
+}
+
+function jobIdsOf({ nodes, callback }: FlowPlan, id: string): ActorId[] {
+  const ids = nodes.map(({ key }) => flowJobId(id, key));
+  return callback === null ? ids : [...ids, callbackId(id, 1)];
 }
 
 function recordOf(snapshot: Snapshot): FlowRecord {

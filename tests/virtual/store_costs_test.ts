@@ -1,0 +1,64 @@
+/** What ordered keys and flows ask of the store. */
+import assert from "node:assert/strict";
+import { commandNode } from "../support/command_node.ts";
+import { type StoreCalls, storeCallsOf } from "../support/store_calls.ts";
+
+type Client = ReturnType<typeof commandNode>["client"];
+
+/** Checks the calls of `submit` and of the half second after it, in which `completed` jobs must end. */
+async function assertCost(
+  submit: (client: Client) => Promise<unknown>,
+  { completed, ...most }: StoreCalls & { readonly completed: number },
+) {
+  const config = { queues: { q: { perKey: { ordered: true } } } };
+  const { client, world, pass, count } = commandNode({ work: () => {} }, config);
+  await pass("1s");
+  const calls = await storeCallsOf(world.store, () => submit(client).then(() => pass("500ms")));
+  assert.equal(await count({ state: "completed" }), completed);
+  for (const name of ["loads", "reads", "commits", "writes"] as const) {
+    assert.ok(calls[name] <= most[name], `too many ${name}: ${JSON.stringify(calls)}`);
+  }
+}
+
+const ordered = (keys: number, delay = 0) => (client: Client) =>
+  client.submitMany(
+    Array.from(
+      { length: 1_000 },
+      (_, at) => ({
+        name: "work",
+        payload: at,
+        queue: "q",
+        concurrencyKey: `k${at % keys}`,
+        delay,
+      }),
+    ),
+  );
+
+const flows = (length: number) => (client: Client) => {
+  const job = { name: "work" };
+  const jobs = [{ key: "a", job }, { key: "b", job, dependsOn: ["a"] }];
+  return Promise.all(Array.from({ length }, () => client.flows.submit({ jobs })));
+};
+
+Deno.test("a list over new ordered keys takes two reads and four writes for each job", () =>
+  assertCost(ordered(1_000, 60_000), {
+    completed: 0,
+    loads: 15,
+    reads: 2_050,
+    commits: 20,
+    writes: 4_050,
+  }));
+
+Deno.test("a quick job of an ordered key takes one read and five writes", () =>
+  assertCost(ordered(100), {
+    completed: 1_000,
+    loads: 15,
+    reads: 1_150,
+    commits: 50,
+    writes: 5_250,
+  }));
+
+Deno.test("a chain doesn't read the ends of its jobs, and concurrent flows share their reads", async () => {
+  await assertCost(flows(1), { completed: 2, loads: 3, reads: 5, commits: 8, writes: 10 });
+  await assertCost(flows(50), { completed: 100, loads: 10, reads: 250, commits: 20, writes: 500 });
+});
