@@ -373,7 +373,12 @@ export class Client<Handlers extends object> {
         const texts = written.slice(from, until).map(({ text }) => text);
         for await (const attempts of this.#serial.firstAttempts(texts, signal)) {
           for (const first of attempts) {
-            outcomes.push(await this.#submitKeyed(jobs[outcomes.length]!, { first, signal }));
+            const at = outcomes.length;
+            if (first?.attempt.kind === "answer") {
+              const { id, deduplicated = null, warnings } = first.attempt.body;
+              const made = { bigint: written[at]!.bigint, deduplicated, warnings };
+              outcomes.push({ kind: "accepted", job: new JobHandle(this.#requester, id, made) });
+            } else outcomes.push(await this.#submitKeyed(jobs[at]!, { first, signal }));
           }
         }
         continue;
