@@ -26,7 +26,6 @@ interface Contestant {
 /** Returns a Markdown table for each way to submit. Orrery runs on the first store. */
 export async function measureJobOptions(
   options: BenchOptions,
-  names: readonly string[] = Object.keys(JOB_OPTIONS),
 ): Promise<string[]> {
   const store = options.stores[0]!;
   const contestants = buildsOf(options)
@@ -36,18 +35,20 @@ export async function measureJobOptions(
     .concat({ title: "BullMQ", program: "bullmq", store: "redis", build: CHECKOUT, runs: [] })
     .filter(({ program }) => options.runs(program));
   for (let pair = 1; pair <= options.pairs; pair++) {
-    for (const one of contestants) await runTurn(one, names, Math.min(options.jobs, JOBS));
+    for (const one of contestants) await runTurn(one, Math.min(options.jobs, JOBS));
   }
   return WAYS.flatMap((way) => [
     `Jobs a second in ${way}, with Orrery on ${store}:\n`,
     ...table(
       ["option", ...contestants.flatMap(({ title }) => [title, "÷ plain"])],
-      names.map((name) => [name, ...contestants.flatMap((one) => cellsOf(one, name, way))]),
+      Object.keys(JOB_OPTIONS).map((
+        name,
+      ) => [name, ...contestants.flatMap((one) => cellsOf(one, name, way))]),
     ),
   ]);
 }
 
-async function runTurn(one: Contestant, names: readonly string[], jobs: number): Promise<void> {
+async function runTurn(one: Contestant, jobs: number): Promise<void> {
   await using store = await STORES[one.store]();
   await using site = await Installation.start(one.program, store, { build: one.build });
   await site.hold(); // Each round has a worker of its own.
@@ -60,8 +61,7 @@ async function runTurn(one: Contestant, names: readonly string[], jobs: number):
     return { ...round, ...run };
   };
   for (const way of [...WAYS, ...WAYS]) await runRound("plain", way); // To warm up.
-  for (const name of names) {
-    const { bullmq, isFlow } = JOB_OPTIONS[name]!;
+  for (const [name, { bullmq, isFlow }] of Object.entries(JOB_OPTIONS)) {
     for (const way of WAYS) {
       if ((side === "bullmq" && !bullmq) || (way === "lists" && isFlow)) continue;
       one.runs.push(await runRound(name, way));
