@@ -132,6 +132,17 @@ Deno.test("a key's rate is told with its refusal, and counts each job of a bulk 
   assert.equal((await ask("GET /healthz", as("ci"))).status, 200);
 });
 
+Deno.test("a serial batch takes a token for each job, and stops at the first that gets none", async () => {
+  const { ask, as } = guarded(entry("ci", { rate: { requests: 4, perMs: 60_000, burst: 4 } }));
+  const submissions = [..."ababcdef"].map((key) => ({ job: { name: "mail", unique: { key } } }));
+  const { json } = await ask("POST /jobs/batch", {
+    ...as("ci"),
+    body: { serial: true, submissions },
+  });
+  const statuses = (json.outcomes as { status: number }[]).map(({ status }) => status);
+  assert.deepEqual(statuses, [202, 202, 202, 202, 429]);
+});
+
 Deno.test("who may write but not read is told ids and states of what he wrote, no more", async () => {
   const { ask, as, jobs } = guarded(entry("in", { scopes: ["write"] }), entry("root"));
   const body = { name: "mail", payload: { secret: "s3cret" }, delay: "1h", tags: ["t4g"] };

@@ -113,6 +113,21 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
     assert.equal(await countWith(at, "many"), 3);
   },
 
+  async "many unique jobs share requests"(at) {
+    const paths: string[] = [];
+    at.balancer.drops = ({ path }) => {
+      paths.push(path);
+      return false;
+    };
+    const jobs = [..."abac"].map((key) =>
+      job(at, "echo", "keyed", { uniqueKey: at.scene.name(`keyed-${key}`), delayMs: 600_000 })
+    );
+    const kinds = await ok(at, { call: "submitMany", jobs });
+    assert.deepEqual(kinds, ["accepted", "accepted", "refused", "accepted"]);
+    // A slow node may stop early, and then gets the rest in a second one.
+    assert.ok(paths.length <= 2 && paths.every((path) => path === "/jobs/batch"), paths.join());
+  },
+
   async "concurrent calls share requests, and each has its own outcome"(at) {
     const paths = await submitAndAwaitTogether(at, "together");
     assert.ok(paths.includes("/jobs/batch") && paths.length < TOGETHER, paths.join());

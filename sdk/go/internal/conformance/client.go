@@ -116,7 +116,8 @@ func submitMany(ctx context.Context, client *orrery.Client, calls []call) (any, 
 			kinds = append(kinds, "accepted")
 		case errors.As(outcome.Err, &unknown):
 			kinds = append(kinds, "unknown")
-		case errors.As(outcome.Err, &refused) && refused.Status == http.StatusConflict && refused.TakenBy == "":
+		case errors.As(outcome.Err, &refused) && refused.Status == http.StatusConflict && refused.TakenBy == "" &&
+			refused.Fields[0].Path == "id":
 			kinds = append(kinds, "exists")
 		default:
 			kinds = append(kinds, "refused")
