@@ -25,6 +25,7 @@ import type { JobNaming, Naming, Submission, SubmitAnswer, SubmitOutcome } from 
 import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { withOwnId } from "./unique_ids.ts";
+import { KeyReader } from "./key_reader.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { freeId } from "./free_id.ts";
 import type { OwnId } from "./named_admission.ts";
@@ -53,9 +54,17 @@ interface Insert {
   readonly tries: number;
 }
 
+/** For jobs that will join an ordered key: they are stored as held, with this ticket. */
+interface Holding {
+  readonly ticket: string;
+  readonly onInsert: () => void;
+}
+
 /** Accepts jobs under the names that they ask for (submit.U1, submit.U2). */
 export class UnorderedSubmissions {
-  constructor(private readonly deps: SubmissionDeps) {}
+  #keys: KeyReader | undefined;
+
+  constructor(private readonly deps: SubmissionDeps, private readonly holding?: Holding) {}
 
   /** As `JobService.submitAll`, for jobs that need no place in an ordered key. */
   readonly submitAll: SubmitAll = layer(
@@ -85,7 +94,8 @@ export class UnorderedSubmissions {
     { gate, id, mayBeDeleted }: Extract<JobNaming, { readonly kind: "gated" }>,
   ): Promise<SubmitOutcome> {
     const { deps } = this;
-    if (id === undefined) return submitDeduplicated(deps, spec, gate);
+    const keys = this.#keys ??= new KeyReader(deps.system);
+    if (id === undefined) return submitDeduplicated(deps, spec, gate, { keys });
     const refusal = refusalOfId(id, spec);
     if (refusal !== null) return Promise.resolve(refusal);
     const naming = { kind: "own", id, ...(mayBeDeleted && { mayBeDeleted }) } as const;
@@ -95,7 +105,7 @@ export class UnorderedSubmissions {
       insert: (spec) => this.#insertAlone(this.#prepare({ spec, naming, waitsForKey: true }, 1)),
       taken: () => takenOutcome(deps, actorId(id), { spec, naming }),
     };
-    return submitDeduplicated(deps, spec, gate, own);
+    return submitDeduplicated(deps, spec, gate, { own, keys });
   }
 
   /** Without waiting, unless the store must be asked first: later submissions would get ahead of this one. */
@@ -110,7 +120,8 @@ export class UnorderedSubmissions {
     const job: JobState = submission.waitsForKey
       ? { ...made, waiting: "key" }
       : routed(made, isForWorkers);
-    const draft = draftOfState(job, id);
+    const turn = this.holding && { ticket: this.holding.ticket, isHeld: true };
+    const draft = draftOfState(turn ? { ...job, turn } : job, id);
     const { receipt } = naming;
     const insert = {
       submission,
@@ -148,6 +159,7 @@ export class UnorderedSubmissions {
   }
 
   #insertAll(inserts: readonly Insert[], answer: SubmitAnswer): void {
+    if (inserts.length > 0) this.holding?.onInsert();
     this.deps.system.createAll(inserts.map(({ draft }) => draft), (at, outcome) => {
       if (outcome instanceof Error) return answer(at, outcome);
       const insert = inserts[at]!;
@@ -191,24 +203,6 @@ export class UnorderedSubmissions {
       : `${id} is being created and deleted concurrently`;
     throw new Fault("job.submit", "unavailable", { message });
   }
-}
-
-/** `deps`, with `change` applied to the draft of each job that a submission inserts itself. */
-export function withJobDrafts<Deps extends SubmissionDeps>(
-  deps: Deps,
-  change: (draft: NewActor) => NewActor,
-): Deps {
-  const inner = deps.system;
-  const system: SubmissionDeps["system"] = {
-    read: (id) => inner.read(id),
-    readAll: (ids, options) => inner.readAll(ids, options),
-    ref: (kind, id) => inner.ref(kind, id),
-    shardOf: (id) => inner.shardOf(id),
-    sweep: (query) => inner.sweep(query),
-    create: (draft) => inner.create(draft),
-    createAll: (jobs, done) => inner.createAll(jobs.map(change), done),
-  };
-  return { ...deps, system };
 }
 
 /** The id that a request names, itself or by its Idempotency-Key; undefined: it gets a new one. */
