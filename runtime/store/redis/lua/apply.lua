@@ -24,6 +24,9 @@ local noteCreation, writeCreations = creationNotes(last)
 -- The records that this batch has made, by key; the arguments that will store them, and their ids by bucket.
 local written, records, size, names = {}, {}, 0, {}
 
+-- The keys of those whose entries in the index are still to be written.
+local unindexed = {}
+
 local function writeRecords()
   if size > 0 then call('MSET', unpack(records, 1, size)) end
   size = 0
@@ -32,7 +35,7 @@ end
 -- Stores a record. Bodies are copied as seldom as possible, because Lua hashes every text that it makes.
 local function put(key, record)
   written[key], records[size + 1], records[size + 2] = record, key, record
-  size = size + 2
+  size, unindexed[key] = size + 2, true
   if size >= ARGUMENTS_MAX then writeRecords() end
 end
 
@@ -173,9 +176,10 @@ local function transition(id, key, record, shard, head, wake, expire, place, epo
   if not behind then return dropDamaged(id, expected, expire) end
   if version ~= expected then return CONFLICT, version end
   local seq, created = unpackHeader(HEADER, record)
-  if written[key] then
+  if unindexed[key] then
     writeRecords()
     writeEntries()
+    unindexed = {}
   end
   local before, woke = shapeOf(kept), after and created + after or -1
   local shape, keep, packed = shapeFor(before[5], place, seq)
