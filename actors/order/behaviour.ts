@@ -71,7 +71,8 @@ export type OrderedKeyTask =
     readonly kind: "call";
     readonly place: Place;
     readonly passed: number;
-    readonly isRepeated: boolean;
+    /** No second call follows it (order_driver.ts). */
+    readonly isLast: boolean;
   }
   | { readonly kind: "read-page" | "delete-page"; readonly page: ActorId };
 
@@ -145,7 +146,7 @@ function receive(
     case "news":
       return heard(key, message.news, context);
     case "wake":
-      return isIdle(key) ? same : withTask(key, context, { isRepeated: true });
+      return isIdle(key) ? same : withTask(key, context, { isLast: true });
     case "called":
       if (message.passed !== key.passed || !isFirst(key, message.place)) return same;
       if (!message.isTaken) return withTask(withoutFirst(key), context);
@@ -178,7 +179,9 @@ function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerC
   if (next === key) return { state: key, effects: [] };
   const { state, pages } = withPages(refilled(next), context);
   const hasNewTask = isIdle(key) || state.passed !== key.passed;
-  const step = hasNewTask ? withTask(state, context) : { state, effects: [] };
+  // After a long turn, as in a backlog, the next job is unlikely to end before a second call.
+  const isLast = key.isTaken && context.nowMs > key.untilMs - TURN_CHECK_EVERY_MS + TASK_REPEAT_MS;
+  const step = hasNewTask ? withTask(state, context, { isLast }) : { state, effects: [] };
   return pages.length === 0 ? step : { ...step, carries: { inserts: pages } };
 }
 
@@ -217,19 +220,19 @@ function withPages(key: OrderedKeyState, { id, nowMs, unique }: ReducerContext) 
 function withTask(
   before: OrderedKeyState,
   { id, nowMs }: ReducerContext,
-  { isRepeated = false } = {},
+  { isLast = false } = {},
 ): KeyStep {
   const key = refilled(before);
   if (isIdle(key)) return { state: { ...key, untilMs: nowMs + IDLE_KEPT_MS }, effects: [] };
   const untilMs = nowMs + (key.isTaken ? TURN_CHECK_EVERY_MS : TASK_REPEAT_MS);
-  return { state: { ...key, untilMs }, effects: [taskOf(key, id, isRepeated)] };
+  return { state: { ...key, untilMs }, effects: [taskOf(key, id, isLast)] };
 }
 
-function taskOf(key: OrderedKeyState, id: ActorId, isRepeated: boolean): OrderedKeyTask {
+function taskOf(key: OrderedKeyState, id: ActorId, isLast: boolean): OrderedKeyTask {
   const { front: [place], series, firstPage, passed } = key;
   if (key.hasSpentPage) return { kind: "delete-page", page: pageId(id, series, firstPage - 1) };
   if (place === undefined) return { kind: "read-page", page: pageId(id, series, firstPage) };
-  return { kind: "call", place, passed, isRepeated };
+  return { kind: "call", place, passed, isLast };
 }
 
 function awaitsAnswer(key: OrderedKeyState): boolean {

@@ -51,7 +51,7 @@ export class OrderDriver implements JobSubscriber {
 
   perform(task: OrderedKeyTask, key: ActorId): void {
     this.#dropSecondCall(key);
-    if (task.kind === "call") return this.#call(task, key, { callsAgain: !task.isRepeated });
+    if (task.kind === "call") return this.#call(task, key, { callsAgain: !task.isLast });
     const { page } = task;
     if (task.kind === "read-page") {
       // A page is missing only if an operator has deleted it as unreadable.

@@ -246,3 +246,13 @@ Deno.test("one rescan finds any number of keys whose announcements were lost (wa
   rescan();
   assert.equal(take().length, 100);
 });
+
+Deno.test("overdue() leaves out the keys of a queue while that is being emptied fast", () => {
+  const { window, store, take } = setup();
+  for (let key = 0; key < 6; key++) store(`job/a/${key}`);
+  store("job/b%40away/0");
+  take(5);
+  const overdue = (afterMs: number) =>
+    window.overdue({ dueBeforeMs: NOW_MS + afterMs, limit: 4 }).map(({ lane }) => lane);
+  assert.deepEqual([overdue(1), overdue(60_000)], [["job/b%40away/0"], ["job/a/5"]]);
+});

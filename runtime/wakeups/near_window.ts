@@ -68,6 +68,8 @@ interface ReadingAhead {
 /** The event that answers a read. */
 type AnswerTo<Kind> = Extract<WindowEvent, { readonly kind: Kind }>;
 
+/** An overdue entry with a key is looked at again after this long, ms, if its queue is being emptied fast. */
+const BUSY_KEYS_PAUSE_MS = 10_000;
 const ROUTINE = { isRoutine: true };
 const NO_READS: readonly WindowRead[] = [];
 
@@ -271,8 +273,8 @@ export class NearWindow {
 
   /**
    * Up to `limit` entries that were stored before they were due, and have waited for room since before `dueBeforeMs`.
-   * Leaves out lanes of which more than `limit` were taken since the last call: their entries leave before they could
-   * all be told.
+   * Leaves out lanes, and queues' keys, of which more than `limit` were taken since the last call: their entries leave
+   * before they could all be told.
    */
   overdue(options: { dueBeforeMs: number; limit: number }): DueEntry[] {
     const found: DueEntry[] = [];
@@ -281,6 +283,10 @@ export class NearWindow {
       if (found.length === options.limit) break;
       if (held.waitsSinceMs >= options.dueBeforeMs) continue;
       if (this.#pace.of(held.lane) > options.limit) continue;
+      if (this.#pace.ofKeys(held.lane) > options.limit) {
+        held.waitsSinceMs = options.dueBeforeMs + BUSY_KEYS_PAUSE_MS;
+        continue;
+      }
       if (isLargeLane(held.lane) && ++large > OVERDUE_LARGE_MAX) continue;
       held.waitsSinceMs = Infinity;
       found.push(held);
