@@ -371,7 +371,8 @@ export class Client<Handlers extends object> {
       while (way !== "alone" && until < jobs.length && wayOf(jobs[until]!) === way) until++;
       if (way !== "bulk") {
         const texts = written.slice(from, until).map(({ text }) => text);
-        for await (const attempts of this.#serial.firstAttempts(texts, signal)) {
+        const mustWait = (at: number) => this.#submitter.hasCallOf(jobs[from + at]!.concurrencyKey);
+        for await (const attempts of this.#serial.firstAttempts(texts, mustWait, signal)) {
           for (const first of attempts) {
             const at = outcomes.length;
             if (first?.attempt.kind === "answer") {

@@ -27,7 +27,7 @@ const refusal = (status: number) => Promise.resolve(Response.json({ status }, { 
 const kindsOf = (outcomes: readonly BulkOutcome[]) => outcomes.map(({ kind }) => kind);
 
 /** A node whose queues are paused until `run`, which returns the payloads of each in the order of their starts. */
-async function setup(proxy: Proxy = (_, pass) => pass()) {
+async function setup(proxy: Proxy = (_, pass) => pass(), wait = () => Promise.resolve()) {
   const ran: unknown[] = [];
   const node = commandNode({ note: (_, payload) => void ran.push(payload) });
   await node.client.queues.put("default", { paused: true, concurrency: 1 });
@@ -35,7 +35,7 @@ async function setup(proxy: Proxy = (_, pass) => pass()) {
   const requests: string[] = [];
   const client = createClient({
     url: "http://localhost",
-    wait: () => Promise.resolve(),
+    wait,
     fetch: (url, init) => {
       requests.push(new URL(String(url)).pathname);
       return proxy(String(init?.body), () => node.send(url, init));
@@ -199,4 +199,23 @@ Deno.test("a list doesn't overtake an earlier call that isn't awaited", async ()
     client.submitMany(listOf(3, RULES.debounce)),
   ]);
   assert.deepEqual((await run()).toSorted(), [0, 1, 2]);
+});
+
+Deno.test("a list stays behind a call of its concurrency key that waits for a retry (client.Q3)", async () => {
+  const [refused, backoff] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let requests = 0;
+  const { client, run, pass } = await setup(
+    (_, pass) => requests++ === 0 ? refusal(503) : pass(),
+    () => (refused.resolve(), backoff.promise),
+  );
+  const line = { queue: "ordered", concurrencyKey: "a" };
+  const early = client.submit("note", "early", line);
+  await refused.promise;
+  const list = client.submitMany(
+    listOf(5, (key) => ({ unique: { key }, ...(key > "k1" && line) })),
+  );
+  await pass("1s");
+  backoff.resolve();
+  await Promise.all([early, list]);
+  assert.deepEqual(await run(), [0, 1, "early", 2, 3, 4]);
 });

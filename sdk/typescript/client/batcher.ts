@@ -115,6 +115,11 @@ export class Batcher {
     return this.#queue.size + this.#sent.length > 0;
   }
 
+  /** Tells whether a call with this concurrency key is unfinished. */
+  hasCallOf(key: string | undefined): boolean {
+    return this.#queue.hasCallOf(key);
+  }
+
   /** Sends a submission until it is answered, unless its `first` attempt was. Rejects as `Requester.send` does. */
   send(request: SubmitRequest, first?: EarlierAttempt<Accepted>): Promise<ApiAnswer<Accepted>> {
     const { alone, text, headers, concurrencyKey, signal } = request;

@@ -39,6 +39,11 @@ export class CallQueue<Call extends QueuedCall> {
     return this.#waiting[0];
   }
 
+  /** Tells whether a call with this concurrency key is unfinished, be it between two attempts. */
+  hasCallOf(key: string | undefined): boolean {
+    return key !== undefined && this.#lastOfKey.has(key);
+  }
+
   /** A call is made. {@link finish} must follow. */
   begin(call: Call): void {
     if (call.concurrencyKey === undefined) return;

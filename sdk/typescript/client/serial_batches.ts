@@ -36,15 +36,17 @@ export class SerialBatches {
 
   /**
    * The first attempt of each job, given as JSON; undefined: it has had none, and is to be sent alone. A request is
-   * made only when the caller is done with the jobs of the one before.
+   * made only when the caller is done with the jobs of the one before. A job that `mustWait` for an earlier call
+   * is sent alone (client.Q3).
    */
   async *firstAttempts(
     texts: readonly string[],
+    mustWait: (at: number) => boolean,
     signal: AbortSignal | undefined,
   ): AsyncGenerator<readonly (EarlierAttempt<Accepted> | undefined)[]> {
     for (let from = 0, most = BATCH_CALLS_MAX; from < texts.length;) {
       const beganMs = Date.now();
-      const batch = fitting(texts.slice(from, from + most));
+      const batch = fitting(texts.slice(from, from + most), (at) => mustWait(from + at));
       const isWorthIt = batch.length > 1 && beganMs >= this.#aloneUntilMs;
       const attempts = isWorthIt ? await this.#send(batch, signal) : undefined;
       const endedMs = Date.now();
@@ -84,10 +86,11 @@ export class SerialBatches {
 }
 
 /** The first of the jobs that fit into one request, at least one. */
-function fitting(texts: readonly string[]): readonly string[] {
+function fitting(texts: readonly string[], mustWait: (at: number) => boolean): readonly string[] {
   let chars = 0;
-  const end = texts.findIndex(({ length }) =>
-    length > CALL_CHARS_MAX || (chars += length + CALL_OVERHEAD_CHARS) > BATCH_CHARS_MAX
+  const end = texts.findIndex(({ length }, at) =>
+    mustWait(at) || length > CALL_CHARS_MAX ||
+    (chars += length + CALL_OVERHEAD_CHARS) > BATCH_CHARS_MAX
   );
   return end < 0 ? texts : texts.slice(0, Math.max(1, end));
 }

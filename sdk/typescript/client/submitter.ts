@@ -45,6 +45,11 @@ export class Submitter {
     return this.#batcher.isBusy;
   }
 
+  /** Tells whether a call with this concurrency key is unfinished. */
+  hasCallOf(key: string | undefined): boolean {
+    return this.#batcher.hasCallOf(key);
+  }
+
   /** Resolves when the job is durable (client.C2). Rejects as `Requester.send` does. */
   async submit(
     name: string,
