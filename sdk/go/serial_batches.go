@@ -3,6 +3,7 @@ package orrery
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -70,8 +71,21 @@ func (c *Client) sendSerial(ctx context.Context, texts [][]byte) []batchAnswer {
 	if answers := answersOf(res.body); len(answers) > 0 && len(answers) <= len(texts) {
 		return answers
 	}
-	if status != http.StatusBadRequest {
+	if status != http.StatusBadRequest || namesSerial(err) {
 		c.noSerialUntilMs.Store(time.Now().Add(unsupportedFor).UnixMilli())
 	}
 	return alone
+}
+
+// namesSerial tells whether err refuses the field "serial", and not one of the jobs.
+func namesSerial(err error) bool {
+	var refusal *RefusedError
+	if errors.As(err, &refusal) {
+		for _, field := range refusal.Fields {
+			if field.Path == "serial" {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -36,7 +36,7 @@ func TestAKeyedJobIsRepeatedBeforeTheRestOfItsListIsSent(t *testing.T) {
 }
 
 func TestAnOlderNodeGetsKeyedJobsOneByOne(t *testing.T) {
-	client, api := scripted("422 {}", acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
+	client, api := scripted(`400 {"errors":[{"path":"serial"}]}`, acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
 	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	equal(t, api.requests[3].URL.Path, "/api/job")

@@ -16,7 +16,14 @@ Deno.test("keys hold their jobs and their order, whichever version is asked and 
   });
   await rig.untilBalanced();
   for (const [node, { process: { url } }] of rig.nodes.entries()) {
-    const client = createClient({ url });
+    let serialBatches = 0;
+    const client = createClient({
+      url,
+      fetch: (url, init) => {
+        if (String(init?.body).includes('"serial"')) serialBatches++;
+        return fetch(url, init);
+      },
+    });
     const submit = async (options: (key: string) => object) => {
       const jobs = Array.from(
         { length: 3 * KEYS },
@@ -33,6 +40,11 @@ Deno.test("keys hold their jobs and their order, whichever version is asked and 
         [job.id, job.deduplicated, (await job.get()).payload],
         [unique[at % KEYS]!.id, at < KEYS ? null : "replaced", 2 * KEYS + at % KEYS],
       );
+    }
+
+    if (node === 0) {
+      await submit((key) => ({ unique: { key, onConflict: "keep" } }));
+      assert.equal(serialBatches, 1, "the older node's refusal is remembered");
     }
 
     await client.queues.put("ordered", { perKey: { ordered: true } });

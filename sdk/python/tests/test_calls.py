@@ -170,7 +170,8 @@ def test_a_keyed_job_is_repeated_before_the_rest_of_its_list_is_sent() -> None:
 
 def test_an_older_node_gets_keyed_jobs_one_by_one() -> None:
     calls, accepted = Calls(1), answer(202, {"id": "j"})
-    _, first, _ = play(calls.submit_many(keyed(2)), answer(422), accepted, accepted)
+    refusal = answer(400, {"status": 400, "errors": [{"path": "serial"}]})
+    _, first, _ = play(calls.submit_many(keyed(2)), refusal, accepted, accepted)
     _, second, _ = play(calls.submit_many(keyed(2)), accepted, accepted)
     assert [one.path for one in first + second] == ["/jobs/batch"] + ["/job"] * 4
 

@@ -75,10 +75,11 @@ export class SerialBatches {
       const outcomes = attempt.body?.outcomes;
       if (outcomes?.length) return outcomes.map((one) => attemptOf(one, this.#requester.random));
     } else {
-      const { status } = attempt.problem;
+      const { status, errors } = attempt.problem;
       if (status === 429 || status === 503) return [attempt];
       if (isAboutEveryCall(status)) return texts.map(() => attempt);
-      if (status === 400) return undefined; // One of its jobs can't be read.
+      const isOlderNode = errors?.some(({ path }) => path === "serial");
+      if (status === 400 && !isOlderNode) return undefined; // One of its jobs can't be read.
     }
     this.#aloneUntilMs = Date.now() + UNSUPPORTED_MS;
     return undefined;

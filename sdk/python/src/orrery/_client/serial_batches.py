@@ -65,6 +65,11 @@ class SerialBatches:
             return [whole] * (1 if result.status in (429, 503) else jobs)
         if responses := responses_of(result):
             return [FirstAttempt(one, began, whole.ended) for one in responses]
-        if result.status != 400:
+        if result.status != 400 or _names_serial(result):
             self._alone_until = time.monotonic() + UNSUPPORTED_SECONDS
         return [None] * jobs
+
+
+def _names_serial(refusal: Response) -> bool:
+    errors = refusal.body.get("errors") if isinstance(refusal.body, dict) else None
+    return any(isinstance(one, dict) and one.get("path") == "serial" for one in errors or ())
