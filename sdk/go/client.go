@@ -131,6 +131,7 @@ type request struct {
 	method, path   string
 	body           []byte
 	idempotencyKey string
+	batchToken     string
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
 	retryAges      []*retryAge // one for each job or flow that it submits
@@ -199,7 +200,7 @@ func (c *Client) attempt(ctx context.Context, req request) (response, error) {
 	if req.first != nil {
 		return req.first.res, req.first.err
 	}
-	if req.minimal && c.batcher != nil {
+	if req.minimal && req.batchToken == "" && c.batcher != nil {
 		return c.batcher.sendOnce(ctx, req)
 	}
 	return c.sendOnce(ctx, req, responseTimeout)
@@ -270,6 +271,9 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	out.Header.Set("User-Agent", "orrery-go/"+Version)
 	if req.body != nil {
 		out.Header.Set("Content-Type", "application/json")
+	}
+	if req.batchToken != "" {
+		out.Header.Set("Batch-Token", req.batchToken)
 	}
 	if req.idempotencyKey != "" {
 		out.Header.Set("Idempotency-Key", req.idempotencyKey)

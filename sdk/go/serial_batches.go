@@ -17,6 +17,7 @@ const serialJobsMin = 16
 type firstAttempt struct {
 	batchAnswer
 	began, ended time.Time
+	token        string // with it, a repetition finds its unique job
 }
 
 // submitSerially submits unique, debounced and throttled jobs with few requests. The node treats a
@@ -24,13 +25,13 @@ type firstAttempt struct {
 // job then goes on as its own call would.
 func (c *Client) submitSerially(ctx context.Context, items []*bulkItem) {
 	for most := batchCallsMax; len(items) > 0; {
-		began := time.Now()
-		answers := c.sendSerial(ctx, fitting(items[:min(most, len(items))]))
+		began, token := time.Now(), newJobID()
+		answers := c.sendSerial(ctx, token, fitting(items[:min(most, len(items))]))
 		ended := time.Now()
 		for i, answer := range answers {
 			var first *firstAttempt
 			if !answer.alone {
-				first = &firstAttempt{answer, began, ended}
+				first = &firstAttempt{answer, began, ended, fmt.Sprintf("%s.%d", token, i)}
 			}
 			items[i].outcome.Accepted, items[i].outcome.Err = c.submitAfter(ctx, items[i].job, first)
 		}
@@ -53,12 +54,12 @@ func fitting(items []*bulkItem) (texts [][]byte) {
 
 // sendSerial returns the answers for the first jobs, at least one. Nodes before 0.7.0 refuse the
 // batch, and get the jobs one by one.
-func (c *Client) sendSerial(ctx context.Context, texts [][]byte) []batchAnswer {
+func (c *Client) sendSerial(ctx context.Context, token string, texts [][]byte) []batchAnswer {
 	alone := slices.Repeat([]batchAnswer{{alone: true}}, len(texts))
 	if len(texts) == 1 || ctx.Err() != nil || time.Now().UnixMilli() < c.noSerialUntilMs.Load() {
 		return alone
 	}
-	body := fmt.Appendf(nil, `{"serial":true,"submissions":[%s]}`, bytes.Join(texts, []byte(",")))
+	body := fmt.Appendf(nil, `{"serial":true,"token":%q,"submissions":[%s]}`, token, bytes.Join(texts, []byte(",")))
 	res, err := c.sendOnce(ctx, request{method: http.MethodPost, path: "/jobs/batch", body: body}, responseTimeout)
 	status := statusOf(err)
 	if err != nil && isAboutEveryCall(status) {

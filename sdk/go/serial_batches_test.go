@@ -50,4 +50,6 @@ func TestAfterALostBatchOnlySafeJobsAreRepeated(t *testing.T) {
 	equal(t, outcomes[0].ID, "alone")
 	equal(t, errors.As(outcomes[1].Err, &unknown), true)
 	equal(t, api.requests[1].Header.Get("Retry-Age") != "", true)
+	token, isFirst := strings.CutSuffix(api.requests[1].Header.Get("Batch-Token"), ".0")
+	equal(t, isFirst && strings.Contains(api.bodies[0], `"token":"`+token+`"`), true)
 }

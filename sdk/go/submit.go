@@ -65,9 +65,13 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		return Accepted{}, err
 	}
 	options := job.Options
+	batchToken := ""
+	if first != nil {
+		batchToken = first.token
+	}
 	var accepted Accepted
 	res, err := c.send(ctx, request{
-		method: http.MethodPost, path: "/job", body: body, first: first,
+		method: http.MethodPost, path: "/job", body: body, first: first, batchToken: batchToken,
 		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
 	}, &accepted)
 	if generated != "" && isIDTaken(err) {

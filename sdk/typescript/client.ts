@@ -18,7 +18,6 @@ import { handlerName } from "../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
-import type { Accepted } from "./client/batcher.ts";
 import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "./client/bulk.ts";
 import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
@@ -49,8 +48,8 @@ import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
-import { SerialBatches } from "./client/serial_batches.ts";
-import { type EarlierAttempt, Requester, type RequesterOptions } from "./client/requester.ts";
+import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
+import { Requester, type RequesterOptions } from "./client/requester.ts";
 import { Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 import type {
   HistoryQuery,
@@ -472,7 +471,7 @@ export class Client<Handlers extends object> {
   async #submitKeyed(
     { name, payload, ...how }: BulkJob<AnyHandlers>,
     { first, signal }: {
-      readonly first: EarlierAttempt<Accepted> | undefined;
+      readonly first: FirstAttempt | undefined;
       readonly signal: AbortSignal | undefined;
     },
   ): Promise<BulkOutcome> {

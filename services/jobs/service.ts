@@ -52,7 +52,17 @@ export type JobNaming =
     readonly gate: DedupRule;
     readonly id?: string;
     readonly mayBeDeleted?: true;
+    readonly tried?: TokenTry;
   };
+
+/** A try of a unique job whose id is made of a token, so that all its tries make one job. */
+export interface TokenTry {
+  readonly token: string;
+  /** An earlier try may have made the job. */
+  readonly isRepeated: boolean;
+  /** That job may be deleted by now. */
+  readonly mayBeDeleted: boolean;
+}
 
 /** Names a unique key. */
 export interface UniqueKeyQuery {

@@ -225,3 +225,36 @@ Deno.test("a list stays behind a call of its concurrency key that waits for a re
   await Promise.all([early, list]);
   assert.deepEqual(await run(), [0, 1, "early", 2, 3, 4]);
 });
+
+Deno.test("unique jobs that have ended when their batch's answer is lost don't run again", async () => {
+  const cases = [
+    [{}, "accepted"],
+    [{ queue: "ordered", concurrencyKey: "a" }, "accepted"],
+    [{ retention: { completed: 0 } }, "unknown"],
+  ] as const;
+  for (const [options, kind] of cases) {
+    const node = await setup(async (body, pass): Promise<Response> => {
+      const response = await pass();
+      if (!body.includes('"serial"')) return response;
+      await node.run();
+      return refusal(504);
+    });
+    const outcomes = await node.client.submitMany(
+      listOf(3, (key) => ({ unique: { key }, ...options })),
+    );
+    assert.deepEqual([kindsOf(outcomes), await node.run()], [[kind, kind, kind], [0, 1, 2]]);
+  }
+});
+
+Deno.test("unique jobs run once if their batch never arrives, or after their repetitions", async () => {
+  let arrive = () => refusal(500);
+  const { client, run } = await setup((body, pass) => {
+    if (!body.includes('"serial"')) return pass();
+    arrive = pass;
+    return refusal(504);
+  });
+  await client.submitMany(listOf(3, RULES.unique));
+  assert.deepEqual(await run(), [0, 1, 2]);
+  assert.equal((await arrive()).status, 200);
+  assert.deepEqual(await run(), [0, 1, 2]);
+});

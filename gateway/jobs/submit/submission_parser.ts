@@ -5,6 +5,7 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
+import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_submission.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
@@ -33,6 +34,8 @@ export interface SubmissionContext {
   readonly caller?: Submitter | undefined;
   /** Its `Retry-Age`. */
   readonly ageS?: number;
+  /** The same for all tries of a batch's submission. */
+  readonly token?: string | undefined;
 }
 
 /** Turns requests into submissions. */
@@ -55,7 +58,7 @@ export class SubmissionParser {
   submission(
     request: JobRequest,
     sent: unknown,
-    { idempotencyKey, traceId, caller, ageS }: SubmissionContext,
+    { idempotencyKey, traceId, caller, ageS, token }: SubmissionContext,
   ): Submission | Problem {
     const { id } = request;
     const gate = dedupRuleOf(request);
@@ -84,7 +87,16 @@ export class SubmissionParser {
     });
     if (!made.ok) return invalid(made.errors, "too-large");
     const { spec } = made;
-    if (gate !== null && id === undefined) return { spec, naming: { kind: "gated", gate } };
+    if (gate !== null && id === undefined) {
+      if (!token || gate.mode !== "unique") return { spec, naming: { kind: "gated", gate } };
+      const { retention } = withKeyRetention(spec, gate);
+      const tried = {
+        token,
+        isRepeated: !!ageS,
+        mayBeDeleted: mayBeDeleted(retention, { ageS, dueInMs: spec.runAtMs - nowMs }),
+      };
+      return { spec, naming: { kind: "gated", gate, tried } };
+    }
     const naming = gate !== null && id !== undefined
       ? { kind: "gated", gate, id } as const
       : namingOf(id, idempotencyKey, prints);

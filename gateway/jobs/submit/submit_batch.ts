@@ -60,6 +60,10 @@ const batchOf = <Job extends z.ZodType>(job: Job) =>
         "The submissions get the outcomes and the order of calls that are made one after another. " +
         "The node may stop early, as after a 429: those without an outcome have not begun, so send them again.",
     }),
+    token: batchName.meta({
+      description:
+        "Random text, new for each batch. With it, a unique job can be repeated safely: see `Batch-Token` of `POST /job`.",
+    }),
     name: batchName.meta({ description: "A unique name, for `after` of the next batch." }),
     after: batchName.meta({
       description: "The name of a batch that is not answered yet and must begin before this one.",
@@ -103,7 +107,7 @@ export function batchRoute(deps: BatchDeps): Route {
       const isInTurn = body.after === undefined || order.hasBegun(body.after);
       if (isInTurn !== true && !await isInTurn) return { outcomes: [], early: true as const };
       const { traceparent: traceId, "Retry-Age": ageOf } = request.headers;
-      const batch = new Batch(deps, { request, caller, traceId, ageOf });
+      const batch = new Batch(deps, { request, caller, traceId, ageOf, token: body.token });
       if (body.serial) return { outcomes: await batch.submitSerially(body.submissions) };
       let refusal: Problem | null = null;
       for (let at = 0; at < body.submissions.length; at++) {
@@ -167,6 +171,7 @@ class Batch {
       readonly caller: Caller;
       readonly traceId: string | null;
       readonly ageOf: RetryAges;
+      readonly token: string | undefined;
     },
   ) {}
 
@@ -250,6 +255,7 @@ class Batch {
     try {
       const submission = this.deps.submissions.parse(job, {
         idempotencyKey,
+        token: this.asked.token && `${this.asked.token}.${this.#outcomes.length}`,
         ageS: this.asked.ageOf(this.#outcomes.length),
         traceId: traceId ?? this.asked.traceId,
         caller: this.asked.caller.principal,

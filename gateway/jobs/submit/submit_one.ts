@@ -11,7 +11,12 @@ import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { jsonText, withWarnings } from "../../http/reply.ts";
-import { IDEMPOTENCY_KEY, PREFER, TRACEPARENT } from "../../http/request_headers.ts";
+import {
+  IDEMPOTENCY_KEY,
+  PREFER,
+  type RequestHeader,
+  TRACEPARENT,
+} from "../../http/request_headers.ts";
 import { RETRY_AGE } from "../../http/retry_age.ts";
 import { type Route, route } from "../../http/route.ts";
 import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
@@ -26,6 +31,13 @@ import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts"
 import { BATCH_NAME, type BatchOrder } from "./batch_order.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";
+
+const BATCH_TOKEN: RequestHeader<string | null> = {
+  description:
+    "When you repeat a unique job of POST /jobs/batch: the batch's `token`, a dot, and " +
+    "the job's index. With `Retry-Age`, it finds the job that the batch has made, even if that has ended",
+  read: (headers) => headers.get("batch-token"),
+};
 
 /** What the route needs. */
 export interface SubmitDeps {
@@ -51,6 +63,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       "with the same Idempotency-Key, which returns 200 and the job if it was accepted.",
     headers: {
       "Batch-Name": BATCH_NAME,
+      "Batch-Token": BATCH_TOKEN,
       "Idempotency-Key": IDEMPOTENCY_KEY,
       "Prefer": PREFER,
       "Retry-Age": RETRY_AGE,
@@ -98,7 +111,8 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
       const ageS = headers["Retry-Age"](0);
-      const context = { idempotencyKey, traceId, ageS, caller: caller.principal };
+      const token = headers["Batch-Token"] ?? undefined;
+      const context = { token, idempotencyKey, traceId, ageS, caller: caller.principal };
       const submission = submissions.submission(asked.value, sent, context);
       if (submission instanceof Problem) return submission;
       const outcome = await submitOne(caller.jobs, submission);

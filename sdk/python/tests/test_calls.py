@@ -181,3 +181,4 @@ def test_after_a_batch_in_doubt_only_safe_jobs_are_repeated() -> None:
     outcomes, requests, _ = play(Calls(2).submit_many(jobs), answer(504), answer(202, {"id": "j"}))
     assert [one.kind for one in outcomes] == ["accepted", "unknown"]
     assert "retry-age" in requests[1].headers
+    assert requests[1].headers["batch-token"] == json.loads(requests[0].body or "")["token"] + ".0"

@@ -17,12 +17,18 @@ import {
   UNSUPPORTED_MS,
 } from "./batcher.ts";
 import { BATCH_CALLS_MAX } from "./call_queue.ts";
+import { newJobId } from "./job_ids.ts";
 import type { Attempt, EarlierAttempt, Requester } from "./requester.ts";
 import { wasNotSent } from "./retry_age.ts";
 import { activeTraceContext } from "./trace_context.ts";
 
 /** After a batch that stopped early, the next has twice as many jobs as were answered, and at least so many. */
 const JOBS_MIN = 16;
+
+/** A job's attempt in a batch. With its `token`, a repetition finds the unique job that it has made. */
+export interface FirstAttempt extends EarlierAttempt<Accepted> {
+  readonly token: string;
+}
 
 /** One per client. */
 export class SerialBatches {
@@ -43,14 +49,20 @@ export class SerialBatches {
     texts: readonly string[],
     mustWait: (at: number) => boolean,
     signal: AbortSignal | undefined,
-  ): AsyncGenerator<readonly (EarlierAttempt<Accepted> | undefined)[]> {
+  ): AsyncGenerator<readonly (FirstAttempt | undefined)[]> {
     for (let from = 0, most = BATCH_CALLS_MAX; from < texts.length;) {
       const beganMs = Date.now();
       const batch = fitting(texts.slice(from, from + most), (at) => mustWait(from + at));
       const isWorthIt = batch.length > 1 && beganMs >= this.#aloneUntilMs;
-      const attempts = isWorthIt ? await this.#send(batch, signal) : undefined;
+      const token = newJobId();
+      const attempts = isWorthIt ? await this.#send(batch, token, signal) : undefined;
       const endedMs = Date.now();
-      yield attempts?.map((attempt) => ({ attempt, beganMs, endedMs })) ??
+      yield attempts?.map((attempt, at) => ({
+        attempt,
+        beganMs,
+        endedMs,
+        token: `${token}.${at}`,
+      })) ??
         batch.map(() => undefined);
       const { length } = attempts ?? batch;
       from += length;
@@ -61,11 +73,13 @@ export class SerialBatches {
   /** The attempts of the first jobs, at least one; undefined: the batch was refused as such. */
   async #send(
     texts: readonly string[],
+    token: string,
     signal: AbortSignal | undefined,
   ): Promise<Attempt<Accepted>[] | undefined> {
     const traceparent = activeTraceContext().traceparent();
     const more = traceparent === undefined ? "" : `,"traceparent":${JSON.stringify(traceparent)}`;
-    const text = `{"serial":true,"submissions":[${texts.map((job) => `{"job":${job}${more}}`)}]}`;
+    const items = texts.map((job) => `{"job":${job}${more}}`);
+    const text = `{"serial":true,"token":"${token}","submissions":[${items}]}`;
     const request = { method: "POST", path: "/jobs/batch", text, signal } as const;
     const attempt = await this.#requester.attempt<BatchAnswer | null>(request);
     if (attempt.kind === "unreachable") {

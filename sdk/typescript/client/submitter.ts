@@ -9,13 +9,14 @@
  */
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
-import { type Accepted, Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
+import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
 import { RetryAge } from "./retry_age.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
-import { checkHeaders, type EarlierAttempt, type Requester } from "./requester.ts";
+import { checkHeaders, type Requester } from "./requester.ts";
+import type { FirstAttempt } from "./serial_batches.ts";
 import type { Job, SubmitOptions } from "./shapes.ts";
 import { activeTraceContext } from "./trace_context.ts";
 
@@ -55,7 +56,7 @@ export class Submitter {
     name: string,
     payload: unknown,
     { idempotencyKey, signal, ...how }: SubmitOptions,
-    first?: EarlierAttempt<Accepted>,
+    first?: FirstAttempt,
   ): Promise<Submission & { readonly id: string }> {
     const isNamed = how.id !== undefined || sharesKey(how);
     const generated = isNamed
@@ -72,14 +73,14 @@ export class Submitter {
       method: "POST",
       path: "/job",
       text,
-      headers,
+      headers: first ? { ...headers, "batch-token": first.token } : headers,
       repeatable: isSafeToRepeat(how),
       retryAges: [new RetryAge()],
       signal,
       trace: activeTraceContext(),
       concurrencyKey: how.concurrencyKey,
       sharesKey: sharesKey(how),
-      alone: "schedule" in how,
+      alone: "schedule" in how || first !== undefined,
     };
     try {
       const answer = await this.#batcher.send(request, first);

@@ -12,6 +12,8 @@
  * @module
  */
 import type { DedupRule } from "../../../actors/unique/spec.ts";
+import { isOwn } from "../../../actors/job/ownership.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { delay } from "../../../runtime/async.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
@@ -23,10 +25,11 @@ import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import type { JobRecord } from "../requests.ts";
-import type { SubmitOutcome } from "../service.ts";
+import type { SubmitOutcome, TokenTry } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
+import { TAKEN_BY_OTHERS } from "./claimed_ids.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
   askForKey,
@@ -56,6 +59,7 @@ interface DedupSubmission {
   readonly onBehalfOf: OnBehalfOf;
   /** Absent: its job is called after the key. */
   readonly own: OwnId | undefined;
+  readonly tried: TokenTry | undefined;
 }
 
 /** Submits `spec` by the rule of `gate` (submit.U3). Submissions with the same `keys` share their reads. Rejects with `Fault`. */
@@ -63,8 +67,11 @@ export async function submitDeduplicated(
   deps: SubmissionDeps,
   asked: JobSpec,
   gate: DedupRule,
-  { own, keys = new KeyReader(deps.system) }: { readonly own?: OwnId; readonly keys?: KeyReader } =
-    {},
+  { own, tried, keys = new KeyReader(deps.system) }: {
+    readonly own?: OwnId;
+    readonly tried?: TokenTry | undefined;
+    readonly keys?: KeyReader;
+  } = {},
 ): Promise<SubmitOutcome> {
   const spec = gate.mode === "unique" ? { ...asked, uniqueKey: gate.key } : asked;
   const { namespaces } = spec;
@@ -75,6 +82,7 @@ export async function submitDeduplicated(
     hash: sharedKeyHash(gate),
     onBehalfOf,
     own,
+    tried,
   };
   for (let tries = 0, waitedMs = 0; tries < TRIES_MAX && waitedMs < BUSY_MS_MAX;) {
     const found = await readSharedKey(deps, gated, keys.read(gated));
@@ -93,7 +101,7 @@ export async function submitDeduplicated(
 }
 
 /** A job that is over may hold its key, or tell when its period began: it must not be swept before. */
-function withKeyRetention(spec: JobSpec, gate: DedupRule): JobSpec {
+export function withKeyRetention(spec: JobSpec, gate: DedupRule): JobSpec {
   if (gate.mode === "debounce") return spec;
   const keptMs = gate.mode === "throttle" ? gate.everyMs : gate.windowMs ?? 0;
   const completedMs = Math.max(spec.retention.completedMs, keptMs);
@@ -112,12 +120,16 @@ async function trySubmit(
   gated: DedupSubmission,
   found: SharedKeyState,
 ): Promise<SubmitAttempt> {
-  const { gate, spec, own } = gated;
+  const { gate, spec, own, hash, tried } = gated;
+  // After the key was read: if an earlier try makes the job from now on, this one is outrun.
+  const made = tried?.isRepeated && await madeEarlier(deps, gated, idOfToken(hash, tried));
+  if (made) return made;
   const nowMs = deps.clock.wallMs();
   const job = found.job === null ? null : decodeJob(found.job);
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
   switch (verdict.kind) {
     case "admit":
+      if (tried?.mayBeDeleted) return { kind: "untraceable", id: idOfToken(hash, tried) };
       return await createWithinQuota(deps.quotas, {
         jobs: [spec],
         create: () =>
@@ -150,23 +162,43 @@ async function trySubmit(
   }
 }
 
+/** It has the form of a generated id. */
+function idOfToken(hash: string, { token }: TokenTry): ActorId {
+  return actorId(`${hash}@${sha256(token, "hex").slice(0, 20)}`);
+}
+
+async function madeEarlier(
+  { system, clock, queues }: SubmissionDeps,
+  { onBehalfOf }: DedupSubmission,
+  id: ActorId,
+): Promise<SubmitOutcome | undefined> {
+  const snapshot = await system.read(id);
+  const record = snapshot && recordOf(snapshot, { nowMs: clock.wallMs(), queues });
+  if (record === undefined) return undefined;
+  if (!isOwn(record.job, onBehalfOf)) return { kind: "taken", id, why: TAKEN_BY_OTHERS }; // (submit.U4)
+  return { kind: "replayed", record };
+}
+
 /** A job of its own, in the place of the holder that was read. */
 async function admit(
   deps: SubmissionDeps,
-  { hash, spec }: DedupSubmission,
+  { hash, spec, tried }: DedupSubmission,
   { found, verdict }: {
     readonly found: SharedKeyState;
     readonly verdict: Extract<DedupDecision, { readonly kind: "admit" }>;
   },
 ): Promise<SubmitAttempt> {
-  const id = actorId(`${hash}@${deps.ids.next(deps.clock.wallMs())}`);
+  const id = tried
+    ? idOfToken(hash, tried)
+    : actorId(`${hash}@${deps.ids.next(deps.clock.wallMs())}`);
   const due: JobSpec = { ...spec, runAtMs: verdict.holder.dueAtMs };
   const outcome = await askForKey(deps, { hash, found }, {
     kind: "admit",
     ...found.read,
     holder: { jobId: id, ...verdict.holder },
     spec: due,
-    hasNewId: !deps.ids.mayRepeat,
+    // A first try can arrive after its repetition.
+    hasNewId: tried ? !tried.isRepeated && !found.exists : !deps.ids.mayRepeat,
   });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   const { reply } = outcome;

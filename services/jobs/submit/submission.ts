@@ -91,11 +91,11 @@ export class UnorderedSubmissions {
 
   #submitGated(
     spec: JobSpec,
-    { gate, id, mayBeDeleted }: Extract<JobNaming, { readonly kind: "gated" }>,
+    { gate, id, mayBeDeleted, tried }: Extract<JobNaming, { readonly kind: "gated" }>,
   ): Promise<SubmitOutcome> {
     const { deps } = this;
     const keys = this.#keys ??= new KeyReader(deps.system);
-    if (id === undefined) return submitDeduplicated(deps, spec, gate, { keys });
+    if (id === undefined) return submitDeduplicated(deps, spec, gate, { keys, tried });
     const refusal = refusalOfId(id, spec);
     if (refusal !== null) return Promise.resolve(refusal);
     const naming = { kind: "own", id, ...(mayBeDeleted && { mayBeDeleted }) } as const;

@@ -227,6 +227,8 @@ class Calls:
         headers = {"prefer": "return=minimal", **trace_header(request)}
         if key is not None:
             headers["idempotency-key"] = check_header(key, "the idempotency key")
+        if first is not None:
+            headers["batch-token"] = first.token
         # With these options, a repetition would count as another submission.
         replaces = request.get("unique", {}).get("onConflict") in ("replace", "queue-one")
         repeatable = not (replaces or "debounce" in request or "throttle" in request)
@@ -504,13 +506,16 @@ class Calls:
     def _first_attempts(self, batch: Sequence[bytes]) -> Call[Sequence[FirstAttempt | None]]:
         if len(batch) == 1:
             return [None]
-        body = b'{"serial":true,"submissions":[%b]}' % b",".join(batch)
+        token = secrets.token_hex(16)
+        items = b",".join(batch)
+        body = b'{"serial":true,"token":"%b","submissions":[%b]}' % (token.encode(), items)
         began = time.time()
         try:
             result = yield Request("POST", "/jobs/batch", body, _RESPONSE_SECONDS_MAX, {})
         except UnreachableError as error:
             result = error
-        return self._serial.attempts(result, len(batch), began)
+        attempts = self._serial.attempts(result, len(batch), began)
+        return [one and one._replace(token=f"{token}.{at}") for at, one in enumerate(attempts)]
 
     def _submit_keyed(
         self, request: Mapping[str, Any], first: FirstAttempt | None

@@ -24,11 +24,12 @@ _JOBS_MIN = 16
 
 
 class FirstAttempt(NamedTuple):
-    """The times are as `time.time()`."""
+    """The times are as `time.time()`. With `token`, a repetition finds its unique job."""
 
     result: Response | UnreachableError
     began: float
     ended: float
+    token: str = ""
 
     def response(self) -> Response:
         if isinstance(self.result, UnreachableError):
