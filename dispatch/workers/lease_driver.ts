@@ -33,8 +33,9 @@ import {
 import type { JobReply } from "../../actors/job/messages.ts";
 import { withoutInput } from "../../actors/job/start.ts";
 import type { AssignedWorker } from "../../actors/job/state.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { AttemptHooks } from "./attempt_hooks.ts";
-import { GRACE_MS, heartbeatMsOf, TRANSFER_CHARS_PER_MS_MIN } from "./limits.ts";
+import { ANSWER_CHARS_MAX, GRACE_MS, heartbeatMsOf, TRANSFER_CHARS_PER_MS_MIN } from "./limits.ts";
 import type { Neighbours } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
@@ -47,6 +48,9 @@ import {
 } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 import type { Trial } from "./trials_driver.ts";
+
+/** The size that is assumed for another node's answer, without the attempt's own history. */
+const UNKNOWN_ANSWER_CHARS = ANSWER_CHARS_MAX + 2 * VALUE_BYTES_MAX;
 
 const OK: Verdict = { verdict: "ok" };
 const NOT_CANCELLED: Verdict = {
@@ -242,8 +246,9 @@ export class Lease implements Execution {
     this.#handout = handout;
     this.#renewedMs = nowMs;
     this.#inquireAtMs = handout === undefined ? nowMs : nowMs + this.#overdueMs;
-    if (handout !== undefined && handout.chars > SMALL_BYTES) {
-      this.#transfer = { untilMs: nowMs + handout.chars / TRANSFER_CHARS_PER_MS_MIN, seenAtMs: 0 };
+    const chars = handout?.chars ?? UNKNOWN_ANSWER_CHARS + (this.order.historyChars ?? 0);
+    if (chars > SMALL_BYTES) {
+      this.#transfer = { untilMs: nowMs + chars / TRANSFER_CHARS_PER_MS_MIN, seenAtMs: 0 };
     }
     this.#host.held();
   }
@@ -264,6 +269,8 @@ export class Lease implements Execution {
   /** Its worker was heard at this time. */
   renew(heardMs: number): void {
     if (!this.isReceived && this.order.hadLargeInput) this.#host.inputReceived(this.order.key);
+    // It may have arrived only now. But one that was taken over may have run for long, unless it was seen on its way.
+    if (this.#handout !== undefined || this.#transfer?.seenAtMs) this.extend(heardMs);
     this.isReceived = true;
     this.terms.trial?.heard(false);
     this.#renewedMs = Math.max(this.#renewedMs, heardMs);
@@ -471,8 +478,8 @@ export class Lease implements Execution {
     const { clock, neighbours, hasRevision, reports, onLoss } = this.#host;
     onLoss();
     const { terms: { worker: { id: workerId, leaseMs } }, order: { key }, startedAtMs } = this;
-    const hint = this.#transfer && !this.isReceived
-      ? `, and may not have received the answer of ${this.#handout?.chars} characters`
+    const hint = this.#handout && this.#transfer && !this.isReceived
+      ? `, and may not have received the answer of ${this.#handout.chars} characters`
       : "";
     const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms${hint}`);
     // An older node wouldn't find a suspect in its lane.

@@ -52,3 +52,32 @@ Deno.test("a heartbeat that was held up renews a lease from when it was sent", a
   await clock.pass(400);
   assert.equal(lease.state, "ending");
 });
+
+Deno.test("heartbeats keep a lease that was taken over during its transfer, for a while (worker.L7)", async () => {
+  const { clock, leases, lease } = setup();
+  const stateAfter = async (seconds: number) => {
+    for (let at = 0; at < seconds; at += 2) {
+      await clock.pass(2_000);
+      leases.heartbeat(SENDER, { held: [], finishedPoll: 0 });
+    }
+    return lease.state;
+  };
+  assert.deepEqual([await stateAfter(60), await stateAfter(600)], ["held", "ending"]);
+});
+
+Deno.test("a time-out counts from a large answer's arrival, but not from a takeover (worker.L7)", async () => {
+  for (const isTakenOver of [false, true]) {
+    const { clock, leases, lease } = setup();
+    lease.order = { ...lease.order, timeoutMs: 1_000 };
+    lease.startedAtMs = clock.wallMs();
+    if (!isTakenOver) {
+      leases.handOut([lease as never], { workerId: "w", isOld: false, chars: 500_000, nodes: [] });
+      leases.heartbeat(SENDER, { held: [], finishedPoll: 0 });
+    }
+    const isStopped = async () => {
+      await clock.pass(2_000);
+      return leases.heartbeat(SENDER, { held: [lease.token], finishedPoll: 1 }).stop.length > 0;
+    };
+    assert.deepEqual([await isStopped(), await isStopped()], [isTakenOver, true]);
+  }
+});
