@@ -488,7 +488,11 @@ function schemaOfReport(sent: unknown): z.ZodType<SentReport> {
 /** The report, or what is wrong with it. Its JSON is put in one line: a line break would end a record of a stream. */
 export function readReport(
   sent: unknown,
-  { nowMs, valueBytesMax }: { readonly nowMs: number; readonly valueBytesMax: number },
+  { nowMs, valueBytesMax, takesChecks }: {
+    readonly nowMs: number;
+    readonly valueBytesMax: number;
+    readonly takesChecks?: () => boolean;
+  },
 ): Report | string {
   if (isDeeper(sent, JSON_DEPTH_MAX)) return `the report: ${DEPTH_RULE}`;
   const tooLarge = whyValueTooLarge(sent, valueBytesMax);
@@ -509,7 +513,7 @@ export function readReport(
     case "checkpoint":
       return { ...report, value: inOneLine(report.value) };
     case "check":
-      // In this form, older supervisors answer it too.
+      if (takesChecks?.() === false) return "check is refused while a node is older than 0.7.0";
       return { kind: "log", token, lines: [] };
     case "log":
       return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };

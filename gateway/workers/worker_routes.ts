@@ -66,6 +66,7 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
 
 function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteParts): Route {
   const declarations = new DeclarationReader(workers?.digests);
+  const takesChecks = () => workers?.takesChecks() ?? false;
   const waiting = new WaitingPolls(lifecycle, clock);
   return route({
     method: "POST",
@@ -102,7 +103,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
       const isPollOnly = sent.length === 0 && heartbeat === undefined;
       if (isStopping && isPollOnly) return STOPPING;
       const nowMs = clock.wallMs();
-      const read = sent.map((report) => readReport(report, { nowMs, valueBytesMax }));
+      const read = sent.map((report) => readReport(report, { nowMs, valueBytesMax, takesChecks }));
       const reports = read.filter((report): report is Report => typeof report !== "string");
       const refusals = read.map((report) => typeof report === "string" ? report : null);
       const mayWait = isPollOnly || readsEarly && reports.length === sent.length;

@@ -135,6 +135,12 @@ export class WorkerService {
     this.#hedged = new HedgedReports(deps.clock);
   }
 
+  /** An older supervisor would take a `check` for proof that the worker has the attempt (worker.L3). */
+  takesChecks(): boolean {
+    const { nodes } = this.#deps.workers;
+    return nodes.since("0.7.0").others().length === nodes.others().length;
+  }
+
   /** Leads from declarations to their digests, and back. */
   get digests(): Pick<WorkerRegistry, "digestOf" | "declaration"> {
     return this.#deps.workers.registry;
