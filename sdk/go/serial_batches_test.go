@@ -36,7 +36,7 @@ func TestAKeyedJobIsRepeatedBeforeTheRestOfItsListIsSent(t *testing.T) {
 }
 
 func TestAnOlderNodeGetsKeyedJobsOneByOne(t *testing.T) {
-	client, api := scripted("422 {}", acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
+	client, api := scripted(`400 {"errors":[{"path":"serial"}]}`, acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
 	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	equal(t, api.requests[3].URL.Path, "/api/job")
@@ -50,4 +50,6 @@ func TestAfterALostBatchOnlySafeJobsAreRepeated(t *testing.T) {
 	equal(t, outcomes[0].ID, "alone")
 	equal(t, errors.As(outcomes[1].Err, &unknown), true)
 	equal(t, api.requests[1].Header.Get("Retry-Age") != "", true)
+	token, isFirst := strings.CutSuffix(api.requests[1].Header.Get("Batch-Token"), ".0")
+	equal(t, isFirst && strings.Contains(api.bodies[0], `"token":"`+token+`"`), true)
 }

@@ -24,10 +24,16 @@ const RULES = {
 const listOf = (length: number, options: (key: string) => object): Job[] =>
   Array.from({ length }, (_, at) => ({ name: "note", payload: at, ...options(`k${at}`) }));
 const refusal = (status: number) => Promise.resolve(Response.json({ status }, { status }));
+const unknownSerial = () =>
+  Promise.resolve(
+    Response.json({ status: 400, errors: [{ path: "serial", message: "unknown" }] }, {
+      status: 400,
+    }),
+  );
 const kindsOf = (outcomes: readonly BulkOutcome[]) => outcomes.map(({ kind }) => kind);
 
 /** A node whose queues are paused until `run`, which returns the payloads of each in the order of their starts. */
-async function setup(proxy: Proxy = (_, pass) => pass()) {
+async function setup(proxy: Proxy = (_, pass) => pass(), wait = () => Promise.resolve()) {
   const ran: unknown[] = [];
   const node = commandNode({ note: (_, payload) => void ran.push(payload) });
   await node.client.queues.put("default", { paused: true, concurrency: 1 });
@@ -35,7 +41,7 @@ async function setup(proxy: Proxy = (_, pass) => pass()) {
   const requests: string[] = [];
   const client = createClient({
     url: "http://localhost",
-    wait: () => Promise.resolve(),
+    wait,
     fetch: (url, init) => {
       requests.push(new URL(String(url)).pathname);
       return proxy(String(init?.body), () => node.send(url, init));
@@ -98,7 +104,7 @@ Deno.test("a list has the outcomes and the order of its jobs submitted one by on
     direct: (_, pass) => pass(),
     "refused now and then": (_, pass) =>
       ++requests % 3 ? pass() : refusal(requests % 2 ? 429 : 503),
-    "an older node": (body, pass) => body.includes('"serial"') ? refusal(422) : pass(),
+    "an older node": (body, pass) => body.includes('"serial"') ? unknownSerial() : pass(),
   };
   for (let seed = 0; seed < 10; seed++) {
     const jobs = drawList(seed);
@@ -199,4 +205,56 @@ Deno.test("a list doesn't overtake an earlier call that isn't awaited", async ()
     client.submitMany(listOf(3, RULES.debounce)),
   ]);
   assert.deepEqual((await run()).toSorted(), [0, 1, 2]);
+});
+
+Deno.test("a list stays behind a call of its concurrency key that waits for a retry (client.Q3)", async () => {
+  const [refused, backoff] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let requests = 0;
+  const { client, run, pass } = await setup(
+    (_, pass) => requests++ === 0 ? refusal(503) : pass(),
+    () => (refused.resolve(), backoff.promise),
+  );
+  const line = { queue: "ordered", concurrencyKey: "a" };
+  const early = client.submit("note", "early", line);
+  await refused.promise;
+  const list = client.submitMany(
+    listOf(5, (key) => ({ unique: { key }, ...(key > "k1" && line) })),
+  );
+  await pass("1s");
+  backoff.resolve();
+  await Promise.all([early, list]);
+  assert.deepEqual(await run(), [0, 1, "early", 2, 3, 4]);
+});
+
+Deno.test("unique jobs that have ended when their batch's answer is lost don't run again", async () => {
+  const cases = [
+    [{}, "accepted"],
+    [{ queue: "ordered", concurrencyKey: "a" }, "accepted"],
+    [{ retention: { completed: 0 } }, "unknown"],
+  ] as const;
+  for (const [options, kind] of cases) {
+    const node = await setup(async (body, pass): Promise<Response> => {
+      const response = await pass();
+      if (!body.includes('"serial"')) return response;
+      await node.run();
+      return refusal(504);
+    });
+    const outcomes = await node.client.submitMany(
+      listOf(3, (key) => ({ unique: { key }, ...options })),
+    );
+    assert.deepEqual([kindsOf(outcomes), await node.run()], [[kind, kind, kind], [0, 1, 2]]);
+  }
+});
+
+Deno.test("unique jobs run once if their batch never arrives, or after their repetitions", async () => {
+  let arrive = () => refusal(500);
+  const { client, run } = await setup((body, pass) => {
+    if (!body.includes('"serial"')) return pass();
+    arrive = pass;
+    return refusal(504);
+  });
+  await client.submitMany(listOf(3, RULES.unique));
+  assert.deepEqual(await run(), [0, 1, 2]);
+  assert.equal((await arrive()).status, 200);
+  assert.deepEqual(await run(), [0, 1, 2]);
 });

@@ -170,7 +170,8 @@ def test_a_keyed_job_is_repeated_before_the_rest_of_its_list_is_sent() -> None:
 
 def test_an_older_node_gets_keyed_jobs_one_by_one() -> None:
     calls, accepted = Calls(1), answer(202, {"id": "j"})
-    _, first, _ = play(calls.submit_many(keyed(2)), answer(422), accepted, accepted)
+    refusal = answer(400, {"status": 400, "errors": [{"path": "serial"}]})
+    _, first, _ = play(calls.submit_many(keyed(2)), refusal, accepted, accepted)
     _, second, _ = play(calls.submit_many(keyed(2)), accepted, accepted)
     assert [one.path for one in first + second] == ["/jobs/batch"] + ["/job"] * 4
 
@@ -180,3 +181,4 @@ def test_after_a_batch_in_doubt_only_safe_jobs_are_repeated() -> None:
     outcomes, requests, _ = play(Calls(2).submit_many(jobs), answer(504), answer(202, {"id": "j"}))
     assert [one.kind for one in outcomes] == ["accepted", "unknown"]
     assert "retry-age" in requests[1].headers
+    assert requests[1].headers["batch-token"] == json.loads(requests[0].body or "")["token"] + ".0"
