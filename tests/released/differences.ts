@@ -151,11 +151,11 @@ export const DIFFERENCES: readonly Difference[] = [
     isOccasional: true,
   },
   {
-    releases: ["0.4.0", "0.5.0"],
+    releases: ["0.4.0", "0.5.0", "0.6.0"],
     test: "is one small file without anything of a platform's own",
     failure: /AssertionError: 10\d{4} characters/,
     reason:
-      "lifted: the client takes reruns, keys of signals and descendants, which adds 2 % to it",
+      "lifted: the client takes reruns, keys of signals, descendants and batches of unique jobs, which adds a few percent to it",
   },
   {
     releases: ["0.5.0"],
