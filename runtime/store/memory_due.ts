@@ -57,10 +57,15 @@ export class DueIndex {
   /** See `Store.keyedLanes`. Cost: O(lanes). */
   keyedLanes({ group, after, limit, untilMs }: KeyedLanesQuery, mine: IsMine): LanesPage {
     const prefix = `${group}/`;
-    const due = [...this.#lanes.keys()]
-      .filter((lane) => lane.startsWith(prefix) && lane > (after ?? "")).sort().values()
-      .filter((lane) => this.inLane({ lane, untilMs, limit: 1 }, mine).length > 0);
-    return pageOf([...due.take(limit + 1)], limit);
+    const rest = [...this.#lanes.keys()].filter((lane) =>
+      lane.startsWith(prefix) && lane > (after ?? "")
+    );
+    const due: string[] = [];
+    for (const lane of rest.sort()) {
+      if (this.inLane({ lane, untilMs, limit: 1 }, mine).length > 0) due.push(lane);
+      if (due.length > limit) break;
+    }
+    return pageOf(due, limit);
   }
 
   /** The first `limit` of `lane` up to and including `untilMs`: highest rank first, then by wake time. */

@@ -25,7 +25,7 @@ export class KeyAudit {
     if (this.#reading.size > 0) return [];
     this.#suspects.clear();
     for (const group of groups) if (!this.#groups.has(group)) this.#groups.set(group, null);
-    const next = [...this.#groups.entries().take(GROUPS_MAX)];
+    const next = [...this.#groups].slice(0, GROUPS_MAX);
     for (const [group, after] of next) {
       this.#groups.delete(group);
       this.#reading.add({

@@ -28,7 +28,9 @@ export class WantedReads<Lane extends { readonly owner: unknown }> {
     for (const [owner, lanes] of this.#byOwner) {
       this.#byOwner.delete(owner);
       this.#byOwner.set(owner, lanes);
-      for (const lane of lanes.values().take(share)) {
+      let left = share;
+      for (const lane of lanes) {
+        if (left-- === 0) break;
         this.delete(lane);
         yield lane;
       }

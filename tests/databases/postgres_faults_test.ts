@@ -13,6 +13,7 @@ import {
   findAll,
   idsOf,
   insert,
+  lanesOf,
   ME,
   move,
   OTHER,
@@ -154,7 +155,7 @@ Deno.test("a store in one PostgreSQL", { ignore }, async (test) => {
       assert.equal((await store.tallies(text)).get(text), 1);
       const counts = await store.labelCounts({ kind: text, prefix: "#", limit: 9 });
       assert.deepEqual([...counts], [[`#${text}`, 1]]);
-      assert.deepEqual((await store.lanes({ after: "", limit: 9 })).lanes, [index.lane]);
+      assert.deepEqual(await lanesOf(store), [index.lane]);
       await store.fold();
     }
   });
