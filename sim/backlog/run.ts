@@ -129,7 +129,7 @@ class World {
     const waiting = [...this.#checker.waiting];
     const stored = await this.cluster.stored(waiting.map(({ id }) => id));
     waiting.forEach((job, at) => {
-      if (stored[at]?.state !== "pending") job.sinceMs = Infinity;
+      if (["running", "retrying"].includes(stored[at]?.state ?? "")) job.sinceMs = Infinity;
     });
   }
 
