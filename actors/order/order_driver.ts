@@ -51,7 +51,7 @@ export class OrderDriver implements JobSubscriber {
 
   perform(task: OrderedKeyTask, key: ActorId): void {
     this.#dropSecondCall(key);
-    if (task.kind === "call") return this.#call(task, key, { callsAgain: !task.isLast });
+    if (task.kind === "call") return this.#call(task, key);
     const { page } = task;
     if (task.kind === "read-page") {
       // A page is missing only if an operator has deleted it as unreadable.
@@ -83,8 +83,9 @@ export class OrderDriver implements JobSubscriber {
     }
   }
 
-  #call(call: Call, key: ActorId, { callsAgain }: { readonly callsAgain: boolean }): void {
+  #call(call: Call, key: ActorId): void {
     const { place, place: [id, ticket], passed } = call;
+    const callsAgain = !call.isLast;
     const message: JobMessage = { kind: "your-turn", ticket, callsAgain };
     this.#send({ kind: JOB_KIND, id }, message, (got) => {
       if (!isAnswer(got)) return;
@@ -103,7 +104,7 @@ export class OrderDriver implements JobSubscriber {
       const [due = []] = this.#secondCalls.splice(TICKS_TO_SECOND_CALL - 1);
       if (this.#secondCalls.some(({ size }) => size > 0)) this.#beginTick();
       else this.#secondCalls = [];
-      for (const [key, call] of due) this.#call(call, key, { callsAgain: false });
+      for (const [key, call] of due) this.#call({ ...call, isLast: true }, key);
     });
   }
 

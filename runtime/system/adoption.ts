@@ -19,7 +19,7 @@ import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { ADOPTED_PAGE_MAX, STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
-import { LARGE_LABEL, type Snapshot } from "../snapshot.ts";
+import { isLarge, type Snapshot } from "../snapshot.ts";
 import type { FindQuery, Store } from "../store/port.ts";
 import { Turns } from "../turns_driver.ts";
 import type { ReindexMarks } from "./reindex_marks.ts";
@@ -138,7 +138,7 @@ export async function adopt(
   for await (const found of pagesOf({ kind, labels: [label] }, shards, options)) {
     for (const { id, shard, index } of found) {
       const to = { kind, id, shard };
-      if (!index.labels.includes(LARGE_LABEL)) options.tell(to, message);
+      if (!isLarge({ index })) options.tell(to, message);
       else void large.during(() => new Promise((settled) => options.tell(to, message, settled)));
     }
   }

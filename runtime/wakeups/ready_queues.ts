@@ -162,7 +162,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   /** These lanes may have entries that were not announced. `isRoutine`: there is no special reason to think so. */
-  lanesFound(lanes: Iterable<string>, { isRoutine } = { isRoutine: false }): void {
+  lanesFound(lanes: readonly string[], { isRoutine } = { isRoutine: false }): void {
     for (const name of lanes) {
       const lane = this.#lane(name);
       if (lane === undefined) continue;

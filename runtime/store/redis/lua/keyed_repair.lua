@@ -20,7 +20,6 @@ end
 local function sweepKeyed()
   local from = call('GET', G .. 'os')
   if not from then return end
-  letIn()
   local members = call('ZRANGEBYLEX', KEYED, from, '+', 'LIMIT', '0', digits(REPAIRS_MAX))
   for _, one in ipairs(members) do
     local name = string.sub(one, 1, -POSITION_BYTES - 2)
