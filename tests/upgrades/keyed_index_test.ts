@@ -16,15 +16,17 @@ import { RedisProcess } from "../support/redis_process.ts";
 const LANES = Array.from({ length: 60 }, (_, at) => `job/q${at % 2}/key-${at}`);
 const ALL_SHARDS = Array.from({ length: SHARDS }, (_, at) => at as ShardId);
 
+async function openReleased(options: object): Promise<Store> {
+  const path = `${await folderOfRelease("0.6.0")}runtime/store/redis/driver.ts`;
+  return await (await import(pathToFileURL(path).href)).RedisStore.open(options);
+}
+
 for (const groups of [1, 2]) {
   Deno.test(`keys are read rightly through upgrades and rollbacks, in ${groups} storage groups (redis.K1)`, async () => {
     await using redis = await RedisProcess.start();
-    const released = await import(
-      pathToFileURL(`${await folderOfRelease("0.6.0")}runtime/store/redis/driver.ts`).href
-    );
     const options = { url: redis.url, shards: SHARDS, groups, warn: () => {} };
     const [old, now]: [Store, Store] = [
-      await released.RedisStore.open(options),
+      await openReleased(options),
       await RedisStore.open(options),
     ];
     const claimantOf = (store: Store) =>
@@ -96,3 +98,22 @@ for (const groups of [1, 2]) {
     }
   });
 }
+
+Deno.test("the log tells once that a large backlog is being indexed", async () => {
+  await using redis = await RedisProcess.start();
+  const warnings: string[] = [];
+  const options = { url: redis.url, shards: SHARDS, warn: (text: string) => warnings.push(text) };
+  const [old, now] = [await openReleased(options), await RedisStore.open(options)];
+  try {
+    const place = { lane: LANES[0]!, wakeAtMs: 1 };
+    for (let times = 0; times < 24; times++) {
+      await old.apply(Array.from({ length: 500 }, (_, at) => insert(`j${times}-${at}`, place)));
+    }
+    await now.acquire({ node: "now", boot: "b" } as Claimant, ALL_SHARDS);
+    const page = await now.keyedLanes({ group: "job/q0", after: null, limit: 9, untilMs: 9 });
+    assert.deepEqual(page.lanes, [LANES[0]]);
+    assert.equal(warnings.filter((text) => text.startsWith("Indexing")).length, 1);
+  } finally {
+    await Promise.all([old.close(), now.close()]);
+  }
+});

@@ -124,6 +124,7 @@ export class RedisStore implements Store {
       this.#groups,
       this.#spread,
       (query) => this.dueInLane(query),
+      options.warn,
     );
     this.#shards = Array.from({ length: shards }, (_, shard) => shard as ShardId);
     this.commitWritesMax = REDIS_COMMIT_WRITES_MAX * groups;

@@ -12,16 +12,21 @@ import { allOf, type GroupMapping } from "./group_mapping.ts";
 import type { StorageGroup } from "./storage_group.ts";
 
 const TEXT = new TextDecoder();
+/** Scripts of a repair that is over too soon to be noticed. */
+const SILENT_REPAIRS_MAX = 40;
 const START = { rank: RANK_MAX, wakeAtMs: 0 };
 
 /** Runs the script in one storage group. */
 type Ask = (what: "groups" | "lanes" | "entries", ...args: unknown[]) => Promise<unknown>;
 
 export class KeyedReader {
+  #hasWarned = false;
+
   constructor(
     private readonly groups: readonly Pick<StorageGroup, "readKeyed">[],
     private readonly spread: GroupMapping,
     private readonly readAlone: Store["dueInLane"],
+    private readonly warn: (message: string) => void,
   ) {}
 
   /** A page of the groups of lanes; `after` is empty for the first. */
@@ -71,10 +76,23 @@ export class KeyedReader {
         : spread.parts(shards, (shard) => spread.ofShard(shard));
     const answers = parts.map(({ group, items }) =>
       read((what, ...args) =>
-        groups[group]!.readKeyed(op, [what, REDIS_KEYED_VISITS_MAX, untilMs, items, ...args])
+        this.#whenRepaired(group, op, [what, REDIS_KEYED_VISITS_MAX, untilMs, items, ...args])
       )
     );
     return allOf(op, answers, { writes: false });
+  }
+
+  async #whenRepaired(group: number, op: string, query: readonly unknown[]): Promise<unknown> {
+    for (let repairs = 1;; repairs++) {
+      const answer = await this.groups[group]!.readKeyed(op, query);
+      if (answer !== null) return answer;
+      if (repairs < SILENT_REPAIRS_MAX || this.#hasWarned) continue;
+      this.#hasWarned = true;
+      this.warn(
+        "Indexing the jobs that a version before 0.7.0 has stored in Redis. Those with a " +
+          "concurrencyKey wait until that is done; other jobs go on, and you needn't do anything.",
+      );
+    }
   }
 }
 

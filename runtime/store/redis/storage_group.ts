@@ -222,12 +222,9 @@ export class StorageGroup implements LaneSource {
     return lanes;
   }
 
-  /** The answer of keyed_read.lua, once what older versions have written is repaired. */
-  async readKeyed(op: string, query: readonly unknown[]): Promise<unknown> {
-    for (;;) {
-      const answer = await this.#run(op, "keyed", [pack(query)]);
-      if (answer !== null) return answer;
-    }
+  /** The answer of keyed_read.lua; null: it has repaired a part of what older versions have written instead. */
+  readKeyed(op: string, query: readonly unknown[]): Promise<unknown> {
+    return this.#run(op, "keyed", [pack(query)]);
   }
 
   async ranks(lane: string): Promise<readonly (readonly [rank: number, count: number])[]> {
