@@ -141,6 +141,7 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
       bodies,
       submissions,
       bodyBytesMax: batchBytesMax,
+      takesBatchTokens: parts.takesBatchTokens,
       unexpected,
       audit,
     }),

@@ -39,6 +39,8 @@ export interface GatewayOptions {
   readonly memory?: MemoryBudget;
   /** False while a node is too old for large values; absent: never. */
   readonly takesLargeValues?: () => boolean;
+  /** The same for the tokens of batches. */
+  readonly takesBatchTokens?: () => boolean;
   /** For jobs that say nothing about it. */
   readonly retention?: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */

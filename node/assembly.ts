@@ -189,6 +189,7 @@ export function gatewayOptionsOf(
     memory,
     webhooks,
     limits: { valueBytesMax: config.limits.valueKiB * 1024 },
+    takesBatchTokens: () => versions.allows("batch-tokens"),
     takesLargeValues: () => versions.allows("large-values"),
     retention: config.retention,
     retryOf,

@@ -33,6 +33,8 @@ export const UNIQUE_KEY_KIND = "unique";
 export const UNIQUE_KEY_ID_SUFFIX = "@unique";
 /** How often a key that could be free is checked, ms. */
 export const HOLDER_CHECK_EVERY_MS = 600_000;
+/** A key outlasts the start of its job by so long, for the repetition of a submission (submit.ET1), ms. */
+export const KEPT_AFTER_START_MS = 300_000;
 /** How often the end that a job waits for is requested again, ms: its notification may be lost with a node. */
 export const PREDECESSOR_CHECK_EVERY_MS = 5_000;
 
@@ -285,7 +287,7 @@ function looked(
   const isEarly = holder?.retriedVersion !== undefined &&
     nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
   const isFree = over && !isEarly && holder?.jobId === jobId &&
-    (holder.everyMs === undefined || nowMs >= startedAtMs + holder.everyMs);
+    nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
   return {
     state: isFree ? { holder, lookAtMs: null, forgottenAtMs: nowMs } : state,
     reply: DONE,

@@ -160,6 +160,7 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 	for attempt := 1; ; attempt++ {
 		began, passed := time.Now(), time.Duration(0)
 		res, err := c.attempt(ctx, req)
+		isFollower := req.first != nil && req.first.isFollower
 		if req.first != nil {
 			began, passed = req.first.began, time.Since(req.first.ended)
 			req.first = nil
@@ -184,7 +185,10 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		}
 		inDoubt = inDoubt || unknown && req.method != http.MethodGet
 		wait := max(retryAfter(res.header), backoff(attempt))
-		if attempt < c.attempts && wait <= retryAfterMax && (untouched || req.repeatable) {
+		if unknown && isFollower {
+			attempt = 0 // the next one finds out what became of it
+		}
+		if attempt < c.attempts && wait <= retryAfterMax && (untouched || attempt == 0 || req.repeatable) {
 			if err = c.sleep(ctx, max(0, wait-passed)); err == nil {
 				continue
 			}

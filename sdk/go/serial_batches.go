@@ -17,7 +17,8 @@ const serialJobsMin = 16
 type firstAttempt struct {
 	batchAnswer
 	began, ended time.Time
-	token        string // with it, a repetition finds its unique job
+	token        string // with it, a repetition finds what it has done
+	isFollower   bool   // it wasn't the batch's first job
 }
 
 // submitSerially submits unique, debounced and throttled jobs with few requests. The node treats a
@@ -31,7 +32,7 @@ func (c *Client) submitSerially(ctx context.Context, items []*bulkItem) {
 		for i, answer := range answers {
 			var first *firstAttempt
 			if !answer.alone {
-				first = &firstAttempt{answer, began, ended, fmt.Sprintf("%s.%d", token, i)}
+				first = &firstAttempt{answer, began, ended, fmt.Sprintf("%s.%d", token, i), i > 0}
 			}
 			items[i].outcome.Accepted, items[i].outcome.Err = c.submitAfter(ctx, items[i].job, first)
 		}

@@ -42,14 +42,15 @@ func TestAnOlderNodeGetsKeyedJobsOneByOne(t *testing.T) {
 	equal(t, api.requests[3].URL.Path, "/api/job")
 }
 
-func TestAfterALostBatchOnlySafeJobsAreRepeated(t *testing.T) {
-	client, api := scripted("lost", acceptedAlone)
+func TestAfterALostBatchEachJobButTheFirstIsAskedForOnce(t *testing.T) {
+	client, api := scripted("lost", acceptedAlone, "lost")
 	debounced := JobRequest{Name: "mail", Options: SubmitOptions{Debounce: &Debounce{Key: "k", Wait: time.Second}}}
-	outcomes, _ := client.SubmitMany(t.Context(), append(uniqueJobs(1), debounced))
+	outcomes, _ := client.SubmitMany(t.Context(), []JobRequest{debounced, debounced, debounced})
 	var unknown *UnknownOutcomeError
-	equal(t, outcomes[0].ID, "alone")
-	equal(t, errors.As(outcomes[1].Err, &unknown), true)
+	equal(t, outcomes[1].ID, "alone")
+	equal(t, errors.As(outcomes[0].Err, &unknown) && errors.As(outcomes[2].Err, &unknown), true)
+	equal(t, len(api.requests), 3)
 	equal(t, api.requests[1].Header.Get("Retry-Age") != "", true)
-	token, isFirst := strings.CutSuffix(api.requests[1].Header.Get("Batch-Token"), ".0")
-	equal(t, isFirst && strings.Contains(api.bodies[0], `"token":"`+token+`"`), true)
+	token, isSecond := strings.CutSuffix(api.requests[1].Header.Get("Batch-Token"), ".1")
+	equal(t, isSecond && strings.Contains(api.bodies[0], `"token":"`+token+`"`), true)
 }

@@ -55,12 +55,12 @@ export type JobNaming =
     readonly tried?: TokenTry;
   };
 
-/** A try of a unique job whose id is made of a token, so that all its tries make one job. */
+/** A try of a batch's submission. All its tries have one token, so that they count once (submit/earlier_try.ts). */
 export interface TokenTry {
   readonly token: string;
-  /** An earlier try may have made the job. */
-  readonly isRepeated: boolean;
-  /** That job may be deleted by now. */
+  /** No earlier try was before this time, ms; undefined: this is the first. */
+  readonly firstTryMs: number | undefined;
+  /** Its job may be deleted by now. */
   readonly mayBeDeleted: boolean;
 }
 
@@ -98,8 +98,8 @@ export type SubmitOutcome =
   | { readonly kind: "accepted"; readonly record: JobRecord }
   | { readonly kind: "replayed"; readonly record: JobRecord }
   | { readonly kind: "key-reused"; readonly id: string }
-  /** Nothing was made, because it may have run already (`mayBeDeleted`). */
-  | { readonly kind: "untraceable"; readonly id: string }
+  /** Nothing was made, because it may have run already (`mayBeDeleted`), or its key no longer tells. */
+  | { readonly kind: "untraceable"; readonly id: string; readonly hasKey?: true }
   /** `why`: the id is not the caller's, for people; absent: a job has it that he may see. */
   | { readonly kind: "taken"; readonly id: string; readonly why?: string }
   /** Another job has the key, and stands for this one. */

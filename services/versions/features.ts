@@ -265,6 +265,7 @@ const TABLE = {
   },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "pause-undeclared": { since: "0.6.0", title: "pausing undeclared schedules" },
+  "batch-tokens": { since: "0.7.0", title: "repeating the jobs of a batch by its token" },
   "schedule-problems": {
     since: "0.5.0",
     title: "an alert rule for schedule.blocked or schedule.undeclared",

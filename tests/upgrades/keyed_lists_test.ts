@@ -45,7 +45,7 @@ Deno.test("keys hold their jobs and their order, whichever version is asked and 
     if (node === 0) {
       await submit((key) => ({ unique: { key, onConflict: "keep" } }));
       assert.equal(serialBatches, 1, "the older node's refusal is remembered");
-    }
+    } else assert.equal(serialBatches, 3 * KEYS - 1, "each is answered after its first job");
 
     await client.queues.put("ordered", { perKey: { ordered: true } });
     const ordered = await submit((concurrencyKey) => ({ queue: "ordered", concurrencyKey }));

@@ -47,10 +47,10 @@ async function setup(proxy: Proxy = (_, pass) => pass(), wait = () => Promise.re
       return proxy(String(init?.body), () => node.send(url, init));
     },
   });
-  const run = async () => {
+  const run = async (span = "5m") => {
     for (const queue of ["default", "ordered"]) {
       await node.client.queues.put(queue, { paused: false });
-      await node.pass("5m");
+      await node.pass(span);
     }
     return ran;
   };
@@ -161,19 +161,41 @@ Deno.test("a key that is taken after it was read as new keeps its holder (system
   assert.deepEqual([second.id, await run()], [id, [1]]);
 });
 
-Deno.test("after a lost answer, only the jobs that are safe to repeat are sent again", async () => {
-  const { client, requests, run } = await setup((body, pass) =>
-    body.includes('"serial"') ? pass().then(() => refusal(504)) : pass()
-  );
-  const jobs = [...listOf(2, RULES.unique), ...listOf(4, RULES.debounce).slice(2)];
-  assert.deepEqual(kindsOf(await client.submitMany(jobs)), [
-    "accepted",
-    "accepted",
-    "unknown",
-    "unknown",
-  ]);
-  assert.equal(requests.filter((path) => path === "/job").length, 2);
-  assert.deepEqual(await run(), [0, 1, 2, 3]);
+Deno.test("a lost batch leaves only its first job in doubt, and runs none twice (submit.ET1)", async () => {
+  const queueOne = (key: string) => ({ unique: { key, onConflict: "queue-one" as const } });
+  for (const rule of [RULES.debounce, RULES.throttle, queueOne]) {
+    for (const fate of ["lost", "late", "accepted", "run"]) {
+      let late: (() => Promise<Response>) | undefined;
+      const node = await setup(async (body, pass): Promise<Response> => {
+        if (!body.includes('"serial"')) return pass();
+        if (fate === "late") late = pass;
+        else if (fate !== "lost") await pass();
+        if (fate === "run") await node.run("1m");
+        return refusal(502);
+      });
+      await node.client.submit("note", "replaced", rule("old"));
+      const jobs = ["a", "old", "a", "b", "old", "b", "c"]
+        .map((key, at) => ({ name: "note", payload: at, ...rule(key) }));
+      const kinds = kindsOf(await node.client.submitMany(jobs));
+      assert.deepEqual(kinds, ["unknown", ...Array(6).fill("accepted")], fate);
+      await late?.();
+      assert.deepEqual((await node.run()).toSorted(), [2, 4, 5, 6], fate);
+    }
+  }
+});
+
+Deno.test("a job of a lost batch stays in doubt if its key has gone on to another job", async () => {
+  const node = await setup(async (body, pass): Promise<Response> => {
+    const response = await pass();
+    if (!body.includes('"serial"')) return response;
+    await node.run();
+    await node.client.submit("note", "later", RULES.debounce("k1"));
+    return refusal(504);
+  });
+  await node.client.submit("note", "replaced", RULES.debounce("k1"));
+  const outcomes = await node.client.submitMany(listOf(3, RULES.debounce));
+  assert.deepEqual(kindsOf(outcomes), ["unknown", "unknown", "accepted"]);
+  assert.deepEqual((await node.run()).toSorted(), [0, 1, 2, "later"]);
 });
 
 Deno.test("a job that is repeated doesn't replace a later one of its key (submit.SB3)", async () => {
@@ -227,22 +249,18 @@ Deno.test("a list stays behind a call of its concurrency key that waits for a re
 });
 
 Deno.test("unique jobs that have ended when their batch's answer is lost don't run again", async () => {
-  const cases = [
-    [{}, "accepted"],
-    [{ queue: "ordered", concurrencyKey: "a" }, "accepted"],
-    [{ retention: { completed: 0 } }, "unknown"],
-  ] as const;
-  for (const [options, kind] of cases) {
+  const cases = [{}, { queue: "ordered", concurrencyKey: "a" }, { retention: { completed: 0 } }];
+  for (const options of cases) {
     const node = await setup(async (body, pass): Promise<Response> => {
       const response = await pass();
       if (!body.includes('"serial"')) return response;
-      await node.run();
+      await node.run("1m");
       return refusal(504);
     });
     const outcomes = await node.client.submitMany(
       listOf(3, (key) => ({ unique: { key }, ...options })),
     );
-    assert.deepEqual([kindsOf(outcomes), await node.run()], [[kind, kind, kind], [0, 1, 2]]);
+    assert.deepEqual([kindsOf(outcomes), await node.run()], [Array(3).fill("accepted"), [0, 1, 2]]);
   }
 });
 

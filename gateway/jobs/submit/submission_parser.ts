@@ -27,6 +27,16 @@ const ONE_AT_A_TIME = invalid([{
   message: "schedules are created one at a time, by POST /job or POST /schedule",
 }]);
 
+const KEY_HAS_MOVED_ON = new Problem(
+  "unknown-outcome",
+  "the key no longer shows whether an earlier try of this job was accepted, so it was not " +
+    "submitted again: check whether it has run",
+  { members: { repeatable: false } },
+);
+
+/** For the way of a repetition to this node, and for the clocks of the others, ms. */
+const FIRST_TRY_MARGIN_MS = 2_000;
+
 /** What a submission has beside its body. */
 export interface SubmissionContext {
   readonly idempotencyKey: string | null;
@@ -87,20 +97,19 @@ export class SubmissionParser {
     });
     if (!made.ok) return invalid(made.errors, "too-large");
     const { spec } = made;
+    const times = { ageS, dueInMs: spec.runAtMs - nowMs };
+    const tried = gate === null || !token ? undefined : {
+      token,
+      firstTryMs: ageS ? nowMs - 1_000 * ageS - FIRST_TRY_MARGIN_MS : undefined,
+      mayBeDeleted: mayBeDeleted(withKeyRetention(spec, gate).retention, times),
+    };
     if (gate !== null && id === undefined) {
-      if (!token || gate.mode !== "unique") return { spec, naming: { kind: "gated", gate } };
-      const { retention } = withKeyRetention(spec, gate);
-      const tried = {
-        token,
-        isRepeated: !!ageS,
-        mayBeDeleted: mayBeDeleted(retention, { ageS, dueInMs: spec.runAtMs - nowMs }),
-      };
-      return { spec, naming: { kind: "gated", gate, tried } };
+      return { spec, naming: tried ? { kind: "gated", gate, tried } : { kind: "gated", gate } };
     }
     const naming = gate !== null && id !== undefined
-      ? { kind: "gated", gate, id } as const
+      ? { kind: "gated", gate, id, ...(tried && { tried }) } as const
       : namingOf(id, idempotencyKey, prints);
-    return mayBeDeleted(spec.retention, { ageS, dueInMs: spec.runAtMs - nowMs })
+    return mayBeDeleted(spec.retention, times)
       ? { spec, naming: { ...naming, mayBeDeleted: true } }
       : { spec, naming };
   }
@@ -115,7 +124,7 @@ export function submissionProblem(
     case "key-reused":
       return keyReused({ id });
     case "untraceable":
-      return untraceable("job", id);
+      return outcome.hasKey ? KEY_HAS_MOVED_ON : untraceable("job", id);
     case "taken":
       return outcome.why === undefined
         ? conflict("id", "a job with this id exists", { id })

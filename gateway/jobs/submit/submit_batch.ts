@@ -34,6 +34,7 @@ import { type SubmissionParser, submissionProblem } from "./submission_parser.ts
 export interface BatchDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly order: BatchOrder;
+  readonly takesBatchTokens: (() => boolean) | undefined;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
   readonly submissions: SubmissionParser;
@@ -62,7 +63,7 @@ const batchOf = <Job extends z.ZodType>(job: Job) =>
     }),
     token: batchName.meta({
       description:
-        "Random text, new for each batch. With it, a unique job can be repeated safely: see `Batch-Token` of `POST /job`.",
+        "Random text, new for each batch. With it, a unique, debounced or throttled job can be repeated safely: see `Batch-Token` of `POST /job`.",
     }),
     name: batchName.meta({ description: "A unique name, for `after` of the next batch." }),
     after: batchName.meta({
@@ -108,7 +109,11 @@ export function batchRoute(deps: BatchDeps): Route {
       if (isInTurn !== true && !await isInTurn) return { outcomes: [], early: true as const };
       const { traceparent: traceId, "Retry-Age": ageOf } = request.headers;
       const batch = new Batch(deps, { request, caller, traceId, ageOf, token: body.token });
-      if (body.serial) return { outcomes: await batch.submitSerially(body.submissions) };
+      if (body.serial) {
+        // An older node would take the repetition of a further job for a new one.
+        const most = deps.takesBatchTokens?.() === false ? 1 : Infinity;
+        return { outcomes: await batch.submitSerially(body.submissions.slice(0, most)) };
+      }
       let refusal: Problem | null = null;
       for (let at = 0; at < body.submissions.length; at++) {
         // The request itself has paid for the first one. None gets ahead of one that was over the rate limit.

@@ -28,15 +28,20 @@ import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { submitOne } from "../../../services/jobs/submit/lists.ts";
 import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
-import { BATCH_NAME, type BatchOrder } from "./batch_order.ts";
+import { BATCH_NAME, BATCH_NAME_CHARS_MAX, type BatchOrder } from "./batch_order.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";
 
 const BATCH_TOKEN: RequestHeader<string | null> = {
   description:
-    "When you repeat a unique job of POST /jobs/batch: the batch's `token`, a dot, and " +
-    "the job's index. With `Retry-Age`, it finds the job that the batch has made, even if that has ended",
-  read: (headers) => headers.get("batch-token"),
+    "When you repeat a job with a key of POST /jobs/batch: the batch's `token`, a dot, and " +
+    "the job's index. With `Retry-Age`, it finds what the batch has done with the job, even if that has ended",
+  read(headers) {
+    const token = headers.get("batch-token");
+    return (token?.length ?? 0) <= 2 * BATCH_NAME_CHARS_MAX
+      ? token
+      : invalid([{ path: "Batch-Token", message: "is too long for a batch's token and an index" }]);
+  },
 };
 
 /** What the route needs. */

@@ -176,9 +176,11 @@ def test_an_older_node_gets_keyed_jobs_one_by_one() -> None:
     assert [one.path for one in first + second] == ["/jobs/batch"] + ["/job"] * 4
 
 
-def test_after_a_batch_in_doubt_only_safe_jobs_are_repeated() -> None:
-    jobs: list[Any] = [*keyed(1), {"name": "a", "debounce": {"key": "k", "wait": "1s"}}]
-    outcomes, requests, _ = play(Calls(2).submit_many(jobs), answer(504), answer(202, {"id": "j"}))
-    assert [one.kind for one in outcomes] == ["accepted", "unknown"]
+def test_after_a_batch_in_doubt_each_job_but_the_first_is_asked_for_once() -> None:
+    jobs: list[Any] = [{"name": "a", "debounce": {"key": "k", "wait": "1s"}}] * 3
+    answers = answer(504), answer(202, {"id": "j"}), answer(504)
+    outcomes, requests, _ = play(Calls(3).submit_many(jobs), *answers)
+    assert [one.kind for one in outcomes] == ["unknown", "accepted", "unknown"]
+    assert len(requests) == 3
     assert "retry-age" in requests[1].headers
-    assert requests[1].headers["batch-token"] == json.loads(requests[0].body or "")["token"] + ".0"
+    assert requests[1].headers["batch-token"] == json.loads(requests[0].body or "")["token"] + ".1"

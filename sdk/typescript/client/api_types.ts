@@ -5517,7 +5517,7 @@ export interface operations {
             readonly header?: {
                 /** @description a unique name for this request, for `after` of a following POST /jobs/batch */
                 readonly "Batch-Name"?: string;
-                /** @description When you repeat a unique job of POST /jobs/batch: the batch's `token`, a dot, and the job's index. With `Retry-Age`, it finds the job that the batch has made, even if that has ended */
+                /** @description When you repeat a job with a key of POST /jobs/batch: the batch's `token`, a dot, and the job's index. With `Retry-Age`, it finds what the batch has done with the job, even if that has ended */
                 readonly "Batch-Token"?: string;
                 /** @description 1 to 255 visible characters; can't be combined with a custom id */
                 readonly "Idempotency-Key"?: string;
@@ -5695,7 +5695,7 @@ export interface operations {
                     }[];
                     /** @description The submissions get the outcomes and the order of calls that are made one after another. The node may stop early, as after a 429: those without an outcome have not begun, so send them again. */
                     readonly serial?: boolean;
-                    /** @description Random text, new for each batch. With it, a unique job can be repeated safely: see `Batch-Token` of `POST /job`. */
+                    /** @description Random text, new for each batch. With it, a unique, debounced or throttled job can be repeated safely: see `Batch-Token` of `POST /job`. */
                     readonly token?: string;
                     /** @description A unique name, for `after` of the next batch. */
                     readonly name?: string;

@@ -120,6 +120,8 @@ export interface EarlierAttempt<Body> {
   readonly attempt: Attempt<Body>;
   readonly beganMs: number;
   readonly endedMs: number;
+  /** It followed another call's. If its outcome is unknown, the next attempt finds that out, and isn't counted. */
+  readonly isFollower: boolean;
 }
 
 /** Sends requests. */
@@ -182,8 +184,7 @@ export class Requester {
     first?: EarlierAttempt<Body>,
   ): Promise<ApiAnswer<Body>> {
     let doubtful = false;
-    for (let count = 1;; count++) {
-      const earlier = count === 1 ? first : undefined;
+    for (let count = 1, earlier = first;; count++, earlier = undefined) {
       const beganMs = earlier?.beganMs ?? Date.now();
       const attempt = earlier?.attempt ?? await once();
       if (attempt.kind === "answer") {
@@ -195,8 +196,9 @@ export class Requester {
       const untouched = status === 429 || status === 503;
       const isUnknown = status === undefined || isOutcomeUnknown(status);
       const isFinal = attempt.kind === "refused" && attempt.problem.repeatable === false;
+      if (isUnknown && earlier?.isFollower) count = 0;
       const last = isFinal || count >= this.#attempts || afterMs > RETRY_AFTER_MAX_MS;
-      if (last || !(untouched || (isUnknown && isRepeatable(request)))) { // (client.R1)
+      if (last || !(untouched || count === 0 || (isUnknown && isRepeatable(request)))) { // (client.R1)
         const error = attempt.kind === "unreachable"
           ? new UnreachableError(this.#options.url, attempt.cause)
           : doubtful && untouched

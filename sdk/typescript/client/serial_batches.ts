@@ -25,7 +25,7 @@ import { activeTraceContext } from "./trace_context.ts";
 /** After a batch that stopped early, the next has twice as many jobs as were answered, and at least so many. */
 const JOBS_MIN = 16;
 
-/** A job's attempt in a batch. With its `token`, a repetition finds the unique job that it has made. */
+/** A job's attempt in a batch. With its `token`, a repetition finds what it has done. */
 export interface FirstAttempt extends EarlierAttempt<Accepted> {
   readonly token: string;
 }
@@ -53,7 +53,8 @@ export class SerialBatches {
     for (let from = 0, most = BATCH_CALLS_MAX; from < texts.length;) {
       const beganMs = Date.now();
       const batch = fitting(texts.slice(from, from + most), (at) => mustWait(from + at));
-      const isWorthIt = batch.length > 1 && beganMs >= this.#aloneUntilMs;
+      const isWorthIt = this.#requester.batches && batch.length > 1 &&
+        beganMs >= this.#aloneUntilMs;
       const token = newJobId();
       const attempts = isWorthIt ? await this.#send(batch, token, signal) : undefined;
       const endedMs = Date.now();
@@ -61,6 +62,7 @@ export class SerialBatches {
         attempt,
         beganMs,
         endedMs,
+        isFollower: at > 0,
         token: `${token}.${at}`,
       })) ??
         batch.map(() => undefined);

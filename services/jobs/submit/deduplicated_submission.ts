@@ -12,11 +12,9 @@
  * @module
  */
 import type { DedupRule } from "../../../actors/unique/spec.ts";
-import { isOwn } from "../../../actors/job/ownership.ts";
-import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { delay } from "../../../runtime/async.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
-import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
+import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts";
@@ -29,7 +27,13 @@ import type { SubmitOutcome, TokenTry } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
-import { TAKEN_BY_OTHERS } from "./claimed_ids.ts";
+import {
+  type DedupSubmission,
+  idOfToken,
+  mayMerge,
+  MERGED,
+  outcomeOfOtherTry,
+} from "./earlier_try.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
   askForKey,
@@ -46,21 +50,6 @@ import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 const TRIES_MAX = 50;
 /** How often a submission looks whether the first job of its throttle has started, ms. */
 const STARTING_PAUSE_MS = 20;
-
-/** How each gate calls it when a job gets another spec. */
-const MERGED = { unique: "replaced", debounce: "debounced", throttle: "throttled" } as const;
-
-/** A submission to a gate. */
-interface DedupSubmission {
-  readonly gate: DedupRule;
-  readonly spec: JobSpec;
-  /** Stands before the `@` of the gatekeeper's id and of its jobs'. */
-  readonly hash: string;
-  readonly onBehalfOf: OnBehalfOf;
-  /** Absent: its job is called after the key. */
-  readonly own: OwnId | undefined;
-  readonly tried: TokenTry | undefined;
-}
 
 /** Submits `spec` by the rule of `gate` (submit.U3). Submissions with the same `keys` share their reads. Rejects with `Fault`. */
 export async function submitDeduplicated(
@@ -120,16 +109,14 @@ async function trySubmit(
   gated: DedupSubmission,
   found: SharedKeyState,
 ): Promise<SubmitAttempt> {
-  const { gate, spec, own, hash, tried } = gated;
-  // After the key was read: if an earlier try makes the job from now on, this one is outrun.
-  const made = tried?.isRepeated && await madeEarlier(deps, gated, idOfToken(hash, tried));
-  if (made) return made;
+  const { gate, spec, own, tried } = gated;
+  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found });
+  if (known) return known;
   const nowMs = deps.clock.wallMs();
   const job = found.job === null ? null : decodeJob(found.job);
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
   switch (verdict.kind) {
     case "admit":
-      if (tried?.mayBeDeleted) return { kind: "untraceable", id: idOfToken(hash, tried) };
       return await createWithinQuota(deps.quotas, {
         jobs: [spec],
         create: () =>
@@ -162,27 +149,10 @@ async function trySubmit(
   }
 }
 
-/** It has the form of a generated id. */
-function idOfToken(hash: string, { token }: TokenTry): ActorId {
-  return actorId(`${hash}@${sha256(token, "hex").slice(0, 20)}`);
-}
-
-async function madeEarlier(
-  { system, clock, queues }: SubmissionDeps,
-  { onBehalfOf }: DedupSubmission,
-  id: ActorId,
-): Promise<SubmitOutcome | undefined> {
-  const snapshot = await system.read(id);
-  const record = snapshot && recordOf(snapshot, { nowMs: clock.wallMs(), queues });
-  if (record === undefined) return undefined;
-  if (!isOwn(record.job, onBehalfOf)) return { kind: "taken", id, why: TAKEN_BY_OTHERS }; // (submit.U4)
-  return { kind: "replayed", record };
-}
-
 /** A job of its own, in the place of the holder that was read. */
 async function admit(
   deps: SubmissionDeps,
-  { hash, spec, tried }: DedupSubmission,
+  { gate, hash, spec, tried }: DedupSubmission,
   { found, verdict }: {
     readonly found: SharedKeyState;
     readonly verdict: Extract<DedupDecision, { readonly kind: "admit" }>;
@@ -191,14 +161,15 @@ async function admit(
   const id = tried
     ? idOfToken(hash, tried)
     : actorId(`${hash}@${deps.ids.next(deps.clock.wallMs())}`);
-  const due: JobSpec = { ...spec, runAtMs: verdict.holder.dueAtMs };
+  const fingerprint = tried && mayMerge(gate) ? tried.token : spec.fingerprint;
+  const due: JobSpec = { ...spec, runAtMs: verdict.holder.dueAtMs, fingerprint };
   const outcome = await askForKey(deps, { hash, found }, {
     kind: "admit",
     ...found.read,
     holder: { jobId: id, ...verdict.holder },
     spec: due,
     // A first try can arrive after its repetition.
-    hasNewId: tried ? !tried.isRepeated && !found.exists : !deps.ids.mayRepeat,
+    hasNewId: tried ? tried.firstTryMs === undefined && !found.exists : !deps.ids.mayRepeat,
   });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   const { reply } = outcome;
@@ -226,7 +197,7 @@ function admittedRecord(
 /** The holder's job gets the spec, unless it has started meanwhile. */
 async function merge(
   { system, clock, queues }: SubmissionDeps,
-  { gate, spec, hash, onBehalfOf }: DedupSubmission,
+  { gate, spec, hash, onBehalfOf, tried }: DedupSubmission,
   { found, job, dueAtMs }: {
     readonly found: SharedKeyState;
     readonly job: JobState | null;
@@ -239,12 +210,14 @@ async function merge(
   const nowMs = clock.wallMs();
   const isOverdue = gate.mode === "throttle" && dueAtMs < nowMs;
   const { expiry } = spec;
+  const hasOwnId = !found.holder.jobId.startsWith(`${hash}@`);
   const asked = {
     ...spec,
+    ...(tried && !hasOwnId && { fingerprint: tried.token }),
     runAtMs: dueAtMs,
     ...(isOverdue && expiry && "afterMs" in expiry && { expiry: { atMs: nowMs + expiry.afterMs } }),
   };
-  const condition = !found.holder.jobId.startsWith(`${hash}@`) && { ifKey: gate.key };
+  const condition = hasOwnId && { ifKey: gate.key };
   const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf, ...condition });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";

@@ -34,6 +34,8 @@ export const RESERVATION_MS = 2_000;
 /** Who holds the key, as read. */
 export interface SharedKeyState {
   readonly exists: boolean;
+  /** When its record was made, if it has a holder, ms. */
+  readonly createdAtMs?: number;
   /** In whose place a job is admitted. */
   readonly read: ReadHolder;
   /** The job that has the key: the latest, or the one that this was to follow, if only that one is not over. */
@@ -109,7 +111,14 @@ export async function storedKey(
       return { exists, read, holder: { ...holder, jobId: holder.after }, job: before, ...reserved };
     }
   }
-  return { exists, read, holder, job: job ?? null, ...reserved };
+  return {
+    exists,
+    createdAtMs: snapshot!.createdAtMs,
+    read,
+    holder,
+    job: job ?? null,
+    ...reserved,
+  };
 }
 
 /** Asks for the key that was `found`. A new one is created in the same commit (system.C7). Rejects with `Fault`. */

@@ -105,7 +105,7 @@ export class UnorderedSubmissions {
       insert: (spec) => this.#insertAlone(this.#prepare({ spec, naming, waitsForKey: true }, 1)),
       taken: () => takenOutcome(deps, actorId(id), { spec, naming }),
     };
-    return submitDeduplicated(deps, spec, gate, { own, keys });
+    return submitDeduplicated(deps, spec, gate, { own, keys, tried });
   }
 
   /** Without waiting, unless the store must be asked first: later submissions would get ahead of this one. */

@@ -470,6 +470,9 @@ class Calls:
                     continue
             if _is_final(error):
                 raise error
+            is_unknown = isinstance(error, UnreachableError) or is_outcome_unknown(error.status)
+            if is_unknown and earlier and earlier.is_follower:
+                again, attempt = True, 0  # The next one finds out what became of it.
             if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")
                 raise error
@@ -515,7 +518,10 @@ class Calls:
         except UnreachableError as error:
             result = error
         attempts = self._serial.attempts(result, len(batch), began)
-        return [one and one._replace(token=f"{token}.{at}") for at, one in enumerate(attempts)]
+        return [
+            one and one._replace(token=f"{token}.{at}", is_follower=at > 0)
+            for at, one in enumerate(attempts)
+        ]
 
     def _submit_keyed(
         self, request: Mapping[str, Any], first: FirstAttempt | None

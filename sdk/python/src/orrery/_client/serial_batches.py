@@ -24,12 +24,14 @@ _JOBS_MIN = 16
 
 
 class FirstAttempt(NamedTuple):
-    """The times are as `time.time()`. With `token`, a repetition finds its unique job."""
+    """The times are as `time.time()`. With `token`, a repetition finds what it has done."""
 
     result: Response | UnreachableError
     began: float
     ended: float
     token: str = ""
+    is_follower: bool = False
+    """It wasn't the batch's first job."""
 
     def response(self) -> Response:
         if isinstance(self.result, UnreachableError):

@@ -1,0 +1,97 @@
+/**
+ * EarlierTry: finds out what a batch whose answer was lost has done with one of its submissions.
+ *
+ * Intuition: a job that it has made is called after its token. A job whose spec it has replaced has the token as its
+ * fingerprint. A batch goes through a key's submissions in order, so a later one's token tells of the earlier ones, too.
+ *
+ * Invariant: submit.ET1. A repetition is carried out only if no job has run, or will run, with the earlier try's payload.
+ * @module
+ */
+import { newJob } from "../../../actors/job/codec.ts";
+import type { OnBehalfOf } from "../../../actors/job/messages.ts";
+import { isOwn } from "../../../actors/job/ownership.ts";
+import type { JobSpec } from "../../../actors/job/spec.ts";
+import { KEPT_AFTER_START_MS } from "../../../actors/unique/behaviour.ts";
+import type { DedupRule } from "../../../actors/unique/spec.ts";
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import { recordOf, recordOfState } from "../record.ts";
+import type { SubmitOutcome, TokenTry } from "../service.ts";
+import { TAKEN_BY_OTHERS } from "./claimed_ids.ts";
+import type { OwnId } from "./named_admission.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import type { SharedKeyState } from "./shared_key.ts";
+
+/** How each gate calls it when a job gets another spec. */
+export const MERGED = { unique: "replaced", debounce: "debounced", throttle: "throttled" } as const;
+
+/** A submission to a gate. */
+export interface DedupSubmission {
+  readonly gate: DedupRule;
+  readonly spec: JobSpec;
+  /** Stands before the `@` of the gatekeeper's id and of its jobs'. */
+  readonly hash: string;
+  readonly onBehalfOf: OnBehalfOf;
+  /** Absent: its job is called after the key. */
+  readonly own: OwnId | undefined;
+  readonly tried: TokenTry | undefined;
+}
+
+/** Tells whether such a submission can replace the spec of a job. */
+export function mayMerge(gate: DedupRule): boolean {
+  return gate.mode !== "unique" || gate.onConflict === "replace" || gate.onConflict === "queue-one";
+}
+
+/** It has the form of a generated id. */
+export function idOfToken(hash: string, { token }: TokenTry): ActorId {
+  return actorId(`${hash}@${sha256(token, "hex").slice(0, 20)}`);
+}
+
+/**
+ * The outcome of another try; undefined: this one is to be carried out. The key was `found` before, so if another try
+ * makes the job from now on, this one is outrun. A first try can arrive after its repetition.
+ */
+export async function outcomeOfOtherTry(
+  { system, clock, queues }: SubmissionDeps,
+  { gate, spec, hash, onBehalfOf, own }: DedupSubmission,
+  { tried, found }: { readonly tried: TokenTry; readonly found: SharedKeyState },
+): Promise<SubmitOutcome | undefined> {
+  const { firstTryMs, mayBeDeleted } = tried;
+  const { holder, job, createdAtMs = 0 } = found;
+  if (firstTryMs === undefined && (job === null || !mayMerge(gate))) return undefined;
+  const view = { nowMs: clock.wallMs(), queues };
+  const id = own?.id ?? idOfToken(hash, tried);
+  if (firstTryMs !== undefined && own === undefined) {
+    const snapshot = await system.read(id);
+    const made = snapshot && recordOf(snapshot, view);
+    if (made && !isOwn(made.job, onBehalfOf)) return { kind: "taken", id, why: TAKEN_BY_OTHERS }; // (submit.U4)
+    if (made) return { kind: "replayed", record: made };
+    if (holder?.jobId === id) {
+      // It is deleted already, and is shown as it was accepted.
+      const place = { id, version: 1, shard: system.shardOf(id) };
+      return { kind: "replayed", record: recordOfState(newJob(spec, view.nowMs), place, view) };
+    }
+  }
+  const record = job && mayMerge(gate) ? recordOf(job, view) : undefined;
+  const ahead = placesAhead(record?.job.spec.fingerprint ?? "", tried.token);
+  if (record && ahead >= 0) return { kind: "merged", record, how: MERGED[gate.mode] };
+  if (firstTryMs === undefined) return undefined;
+  const unknown = { kind: "untraceable", id, hasKey: true } as const;
+  const mayBeForgotten = view.nowMs - firstTryMs > KEPT_AFTER_START_MS;
+  if (mayBeForgotten && (mayMerge(gate) || mayBeDeleted)) return unknown;
+  if (holder === null) return undefined;
+  const admittedMs = job?.createdAtMs ?? holder.keptToMs;
+  const hasNewHolder = !(ahead < 0) && admittedMs >= firstTryMs && admittedMs > createdAtMs;
+  const hasOwnId = own !== undefined || !holder.jobId.startsWith(`${hash}@`);
+  const isUnknown = mayMerge(gate)
+    ? hasNewHolder || hasOwnId || job === null && mayBeDeleted
+    : hasNewHolder && mayBeDeleted && own === undefined;
+  return isUnknown ? unknown : undefined;
+}
+
+/** How much later in their batch the one token is than the other; NaN: they are not of one batch. */
+function placesAhead(one: string, other: string): number {
+  const end = other.lastIndexOf(".") + 1;
+  const isSameBatch = end > 0 && one.startsWith(other.slice(0, end));
+  return isSameBatch ? Number(one.slice(end)) - Number(other.slice(end)) : NaN;
+}
