@@ -100,7 +100,8 @@ export class Database {
   }
 
   prepare(sql: string): Statement {
-    return new Statement(this.#db.prepare(sql));
+    // With a bare parameter as its limit, SQLite would plan the statement again for each call.
+    return new Statement(this.#db.prepare(sql.replaceAll("LIMIT ?", "LIMIT 0 + ?")));
   }
 
   /** Runs `work` as one durable commit (sqlite.D3); throws a `Fault` with nothing applied, or `timeout` (sqlite.D2). */

@@ -22,7 +22,7 @@ export class KeyedLanes {
   constructor(database: Database) {
     this.#first = database.prepare(`SELECT min(word) ${LANES} AND word >= ?`);
     this.#farthest = database.prepare(
-      `SELECT word ${LANES} AND word >= ? AND word < ? ORDER BY word LIMIT 1 OFFSET ${KEYED_VISITS_MAX}`,
+      `SELECT word ${LANES} AND word >= ? AND word < ? ORDER BY word LIMIT 1 OFFSET ?`,
     );
     // The first test is one seek, and enough for the lanes of finished actors.
     this.#due = database.prepare(
@@ -53,9 +53,20 @@ export class KeyedLanes {
     return { lanes: [...first.lanes, ...lanes], next };
   }
 
-  #from(from: string | Uint8Array, { group, untilMs, limit }: KeyedLanesQuery): LanesPage {
+  /** In a backlog, the nearest lanes are enough. */
+  #from(from: string | Uint8Array, query: KeyedLanesQuery): LanesPage {
+    const near = this.#within(Math.min(2 * query.limit, KEYED_VISITS_MAX), from, query);
+    const isEnough = near.next === null || near.lanes.length === query.limit;
+    return isEnough ? near : this.#within(KEYED_VISITS_MAX, from, query);
+  }
+
+  #within(
+    visits: number,
+    from: string | Uint8Array,
+    { group, untilMs, limit }: KeyedLanesQuery,
+  ): LanesPage {
     const end = typeof from === "string" ? `${group}0` : encoder.encode(`${group}0`);
-    const farthest = this.#farthest.get(from, end);
+    const farthest = this.#farthest.get(from, end, visits);
     const last = farthest === undefined ? null : fromColumn(farthest[0]);
     const lanes = this.#due.all(from, last === null ? end : behind(last), untilMs, limit)
       .map(([word]) => fromColumn(word));
