@@ -17,6 +17,7 @@ import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import { ASK_DEADLINE_MS } from "../limits.ts";
 import type { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import type { GroupCommit } from "../store/group_commit.ts";
+import { TimeoutQueue } from "../timeout_queue.ts";
 import type { Directory } from "./directory.ts";
 import type { ActorMessage, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
 
@@ -42,7 +43,11 @@ export type OnOutcome = (settled: MessageOutcome<unknown>) => void;
 
 /** One per node. */
 export class MessageRouter {
-  constructor(private readonly options: MessageRouterOptions) {}
+  readonly #deadlines: TimeoutQueue;
+
+  constructor(private readonly options: MessageRouterOptions) {
+    this.#deadlines = new TimeoutQueue(options.clock, ASK_DEADLINE_MS);
+  }
 
   /** A handle on an actor; nothing is loaded yet. */
   ref<Message, Reply>(to: ActorIdentity): ActorRef<Message, Reply> {
@@ -118,7 +123,10 @@ export class MessageRouter {
     deadlineMs = ASK_DEADLINE_MS,
   ): Promise<AskOutcome<Reply>> {
     return new Promise((resolve) => {
-      const timer = this.options.clock.after(deadlineMs, () => resolve({ kind: "deadline" }));
+      const giveUp = () => resolve({ kind: "deadline" });
+      const timer = deadlineMs === ASK_DEADLINE_MS
+        ? this.#deadlines.set(giveUp)
+        : this.options.clock.after(deadlineMs, giveUp);
       this.send(to, { lane: "user", message, deadlineMs }, (settled) => {
         timer.cancel();
         if (settled.kind === "unknown") return resolve({ kind: "deadline" });
