@@ -13,8 +13,8 @@ const EXIT_FAILED = 1;
 /** What every verb may do, and what a node may besides. */
 const ALLOWED = ["--allow-net", "--allow-env", "--allow-read", "--allow-write"];
 const ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi"];
-/** Nodes need it. A verb without it would replace their entries in Deno's cache of compiled code. */
-const V8_FLAGS = "--v8-flags=--expose-gc";
+/** As in runtime/memory/v8_flags.ts. */
+const V8_FLAGS = "--v8-flags=--expose-gc,--heap-growing-percent=100";
 /** A copy keeps little alive, and so needs a third less memory with a small heap. It leaves that cache alone. */
 const COPY_FLAGS = [
   "--no-code-cache",

@@ -11,6 +11,7 @@
  * same moment, their programs must be ended, too (the end of a container or a service does that).
  * @module
  */
+import { V8_FLAGS } from "../../runtime/memory/v8_flags.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ReaperCommand } from "./process_reaper_main.ts";
 
@@ -143,8 +144,7 @@ function spawnReaper(watched: readonly ReaperCommand[]): ReaperProcess {
       "--no-config",
       "--no-lock",
       "--allow-all",
-      // As for nodes and hosts: a process with other flags replaces their entries in Deno's cache of compiled code.
-      "--v8-flags=--expose-gc",
+      V8_FLAGS,
       MAIN_URL,
       JSON.stringify(watched),
     ],

@@ -9,6 +9,7 @@
  * does not answer for `SILENCE_MS_MAX` is killed.
  * @module
  */
+import { V8_FLAGS } from "../../runtime/memory/v8_flags.ts";
 import { dirname } from "node:path";
 import { COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
@@ -233,7 +234,7 @@ function spawn(
       "--quiet",
       "--no-prompt",
       "--unstable-worker-options",
-      `--v8-flags=--expose-gc,--max-old-space-size=${settings.limits.heapMiB}`,
+      `${V8_FLAGS},--max-old-space-size=${settings.limits.heapMiB}`,
       ...options,
       "-",
       // For readers of the machine's process list.

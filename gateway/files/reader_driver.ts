@@ -5,6 +5,7 @@
  * carries the call over the process's standard input and output.
  * @module
  */
+import { V8_FLAGS } from "../../runtime/memory/v8_flags.ts";
 import { fileURLToPath } from "node:url";
 import type { Clock } from "../../runtime/clock.ts";
 import { wrap } from "./deps.ts";
@@ -69,8 +70,7 @@ function spawn(heapMiB: number): Deno.ChildProcess {
       "--allow-read",
       "--allow-env",
       "--allow-sys",
-      // A process without --expose-gc would replace the node's entries in Deno's cache of compiled code.
-      `--v8-flags=--expose-gc,--max-old-space-size=${heapMiB}`,
+      `${V8_FLAGS},--max-old-space-size=${heapMiB}`,
       ...PACKAGES,
       MAIN_URL,
     ],

@@ -4,6 +4,7 @@
  * A node drains when its channel closes, so none outlives a supervisor that was killed.
  * @module
  */
+import { V8_FLAGS } from "../../runtime/memory/v8_flags.ts";
 import { spawn } from "node:child_process";
 import process from "node:process";
 import { formatEndpoint } from "../../config/endpoint.ts";
@@ -22,7 +23,7 @@ const DENO_FLAGS = [
   ...["net", "read", "write", "env", "run", "sys", "ffi"].map((kind) => `--allow-${kind}`),
   ...["--quiet", "--no-prompt", "--unstable-net", "--unstable-worker-options"],
   "--unstable-no-legacy-abort",
-  "--v8-flags=--expose-gc",
+  V8_FLAGS,
 ];
 
 /** Starts the processes of `config`. Throws when their port is taken. */

@@ -16,6 +16,7 @@ _UNSTABLE = ["--unstable-worker-options", "--unstable-no-legacy-abort"]
 _ALLOWED = ["--allow-net", "--allow-env", "--allow-read", "--allow-write"]
 _ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi"]
 _COPY_FLAGS = ["--no-code-cache", "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=30"]
+_V8_FLAGS = ["--v8-flags=--expose-gc,--heap-growing-percent=100"]
 _NODES = {
     "node": "main.js",
     "dev": "node/dev/main.js",
@@ -45,7 +46,7 @@ def _deno() -> str:
 
 def _arguments(words: list[str]) -> list[str]:
     verb = words[0] if words else ""
-    engine = _COPY_FLAGS if verb == "copy-store" else ["--v8-flags=--expose-gc"]
+    engine = _COPY_FLAGS if verb == "copy-store" else _V8_FLAGS
     allowed = ["--allow-all"] if verb == "vacuum" else _ALLOWED
     common = [*_RUN, *engine, *_UNSTABLE, *allowed]
     if verb in _NODES:
