@@ -131,7 +131,7 @@ Deno.test("a new key takes one read and one commit, and a list of them few reque
     const jobs = listOf(1_000, rule);
     const list = await storeCallsOf(store, () => client.submitMany(jobs));
     assert.deepEqual(requests, ["/jobs/batch", "/jobs/batch"]);
-    assert.deepEqual(list, { loads: 2, reads: 1_000, commits: 6, writes: 3_000 });
+    assert.deepEqual(list, { loads: 8, reads: 1_000, commits: 8, writes: 3_000 });
     const one = await storeCallsOf(store, () => client.submit("note", null, rule("new")));
     assert.deepEqual(one, { loads: 1, reads: 1, commits: 1, writes: 3 });
     const again = await storeCallsOf(store, () => client.submitMany(jobs));

@@ -7,15 +7,16 @@
  */
 import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
-import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
 import { ReadPace } from "../../../runtime/memory/read_pace.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { type KeyQuery, NEW_KEY, type SharedKeyState, storedKey } from "./shared_key.ts";
 
+/** Keys of one read. The store commits their jobs while the node decides on the next ones. */
+const KEYS_READ_MAX = 128;
 /** Jobs of one read, if they are small. */
 const JOBS_READ_MAX = 128;
-/** Only if all keys are new: a key that its owner doesn't read would get ahead of those that it does (submit.KR1). */
+/** Only while all keys are new: a key that its owner doesn't read would get ahead of those that it does (submit.KR1). */
 const UNREAD_KEY: SharedKeyState = { ...NEW_KEY, read: { ...NEW_KEY.read, isNew: true } };
 
 interface Read {
@@ -31,6 +32,7 @@ type Found = readonly (Snapshot | undefined)[];
 export class KeyReader {
   readonly #pace = new ReadPace(JOBS_READ_MAX);
   #asked: Read[] = [];
+  #areAllNew = true;
 
   constructor(private readonly system: Pick<ActorSystem, "read" | "readAll">) {}
 
@@ -46,7 +48,7 @@ export class KeyReader {
     const asked = this.#asked;
     this.#asked = [];
     while (asked.length > 0) {
-      const reads = asked.splice(0, LOAD_IDS_MAX);
+      const reads = asked.splice(0, KEYS_READ_MAX);
       // Those that are answered already stay so.
       await this.#readKeys(reads).catch((error) => reads.forEach(({ reject }) => reject(error)));
     }
@@ -54,7 +56,8 @@ export class KeyReader {
 
   async #readKeys(reads: readonly Read[]): Promise<void> {
     const keys = await this.system.readAll(reads.map(({ id }) => id));
-    if (!keys.some(Boolean)) return reads.forEach(({ resolve }) => resolve(UNREAD_KEY));
+    this.#areAllNew &&= !keys.some(Boolean);
+    if (this.#areAllNew) return reads.forEach(({ resolve }) => resolve(UNREAD_KEY));
     for (let from = 0, until = 0; from < reads.length; from = until) {
       for (let left = this.#pace.count; left > 0 && until < reads.length;) { // (submit.KR2)
         if (keys[until++] !== undefined) left--;
