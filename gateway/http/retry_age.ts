@@ -9,7 +9,7 @@ import { invalid, Problem } from "./problem.ts";
 import type { RequestHeader } from "./request_headers.ts";
 
 /** How long a request may take from its sender to the store, ms: as long as the clients wait for an answer. */
-const UNDER_WAY_MS_MAX = 30_000;
+export const UNDER_WAY_MS_MAX = 30_000;
 
 const INVALID = invalid([{
   path: "Retry-Age",

@@ -172,6 +172,9 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		status := statusOf(err)
 		untouched := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
 		unknown := isOutcomeUnknown(status)
+		if status == http.StatusConflict && !req.repeatable {
+			res.inDoubt = false // the node has found out
+		}
 		if !untouched && !unknown {
 			return res, err
 		}

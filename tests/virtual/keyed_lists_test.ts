@@ -276,3 +276,24 @@ Deno.test("unique jobs run once if their batch never arrives, or after their rep
   assert.equal((await arrive()).status, 200);
   assert.deepEqual(await run(), [0, 1, 2]);
 });
+
+Deno.test("a batch that arrives late doesn't undo what has replaced its jobs since", async () => {
+  let arrive = () => refusal(500);
+  const { client, run } = await setup((body, pass) =>
+    body.includes('"serial"') ? (arrive = pass, refusal(502)) : pass()
+  );
+  await client.submitMany(listOf(2, RULES.debounce));
+  await client.submit("note", "newer", RULES.debounce("k1"));
+  await arrive();
+  assert.deepEqual((await run()).toSorted(), [0, "newer"]);
+});
+
+Deno.test("a job of a lost batch that comes too late to replace its like is refused", async () => {
+  const { client, run } = await setup((body, pass) =>
+    body.includes('"serial"') ? refusal(502) : pass()
+  );
+  const jobs = listOf(2, (key) => ({ unique: { key, onConflict: "replace", window: "1h" } }));
+  await client.submitMany(jobs.slice(1));
+  await run("1m");
+  assert.deepEqual(kindsOf(await client.submitMany(jobs)), ["unknown", "refused"]);
+});

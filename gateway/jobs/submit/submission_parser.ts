@@ -9,7 +9,7 @@ import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_sub
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
-import { mayBeDeleted, untraceable } from "../../http/retry_age.ts";
+import { mayBeDeleted, UNDER_WAY_MS_MAX, untraceable } from "../../http/retry_age.ts";
 import { whyReserved } from "../../../services/jobs/submit/job_ids.ts";
 import {
   checkJobRequest,
@@ -33,9 +33,6 @@ const KEY_HAS_MOVED_ON = new Problem(
     "submitted again: check whether it has run",
   { members: { repeatable: false } },
 );
-
-/** For the way of a repetition to this node, and for the clocks of the others, ms. */
-const FIRST_TRY_MARGIN_MS = 2_000;
 
 /** What a submission has beside its body. */
 export interface SubmissionContext {
@@ -100,7 +97,7 @@ export class SubmissionParser {
     const times = { ageS, dueInMs: spec.runAtMs - nowMs };
     const tried = gate === null || !token ? undefined : {
       token,
-      firstTryMs: ageS ? nowMs - 1_000 * ageS - FIRST_TRY_MARGIN_MS : undefined,
+      firstTryMs: ageS ? nowMs - 1_000 * ageS - UNDER_WAY_MS_MAX : undefined,
       mayBeDeleted: mayBeDeleted(withKeyRetention(spec, gate).retention, times),
     };
     if (gate !== null && id === undefined) {

@@ -184,3 +184,10 @@ def test_after_a_batch_in_doubt_each_job_but_the_first_is_asked_for_once() -> No
     assert len(requests) == 3
     assert "retry-age" in requests[1].headers
     assert requests[1].headers["batch-token"] == json.loads(requests[0].body or "")["token"] + ".1"
+
+
+def test_a_conflict_of_a_job_that_is_asked_for_again_is_a_refusal() -> None:
+    jobs: list[Any] = [{"name": "a", "unique": {"key": "k", "on_conflict": "replace"}}] * 2
+    conflict = answer(409, {"status": 409, "id": "running"})
+    outcomes, _, _ = play(Calls(3).submit_many(jobs), answer(504), conflict)
+    assert [one.kind for one in outcomes] == ["unknown", "refused"]

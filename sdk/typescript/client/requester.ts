@@ -197,6 +197,7 @@ export class Requester {
       const isUnknown = status === undefined || isOutcomeUnknown(status);
       const isFinal = attempt.kind === "refused" && attempt.problem.repeatable === false;
       if (isUnknown && earlier?.isFollower) count = 0;
+      if (status === 409 && !isRepeatable(request)) doubtful = false; // The node has found out.
       const last = isFinal || count >= this.#attempts || afterMs > RETRY_AFTER_MAX_MS;
       if (last || !(untouched || count === 0 || (isUnknown && isRepeatable(request)))) { // (client.R1)
         const error = attempt.kind === "unreachable"

@@ -7,7 +7,7 @@
  * Invariant: submit.ET1. A repetition is carried out only if no job has run, or will run, with the earlier try's payload.
  * @module
  */
-import { newJob } from "../../../actors/job/codec.ts";
+import { isOver, newJob } from "../../../actors/job/codec.ts";
 import type { OnBehalfOf } from "../../../actors/job/messages.ts";
 import { isOwn } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
@@ -57,11 +57,11 @@ export async function outcomeOfOtherTry(
   { tried, found }: { readonly tried: TokenTry; readonly found: SharedKeyState },
 ): Promise<SubmitOutcome | undefined> {
   const { firstTryMs, mayBeDeleted } = tried;
-  const { holder, job, createdAtMs = 0 } = found;
+  const { holder, job, isFirstHolder } = found;
   if (firstTryMs === undefined && (job === null || !mayMerge(gate))) return undefined;
   const view = { nowMs: clock.wallMs(), queues };
   const id = own?.id ?? idOfToken(hash, tried);
-  if (firstTryMs !== undefined && own === undefined) {
+  if (own === undefined && (firstTryMs !== undefined || holder?.jobId === id)) {
     const snapshot = await system.read(id);
     const made = snapshot && recordOf(snapshot, view);
     if (made && !isOwn(made.job, onBehalfOf)) return { kind: "taken", id, why: TAKEN_BY_OTHERS }; // (submit.U4)
@@ -81,11 +81,11 @@ export async function outcomeOfOtherTry(
   if (mayBeForgotten && (mayMerge(gate) || mayBeDeleted)) return unknown;
   if (holder === null) return undefined;
   const admittedMs = job?.createdAtMs ?? holder.keptToMs;
-  const hasNewHolder = !(ahead < 0) && admittedMs >= firstTryMs && admittedMs > createdAtMs;
+  const hasNewHolder = !(ahead < 0) && admittedMs >= firstTryMs && !isFirstHolder;
   const hasOwnId = own !== undefined || !holder.jobId.startsWith(`${hash}@`);
   const isUnknown = mayMerge(gate)
-    ? hasNewHolder || hasOwnId || job === null && mayBeDeleted
-    : hasNewHolder && mayBeDeleted && own === undefined;
+    ? hasNewHolder || hasOwnId || job === null
+    : hasNewHolder && mayBeDeleted && own === undefined && isOver(job ?? undefined);
   return isUnknown ? unknown : undefined;
 }
 

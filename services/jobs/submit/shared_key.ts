@@ -34,8 +34,8 @@ export const RESERVATION_MS = 2_000;
 /** Who holds the key, as read. */
 export interface SharedKeyState {
   readonly exists: boolean;
-  /** When its record was made, if it has a holder, ms. */
-  readonly createdAtMs?: number;
+  /** The key is known to have had no other holder. */
+  readonly isFirstHolder?: boolean;
   /** In whose place a job is admitted. */
   readonly read: ReadHolder;
   /** The job that has the key: the latest, or the one that this was to follow, if only that one is not over. */
@@ -113,7 +113,7 @@ export async function storedKey(
   }
   return {
     exists,
-    createdAtMs: snapshot!.createdAtMs,
+    isFirstHolder: snapshot!.version <= 2,
     read,
     holder,
     job: job ?? null,

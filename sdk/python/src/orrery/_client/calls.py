@@ -462,6 +462,8 @@ class Calls:
                 untouched = response.status in (429, 503)
                 again = untouched or (repeatable and is_outcome_unknown(response.status))
                 wait = _retry_after(response)
+                if response.status == 409 and not repeatable:
+                    doubtful = False  # The node has found out.
                 # "Nothing was accepted" would be wrong after an attempt without an answer.
                 hides_doubt = untouched and doubtful
                 error = RefusedError(504, _UNKNOWN) if hides_doubt else response.refusal(doubtful)
