@@ -8,7 +8,7 @@
  *   wakeups.QK2. A key enters and leaves with all of its lanes, so its best actor is known (wakeups.L6).
  *   wakeups.QK3. While keys wait for room, each held key leaves after the same number of turns. That is as many as keys
  *     have lanes, so that reading them costs each actor about the same.
- *   wakeups.QK4. Room is filled at once. Only while enough keys are held does a new round wait, until as many actors have
+ *   wakeups.QK4. Room is filled as soon as `REFILL_SHARE` of it is free. Only while enough keys are held does a new round wait, until as many actors have
  *     been taken as the last one has passed keys in vain.
  * @module
  */
@@ -17,6 +17,8 @@ import { KeyRound } from "./key_round.ts";
 
 /** The fewest turns of a key in a round: as many actors as a lane holds at least. */
 const TURNS_MIN = 2;
+/** So much of the room is filled together: neighbouring keys then share reads, and the pages that commits write. */
+const REFILL_SHARE = 1 / 32;
 /** Rescans between two rounds, while more keys are blocked than can be parked. */
 const REST_RESCANS = 10;
 
@@ -54,6 +56,8 @@ export class QueueKeys {
   readonly #returning = new Map<string, KnownKey>();
   /** A key is known to wait for room. */
   #isCrowded = false;
+  /** The held lanes at which further keys enter. */
+  #refillAt = Infinity;
   /** Whether held lanes are read again when they come: in this round, and in the next. */
   #recheck = { now: false, next: false };
   /** What the next round waits for (wakeups.QK4). */
@@ -156,6 +160,7 @@ export class QueueKeys {
   /** Tries a parked key, so that nothing depends on its being freed, and drops the newest keys beyond `lanesMax`. */
   rescan(lanesMax: number): void {
     this.#rescansOwed--;
+    this.#refillAt = Infinity;
     const [oldest] = this.#parked.keys();
     if (oldest !== undefined) this.freed(oldest);
     if (this.lanes <= lanesMax) return;
@@ -165,7 +170,9 @@ export class QueueKeys {
 
   /** Lets keys in while there is room (wakeups.QK4). */
   fill(nowMs: number): void {
+    if (this.lanes > this.#refillAt && this.#blocked.size + this.#returning.size === 0) return;
     this.#isCrowded = !this.#fillWithReturning() || !this.#fillFromRound();
+    this.#refillAt = this.#isCrowded ? Math.ceil(this.lanes * (1 - REFILL_SHARE)) : Infinity;
     if (this.round.isUnderWay || this.round.groups.size === 0) return;
     const isShort = this.#held.size - this.#blocked.size < this.host.pageMax(1);
     const isTime = this.#rescansOwed <= 0 && (this.#takesOwed <= 0 || isShort);
