@@ -171,7 +171,7 @@ export class PermitsDriver implements Admission {
       const opened = this.#permits.answered(limiter, reply.gates, this.#nowMs);
       for (const name of opened) this.#options.capacityFreed(name);
     }
-    this.#flush();
+    this.#flushSoon(); // Once for the answers of one commit.
   }
 
   async #ask(
