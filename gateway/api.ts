@@ -87,7 +87,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
     ...operationRoutes(services),
-    limitsRoute(valueBytesMax, parts.takesLargeValues),
+    limitsRoute(valueBytesMax, () => parts.versions?.allows("large-values") ?? true),
     ...workerRoutes({
       workers: services.workers,
       clock,
@@ -141,7 +141,7 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
       bodies,
       submissions,
       bodyBytesMax: batchBytesMax,
-      takesBatchTokens: parts.takesBatchTokens,
+      versions: parts.versions,
       unexpected,
       audit,
     }),

@@ -7,6 +7,7 @@ import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
 import type { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
+import type { VersionGate } from "../services/versions/version_gate.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
@@ -37,10 +38,8 @@ export interface GatewayOptions {
   readonly clock: Clock;
   /** The node's memory budget; absent: one of its own, of the usual size. */
   readonly memory?: MemoryBudget;
-  /** False while a node is too old for large values; absent: never. */
-  readonly takesLargeValues?: () => boolean;
-  /** The same for the tokens of batches. */
-  readonly takesBatchTokens?: () => boolean;
+  /** Absent: no node is too old for anything. */
+  readonly versions?: Pick<VersionGate, "allows">;
   /** For jobs that say nothing about it. */
   readonly retention?: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */

@@ -81,6 +81,7 @@ export type UniqueKeyMessage =
     readonly kind: "looked";
     readonly jobId: string;
     readonly over: boolean;
+    readonly isDeleted?: boolean;
     readonly startedAtMs?: number;
   }
   /** A job with the key has ended. */
@@ -276,7 +277,10 @@ function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeySt
 /** An unneeded key (checks come after `keptToMs`) expires; until then another job may still be admitted. */
 function looked(
   state: UniqueKeyState,
-  { jobId, over, startedAtMs = -Infinity }: Extract<UniqueKeyMessage, { readonly kind: "looked" }>,
+  { jobId, over, isDeleted, startedAtMs = -Infinity }: Extract<
+    UniqueKeyMessage,
+    { readonly kind: "looked" }
+  >,
   nowMs: number,
 ): UniqueKeyStep {
   const { holder } = state;
@@ -288,8 +292,10 @@ function looked(
     nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
   const isFree = over && !isEarly && holder?.jobId === jobId &&
     nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
+  // A deleted job may have started a moment ago.
+  const forgottenAtMs = nowMs + (isDeleted ? KEPT_AFTER_START_MS : 0);
   return {
-    state: isFree ? { holder, lookAtMs: null, forgottenAtMs: nowMs } : state,
+    state: isFree ? { holder, lookAtMs: null, forgottenAtMs } : state,
     reply: DONE,
     effects: [],
   };

@@ -12,9 +12,14 @@ export function sharedKeyHash({ mode, key }: Pick<DedupRule, "mode" | "key">): s
   return mode[0] + sha256(key, "base64url");
 }
 
+/** False for an id of the user's own. */
+export function isNamedAfterKey(jobId: string, hash: string): boolean {
+  return jobId.startsWith(`${hash}@`);
+}
+
 /** Tells whether the job was submitted with this key. An id of the user's own may have gone to another job since. */
 export function isOfKey(job: Snapshot, hash: string): boolean {
-  if (job.id.startsWith(`${hash}@`)) return true;
+  if (isNamedAfterKey(job.id, hash)) return true;
   const key = job.kind === JOB_KIND ? decodeJob(job).spec.uniqueKey : undefined;
   return key !== undefined && sharedKeyHash({ mode: "unique", key }) === hash;
 }

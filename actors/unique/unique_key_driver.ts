@@ -13,7 +13,7 @@ import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
-import { isOfKey } from "./names_driver.ts";
+import { isNamedAfterKey, isOfKey } from "./names_driver.ts";
 
 type Settle = (settled: MessageOutcome<JobReply>) => void;
 
@@ -39,7 +39,7 @@ export function performUniqueKeys(
     const job = actorId(jobId);
     const hash = id.slice(0, id.indexOf("@"));
     const sendToOwn = (message: JobMessage, settle: Settle): void => {
-      if (jobId.startsWith(`${hash}@`)) return sendToJob(job, message, settle);
+      if (isNamedAfterKey(jobId, hash)) return sendToJob(job, message, settle);
       readOwn(job, hash)
         .then((found) => found ? sendToJob(job, message, settle) : settle({ kind: "missing" }))
         .catch(() => {});
@@ -49,7 +49,8 @@ export function performUniqueKeys(
         return void readOwn(job, hash).then((found) => {
           const startedAtMs = found && firstStartMs(decodeJob(found));
           const started = typeof startedAtMs === "number" && { startedAtMs };
-          send(id, { kind: "looked", jobId, over: isOver(found), ...started });
+          const deleted = found === undefined && { isDeleted: true };
+          send(id, { kind: "looked", jobId, over: isOver(found), ...started, ...deleted });
         }).catch(() => {});
       case "watch":
         return sendToOwn({ kind: "observe", observer: id }, (settled) => {

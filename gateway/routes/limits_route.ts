@@ -14,7 +14,7 @@ const limitsSchema = z.strictObject({
 }).meta({ id: "Limits" });
 
 /** `takesLarge`: false while a node is too old for large values. */
-export function limitsRoute(valueBytesMax: number, takesLarge = () => true): Route {
+export function limitsRoute(valueBytesMax: number, takesLarge: () => boolean): Route {
   return route({
     method: "GET",
     path: "/limits",

@@ -256,3 +256,21 @@ Deno.test("overdue() leaves out the keys of a queue while that is being emptied 
     window.overdue({ dueBeforeMs: NOW_MS + afterMs, limit: 4 }).map(({ lane }) => lane);
   assert.deepEqual([overdue(1), overdue(60_000)], [["job/b%40away/0"], ["job/a/5"]]);
 });
+
+Deno.test("keys enter a large room in groups, and none is left behind (wakeups.QK4)", () => {
+  const { store, take, reads } = setup({
+    ...BOUNDS,
+    lanesMax: 256,
+    queueReadyMax: 1_024,
+    pageMax: 64,
+  });
+  for (let key = 0; key < 2_000; key++) store(`job/a%40x/${key}`);
+  take(1);
+  const withReads = Array.from({ length: 999 }).filter(() => {
+    reads.length = 0;
+    assert.equal(take(1).length, 1);
+    return reads.length > 0;
+  });
+  assert.ok(withReads.length <= 250, `${withReads.length} takes have led to reads`);
+  assert.equal(take().length, 1_000);
+});

@@ -281,6 +281,7 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	}
 	if req.batchToken != "" {
 		out.Header.Set("Batch-Token", req.batchToken)
+		out.Header.Set("Retry-Age", "0") // shows the node that a repetition's would reach it
 	}
 	if req.idempotencyKey != "" {
 		out.Header.Set("Idempotency-Key", req.idempotencyKey)

@@ -61,7 +61,7 @@ func (c *Client) sendSerial(ctx context.Context, token string, texts [][]byte) [
 		return alone
 	}
 	body := fmt.Appendf(nil, `{"serial":true,"token":%q,"submissions":[%s]}`, token, bytes.Join(texts, []byte(",")))
-	res, err := c.sendOnce(ctx, request{method: http.MethodPost, path: "/jobs/batch", body: body}, responseTimeout)
+	res, err := c.sendOnce(ctx, request{method: http.MethodPost, path: "/jobs/batch", body: body, batchToken: token}, responseTimeout)
 	status := statusOf(err)
 	if err != nil && isAboutEveryCall(status) {
 		failure := []batchAnswer{{res: res, err: err}}

@@ -50,7 +50,15 @@ func TestAfterALostBatchEachJobButTheFirstIsAskedForOnce(t *testing.T) {
 	equal(t, outcomes[1].ID, "alone")
 	equal(t, errors.As(outcomes[0].Err, &unknown) && errors.As(outcomes[2].Err, &unknown), true)
 	equal(t, len(api.requests), 3)
-	equal(t, api.requests[1].Header.Get("Retry-Age") != "", true)
+	equal(t, must(strconv.Atoi(api.requests[1].Header.Get("Retry-Age"))) > 0, true)
 	token, isSecond := strings.CutSuffix(api.requests[1].Header.Get("Batch-Token"), ".1")
 	equal(t, isSecond && strings.Contains(api.bodies[0], `"token":"`+token+`"`), true)
+	equal(t, api.requests[0].Header.Get("Batch-Token")+" "+api.requests[0].Header.Get("Retry-Age"), token+" 0")
+}
+
+func TestAfterALostBatchAUniqueFirstJobIsRepeatedToo(t *testing.T) {
+	client, api := scripted("lost", acceptedAlone, acceptedAlone)
+	outcomes := must(client.SubmitMany(t.Context(), uniqueJobs(2)))
+	equal(t, outcomes[0].ID, "alone")
+	equal(t, api.requests[1].Header.Get("Batch-Token"), api.requests[0].Header.Get("Batch-Token")+".0")
 }

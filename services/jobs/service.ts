@@ -58,6 +58,8 @@ export type JobNaming =
 /** A try of a batch's submission. All its tries have one token, so that they count once (submit/earlier_try.ts). */
 export interface TokenTry {
   readonly token: string;
+  /** It is the batch's own, which can arrive after the repetitions. */
+  readonly mayBeLate: boolean;
   /** No earlier try was before this time, ms; undefined: this is the first. */
   readonly firstTryMs: number | undefined;
   /** Its job may be deleted by now. */

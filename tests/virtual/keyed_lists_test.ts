@@ -12,8 +12,8 @@ import { commandNode } from "../support/command_node.ts";
 import { storeCallsOf } from "../support/store_calls.ts";
 
 type Job = BulkJob<AnyHandlers>;
-/** Stands between client and node; `pass` gets the node's response. */
-type Proxy = (body: string, pass: () => Promise<Response>) => Promise<Response>;
+/** Stands between client and node; `pass` gets the node's response, and may remove a header. */
+type Proxy = (body: string, pass: (without?: string) => Promise<Response>) => Promise<Response>;
 
 const RULES = {
   unique: (key: string) => ({ unique: { key } }),
@@ -44,7 +44,11 @@ async function setup(proxy: Proxy = (_, pass) => pass(), wait = () => Promise.re
     wait,
     fetch: (url, init) => {
       requests.push(new URL(String(url)).pathname);
-      return proxy(String(init?.body), () => node.send(url, init));
+      return proxy(String(init?.body), (without) => {
+        const headers = new Headers(init?.headers);
+        if (without) headers.delete(without);
+        return node.send(url, { ...init, headers });
+      });
     },
   });
   const run = async (span = "5m") => {
@@ -277,15 +281,18 @@ Deno.test("unique jobs run once if their batch never arrives, or after their rep
   assert.deepEqual(await run(), [0, 1, 2]);
 });
 
-Deno.test("a batch that arrives late doesn't undo what has replaced its jobs since", async () => {
-  let arrive = () => refusal(500);
-  const { client, run } = await setup((body, pass) =>
-    body.includes('"serial"') ? (arrive = pass, refusal(502)) : pass()
-  );
-  await client.submitMany(listOf(2, RULES.debounce));
-  await client.submit("note", "newer", RULES.debounce("k1"));
-  await arrive();
-  assert.deepEqual((await run()).toSorted(), [0, "newer"]);
+Deno.test("a batch that arrives late doesn't undo what has replaced its jobs since (submit.ET2)", async () => {
+  for (const hasOlderJob of [false, true]) {
+    let arrive = () => refusal(500);
+    const { client, run } = await setup((body, pass) =>
+      body.includes('"serial"') ? (arrive = pass, refusal(502)) : pass()
+    );
+    if (hasOlderJob) await client.submit("note", "older", RULES.debounce("k1"));
+    await client.submitMany(listOf(2, RULES.debounce));
+    await client.submit("note", "newer", RULES.debounce("k1"));
+    await arrive();
+    assert.deepEqual((await run()).toSorted(), [0, "newer"]);
+  }
 });
 
 Deno.test("a job of a lost batch that comes too late to replace its like is refused", async () => {
@@ -296,4 +303,47 @@ Deno.test("a job of a lost batch that comes too late to replace its like is refu
   await client.submitMany(jobs.slice(1));
   await run("1m");
   assert.deepEqual(kindsOf(await client.submitMany(jobs)), ["unknown", "refused"]);
+});
+
+Deno.test("a proxy that removes a repetition's headers makes no job of a lost batch run twice", async () => {
+  for (const header of ["batch-token", "retry-age"]) {
+    const node = await setup(async (body, pass): Promise<Response> => {
+      const response = await pass(header);
+      if (!body.includes('"serial"')) return response;
+      await node.run("1m");
+      return refusal(502);
+    });
+    const jobs = listOf(3, (key) => ({ ...RULES.debounce(key), retention: { completed: 0 } }));
+    const kinds = kindsOf(await node.client.submitMany(jobs));
+    assert.deepEqual([kinds, await node.run()], [["unknown", "accepted", "accepted"], [0, 1, 2]]);
+  }
+});
+
+Deno.test("jobs without retention don't run again when their batch is repeated much later", async () => {
+  const { now } = Date;
+  const node = await setup(async (body, pass): Promise<Response> => {
+    const response = await pass();
+    if (!body.includes('"serial"')) return response;
+    await node.run("10m");
+    Date.now = () => now() + 20 * 60_000;
+    return refusal(504);
+  });
+  const outcomes = await node.client
+    .submitMany(listOf(3, (key) => ({ unique: { key }, retention: { completed: 0 } })))
+    .finally(() => Date.now = now);
+  assert.deepEqual([kindsOf(outcomes), await node.run()], [Array(3).fill("unknown"), [0, 1, 2]]);
+});
+
+Deno.test("a key is remembered for a repetition although its job was deleted just before its check", async () => {
+  const node = await setup(async (body, pass): Promise<Response> => {
+    const response = await pass();
+    if (!body.includes('"serial"')) return response;
+    await node.run("2m");
+    return refusal(504);
+  });
+  const jobs = listOf(2, (key) => ({ ...RULES.debounce(key), retention: { completed: 0 } }));
+  await node.client.submitMany(jobs.slice(1));
+  await node.pass("8m");
+  await node.client.submitMany(jobs);
+  assert.deepEqual((await node.run()).toSorted(), [0, 1]);
 });

@@ -43,6 +43,7 @@ export interface SubmissionContext {
   readonly ageS?: number;
   /** The same for all tries of a batch's submission. */
   readonly token?: string | undefined;
+  readonly isInBatch?: boolean;
 }
 
 /** Turns requests into submissions. */
@@ -65,7 +66,7 @@ export class SubmissionParser {
   submission(
     request: JobRequest,
     sent: unknown,
-    { idempotencyKey, traceId, caller, ageS, token }: SubmissionContext,
+    { idempotencyKey, traceId, caller, ageS, token, isInBatch = false }: SubmissionContext,
   ): Submission | Problem {
     const { id } = request;
     const gate = dedupRuleOf(request);
@@ -97,6 +98,7 @@ export class SubmissionParser {
     const times = { ageS, dueInMs: spec.runAtMs - nowMs };
     const tried = gate === null || !token ? undefined : {
       token,
+      mayBeLate: isInBatch && !ageS,
       firstTryMs: ageS ? nowMs - 1_000 * ageS - UNDER_WAY_MS_MAX : undefined,
       mayBeDeleted: mayBeDeleted(withKeyRetention(spec, gate).retention, times),
     };

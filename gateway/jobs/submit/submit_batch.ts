@@ -11,6 +11,7 @@
 import { z } from "../../../deps.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
+import type { VersionGate } from "../../../services/versions/version_gate.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
@@ -34,7 +35,7 @@ import { type SubmissionParser, submissionProblem } from "./submission_parser.ts
 export interface BatchDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly order: BatchOrder;
-  readonly takesBatchTokens: (() => boolean) | undefined;
+  readonly versions: Pick<VersionGate, "allows"> | undefined;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
   readonly submissions: SubmissionParser;
@@ -63,7 +64,8 @@ const batchOf = <Job extends z.ZodType>(job: Job) =>
     }),
     token: batchName.meta({
       description:
-        "Random text, new for each batch. With it, a unique, debounced or throttled job can be repeated safely: see `Batch-Token` of `POST /job`.",
+        "Random text, new for each batch. With it, a unique, debounced or throttled job can be repeated safely: see `Batch-Token` of `POST /job`. " +
+        "Also send it in that header, with `Retry-Age: 0`: if a proxy removes either, a serial batch stops after its first job.",
     }),
     name: batchName.meta({ description: "A unique name, for `after` of the next batch." }),
     after: batchName.meta({
@@ -110,8 +112,7 @@ export function batchRoute(deps: BatchDeps): Route {
       const { traceparent: traceId, "Retry-Age": ageOf } = request.headers;
       const batch = new Batch(deps, { request, caller, traceId, ageOf, token: body.token });
       if (body.serial) {
-        // An older node would take the repetition of a further job for a new one.
-        const most = deps.takesBatchTokens?.() === false ? 1 : Infinity;
+        const most = knowsRepetitions(deps, request.raw.headers, body) ? Infinity : 1;
         return { outcomes: await batch.submitSerially(body.submissions.slice(0, most)) };
       }
       let refusal: Problem | null = null;
@@ -128,6 +129,12 @@ export function batchRoute(deps: BatchDeps): Route {
       return { outcomes: await outcomes };
     },
   });
+}
+
+/** False: the repetition of a job would pass for a new one, at an older node or behind a proxy that removes headers. */
+function knowsRepetitions({ versions }: BatchDeps, headers: Headers, { token }: Body): boolean {
+  return versions?.allows("batch-tokens") !== false &&
+    (token === undefined || headers.has("batch-token") && headers.has("retry-age"));
 }
 
 async function readBody(
@@ -261,6 +268,7 @@ class Batch {
       const submission = this.deps.submissions.parse(job, {
         idempotencyKey,
         token: this.asked.token && `${this.asked.token}.${this.#outcomes.length}`,
+        isInBatch: true,
         ageS: this.asked.ageOf(this.#outcomes.length),
         traceId: traceId ?? this.asked.traceId,
         caller: this.asked.caller.principal,

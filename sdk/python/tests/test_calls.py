@@ -186,6 +186,14 @@ def test_after_a_batch_in_doubt_each_job_but_the_first_is_asked_for_once() -> No
     assert requests[1].headers["batch-token"] == json.loads(requests[0].body or "")["token"] + ".1"
 
 
+def test_after_a_batch_in_doubt_a_unique_first_job_is_repeated_too() -> None:
+    accepted = answer(202, {"id": "j"})
+    outcomes, requests, _ = play(Calls(3).submit_many(keyed(2)), answer(504), accepted, accepted)
+    assert [one.kind for one in outcomes] == ["accepted", "accepted"]
+    assert requests[0].headers["retry-age"] == "0"
+    assert requests[1].headers["batch-token"] == requests[0].headers["batch-token"] + ".0"
+
+
 def test_a_conflict_of_a_job_that_is_asked_for_again_is_a_refusal() -> None:
     jobs: list[Any] = [{"name": "a", "unique": {"key": "k", "on_conflict": "replace"}}] * 2
     conflict = answer(409, {"status": 409, "id": "running"})

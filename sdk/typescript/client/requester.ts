@@ -5,7 +5,8 @@
  * 504, nobody knows: only what means the same the second time is repeated. That is what HTTP calls idempotent, and
  * whatever carries an Idempotency-Key.
  *
- * Invariants: client.R1. A request that is not repeatable is sent again only when nothing was accepted. client.R2. All
+ * Invariants: client.R1. A request that is not repeatable is sent again only when nothing was accepted, or with
+ * the token of a lost batch, by which the node finds that out. client.R2. All
  * repetitions of one call carry the same body and the same Idempotency-Key. client.R3. A `Retry-After` is a lower bound
  * of the wait. client.R4. A change that may have been accepted never ends with a 429 or 503, which say that it wasn't.
  *

@@ -82,7 +82,9 @@ export class SerialBatches {
     const more = traceparent === undefined ? "" : `,"traceparent":${JSON.stringify(traceparent)}`;
     const items = texts.map((job) => `{"job":${job}${more}}`);
     const text = `{"serial":true,"token":"${token}","submissions":[${items}]}`;
-    const request = { method: "POST", path: "/jobs/batch", text, signal } as const;
+    // They show the node that the headers of a repetition would reach it.
+    const headers = { "batch-token": token, "retry-age": "0" };
+    const request = { method: "POST", path: "/jobs/batch", text, headers, signal } as const;
     const attempt = await this.#requester.attempt<BatchAnswer | null>(request);
     if (attempt.kind === "unreachable") {
       return wasNotSent(attempt.cause) ? [attempt] : texts.map(() => attempt);

@@ -30,6 +30,7 @@ import type { SubmissionDeps } from "./needs.ts";
 import {
   type DedupSubmission,
   idOfToken,
+  lostMarkOf,
   mayMerge,
   MERGED,
   outcomeOfOtherTry,
@@ -44,7 +45,7 @@ import {
 } from "./shared_key.ts";
 import { otherHandler } from "./other_handler.ts";
 import { admitNamed, type OwnId } from "./named_admission.ts";
-import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** Looks at a key before the submission is given up: each time another one of the key was faster. */
 const TRIES_MAX = 50;
@@ -72,6 +73,7 @@ export async function submitDeduplicated(
     onBehalfOf,
     own,
     tried,
+    mark: tried?.mayBeLate && mayMerge(gate) ? () => lostMarkOf(tried) : undefined,
   };
   for (let tries = 0, waitedMs = 0; tries < TRIES_MAX && waitedMs < BUSY_MS_MAX;) {
     const found = await readSharedKey(deps, gated, keys.read(gated));
@@ -110,10 +112,10 @@ async function trySubmit(
   found: SharedKeyState,
 ): Promise<SubmitAttempt> {
   const { gate, spec, own, tried } = gated;
-  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found });
+  const job = found.job === null ? null : decodeJob(found.job);
+  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job });
   if (known) return known;
   const nowMs = deps.clock.wallMs();
-  const job = found.job === null ? null : decodeJob(found.job);
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
   switch (verdict.kind) {
     case "admit":
@@ -210,7 +212,7 @@ async function merge(
   const nowMs = clock.wallMs();
   const isOverdue = gate.mode === "throttle" && dueAtMs < nowMs;
   const { expiry } = spec;
-  const hasOwnId = !found.holder.jobId.startsWith(`${hash}@`);
+  const hasOwnId = !isNamedAfterKey(found.holder.jobId, hash);
   const asked = {
     ...spec,
     ...(tried && !hasOwnId && { fingerprint: tried.token }),

@@ -4,14 +4,22 @@
  * Intuition: a job that it has made is called after its token. A job whose spec it has replaced has the token as its
  * fingerprint. A batch goes through a key's submissions in order, so a later one's token tells of the earlier ones, too.
  *
- * Invariant: submit.ET1. A repetition is carried out only if no job has run, or will run, with the earlier try's payload.
+ * Invariants: submit.ET1. A repetition is carried out only if no job has run, or will run, with the earlier try's payload.
+ * submit.ET2. A repetition that may replace a job first marks its batch as lost. If that arrives while the mark is kept, it
+ * leaves existing keys alone: they may have newer payloads by then.
  * @module
  */
 import { isOver, newJob } from "../../../actors/job/codec.ts";
 import type { OnBehalfOf } from "../../../actors/job/messages.ts";
 import { isOwn } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import { KEPT_AFTER_START_MS } from "../../../actors/unique/behaviour.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import {
+  draftOfUniqueKey,
+  KEPT_AFTER_START_MS,
+  uniqueKeyId,
+} from "../../../actors/unique/behaviour.ts";
+import { isNamedAfterKey } from "../../../actors/unique/names_driver.ts";
 import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -47,6 +55,11 @@ export function idOfToken(hash: string, { token }: TokenTry): ActorId {
   return actorId(`${hash}@${sha256(token, "hex").slice(0, 20)}`);
 }
 
+/** The mark of a lost batch is a key without a holder, which expires by itself (submit.ET2). */
+export function lostMarkOf({ token }: TokenTry): ActorId {
+  return uniqueKeyId(`b${sha256(token.slice(0, token.lastIndexOf(".")), "base64url")}`);
+}
+
 /**
  * The outcome of another try; undefined: this one is to be carried out. The key was `found` before, so if another try
  * makes the job from now on, this one is outrun. A first try can arrive after its repetition.
@@ -54,15 +67,19 @@ export function idOfToken(hash: string, { token }: TokenTry): ActorId {
 export async function outcomeOfOtherTry(
   { system, clock, queues }: SubmissionDeps,
   { gate, spec, hash, onBehalfOf, own }: DedupSubmission,
-  { tried, found }: { readonly tried: TokenTry; readonly found: SharedKeyState },
+  { tried, found, state }: {
+    readonly tried: TokenTry;
+    readonly found: SharedKeyState;
+    readonly state: JobState | null;
+  },
 ): Promise<SubmitOutcome | undefined> {
   const { firstTryMs, mayBeDeleted } = tried;
-  const { holder, job, isFirstHolder } = found;
-  if (firstTryMs === undefined && (job === null || !mayMerge(gate))) return undefined;
+  const { holder, job, isFirstHolder, isMarked } = found;
+  if (firstTryMs === undefined && !isMarked && (job === null || !mayMerge(gate))) return undefined;
   const view = { nowMs: clock.wallMs(), queues };
   const id = own?.id ?? idOfToken(hash, tried);
   if (own === undefined && (firstTryMs !== undefined || holder?.jobId === id)) {
-    const snapshot = await system.read(id);
+    const snapshot = job?.id === id ? job : await system.read(id);
     const made = snapshot && recordOf(snapshot, view);
     if (made && !isOwn(made.job, onBehalfOf)) return { kind: "taken", id, why: TAKEN_BY_OTHERS }; // (submit.U4)
     if (made) return { kind: "replayed", record: made };
@@ -72,17 +89,19 @@ export async function outcomeOfOtherTry(
       return { kind: "replayed", record: recordOfState(newJob(spec, view.nowMs), place, view) };
     }
   }
-  const record = job && mayMerge(gate) ? recordOf(job, view) : undefined;
-  const ahead = placesAhead(record?.job.spec.fingerprint ?? "", tried.token);
-  if (record && ahead >= 0) return { kind: "merged", record, how: MERGED[gate.mode] };
-  if (firstTryMs === undefined) return undefined;
+  const ahead = mayMerge(gate) ? placesAhead(state?.spec.fingerprint ?? "", tried.token) : NaN;
+  if (job && state && ahead >= 0) {
+    return { kind: "merged", record: recordOfState(state, job, view), how: MERGED[gate.mode] };
+  }
   const unknown = { kind: "untraceable", id, hasKey: true } as const;
+  if (firstTryMs === undefined) return isMarked ? unknown : undefined;
+  if (mayMerge(gate)) await system.create(draftOfUniqueKey(lostMarkOf(tried), view.nowMs));
   const mayBeForgotten = view.nowMs - firstTryMs > KEPT_AFTER_START_MS;
   if (mayBeForgotten && (mayMerge(gate) || mayBeDeleted)) return unknown;
   if (holder === null) return undefined;
   const admittedMs = job?.createdAtMs ?? holder.keptToMs;
   const hasNewHolder = !(ahead < 0) && admittedMs >= firstTryMs && !isFirstHolder;
-  const hasOwnId = own !== undefined || !holder.jobId.startsWith(`${hash}@`);
+  const hasOwnId = own !== undefined || !isNamedAfterKey(holder.jobId, hash);
   const isUnknown = mayMerge(gate)
     ? hasNewHolder || hasOwnId || job === null
     : hasNewHolder && mayBeDeleted && own === undefined && isOver(job ?? undefined);

@@ -67,7 +67,8 @@ export class KeyReader {
   }
 
   async #readJobs(reads: readonly Read[], keys: Found): Promise<void> {
-    const ids = keys.flatMap((key) => holderOf(key) ?? []);
+    const marks = reads.map(({ query }, at) => keys[at] && query.mark?.());
+    const ids = [...keys.map(holderOf), ...new Set(marks)].filter((id) => id !== undefined);
     const jobs = ids.length === 0 ? [] : await this.system.readAll(ids);
     this.#pace.loaded(jobs);
     const known = new Map(reads.map(({ id }, at) => [id, keys[at]]));
@@ -76,7 +77,8 @@ export class KeyReader {
       known.has(id) ? Promise.resolve(known.get(id)) : this.system.read(id);
     const states = await Promise.allSettled(reads.map(({ query }) => storedKey({ read }, query)));
     states.forEach((state, at) => {
-      if (state.status === "fulfilled") reads[at]!.resolve(state.value);
+      const isMarked = marks[at] !== undefined && known.get(marks[at]) !== undefined;
+      if (state.status === "fulfilled") reads[at]!.resolve({ ...state.value, isMarked });
       else reads[at]!.reject(state.reason);
     });
   }

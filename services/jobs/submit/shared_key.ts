@@ -18,7 +18,7 @@ import {
 import { holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../../runtime/clock.ts";
-import { actorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
@@ -36,6 +36,8 @@ export interface SharedKeyState {
   readonly exists: boolean;
   /** The key is known to have had no other holder. */
   readonly isFirstHolder?: boolean;
+  /** The query's `mark` exists. Never so for a new key. */
+  readonly isMarked?: boolean;
   /** In whose place a job is admitted. */
   readonly read: ReadHolder;
   /** The job that has the key: the latest, or the one that this was to follow, if only that one is not over. */
@@ -61,6 +63,8 @@ export interface SharedKeyDeps {
 export interface KeyQuery {
   readonly hash: string;
   readonly onBehalfOf: OnBehalfOf;
+  /** A record that a `KeyReader` looks for together with the key's job. */
+  readonly mark?: (() => ActorId) | undefined;
 }
 
 /** `busy`: a retry or a job with an id of its own has taken the key, and it isn't known yet whether its job will run. Rejects with `Fault`. */

@@ -514,9 +514,11 @@ class Calls:
         token = secrets.token_hex(16)
         items = b",".join(batch)
         body = b'{"serial":true,"token":"%b","submissions":[%b]}' % (token.encode(), items)
+        # They show the node that the headers of a repetition would reach it.
+        headers = {"batch-token": token, "retry-age": "0"}
         began = time.time()
         try:
-            result = yield Request("POST", "/jobs/batch", body, _RESPONSE_SECONDS_MAX, {})
+            result = yield Request("POST", "/jobs/batch", body, _RESPONSE_SECONDS_MAX, headers)
         except UnreachableError as error:
             result = error
         attempts = self._serial.attempts(result, len(batch), began)
