@@ -6,6 +6,7 @@
  * @module
  */
 import type { Fault } from "../../runtime/fault.ts";
+import { WRITES_PENDING_MAX } from "../../runtime/limits.ts";
 import { RETRY_AFTER_S } from "../limits.ts";
 import type { FieldError } from "../schemas/validate.ts";
 
@@ -105,6 +106,10 @@ export function goElsewhere(detail: string): Problem {
   return new Problem("not-ready", detail, { headers: { connection: "close" } });
 }
 
+const STORE_LIMITS =
+  `. Too much waits for the store: a node queues at most ${WRITES_PENDING_MAX} writes, ` +
+  "and fewer reads. Send fewer jobs at once, or add nodes";
+
 /** What a {@link Fault} means to clients. Its message stays inside: it may name files and hosts. */
 export function faultProblem(fault: Fault): Problem {
   if (fault.op === "node.clock") return goElsewhere(fault.message);
@@ -123,7 +128,8 @@ export function faultProblem(fault: Fault): Problem {
     case "overloaded":
       return new Problem(
         "overloaded",
-        "the node is overloaded, or the shard is moving to another node; nothing was accepted",
+        "the node is overloaded, or the shard is moving to another node; nothing was accepted" +
+          (fault.op.startsWith("store.") ? STORE_LIMITS : ""),
       );
     case "corrupt":
     case "mismatch":

@@ -24,7 +24,11 @@ import {
   verifyOptions,
 } from "./token.ts";
 
-const BUSY = new Problem("overloaded", "too many tokens are being checked");
+const BUSY = new Problem(
+  "overloaded",
+  `too many tokens are being checked: a node checks ${JWT_CHECKS_MAX} at once, and remembers ${JWT_PROVED_MAX}. ` +
+    "Use each token for many requests, or add nodes",
+);
 
 /** Proves tokens. */
 export class JwtVerifier {

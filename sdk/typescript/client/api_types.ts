@@ -5695,7 +5695,7 @@ export interface operations {
                     }[];
                     /** @description The submissions get the outcomes and the order of calls that are made one after another. The node may stop early, as after a 429: those without an outcome have not begun, so send them again. */
                     readonly serial?: boolean;
-                    /** @description Random text, new for each batch. With it, a unique, debounced or throttled job can be repeated safely: see `Batch-Token` of `POST /job`. */
+                    /** @description Random text, new for each batch. With it, a unique, debounced or throttled job can be repeated safely: see `Batch-Token` of `POST /job`. Also send it in that header, with `Retry-Age: 0`: if a proxy removes either, a serial batch stops after its first job. */
                     readonly token?: string;
                     /** @description A unique name, for `after` of the next batch. */
                     readonly name?: string;
