@@ -347,3 +347,24 @@ Deno.test("a key is remembered for a repetition although its job was deleted jus
   await node.client.submitMany(jobs);
   assert.deepEqual((await node.run()).toSorted(), [0, 1]);
 });
+
+Deno.test("a flood of keyed jobs is refused at the limit of queued writes, before it is read", async () => {
+  const { send, client, pass, world: { store } } = await setup();
+  const { load } = store;
+  const hanging = Promise.withResolvers<never>();
+  store.load = () => hanging.promise;
+  const post = (jobs: Job[]) =>
+    send("http://localhost/jobs/batch", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ submissions: jobs.map((job) => ({ job })) }),
+    }).then((response) => response.json());
+  const flood = Array.from({ length: 21 }, () => post(listOf(1_000, RULES.unique)));
+  const { outcomes: [first] } = await Promise.race(flood);
+  assert.match(first.problem.detail, /at most 20000 writes/);
+  hanging.reject(new Fault("store.load", "unavailable", { message: "down" }));
+  await Promise.all(flood);
+  store.load = load;
+  await pass("1s");
+  assert.deepEqual(kindsOf(await client.submitMany(listOf(1, RULES.unique))), ["accepted"]);
+});

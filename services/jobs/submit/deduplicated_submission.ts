@@ -21,6 +21,7 @@ import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import type { JobRecord } from "../requests.ts";
 import type { SubmitOutcome, TokenTry } from "../service.ts";
@@ -40,6 +41,7 @@ import {
   askForKey,
   BUSY_MS_MAX,
   BUSY_PAUSE_MS,
+  type KeyQuery,
   readSharedKey,
   type SharedKeyState,
 } from "./shared_key.ts";
@@ -51,6 +53,9 @@ import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_dri
 const TRIES_MAX = 50;
 /** How often a submission looks whether the first job of its throttle has started, ms. */
 const STARTING_PAUSE_MS = 20;
+
+/** For each node. They read before they write, so the limit of queued writes alone would refuse them too late. */
+const underWay = new WeakMap<SubmissionDeps["system"], number>();
 
 /** Submits `spec` by the rule of `gate` (submit.U3). Submissions with the same `keys` share their reads. Rejects with `Fault`. */
 export async function submitDeduplicated(
@@ -75,6 +80,25 @@ export async function submitDeduplicated(
     tried,
     mark: tried?.mayBeLate && mayMerge(gate) ? () => lostMarkOf(tried) : undefined,
   };
+  const { system } = deps;
+  const others = underWay.get(system) ?? 0;
+  if (others >= WRITES_PENDING_MAX) {
+    const message = `${others} jobs with shared keys are waiting for the store`;
+    throw new Fault("store.apply", "overloaded", { message });
+  }
+  underWay.set(system, others + 1);
+  try {
+    return await submitUntilDecided(deps, gated, keys);
+  } finally {
+    underWay.set(system, underWay.get(system)! - 1);
+  }
+}
+
+async function submitUntilDecided(
+  deps: SubmissionDeps,
+  gated: DedupSubmission & KeyQuery,
+  keys: KeyReader,
+): Promise<SubmitOutcome> {
   for (let tries = 0, waitedMs = 0; tries < TRIES_MAX && waitedMs < BUSY_MS_MAX;) {
     const found = await readSharedKey(deps, gated, keys.read(gated));
     const outcome = found === "busy" ? found : await trySubmit(deps, gated, found);
@@ -87,7 +111,7 @@ export async function submitDeduplicated(
     }
   }
   throw new Fault("job.submit", "overloaded", {
-    message: `${gate.mode} key: too many concurrent submissions`,
+    message: `${gated.gate.mode} key: too many concurrent submissions`,
   });
 }
 
