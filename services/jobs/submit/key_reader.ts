@@ -68,9 +68,10 @@ export class KeyReader {
 
   async #readJobs(reads: readonly Read[], keys: Found): Promise<void> {
     const marks = reads.map(({ query }, at) => keys[at] && query.mark?.());
-    const ids = [...keys.map(holderOf), ...new Set(marks)].filter((id) => id !== undefined);
+    const holders = keys.flatMap((key) => holderOf(key) ?? []);
+    const ids = [...holders, ...new Set(marks)].filter((id) => id !== undefined);
     const jobs = ids.length === 0 ? [] : await this.system.readAll(ids);
-    this.#pace.loaded(jobs);
+    this.#pace.loaded(jobs.slice(0, holders.length));
     const known = new Map(reads.map(({ id }, at) => [id, keys[at]]));
     ids.forEach((id, at) => known.set(id, jobs[at]));
     const read = (id: ActorId) =>
