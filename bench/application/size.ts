@@ -41,10 +41,10 @@ export async function measureSize(
   options: BenchOptions,
   perKey?: Backlog["perKey"],
 ): Promise<string[]> {
-  const { jobs, shape: { nodes = 1 } } = options;
+  const { jobs, shape: { nodes = 1, tenants } } = options;
   const few = { jobs: Math.min(jobs, FEW_TENANTS.jobsMax), tenants: FEW_TENANTS.tenants };
   const backlogs: Backlog[] = perKey
-    ? [few, { jobs, tenants: options.shape.tenants ?? Math.ceil(jobs / 10) }].map((one) => ({
+    ? [few, { jobs, tenants: tenants ?? Math.ceil(jobs / 10) }].map((one) => ({
       ...one,
       handlers: 1,
       perKey,
@@ -52,7 +52,7 @@ export async function measureSize(
     : [
       { ...few, handlers: HANDLERS },
       { jobs, tenants: jobs, handlers: 1 },
-      { jobs, tenants: Math.ceil(jobs / HANDLERS), handlers: HANDLERS },
+      { jobs, tenants: tenants ?? Math.ceil(jobs / HANDLERS), handlers: HANDLERS },
     ];
   const lines: string[] = [];
   for (const name of options.stores) {
