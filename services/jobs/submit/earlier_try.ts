@@ -57,7 +57,7 @@ export function idOfToken(hash: string, { token }: TokenTry): ActorId {
 
 /** The mark of a lost batch is a key without a holder, which expires by itself (submit.ET2). */
 export function lostMarkOf({ token }: TokenTry): ActorId {
-  return uniqueKeyId(`b${sha256(token.slice(0, token.lastIndexOf(".")), "base64url")}`);
+  return uniqueKeyId(`b${sha256(batchOf(token), "base64url")}`);
 }
 
 /**
@@ -110,7 +110,12 @@ export async function outcomeOfOtherTry(
 
 /** How much later in their batch the one token is than the other; NaN: they are not of one batch. */
 function placesAhead(one: string, other: string): number {
-  const end = other.lastIndexOf(".") + 1;
-  const isSameBatch = end > 0 && one.startsWith(other.slice(0, end));
-  return isSameBatch ? Number(one.slice(end)) - Number(other.slice(end)) : NaN;
+  const batch = batchOf(other);
+  if (batch === "" || !one.startsWith(batch)) return NaN;
+  return Number(one.slice(batch.length)) - Number(other.slice(batch.length));
+}
+
+/** What the tokens of a batch have in common: all that stands before their places. */
+function batchOf(token: string): string {
+  return token.slice(0, token.lastIndexOf(".") + 1);
 }
