@@ -108,6 +108,12 @@ const store = z.strictObject({
     description: "When a write counts as done: on this store's disk, or also on a replica.",
     relation: "`replicated` needs a replica, and doesn't work with a Redis Cluster.",
   }),
+  replicas: field(z.int().min(1).max(64).nullable().default(null), {
+    description:
+      "How many replicas must confirm a write; with fewer, no job starts. null: one, and accepted jobs go on without it.",
+    unit: "replicas",
+    relation: "Needs Redis, and `store.durability` set to `replicated`.",
+  }),
   groups: field(z.int().min(1).max(64).default(1), {
     description:
       "Storage groups, which spread shards over the primaries of a Redis Cluster; best a multiple of their number. Can't be changed later.",

@@ -49,11 +49,12 @@ export async function openConfiguredStore(
   { config, log }: { readonly config: Config; readonly log: Log },
   metrics: Metrics | undefined,
 ): Promise<Store> {
-  const { url, durability, groups } = config.store;
+  const { url, durability, replicas, groups } = config.store;
   const store = await openStore(url, { shards: config.shards }, {
     clock: systemClock,
     warn: (message) => log("warn", message, { event: "store.warning" }),
     durability,
+    replicas,
     groups,
     credentials: config.store,
   });

@@ -19,6 +19,7 @@ export type TlsFiles = Readonly<
 export interface StoreSettings extends CredentialFiles {
   readonly url: string;
   readonly durability: "local" | "replicated";
+  readonly replicas?: number | null;
   readonly groups: number;
 }
 

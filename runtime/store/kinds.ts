@@ -56,6 +56,7 @@ const UNSET: { readonly [Name in OptionalSetting]: StoreSettings[Name] } = {
   passwordFile: null,
   sentinelPasswordFile: null,
   durability: "local",
+  replicas: null,
   groups: 1,
 };
 

@@ -37,7 +37,7 @@ export async function openStore(
   if (url === "memory:") return new MemoryStore(options.clock, parameters);
   const { durability = "local", groups = 1, credentials = {}, warn = () => {} } = options;
   const driver = driverOf(url);
-  const [problem] = settingProblems({ url, durability, groups });
+  const [problem] = settingProblems({ ...options, url, durability, groups });
   if (problem !== undefined) {
     const message = `store.${problem.setting} ${problem.message}`;
     throw new Fault("store.open", "mismatch", { message });

@@ -13,6 +13,8 @@ export interface OpenStoreOptions {
   readonly synchronous?: "full" | "normal";
   /** `replicated`: a write is acknowledged when a replica has it, too. Default `local`. */
   readonly durability?: "local" | "replicated";
+  /** How many replicas must confirm a `replicated` write. */
+  readonly replicas?: number | null;
   /** Passwords and certificates for the server. */
   readonly credentials?: CredentialFiles;
   /** Storage groups of a Redis. Default 1. */

@@ -6,25 +6,28 @@ import assert from "node:assert/strict";
 import { eventually } from "./eventually.ts";
 import { RedisProcess } from "./redis_process.ts";
 
+const COPY_AT_ONCE = ["--repl-diskless-sync-delay", "0"];
+
 export class RedisWithSentinel implements AsyncDisposable {
   private constructor(
     readonly primary: RedisProcess,
-    readonly replica: RedisProcess,
+    private readonly replicas: readonly RedisProcess[],
     private readonly sentinel: RedisProcess,
   ) {}
 
   /** Starts them and waits until all know of each other. */
-  static async start(): Promise<RedisWithSentinel> {
-    const primary = await RedisProcess.start();
-    const replica = await RedisProcess.start(["--replicaof", `127.0.0.1 ${primary.port}`]);
-    await untilReplicated(replica);
+  static async start({ replicas: length = 1 } = {}): Promise<RedisWithSentinel> {
+    const primary = await RedisProcess.start(COPY_AT_ONCE);
+    const following = [...COPY_AT_ONCE, "--replicaof", `127.0.0.1 ${primary.port}`];
+    const replicas = await Promise.all(Array.from({ length }, () => RedisProcess.start(following)));
+    await Promise.all(replicas.map(untilReplicated));
     const sentinel = await RedisProcess.sentinel(primary.port);
     // A Sentinel that doesn't know the replica can't promote it.
     await eventually(
-      async () => (await sentinel.info("sentinel")).includes("slaves=1") || undefined,
+      async () => (await sentinel.info("sentinel")).includes(`slaves=${length}`) || undefined,
       { what: () => "a Sentinel that knows the replica" },
     );
-    return new RedisWithSentinel(primary, replica, sentinel);
+    return new RedisWithSentinel(primary, replicas, sentinel);
   }
 
   /** The value for `--store`. */
@@ -39,8 +42,30 @@ export class RedisWithSentinel implements AsyncDisposable {
     assert.equal(await this.sentinel.send("SENTINEL SET jobs down-after-milliseconds 500"), "+OK");
   }
 
+  /** A planned failover. Resolves when all other servers follow the new primary. */
+  async failOver(): Promise<void> {
+    const before = await this.#settledPrimary();
+    await eventually(
+      async () => await this.sentinel.send("SENTINEL FAILOVER jobs") === "+OK" || undefined,
+      { what: "a failover" },
+    );
+    await this.#settledPrimary(before);
+  }
+
+  #settledPrimary(except?: RedisProcess): Promise<RedisProcess> {
+    const servers = [this.primary, ...this.replicas].filter((one) => one !== except);
+    return eventually(async () => {
+      const infos = await Promise.all(servers.map((one) => one.info("replication")));
+      return servers.find((_, at) =>
+        infos[at]!.match(/state=online/g)?.length === this.replicas.length
+      );
+    }, { what: "a primary with all replicas" });
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const one of [this.sentinel, this.replica, this.primary]) await one[Symbol.asyncDispose]();
+    for (const one of [this.sentinel, ...this.replicas, this.primary]) {
+      await one[Symbol.asyncDispose]();
+    }
   }
 }
 

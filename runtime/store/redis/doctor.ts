@@ -10,7 +10,16 @@ import { clientFor, connectAll } from "./link/connection.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { faultOf } from "./link/faults.ts";
 import { checkScripts, checkServer, hasStore, primariesOf } from "./link/store_check.ts";
-import { error, type Findings, mebibytes, NO_STORE, ok, reasonOf, warning } from "../../finding.ts";
+import {
+  error,
+  type Finding,
+  type Findings,
+  mebibytes,
+  NO_STORE,
+  ok,
+  reasonOf,
+  warning,
+} from "../../finding.ts";
 import type { StoreSettings } from "../kind.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 
@@ -62,7 +71,7 @@ function described(info: string, { durability }: StoreSettings): string {
 async function* checkSettings(
   server: Redis,
   info: string,
-  { durability }: StoreSettings,
+  { durability, replicas }: StoreSettings,
 ): Findings {
   const number = (name: string) => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1]);
   const warnings: string[] = [];
@@ -86,10 +95,27 @@ async function* checkSettings(
   if (/^(aof_last_write|rdb_last_bgsave)_status:err/m.test(info)) {
     yield error("store", "Redis can't write to its disk: see its log");
   }
-  if (durability === "replicated" && replicasIn(info) === 0) {
+  if (durability === "replicated") yield* checkReplicas(replicasIn(info), replicas ?? 1);
+}
+
+function* checkReplicas(present: number | undefined, wanted: number): Generator<Finding> {
+  if (present === undefined) return;
+  if (present === 0) {
     yield error(
       "store.durability",
       "Redis has no replica, so submissions get 504: add one, or let it finish copying",
+    );
+  } else if (present < wanted) {
+    yield error(
+      "store.replicas",
+      `Redis has only ${present} of ${wanted} replicas, so submissions get 504 and no job starts: ` +
+        "bring the others back, or lower store.replicas",
+    );
+  } else if (present > wanted) {
+    yield warning(
+      "store.replicas",
+      `writes wait for ${wanted} of ${present} replicas, so a failover to another one can lose ` +
+        `acknowledged jobs: set store.replicas to ${present}`,
     );
   }
 }

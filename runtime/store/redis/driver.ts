@@ -75,6 +75,7 @@ import { rewriteAppendOnlyFiles } from "./link/old_data.ts";
 import { pageOf, serialBehind, summed } from "./found_parts.ts";
 import { KeyedReader } from "./keyed_reader.ts";
 import { LaneReader } from "./lane_reader.ts";
+import { SentinelWatch } from "./link/sentinel_watch.ts";
 import { checkParameters, checkStore } from "./link/store_check.ts";
 import { StorageGroup } from "./storage_group.ts";
 import { allOf, GroupMapping, type GroupPart, groupPrefixes, inPlace } from "./group_mapping.ts";
@@ -85,6 +86,8 @@ export interface RedisOptions extends StoreParameters {
   readonly credentials?: CredentialFiles;
   /** `local` (default): a write is acknowledged when the primary has it; `replicated`: when a replica has it, too. */
   readonly durability?: "local" | "replicated";
+  /** How many replicas must confirm a `replicated` write. */
+  readonly replicas?: number | null;
   /** Storage groups that the shards are spread over, for a Redis Cluster; 1 (default) to `REDIS_GROUPS_MAX`. */
   readonly groups?: number;
   /** Called with problems that don't keep the store from working, such as persistence that is off. */
@@ -108,6 +111,7 @@ export class RedisStore implements Store {
   /** The number of connections at the last renewal of a session. */
   #connections: number;
   readonly #primaries: Primaries;
+  #sentinels: SentinelWatch | undefined;
   readonly server: ServerWatch;
 
   private constructor(calls: RedisCalls, primaries: Primaries, options: RedisOptions) {
@@ -149,13 +153,14 @@ export class RedisStore implements Store {
     const redis = clientFor(address, fromFiles);
     const committing = durability === "replicated" ? clientFor(address, fromFiles) as Redis : null;
     const clients = committing === null ? [redis] : [redis, committing];
-    const calls = new RedisCalls(redis, committing);
+    const calls = new RedisCalls(redis, committing, options.replicas);
     try {
       await connectAll(clients);
       await checkStore(redis, { shards, groups, warn });
       const store = new RedisStore(calls, new Primaries(redis), options);
       await store.#primaries.begin();
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
+      if (address.kind === "sentinel") store.#sentinels = new SentinelWatch(clients as Redis[]);
       return store;
     } catch (error) {
       calls.close();
@@ -397,6 +402,7 @@ export class RedisStore implements Store {
   };
 
   close(): Promise<void> {
+    this.#sentinels?.close();
     this.#calls.close();
     return Promise.resolve();
   }

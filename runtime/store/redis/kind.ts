@@ -12,8 +12,11 @@ export const REDIS: StoreKind = {
   shared: true,
   prefersIdRuns: true,
   backupAdvice: "redis-cli --rdb",
-  settings: ["passwordFile", "sentinelPasswordFile", "tls", "durability", "groups"],
-  *settingProblems({ url, tls, sentinelPasswordFile }) {
+  settings: ["passwordFile", "sentinelPasswordFile", "tls", "durability", "replicas", "groups"],
+  *settingProblems({ url, tls, sentinelPasswordFile, durability, replicas }) {
+    if (replicas && durability !== "replicated") {
+      yield { setting: "replicas", message: 'needs store.durability "replicated"' };
+    }
     if (tls && !url.startsWith("rediss")) {
       yield { setting: "tls", message: "needs a store.url that begins with rediss" };
     }

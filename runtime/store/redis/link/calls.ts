@@ -26,11 +26,6 @@ type Script = (...args: ScriptArgument[]) => Promise<unknown>;
 const WRITES: ReadonlySet<string> = new Set([
   ...["apply", "sweep", "renew", "acquire", "release", "leave"],
 ]);
-/**
- * The operation that must survive the loss of the primary, where durability is `replicated`. Other writes reach the
- * replicas before it, or are made up for when they are missing: a session lapses, an expired actor is deleted again.
- */
-const COMMIT = "apply";
 
 /**
  * A second key of every script, behind the group's prefix, that never exists. A primary that receives a slot runs a
@@ -51,8 +46,8 @@ export class RedisCalls {
   /** Why the last attempt to connect failed; undefined: it did not. */
   refusal: Error | undefined;
 
-  /** `committing`: a separate client for commits, which are acknowledged when a replica has them, too. */
-  constructor(redis: RedisClient, committing: Redis | null) {
+  /** `committing`: a separate client for commits, which are acknowledged when `replicas` have them, too. */
+  constructor(redis: RedisClient, committing: Redis | null, replicas: number | null = null) {
     this.#redis = redis;
     for (const event of ["ready", "+node"]) redis.on(event, () => this.connections++);
     for (const client of committing === null ? [redis] : [redis, committing]) {
@@ -60,7 +55,7 @@ export class RedisCalls {
       client.on("error", (error) => this.refusal = error.lastNodeError ?? error);
       client.on("ready", () => this.refusal = undefined);
     }
-    this.#replicated = committing && new ReplicatedCommits(committing);
+    this.#replicated = committing && new ReplicatedCommits(committing, replicas);
   }
 
   /** Runs a script on the group at `prefix`; its answer is raw: numbers, bytes, and arrays of them. */
@@ -87,7 +82,7 @@ export class RedisCalls {
     }
     this.#calls++;
     try {
-      if (this.#replicated !== null && op === COMMIT) return await this.#replicated.commit(ask);
+      if (this.#replicated?.confirms(op)) return await this.#replicated.commit(op, ask);
       return await ask(this.#redis);
     } catch (error) {
       throw faultOf(`store.${op}`, error, { writes: WRITES.has(op), refusal: this.refusal });

@@ -2,9 +2,11 @@
  * ReplicatedCommits: commits that are acknowledged when a replica has them, too.
  *
  * Intuition: a connection that waits for a replica is blocked meanwhile, so commits have one of their own: sessions are
- * renewed and shards acquired however long replicas are unreachable.
+ * renewed however long replicas are unreachable.
  *
- * Invariant: redis.RC1. A commit is confirmed on the connection that wrote it: another one's WAIT knows nothing of it.
+ * Invariants: redis.RC1. A commit is confirmed on the connection that wrote it: another one's WAIT knows nothing of it.
+ * redis.RC2. With a number of replicas, no job starts on an unconfirmed write: its shard is acquired again before that
+ * write is read back, and this must be confirmed, too.
  * @module
  */
 import type { Redis } from "../../../deps.ts";
@@ -18,19 +20,32 @@ export class ReplicatedCommits {
   /** Shorter after a commit without a replica: accepted jobs go on, though each step is read again after this wait. */
   #waitMs: number = REDIS_REPLICATE_MS;
 
-  constructor(private readonly redis: Redis) {
+  /** `replicas`: how many must confirm; null: one, and accepted jobs go on without it. */
+  constructor(private readonly redis: Redis, private readonly replicas: number | null = null) {
     redis.on("ready", () => this.#connections++);
   }
 
-  /** Sends a command and waits for a replica; without one rejects with a `timeout` Fault. */
-  async commit<Answer>(ask: (redis: Redis) => Promise<Answer>): Promise<Answer> {
+  /**
+   * Tells whether that operation of the store waits for replicas. Other writes reach them before it, or are made up for
+   * when they are missing: a session lapses, an expired actor is deleted again.
+   */
+  confirms(op: string): boolean {
+    return op === "apply" || op === "acquire" && this.replicas !== null; // (redis.RC2)
+  }
+
+  /** Sends a command and waits for the replicas; without them rejects with a `timeout` Fault. */
+  async commit<Answer>(op: string, ask: (redis: Redis) => Promise<Answer>): Promise<Answer> {
     const connection = this.#connections;
     const answer = await ask(this.redis);
-    const replicas = await this.redis.wait(1, this.#waitMs);
-    this.#waitMs = replicas >= 1 ? REDIS_REPLICATE_MS : REDIS_REPLICA_LOOK_MS;
-    if (replicas >= 1 && this.#connections === connection) return answer; // (redis.RC1)
-    const message = "no replica has confirmed the write; it may be lost with the primary";
-    throw new Fault("store.apply", "timeout", { message });
+    const wanted = this.replicas ?? 1;
+    const replicas = await this.redis.wait(wanted, this.#waitMs);
+    this.#waitMs = replicas >= wanted ? REDIS_REPLICATE_MS : REDIS_REPLICA_LOOK_MS;
+    if (replicas >= wanted && this.#connections === connection) return answer; // (redis.RC1)
+    const who = wanted === 1
+      ? "no replica has"
+      : `fewer than ${wanted} replicas (store.replicas) have`;
+    const message = `${who} confirmed the write; it may be lost with the primary`;
+    throw new Fault(`store.${op}`, "timeout", { message });
   }
 
   close(): void {

@@ -19,7 +19,7 @@ function setup() {
   const redis = new FakeRedis();
   const commits = new ReplicatedCommits(redis as unknown as Redis);
   redis.emit("ready");
-  return { redis, commit: () => commits.commit(() => Promise.resolve("written")) };
+  return { redis, commit: () => commits.commit("apply", () => Promise.resolve("written")) };
 }
 
 const inDoubt = (error: unknown) => error instanceof Fault && error.code === "timeout";
