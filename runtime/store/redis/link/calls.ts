@@ -82,8 +82,10 @@ export class RedisCalls {
     }
     this.#calls++;
     try {
-      if (this.#replicated?.confirms(op)) return await this.#replicated.commit(op, ask);
-      return await ask(this.#redis);
+      if (!this.#replicated?.confirms(op)) return await ask(this.#redis);
+      const answer = await this.#replicated.commit(op, ask);
+      if (op === "acquire") this.#replicated.checkSameServer(this.#redis as Redis);
+      return answer;
     } catch (error) {
       throw faultOf(`store.${op}`, error, { writes: WRITES.has(op), refusal: this.refusal });
     } finally {

@@ -148,6 +148,11 @@ function hearRefusals(cluster: Cluster): Cluster {
   return cluster;
 }
 
+/** The IP address and port that a client is connected to. */
+export function serverOf({ stream }: Redis): string {
+  return `${stream.remoteAddress} ${stream.remotePort}`;
+}
+
 /** Connects, or rejects after `REDIS_OPEN_MS`: the client of a cluster would otherwise try for ever. */
 export async function connectAll(clients: readonly RedisClient[]): Promise<void> {
   const connected = Promise.all(clients.map((client) => client.connect()));

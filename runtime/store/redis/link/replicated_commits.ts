@@ -12,6 +12,7 @@
 import type { Redis } from "../../../deps.ts";
 import { Fault } from "../../../fault.ts";
 import { REDIS_REPLICA_LOOK_MS, REDIS_REPLICATE_MS } from "../../../limits.ts";
+import { serverOf } from "./connection.ts";
 
 /** Commits on a connection of their own. */
 export class ReplicatedCommits {
@@ -46,6 +47,14 @@ export class ReplicatedCommits {
       : `fewer than ${wanted} replicas (store.replicas) have`;
     const message = `${who} confirmed the write; it may be lost with the primary`;
     throw new Fault(`store.${op}`, "timeout", { message });
+  }
+
+  /** After a failover, `reading` may still be at the old primary, which has unconfirmed writes (redis.RC2). */
+  checkSameServer(reading: Redis): void {
+    // Without Sentinels, two addresses may be those of one proxy.
+    if (!reading.options.sentinels || serverOf(reading) === serverOf(this.redis)) return;
+    const message = "this node is connected to two Redis servers; it waits for the failover to end";
+    throw new Fault("store.acquire", "timeout", { message });
   }
 
   close(): void {

@@ -43,3 +43,12 @@ Deno.test("commit() times out when the connection that confirms it is another on
   redis.emit("ready");
   await committed;
 });
+
+Deno.test("ReplicatedCommits refuses shards while reads go to another primary (redis.RC2)", () => {
+  const at = (remotePort: number, sentinels: object[] | null = [{}]) =>
+    ({ on() {}, options: { sentinels }, stream: { remoteAddress: "::1", remotePort } }) as never;
+  const commits = new ReplicatedCommits(at(1), 2);
+  assert.throws(() => commits.checkSameServer(at(2)), /two Redis servers/);
+  commits.checkSameServer(at(1));
+  commits.checkSameServer(at(2, null));
+});

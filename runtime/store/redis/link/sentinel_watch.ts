@@ -6,8 +6,10 @@
  * sends it only when all replicas have followed.
  * @module
  */
+import { builtinModule } from "../../../builtin_module_driver.ts";
 import { Redis } from "../../../deps.ts";
 import { REDIS_CALL_MS, REDIS_RECONNECT_MAX_MS } from "../../../limits.ts";
+import { serverOf } from "./connection.ts";
 
 const ASK_EVERY_MS = 200;
 
@@ -46,7 +48,7 @@ export class SentinelWatch {
     for (const sentinel of this.#sentinels) sentinel.disconnect();
   }
 
-  /** Only a change counts: Sentinels disagree for a moment, and may know the primary by a name. */
+  /** Each answer counts once, because Sentinels may disagree. A host name can't be compared, so only its change does. */
   async #ask(sentinel: Redis): Promise<void> {
     const name = this.clients[0]!.options.name!;
     const answer = await sentinel.call("SENTINEL", "get-master-addr-by-name", name).catch(() =>
@@ -54,10 +56,11 @@ export class SentinelWatch {
     );
     if (!Array.isArray(answer)) return;
     const [before, primary] = [this.#named.get(sentinel), answer.join(" ")];
+    const isAddress = builtinModule("node:net").isIP(answer[0]) !== 0;
     this.#named.set(sentinel, primary);
-    if (before === undefined || before === primary) return;
-    for (const { stream } of this.clients) {
-      if (`${stream.remoteAddress} ${stream.remotePort}` !== primary) stream.destroy();
+    if (before === primary || before === undefined && !isAddress) return;
+    for (const client of this.clients) {
+      if (serverOf(client) !== primary) client.stream.destroy();
     }
   }
 }
