@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { eventually } from "./eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
 import { RedisProcess } from "./redis_process.ts";
 
 const COPY_AT_ONCE = ["--repl-diskless-sync-delay", "0"];
@@ -45,6 +45,7 @@ export class RedisWithSentinel implements AsyncDisposable {
   /** A planned failover. Resolves when all other servers follow the new primary. */
   async failOver(): Promise<void> {
     const before = await this.#settledPrimary();
+    await this.sentinel.send(`SENTINEL SET jobs failover-timeout ${HANGS_AFTER_MS}`);
     await eventually(
       async () => await this.sentinel.send("SENTINEL FAILOVER jobs") === "+OK" || undefined,
       { what: "a failover" },
@@ -55,7 +56,10 @@ export class RedisWithSentinel implements AsyncDisposable {
   #settledPrimary(except?: RedisProcess): Promise<RedisProcess> {
     const servers = [this.primary, ...this.replicas].filter((one) => one !== except);
     return eventually(async () => {
-      const infos = await Promise.all(servers.map((one) => one.info("replication")));
+      // A Sentinel closes the connections of a server whose role it changes.
+      const infos = await Promise.all(
+        servers.map((one) => one.info("replication").catch(() => "")),
+      );
       return servers.find((_, at) =>
         infos[at]!.match(/state=online/g)?.length === this.replicas.length
       );
