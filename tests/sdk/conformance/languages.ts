@@ -60,8 +60,10 @@ export async function pythonWith(program: string, files: readonly string[]): Pro
 async function installPython(folder: string, root: string): Promise<readonly string[]> {
   const python = `${folder}/venv/bin/python`;
   await run(["python3", "-m", "venv", "--without-pip", `${folder}/venv`]);
+  // Not through pyenv's shim, which rewrites its folder after an install: two at once can fail.
+  const interpreter = await run(["python3", "-c", "import sys; print(sys.executable)"]);
   await run([
-    "python3",
+    interpreter.trim(),
     "-m",
     "pip",
     "--python",
