@@ -3,6 +3,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
+import { SCENARIO_NAMES, type ScenarioName } from "./verdict.ts";
 
 export interface SimArguments {
   readonly seeds: number;
@@ -16,10 +17,7 @@ export interface SimArguments {
   readonly cluster: boolean;
   /** Simulates fleets of workers, and checks fairness and progress. */
   readonly fleet: boolean;
-  /** Simulates lasting partial faults, and checks that the work goes on. */
-  readonly partial: boolean;
-  /** Simulates backlogs beyond tiny bounds, and checks progress and cost. */
-  readonly backlog: boolean;
+  readonly scenario: ScenarioName | undefined;
   readonly mutations: boolean;
   /** Only the mutation of that name. */
   readonly mutation: string | null;
@@ -48,6 +46,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       fleet: { type: "boolean" },
       partial: { type: "boolean" },
       backlog: { type: "boolean" },
+      sick: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },
     },
@@ -63,8 +62,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
     threads: count("threads", values.threads, cores),
     cluster: values.cluster === true,
     fleet: values.fleet === true,
-    partial: values.partial === true,
-    backlog: values.backlog === true,
+    scenario: SCENARIO_NAMES.find((name) => values[name]),
     mutations,
     mutation: values.mutation ?? null,
   };

@@ -6,6 +6,7 @@
  *     deno task sim --cluster …                                            the same with several nodes on one store
  *     deno task sim --fleet [--cluster] …                                  fleets of workers: fairness and progress
  *     deno task sim --partial …                                            broken links, stray nodes, wrong clocks, a slow store
+ *     deno task sim --sick …                                               a sick node, compared with a killed one
  *     deno task sim --backlog …                                            more keys than a node holds: progress and cost
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
@@ -16,6 +17,7 @@
  */
 import { parseArguments, type SimArguments } from "./arguments.ts";
 import { runSeeds } from "./pool.ts";
+import { SCENARIOS } from "./scenarios.ts";
 import { textOfFailure, type Verdict, verdictOf } from "./verdict.ts";
 
 /** Failures that are printed in full. */
@@ -23,7 +25,7 @@ const FAILURES_SHOWN_MAX = 5;
 
 /** Runs seeds on all threads; true when no promise was broken. */
 async function runMany(
-  { seeds, seed, ticksMax, threads, cluster, fleet, partial, backlog }: SimArguments,
+  { seeds, seed, ticksMax, threads, cluster, fleet, scenario }: SimArguments,
 ): Promise<boolean> {
   const beganMs = performance.now();
   const failed: Verdict[] = [];
@@ -34,8 +36,7 @@ async function runMany(
     ticksMax,
     cluster,
     fleet,
-    partial,
-    backlog,
+    scenario,
     told: (verdict) => {
       virtualMs += verdict.stats.virtualMs;
       commits += verdict.stats.commits;
@@ -56,16 +57,12 @@ async function runMany(
 
 /** Runs one seed and prints the end of its trace. */
 async function runOne(
-  { seed, ticksMax, trace, cluster, fleet, partial, backlog }: SimArguments,
+  { seed, ticksMax, trace, cluster, fleet, scenario }: SimArguments,
 ): Promise<boolean> {
   const { run } = await import("./run.ts");
   const { runFleet } = await import("./fleet/run.ts");
-  const { runPartial } = await import("./partial/run.ts");
-  const { runBacklog } = await import("./backlog/run.ts");
-  const verdict = backlog
-    ? await runBacklog(seed, trace)
-    : partial
-    ? await runPartial(seed, trace)
+  const verdict = scenario
+    ? await SCENARIOS[scenario].run(seed, trace)
     : fleet
     ? await runFleet(seed, { cluster, lines: trace })
     : verdictOf(await run(seed, { ticksMax, cluster }), trace);

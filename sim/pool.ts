@@ -5,11 +5,10 @@
  * hangs (because endless promises let no timer fire) is ended from outside, and counts as a failure like others.
  * @module
  */
-import { backlogPlanOf } from "./backlog/plan.ts";
 import { fleetPlanOf } from "./fleet/plan.ts";
-import { partialPlanOf } from "./partial/plan.ts";
 import { planOf } from "./plan.ts";
-import type { Verdict } from "./verdict.ts";
+import { SCENARIOS } from "./scenarios.ts";
+import type { ScenarioName, Verdict } from "./verdict.ts";
 import type { RunRequest } from "./worker.ts";
 
 /** A run normally takes tens of ms; after this much real time it counts as hanging. */
@@ -23,18 +22,17 @@ export async function runSeeds(
     readonly ticksMax: number;
     readonly cluster: boolean;
     readonly fleet: boolean;
-    readonly partial?: boolean;
-    readonly backlog?: boolean;
+    readonly scenario?: ScenarioName | undefined;
     readonly told: (verdict: Verdict) => void;
   },
 ): Promise<void> {
-  const { ticksMax, cluster, fleet, partial = false, backlog = false } = options;
+  const { ticksMax, cluster, fleet, scenario } = options;
   let next = seeds.from;
   const end = seeds.from + seeds.count;
   const serve = async () => {
     let worker = newWorker();
     while (next < end) {
-      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet, partial, backlog };
+      const request: RunRequest = { seed: next++, ticksMax, cluster, fleet, scenario };
       const verdict = await ask(worker, request);
       if (verdict.failure?.checker === NO_HANG) {
         worker.terminate();
@@ -66,21 +64,18 @@ function ask(worker: Worker, request: RunRequest): Promise<Verdict> {
   });
 }
 
-function hung({ seed, cluster, fleet, partial, backlog }: RunRequest): Verdict {
+function hung({ seed, cluster, fleet, scenario }: RunRequest): Verdict {
   const message = `no end after ${HANG_MS / 1_000} s of the machine's time`;
   return {
     seed,
-    character: backlog
-      ? backlogPlanOf(seed).shape
-      : partial
-      ? partialPlanOf(seed).fault
+    character: scenario
+      ? SCENARIOS[scenario].characterOf(seed)
       : fleet
       ? fleetPlanOf(seed).shape
       : planOf(seed).character,
     cluster,
     fleet,
-    partial,
-    backlog,
+    scenario,
     failure: { checker: NO_HANG, job: null, message },
     hash: "unknown",
     stats: { virtualMs: 0, commits: 0 },

@@ -4,6 +4,11 @@
  */
 import type { Failure, RunReport, RunStats } from "./run.ts";
 
+/** Each is a flag of the simulator. */
+export const SCENARIO_NAMES = ["backlog", "partial", "sick"] as const;
+
+export type ScenarioName = typeof SCENARIO_NAMES[number];
+
 export interface Verdict {
   readonly seed: number;
   readonly character: string;
@@ -11,10 +16,7 @@ export interface Verdict {
   readonly cluster: boolean;
   /** It was a run of a fleet. */
   readonly fleet?: boolean;
-  /** It was a run with a partial fault. */
-  readonly partial?: boolean;
-  /** It was a run of a backlog. */
-  readonly backlog?: boolean;
+  readonly scenario?: ScenarioName | undefined;
   readonly failure: Failure | null;
   readonly hash: string;
   readonly stats: Pick<RunStats, "virtualMs" | "commits">;
@@ -38,11 +40,9 @@ export function verdictOf(report: RunReport, lines: number): Verdict {
 
 /** A failed run as text: the broken promise, the end of the job's trace, and the command to repeat it. */
 export function textOfFailure(verdict: Verdict): string {
-  const { seed, character, cluster, fleet, partial, backlog, failure, hash, lines } = verdict;
-  const flags = backlog
-    ? " --backlog"
-    : partial
-    ? " --partial"
+  const { seed, character, cluster, fleet, scenario, failure, hash, lines } = verdict;
+  const flags = scenario
+    ? ` --${scenario}`
     : `${fleet ? " --fleet" : ""}${cluster ? " --cluster" : ""}`;
   return [
     `seed ${seed} (${character}): ${failure?.checker} broken${

@@ -2,11 +2,10 @@
  * A thread that runs the seeds it is sent, one message each.
  * @module
  */
-import { runBacklog } from "./backlog/run.ts";
 import { runFleet } from "./fleet/run.ts";
-import { runPartial } from "./partial/run.ts";
 import { run } from "./run.ts";
-import { verdictOf } from "./verdict.ts";
+import { SCENARIOS } from "./scenarios.ts";
+import { type ScenarioName, verdictOf } from "./verdict.ts";
 
 /** The arguments of one run. */
 export interface RunRequest {
@@ -14,8 +13,7 @@ export interface RunRequest {
   readonly ticksMax: number;
   readonly cluster: boolean;
   readonly fleet: boolean;
-  readonly partial: boolean;
-  readonly backlog: boolean;
+  readonly scenario: ScenarioName | undefined;
 }
 
 /** Lines of a failed run's trace that are kept. */
@@ -26,9 +24,8 @@ const scope = globalThis as unknown as {
   postMessage: (message: unknown) => void;
 };
 
-scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet, partial, backlog } }) => {
-  if (backlog) return scope.postMessage(await runBacklog(seed, FAILURE_LINES));
-  if (partial) return scope.postMessage(await runPartial(seed, FAILURE_LINES));
+scope.onmessage = async ({ data: { seed, ticksMax, cluster, fleet, scenario } }) => {
+  if (scenario) return scope.postMessage(await SCENARIOS[scenario].run(seed, FAILURE_LINES));
   if (fleet) return scope.postMessage(await runFleet(seed, { cluster, lines: FAILURE_LINES }));
   const report = await run(seed, { ticksMax, cluster });
   scope.postMessage(verdictOf(report, report.failure ? FAILURE_LINES : 0));

@@ -39,7 +39,7 @@ export async function runBacklog(seed: number, lines: number): Promise<Verdict> 
     seed,
     character: `${plan.shape}, nodes: ${plan.nodes}, crash: ${plan.crash}`,
     cluster: plan.nodes > 1,
-    backlog: true,
+    scenario: "backlog",
     failure,
     hash: hashText(starts.join()).toString(16),
     stats: { virtualMs: time.nowMs, commits },

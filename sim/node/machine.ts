@@ -11,7 +11,7 @@ import { actorId, type InstanceId, type NodeName } from "../../runtime/ids.ts";
 import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import { CLOCK_SKEW_MS_MAX } from "../../runtime/limits.ts";
-import { faultyStore } from "../../runtime/store/faulty_store.ts";
+import { type FaultPlan, faultyStore } from "../../runtime/store/faulty_store.ts";
 import type { Observe, SimEvent } from "../record/events.ts";
 import type { Mutation } from "../mutations/mutation.ts";
 import type { Plan } from "../plan.ts";
@@ -48,6 +48,8 @@ export class Machine {
   readonly wall: WallClock;
   /** The live process, or null. */
   process: SimProcess | null = null;
+  /** What happens to each of its calls of the store; undefined: the same as to the other machines'. */
+  storeLink: FaultPlan | undefined;
   readonly #options: MachineOptions;
   readonly #limits = new Map<string, QueueSlotLimits>();
   #boots = 0;
@@ -94,7 +96,7 @@ export class Machine {
       clock: time,
       decide: ({ op }) => {
         rate.count();
-        return storeFaults.fate(op);
+        return this.storeLink ?? storeFaults.fate(op);
       },
     });
     this.process = new SimProcess({

@@ -55,7 +55,7 @@ export async function runPartial(seed: number, lines: number): Promise<Verdict> 
     seed,
     character: `${plan.fault}, ${plan.nodes} nodes`,
     cluster: false,
-    partial: true,
+    scenario: "partial",
     failure,
     hash: hashText(trace.join()).toString(16),
     stats: { virtualMs: time.nowMs, commits },

@@ -67,7 +67,7 @@ export class WorkerCluster {
   readonly ledger = new Ledger();
   readonly #wall = new WallClock(this.time);
   readonly #common: Omit<MachineOptions, "name" | "random">;
-  readonly #drops = new Set<(message: MessageInFlight) => boolean>();
+  readonly #delays = new Set<(message: MessageInFlight) => number>();
   readonly #loss: number;
 
   constructor(
@@ -96,8 +96,10 @@ export class WorkerCluster {
     this.store = new MemoryStore(clock, plan);
     this.storeFaults = new StoreFaults(random.fork("store"), 5);
     const hub = new MemoryHub(clock, {
-      fate: (message) =>
-        this.#drops.values().some((isLost) => isLost(message)) ? [] : [random.int(1, 3)],
+      fate: (message) => {
+        const addedMs = this.#delays.values().reduce((sum, msOf) => sum + msOf(message), 0);
+        return addedMs === Infinity ? [] : [random.int(1, 3) + addedMs];
+      },
     });
     this.#common = {
       plan,
@@ -130,8 +132,13 @@ export class WorkerCluster {
 
   /** Such messages between nodes are lost, until the returned function is called. */
   drop(isLost: (message: MessageInFlight) => boolean): () => void {
-    this.#drops.add(isLost);
-    return () => this.#drops.delete(isLost);
+    return this.delay((message) => isLost(message) ? Infinity : 0);
+  }
+
+  /** Messages between nodes take so much longer, until the returned function is called. */
+  delay(msOf: (message: MessageInFlight) => number): () => void {
+    this.#delays.add(msOf);
+    return () => this.#delays.delete(msOf);
   }
 
   /** Where the load balancer sends a request. */

@@ -1,0 +1,29 @@
+/**
+ * Scenarios: the kinds of runs that have a flag and a checker of their own. Each is imported where it runs.
+ * @module
+ */
+import { backlogPlanOf } from "./backlog/plan.ts";
+import { partialPlanOf } from "./partial/plan.ts";
+import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
+import type { ScenarioName, Verdict } from "./verdict.ts";
+
+interface Scenario {
+  characterOf(seed: number): string;
+  /** The verdict has up to `lines` of the last events. */
+  run(seed: number, lines: number): Promise<Verdict>;
+}
+
+export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
+  backlog: {
+    characterOf: (seed) => backlogPlanOf(seed).shape,
+    run: async (seed, lines) => (await import("./backlog/run.ts")).runBacklog(seed, lines),
+  },
+  partial: {
+    characterOf: (seed) => partialPlanOf(seed).fault,
+    run: async (seed, lines) => (await import("./partial/run.ts")).runPartial(seed, lines),
+  },
+  sick: {
+    characterOf: (seed) => textOfPlan(sickPlanOf(seed)),
+    run: async (seed, lines) => (await import("./sick/run.ts")).runSick(seed, lines),
+  },
+};

@@ -1,0 +1,71 @@
+/**
+ * Sick plan: what is wrong with one node. Each of its links, and its processor, is drawn on its own.
+ * @module
+ */
+import { Random } from "../world/random.ts";
+
+/** A number: so many ms are added to each round trip; 0 is a healthy link. */
+export type Link = number | "refused" | "silent";
+
+export interface SickPlan {
+  readonly nodes: number;
+  /** The index of the sick node. */
+  readonly sick: number;
+  readonly store: Link;
+  /** One for each other node. */
+  readonly peers: readonly Link[];
+  /** To the workers, or to their load balancer. */
+  readonly workers: Link;
+  /** It stands still and runs in turn; null: it is healthy. */
+  readonly processor: { readonly stillMs: number; readonly runMs: number } | null;
+  /** Workers have all addresses, or one of a balancer of connections or of requests. */
+  readonly routing: "list" | "connections" | "requests";
+  /** How often the balancer asks the nodes whether they are ready, ms. */
+  readonly checkEveryMs: number;
+  /** When the fault begins, ms. */
+  readonly atMs: number;
+}
+
+/** From this long after the fault's beginning, and for so long, the two runs are compared, ms. */
+export const SETTLE_MS = 10_000;
+export const WINDOW_MS = 25_000;
+
+const SLOW_MS = { min: 20, max: 1_600 } as const;
+/** Slow ones, as under a quota; pausing ones; and a frozen one. */
+const PROCESSORS = [
+  { stillMs: 45, runMs: 5 },
+  { stillMs: 90, runMs: 10 },
+  { stillMs: 280, runMs: 20 },
+  { stillMs: 500, runMs: 500 },
+  { stillMs: 900, runMs: 100 },
+  { stillMs: 2_000, runMs: 500 },
+  { stillMs: 2_000, runMs: 3_000 },
+  { stillMs: 4_000, runMs: 2_000 },
+  { stillMs: SETTLE_MS + WINDOW_MS, runMs: 1_000 },
+] as const;
+
+export function sickPlanOf(seed: number): SickPlan {
+  const random = new Random(seed).fork("sick");
+  const slow = () => Math.round(SLOW_MS.min * (SLOW_MS.max / SLOW_MS.min) ** random.next());
+  const link = (faultShare: number): Link =>
+    random.chance(faultShare) ? random.pick<Link>([slow(), slow(), "refused", "silent"]) : 0;
+  const nodes = random.int(2, 5);
+  return {
+    nodes,
+    sick: random.int(0, nodes - 1),
+    store: link(0.5),
+    peers: Array.from({ length: nodes - 1 }, () => link(0.35)),
+    workers: link(0.35),
+    processor: random.chance(0.35) ? random.pick(PROCESSORS) : null,
+    routing: random.pick(["list", "connections", "requests"] as const),
+    checkEveryMs: random.pick([500, 1_000, 2_000]),
+    atMs: random.int(8_000, 10_000),
+  };
+}
+
+export function textOfPlan(plan: SickPlan): string {
+  const { nodes, sick, store, peers, workers, processor, routing } = plan;
+  const pauses = processor ? `, still for ${processor.stillMs} ms after ${processor.runMs}` : "";
+  return `node ${sick + 1} of ${nodes}: store ${store}, peers ${peers.join(" ")}, ` +
+    `workers ${workers} by ${routing}${pauses}`;
+}

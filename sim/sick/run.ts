@@ -1,0 +1,136 @@
+/**
+ * Sick run: the same work twice on 2 to 5 nodes, with one of them sick and with it killed. checker.ts compares the two.
+ *
+ * Invariants: sim.SN6. No node is excluded twice for one fault. sim.SN7. After the cure, all nodes take part again, and
+ * all jobs end.
+ * @module
+ */
+import type { Machine } from "../node/machine.ts";
+import type { Failure } from "../run.ts";
+import type { Verdict } from "../verdict.ts";
+import { WorkerCluster } from "../workers/worker_cluster.ts";
+import { hashText } from "../world/random.ts";
+import { compare, hasEnded, type JobFate } from "./checker.ts";
+import { sicken } from "./faults.ts";
+import { SETTLE_MS, type SickPlan, sickPlanOf, textOfPlan, WINDOW_MS } from "./plan.ts";
+import { WorkerConnection } from "./worker_connection.ts";
+import { WorkerNetwork } from "./worker_network.ts";
+import { LIMITS, Workload } from "./workload.ts";
+
+/** By then the nodes have divided the shards, ms. */
+const BEGIN_MS = 4_000;
+const LOOK_EVERY_MS = 250;
+const RECOVERY_MS = 60_000;
+
+/** Runs one seed; its verdict has up to `lines` of the last events. */
+export async function runSick(
+  seed: number,
+  lines: number,
+  plan: SickPlan = sickPlanOf(seed),
+): Promise<Verdict> {
+  const [killed, sick] = [new World(seed, plan), new World(seed, plan)];
+  const window = { fromMs: plan.atMs + SETTLE_MS, untilMs: plan.atMs + SETTLE_MS + WINDOW_MS };
+  const worse = compare(await sick.live("sick"), await killed.live("killed"), window);
+  await sick.recover();
+  const failures = [...worse, ...sick.failures, ...killed.failures];
+  const message = failures.map((one) => one.message).join("\n  ");
+  const { trace, cluster: { time, ledger } } = sick;
+  const commits = ledger.jobs.values().reduce((sum, job) => sum + job.commits.length, 0);
+  return {
+    seed,
+    character: textOfPlan(plan),
+    cluster: false,
+    scenario: "sick",
+    failure: failures[0] ? { ...failures[0], message } : null,
+    hash: hashText(`${trace} ${commits}`).toString(16),
+    stats: { virtualMs: time.nowMs + window.untilMs, commits },
+    lines: trace.slice(Math.max(0, trace.length - lines)),
+  };
+}
+
+class World {
+  readonly cluster: WorkerCluster;
+  readonly failures: Failure[] = [];
+  /** Each change of the nodes' states, with the time since the fault began. */
+  readonly trace: string[] = [];
+  readonly #plan: SickPlan;
+  readonly #workload: Workload;
+  /** Those that have been excluded, and whether they still are. */
+  readonly #excluded = new Map<Machine, boolean>();
+  #states = "";
+  #cure = () => {};
+
+  constructor(seed: number, plan: SickPlan) {
+    this.#plan = plan;
+    this.cluster = new WorkerCluster(seed, {
+      nodes: plan.nodes,
+      loss: 0,
+      limits: LIMITS,
+      slots: 8,
+      observe: (event) => event.kind === "begun" && this.#workload.began(event.key.jobId),
+    });
+    this.#workload = new Workload(this.cluster);
+  }
+
+  /** Runs until the end of the window. */
+  async live(how: "sick" | "killed"): Promise<JobFate[]> {
+    const [cluster, plan] = [this.cluster, this.#plan];
+    const untilMs = plan.atMs + SETTLE_MS + WINDOW_MS;
+    const network = new WorkerNetwork(cluster);
+    await this.#passUntil(BEGIN_MS);
+    network.checkEvery(plan.checkEveryMs);
+    this.#workload.begin(untilMs, () => new WorkerConnection(plan.routing, cluster, network));
+    await this.#passUntil(plan.atMs);
+    if (how === "sick") this.#cure = sicken(plan, cluster, network);
+    else cluster.machines[plan.sick]!.crash(untilMs);
+    network.reset();
+    await this.#passUntil(untilMs);
+    return this.#workload.fates();
+  }
+
+  /** (sim.SN7) */
+  async recover(): Promise<void> {
+    const { time, machines } = this.cluster;
+    const curedMs = time.nowMs;
+    const stuck = () =>
+      machines.find(({ process }) => !process?.system.readiness().ready)?.name ??
+        this.#workload.fates().find((job) => job.dueMs < curedMs && !hasEnded(job))?.id;
+    this.#cure();
+    while (stuck() !== undefined) {
+      if (time.nowMs > curedMs + RECOVERY_MS) return this.#fail("recovery", `${stuck()} is stuck`);
+      await this.#passUntil(time.nowMs + 1_000);
+    }
+  }
+
+  async #passUntil(endMs: number): Promise<void> {
+    const { time, failures } = this.cluster;
+    while (time.nowMs < endMs) {
+      const nextMs = Math.min(endMs, time.nowMs + LOOK_EVERY_MS);
+      await time.runUntil(() => time.nowMs >= nextMs);
+      for (const text of failures.splice(0)) this.#fail("no-errors", text);
+      if (time.nowMs >= BEGIN_MS) this.#look();
+    }
+  }
+
+  #look(): void {
+    const { time, machines } = this.cluster;
+    const states = machines.map((machine) => {
+      const { name, process } = machine;
+      const { reason } = process?.system.participation.exclusion ?? {};
+      const was = this.#excluded.get(machine);
+      if (reason && was === false) this.#fail("steady", `${name} is excluded again`); // (sim.SN6)
+      if (reason || was) this.#excluded.set(machine, reason !== undefined);
+      return `${name} has ${process?.system.owned().length}${
+        reason ? ` (excluded: ${reason})` : ""
+      }`;
+    }).join(", ");
+    if (states !== this.#states) {
+      this.trace.push(`${time.nowMs - this.#plan.atMs} shards: ${states}`);
+    }
+    this.#states = states;
+  }
+
+  #fail(checker: string, message: string): void {
+    this.failures.push({ checker, job: null, message });
+  }
+}
