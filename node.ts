@@ -42,7 +42,7 @@ import { EndingClock } from "./runtime/ending_clock.ts";
 import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { instanceId } from "./runtime/ids.ts";
 import { CheckedClock } from "./runtime/roster/checked_clock.ts";
-import { systemClock } from "./runtime/system/system_clock.ts";
+import { processorMs, systemClock } from "./runtime/system/system_clock.ts";
 import { VERSION } from "./runtime/version.ts";
 export type { NodeOptions } from "./node/options.ts";
 
@@ -223,6 +223,8 @@ function partsOf(
     config,
     clock,
     checkedClock,
+    processorMs,
+    staysWhenSlow: !config.node.excludeWhenSlow,
     hasOwnStore: !isShared(config.store),
     reindexMarks: { kind: INSTALLATION_KIND, idPrefix: `${ALERT_ID_PREFIX}reindexed-` },
     afterInput: (act) => checkedClock.after(0, act),

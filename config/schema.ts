@@ -66,6 +66,11 @@ const node = z.strictObject({
   weight: field(z.number().min(0.1).max(100).default(1), {
     description: "The node's share of the shards relative to other nodes with the role `worker`.",
   }),
+  excludeWhenSlow: field(z.boolean().default(true), {
+    description: "The node hands its work over while it is far slower than the other nodes.",
+    relation:
+      "Turn it off for a node that is 100 ms or more from the store or the others on purpose.",
+  }),
   slots: field(z.int().min(1).max(8_000).default(100), {
     description: "How many jobs the node runs at once.",
     unit: "jobs",

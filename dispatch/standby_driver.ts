@@ -15,7 +15,11 @@
 import { delay } from "../runtime/async.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
-import type { Participation, Workload } from "../runtime/roster/participation_driver.ts";
+import type {
+  Participation,
+  SessionKind,
+  Workload,
+} from "../runtime/roster/participation_driver.ts";
 import type { ListedNode } from "../runtime/roster/session_notes.ts";
 import type { Attempts } from "./attempts_driver.ts";
 import type { Sender } from "./workers/leases_driver.ts";
@@ -112,18 +116,22 @@ export class Standby implements Workload {
     return this.#ofOthers.get(boot)?.queues?.includes(queue) === true;
   }
 
+  excluded(): void {
+    this.#options.endPolls();
+  }
+
   async windDown(): Promise<void> {
-    const { attempts, endPolls } = this.#options;
-    endPolls();
+    const { attempts } = this.#options;
     await this.#rest(FINISH_MS);
     attempts.interrupt();
     await this.#rest(INTERRUPT_MS);
   }
 
-  notes({ isStandby }: { readonly isStandby: boolean }): WorkNotes | undefined {
+  notes({ isStandby, hasNoStore }: SessionKind): WorkNotes | undefined {
     const lostTakes = this.#lostTakes.newest();
     if (!isStandby) return lostTakes.length === 0 ? undefined : { lostTakes };
-    const queues = this.#options.attempts.queuesOnThisNode();
+    // Without the store its handlers get no signal, and would hold up their queues for as long as they run.
+    const queues = hasNoStore ? [] : this.#options.attempts.queuesOnThisNode();
     return { queues, workers: this.#workers.newest(), ends: this.#ends.newest(), lostTakes };
   }
 

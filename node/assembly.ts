@@ -42,7 +42,13 @@ export interface AssemblyOptions extends
   Pick<ActorsOptions, "failsOnMismatch">,
   Pick<
     SystemOptions,
-    "checkedClock" | "description" | "hasOwnStore" | "afterInput" | "reindexMarks"
+    | "checkedClock"
+    | "processorMs"
+    | "staysWhenSlow"
+    | "description"
+    | "hasOwnStore"
+    | "afterInput"
+    | "reindexMarks"
   > {
   readonly config: Config;
   readonly clock: Clock;

@@ -31,6 +31,7 @@ import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { Heartbeats } from "./heartbeats_driver.ts";
 import { NO_MEMORY } from "./lease_driver.ts";
+import { LinkReports } from "./link_reports_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Peers } from "./peers_driver.ts";
 import { Polls } from "./polls_driver.ts";
@@ -89,6 +90,7 @@ export class RemoteWorkers implements Runner {
   readonly leases: Leases;
   readonly orphans: Orphans;
   readonly standby: Standby;
+  readonly links: LinkReports;
   /** Calls to the leases of any node. */
   readonly reports: Channel<{ sender: Sender; reports: readonly Report[] }, LocalVerdict[]>;
   /** Gives back an attempt that was handed out, but is left out of its poll's answer. */
@@ -109,6 +111,7 @@ export class RemoteWorkers implements Runner {
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
     this.standby = this.#standby();
+    this.links = new LinkReports(clock, nodes, system.participation.view.workerLinks);
     const silences = nodes.channel(
       "workers/silent",
       (id: string): void => this.polls.finished(id, Infinity),

@@ -61,6 +61,7 @@ export interface ClusterOptions {
 
 const GOSSIP = "gossip";
 const RELEASED = "shards/released";
+const RENEW = "roster/renew";
 
 /** A node's part in its cluster. */
 export class Cluster implements RemoteNodes {
@@ -72,6 +73,10 @@ export class Cluster implements RemoteNodes {
   readonly #allocator: ShardAllocator;
   /** Addresses of the known members, by instance id. */
   readonly #addresses = new Map<InstanceId, string>();
+  /** Those of them whose sessions were seen to end. */
+  #lapsed: ReadonlySet<InstanceId> = new Set();
+  /** Nodes that have stopped in order since the sessions were last read. */
+  readonly #left = new Set<InstanceId>();
   #delivery: RemoteDelivery | undefined;
   #system: NodeSystem | undefined;
   #versions: readonly { node: NodeName; version: string | null }[] | undefined;
@@ -92,7 +97,7 @@ export class Cluster implements RemoteNodes {
       },
       changed: ({ member, from, to }) => this.#memberChanged(member, { from, to }),
       isDistrusted: (boot) => this.#system?.participation.view.exclusionOf(boot) !== undefined,
-      answered: (boot) => this.#system?.participation.answered(boot),
+      answered: (boot, askedMs) => this.#system?.participation.answered(boot, askedMs),
       superseded: (by) =>
         options.log("error", "another node was started under this node's name", {
           event: "member.superseded",
@@ -117,6 +122,10 @@ export class Cluster implements RemoteNodes {
       isAlive: (boot) => this.isAlive(boot),
     });
     transport.serve(RELEASED, () => this.#system?.checkShardsSoon());
+    this.calls.serve(
+      RENEW,
+      (contact, from) => this.#system?.participation.renewFor(from, contact as string),
+    );
   }
 
   /** Connects this part with the runtime, which was created with it as its `remoteNodes`. */
@@ -151,7 +160,8 @@ export class Cluster implements RemoteNodes {
     const { view, isOut } = this.#system?.participation ?? {};
     if (isOut) return [];
     return this.members().slice(1).filter(({ boot, state }) => {
-      if (state === "left" || view?.exclusionOf(boot) && this.#isOnStandby(boot)) return false;
+      if (state === "left" || this.#lapsed.has(boot)) return false;
+      if (view?.exclusionOf(boot) && this.#isOnStandby(boot)) return false;
       return state !== "dead" ||
         this.isAlive(boot) && view!.silenceOf(boot) < SESSION_TTL_MS + view!.turnMs;
     });
@@ -205,6 +215,14 @@ export class Cluster implements RemoteNodes {
     if (isItsOwn) this.#options.transport.forget(peer);
   }
 
+  async renewThrough({ boot }: ListedNode, contact: string): Promise<boolean> {
+    return await this.calls.ask(boot, RENEW, contact).catch(() => false) === true;
+  }
+
+  hasLeft(boot: InstanceId): boolean {
+    return this.#left.has(boot);
+  }
+
   /** The fingerprint of the key with which the node at this address listens, if its session tells. */
   keyAt(address: string): string | undefined {
     return this.#others.filter(({ peer }) => peer === address).sort((one, other) =>
@@ -248,6 +266,12 @@ export class Cluster implements RemoteNodes {
   observed(fences: readonly Fence[], seen: SessionsReading): void {
     const sessions = seen.sessions.filter((session) => !isStandby(session));
     const ended = this.#owners.observe(fences, { ...seen, sessions });
+    this.#lapsed = new Set(
+      [...this.#lapsed, ...ended].filter((boot) =>
+        this.#addresses.has(boot) && !this.isAlive(boot)
+      ),
+    );
+    this.#left.clear();
     const fitting = this.#others.filter((one) => one.peer !== "" && keysFit(this.contact, one));
     this.#membership.meet(fitting.flatMap(({ peer, isStandby }) => isStandby ? [] : peer));
     this.#noteVersions();
@@ -299,6 +323,7 @@ export class Cluster implements RemoteNodes {
     { from, to }: { from: MemberView["state"] | null; to: MemberView["state"] | null },
   ): void {
     const { name, boot, meta } = member;
+    if (to === "left") this.#left.add(boot);
     if (to === null) this.#addresses.delete(boot);
     else this.#addresses.set(boot, meta.peer);
     if (this.#versions !== undefined) this.#noteVersions();

@@ -46,7 +46,7 @@ export class OwnershipView {
       sessions.filter(({ leaseUntilMs }) => leaseUntilMs > storeNowMs)
         .map(({ boot, node }) => [boot, node]),
     );
-    const gapMs = storeNowMs - this.#observedMs;
+    const gapMs = Math.abs(storeNowMs - this.#observedMs); // The store's clock may go back.
     // A slow store makes short gaps all the time, which must not keep a dead node alive.
     const getsGrace = (boot: InstanceId) => gapMs > (wasLive.has(boot) ? GAP_MS : SESSION_TTL_MS);
     this.#graceUntilMs = new Map(Array.from(before.keys(), (boot) => [

@@ -24,6 +24,9 @@ import {
 import type { SwimIdentity } from "./local_member.ts";
 import { isLive } from "./record.ts";
 import { SEQ_ASKED, Swim } from "./swim.ts";
+
+/** Sequence numbers from this one on carry their ping's time, which every version sends back. No probe gets so far. */
+const SEQ_TIMED = 2 ** 48;
 import type { MemberView, SwimCounts, SwimEffect, SwimEvent } from "./swim_events.ts";
 
 /** How membership messages travel: they may be lost, late, duplicated, or come from strangers. */
@@ -49,8 +52,8 @@ export interface MembershipOptions {
   readonly changed: (change: MemberChange) => void;
   /** True: what that node says of third nodes is ignored, because the fault is probably its own. */
   readonly isDistrusted?: (boot: InstanceId) => boolean;
-  /** That node has answered a message of this one. */
-  readonly answered?: (boot: InstanceId) => void;
+  /** That node has answered a message of this one; `askedMs`: a {@link Membership.ping} of that monotonic time. */
+  readonly answered?: (boot: InstanceId, askedMs?: number) => void;
   /** Another node was started under this node's name, later than this one. */
   readonly superseded: (by: MemberView) => void;
 }
@@ -102,10 +105,10 @@ export class Membership {
 
   /** Asks a node for an answer, directly and whether it is a member or not. */
   ping(target: InstanceId, address: Address): void {
-    const { wire, identity: { boot: from } } = this.#options;
+    const { clock, wire, identity: { boot: from } } = this.#options;
     const ping: SwimMessage = {
       kind: "ping",
-      seq: SEQ_ASKED,
+      seq: SEQ_TIMED + Math.round(clock.monotonicMs()),
       target,
       from,
       updates: [],
@@ -168,8 +171,12 @@ export class Membership {
     const updates = isDistrusted?.(message.from)
       ? message.updates.filter(({ boot }) => boot === message.from || boot === identity.boot)
       : message.updates;
-    this.#feed({ kind: "received", message: { ...message, updates }, from });
-    if (message.kind === "ack") answered?.(message.from);
+    const isTimed = message.kind === "ack" && message.seq >= SEQ_TIMED;
+    const trusted = { ...message, updates, ...(isTimed && { seq: SEQ_ASKED }) };
+    this.#feed({ kind: "received", message: trusted, from });
+    if (message.kind === "ack") {
+      answered?.(message.from, isTimed ? message.seq - SEQ_TIMED : undefined);
+    }
   }
 
   #feed(event: SwimEvent): void {

@@ -6,7 +6,7 @@ import type { NodeName } from "../ids.ts";
 import { REFUSAL_KEPT_MS } from "../limits.ts";
 import { isLoopback, parseAddress } from "../transport/address.ts";
 import type { Exclusion } from "./roster.ts";
-import { keysFit, type ListedNode } from "./session_notes.ts";
+import { keysFit, type ListedNode, type Slow } from "./session_notes.ts";
 
 const OTHER_ID = "give one of the two another name (--id), or remove node.id; on several " +
   "machines, also set node.peer";
@@ -22,6 +22,8 @@ export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
     "unreachable": `it can't reach ${names.join(", ")}`,
     "key": "its cluster key is not the members'",
     "clock": "its clock is far from the store's",
+    "store": "it can't reach the store",
+    "slow": "it is far slower than the other nodes",
     "members-away": "it couldn't join the members, which are away now",
     "replaced": `it was replaced by ${names.join(", ")}`,
   }[reason];
@@ -43,6 +45,12 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
           "node.peer's port between the machines in both directions, or correct node.advertise";
     case "clock":
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
+    case "store":
+      return "it can't reach the store: check its network, and the password in its store.url; its log has the error";
+    case "slow":
+      return `it is far slower than ${names}, or was lately${
+        one.notes.slow ? `: ${slowText(one.notes.slow)}` : ""
+      }`;
     case "members-away":
       return "it couldn't join the store's members, which may be restarting; it takes over if " +
         `they stay away, within ${REFUSAL_KEPT_MS / 60_000} minutes`;
@@ -51,6 +59,18 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
         ? `another process was started as node ${names}; if that is no deploy, ${OTHER_ID}`
         : `it was replaced by ${names}; if that is no deploy, stop that side`;
   }
+}
+
+function slowText({ cause, ms }: Slow): string {
+  return {
+    store: `the store took ${ms} ms to answer it; check its network`,
+    outages: `it lost the store again and again, for ${ms} ms; check its network`,
+    pauses:
+      `it stood still again and again, for ${ms} ms; check its CPU limit, and whether its machine is overloaded or swaps`,
+    workers:
+      `the workers' requests took ${ms} ms longer; check the network between it and the load balancer`,
+    links: `another node took ${ms} ms to answer it; check the network between the nodes`,
+  }[cause];
 }
 
 export function skewText(skewMs: number): string {

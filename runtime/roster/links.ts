@@ -1,5 +1,5 @@
 /**
- * Links: which of the other processes on the store answer this node's pings.
+ * Links: which of the other processes on the store answer this node's pings, and how soon.
  *
  * Intuition: silence alone says nothing, because either node may be paused or overloaded. It counts only while this
  * node sees the other renew its session: then both run, and the fault is between them.
@@ -9,7 +9,10 @@
  * @module
  */
 import type { InstanceId } from "../ids.ts";
-import type { ListedNode } from "./session_notes.ts";
+import { nextProbationMs } from "./probation.ts";
+import { RoundTrips } from "./round_trips.ts";
+import type { Delays, ListedNode } from "./session_notes.ts";
+import { SLOW_MS } from "./slowness.ts";
 
 /**
  * Renewals without an answer after which a node is silent, gets a new connection, and is unreachable: about 1.5, 3 and
@@ -20,14 +23,10 @@ const RECONNECT_MISSES = 4;
 const UNREACHABLE_MISSES = 6;
 /** Renewals follow each other at once while shards move; those within this time count as one, ms. */
 const MISS_MS = 500;
-/** How long a link must work after its first break, and at most, ms. */
-const PROBATION_MS = 10_000;
-const PROBATION_MS_MAX = 160_000;
-/** A link that has worked for this long begins with the shortest probation again, ms. */
-const FORGIVEN_MS = 300_000;
 
 /** Times are monotonic, ms. */
 interface Link {
+  readonly pings: RoundTrips;
   answeredMs: number;
   /** The first ping without an answer, or the last miss since; Infinity: none is open. */
   waitingSinceMs: number;
@@ -48,6 +47,7 @@ export class Links {
   /** A ping was sent, or would be if that node could get it. */
   asked({ boot, leaseUntilMs }: ListedNode, nowMs: number): void {
     const link = this.#links.get(boot) ?? {
+      pings: new RoundTrips(),
       answeredMs: -Infinity,
       waitingSinceMs: Infinity,
       misses: 0,
@@ -59,10 +59,11 @@ export class Links {
     this.#links.set(boot, link);
   }
 
-  /** Returns true for a node's first answer. */
-  answered(boot: InstanceId, nowMs: number): boolean {
+  /** Returns true for a node's first answer. `askedMs` is absent if it has answered gossip. */
+  answered(boot: InstanceId, nowMs: number, askedMs?: number): boolean {
     const link = this.#links.get(boot);
     if (link === undefined) return false;
+    if (askedMs !== undefined) link.pings.note(askedMs, nowMs);
     const isFirst = link.answeredMs === -Infinity;
     if (!isFirst && link.misses >= SILENT_MISSES && isBroken(link, nowMs)) {
       link.brokenUntilMs = nowMs + link.probationMs; // (roster.K2)
@@ -83,11 +84,7 @@ export class Links {
       if (nowMs < link.brokenUntilMs) {
         if (link.misses >= SILENT_MISSES) link.brokenUntilMs = nowMs + link.probationMs;
       } else if (link.misses === UNREACHABLE_MISSES) {
-        const isAgain = nowMs - link.brokenUntilMs < FORGIVEN_MS;
-        link.probationMs = Math.min(
-          PROBATION_MS_MAX,
-          isAgain ? 2 * link.probationMs : PROBATION_MS,
-        );
+        link.probationMs = nextProbationMs(link.probationMs, nowMs - link.brokenUntilMs);
       }
       return link.misses % RECONNECT_MISSES === 0;
     });
@@ -102,6 +99,13 @@ export class Links {
 
   unreachable(nowMs: number): InstanceId[] {
     return this.#where((link) => isBroken(link, nowMs));
+  }
+
+  get delays(): Delays["links"] {
+    return Object.fromEntries(
+      this.#links.entries().map(([boot, { pings }]) => [boot, pings.delay] as const)
+        .filter(([, { usualMs, worstMs }]) => worstMs >= SLOW_MS || usualMs >= SLOW_MS / 2),
+    );
   }
 
   /** When it last answered; -Infinity: never. */

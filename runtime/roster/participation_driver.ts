@@ -5,7 +5,8 @@
  *
  * Invariants: roster.P1. Only an admitted node opens a session of its own, so no other can hold a shard, a permit or
  * an attempt. roster.P2. A node that steps out ends that session, so the members take over from it as from one that
- * has stopped. It stays out for a session's length at least, after which it trusts none of its permits.
+ * has stopped. It stays out for a session's length at least, after which it trusts none of its permits. roster.P3. A node
+ * that has lost the store is excluded without stepping out, which it couldn't: its session lapses, as after a pause.
  * @module
  */
 import type { Timer } from "../clock.ts";
@@ -14,29 +15,40 @@ import { Fault } from "../fault.ts";
 import type { InstanceId } from "../ids.ts";
 import { SESSION_RENEW_MS, SESSION_TTL_MS, STORE_RETRY_MIN_MS } from "../limits.ts";
 import type { SessionHooks, ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Fence, Store } from "../store/port.ts";
+import type { Claimant, Fence, Store } from "../store/port.ts";
 import { skewText, summaryOf } from "./explanation.ts";
 import type { Exclusion } from "./roster.ts";
 import { RosterLog, type RosterLogOptions } from "./roster_log_driver.ts";
 import { RosterView, type RosterViewOptions } from "./roster_view_driver.ts";
 import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
+import { StoreLoss } from "./store_loss_driver.ts";
+
+const NO_STORE: Exclusion = { reason: "store", by: [] };
 
 export interface ParticipationOptions extends RosterViewOptions, RosterLogOptions {
   readonly store: Store;
   /** No other process can use it. */
   readonly hasOwnStore?: boolean | undefined;
-  readonly ownership: () => Pick<ShardOwnership, "start" | "stop" | "renewSoon">;
+  readonly ownership: () => Pick<ShardOwnership, "start" | "stop" | "renewSoon" | "renewOther">;
   /** What was read on standby. Absent: this node has no cluster. */
   readonly observed?: ((fences: readonly Fence[], seen: SessionsReading) => void) | undefined;
   readonly health: (fault: Fault | null) => void;
 }
 
+/** Which of its sessions a node describes itself for. */
+export interface SessionKind {
+  readonly isStandby: boolean;
+  readonly hasNoStore?: true;
+}
+
 /** The node's work, which the runtime knows nothing of. */
 export interface Workload {
+  /** This node is excluded from now on. */
+  excluded(): void;
   /** Ends what runs here, as far as that is possible within moments. */
   windDown(): Promise<void>;
   /** See `Notes.work`. */
-  notes(session: { readonly isStandby: boolean }): unknown;
+  notes(session: SessionKind): unknown;
   /** The other members, also former ones, after each reading. */
   read(nodes: readonly ListedNode[]): void;
   /** This node takes part again. */
@@ -48,6 +60,7 @@ export class Participation implements SessionHooks {
   readonly view: RosterView;
   readonly #options: ParticipationOptions;
   readonly #log: RosterLog;
+  readonly #storeLoss: StoreLoss | undefined;
   #workload: Workload | undefined;
   #state: "standby" | "member" | "stepping-out" | "closed" = "standby";
   #exclusion: Exclusion | undefined;
@@ -66,6 +79,14 @@ export class Participation implements SessionHooks {
     this.#options = options;
     this.view = new RosterView(options);
     this.#log = new RosterLog(options);
+    const { clock, peers } = options;
+    this.#storeLoss = peers && new StoreLoss({
+      clock,
+      peers,
+      view: this.view,
+      contact: () => this.#contactOf({ isStandby: true, hasNoStore: true }),
+      lost: () => this.#storeLost(),
+    });
   }
 
   /** Before the start. */
@@ -122,8 +143,8 @@ export class Participation implements SessionHooks {
   }
 
   /** A ping was answered. */
-  answered(boot: InstanceId): void {
-    if (!this.view.answered(boot) || this.#state !== "standby") return;
+  answered(boot: InstanceId, askedMs?: number): void {
+    if (!this.view.answered(boot, askedMs) || this.#state !== "standby") return;
     this.#hurried = true;
     if (this.#timer !== undefined) this.#lookAfter(0);
   }
@@ -136,15 +157,22 @@ export class Participation implements SessionHooks {
     this.read({ sessions: await store.sessions(), storeNowMs });
   }
 
+  /** Renews the standby session of a peer that can't reach the store; false: this node can't either. */
+  async renewFor(peer: Claimant, contact: string): Promise<boolean> {
+    if (!this.#storeLoss?.canHelp) return false;
+    const options = { ttlMs: SESSION_TTL_MS, opening: true, contact };
+    return await this.#options.ownership().renewOther(standbyOf(peer), options);
+  }
+
   contact(): string {
     this.#publishedLinks = linksOf(this.view.own);
     return this.#contactOf({ isStandby: false });
   }
 
   renewed(storeNowMs: number, askedMs: number): void {
-    this.#options.checkedClock.compare(storeNowMs, askedMs);
+    this.#storeAnswered(storeNowMs, askedMs);
     this.#log.clock();
-    if (this.isMember) void this.#endStandbySession();
+    if (this.isMember && this.#exclusion === undefined) void this.#endStandbySession();
   }
 
   wantsSessions(): boolean {
@@ -155,8 +183,9 @@ export class Participation implements SessionHooks {
   read(reading: SessionsReading): void {
     if (!this.isMember) return;
     const { view } = this;
-    const exclusion = view.read(reading);
+    const exclusion = this.#read(reading);
     if (exclusion !== undefined) return void this.#stepOut(exclusion);
+    this.#readmit();
     this.#log.others(view);
     this.#workload?.read(
       view.others.filter(({ notes }) => notes?.admittedMs !== undefined),
@@ -175,7 +204,31 @@ export class Participation implements SessionHooks {
     this.#state = "closed";
     this.#timer?.cancel();
     this.view.close();
+    this.#storeLoss?.close();
     await this.#endStandbySession();
+  }
+
+  #storeAnswered(storeNowMs: number, askedMs: number): void {
+    this.#options.checkedClock.compare(storeNowMs, askedMs);
+    this.view.meter.renewed(askedMs);
+    if (this.#state !== "closed") this.#storeLoss?.renewed();
+  }
+
+  /** (roster.P3) */
+  #storeLost(): void {
+    if (!this.isMember || this.#exclusion !== undefined) return;
+    this.#hasStandbySession = true;
+    this.#exclude(NO_STORE);
+  }
+
+  /** Also lets those sessions lapse that the store's clock keeps alive. */
+  #read(reading: SessionsReading): Exclusion | undefined {
+    const { clock, ownership } = this.#options;
+    const exclusion = this.view.read(reading);
+    for (const { node, boot, contact } of this.view.futureLeases.overdue(clock.monotonicMs())) {
+      void ownership().renewOther({ node, boot }, { ttlMs: 1, opening: false, contact });
+    }
+    return exclusion;
   }
 
   /** (roster.P2) */
@@ -203,7 +256,9 @@ export class Participation implements SessionHooks {
   }
 
   #exclude(exclusion: Exclusion | undefined): void {
+    const wasExcluded = this.#exclusion !== undefined;
     this.#exclusion = exclusion;
+    if (!wasExcluded) this.#workload?.excluded();
     this.#log.own(this.view.own, exclusion);
   }
 
@@ -218,12 +273,18 @@ export class Participation implements SessionHooks {
     this.#hurried = !this.#hasRead;
     let nextMs = clock.monotonicMs() + SESSION_RENEW_MS;
     try {
-      const storeNowMs = await this.#renewStandbySession();
-      const [sessions, fences] = await Promise.all([store.sessions(), observed && store.fences()]);
+      const renewing = this.#renewStandbySession();
+      // Of two newcomers, one must see the other. But two round trips of a slow node may outlast its session.
+      if (this.#exclusion?.reason !== "slow") await renewing;
+      const [storeNowMs, sessions, fences] = await Promise.all([
+        renewing,
+        store.sessions(),
+        observed && store.fences(),
+      ]);
       if (this.#state !== "standby") return;
       this.#hasRead = true;
       health(null);
-      const exclusion = this.view.read({ sessions, storeNowMs });
+      const exclusion = this.#read({ sessions, storeNowMs });
       this.#log.clock();
       if (exclusion === undefined && this.#mayEnter) return this.#enter();
       if (exclusion !== undefined && exclusion.reason !== "joining") this.#exclude(exclusion);
@@ -254,6 +315,10 @@ export class Participation implements SessionHooks {
     this.#state = "member";
     this.view.isStandby = false;
     ownership().start();
+    this.#readmit();
+  }
+
+  #readmit(): void {
     if (this.#exclusion === undefined) return;
     this.#exclude(undefined);
     this.#workload?.returned();
@@ -261,19 +326,23 @@ export class Participation implements SessionHooks {
 
   /** Returns the store's time. Before the sessions were read there is nothing to note, and it only asks for that. */
   async #renewStandbySession(): Promise<number> {
-    const { store, claimant, clock, checkedClock } = this.#options;
+    const { store, claimant, clock } = this.#options;
     const contact = this.#contactOf({ isStandby: true });
     const opening = this.#hasStandbySession = this.#hasRead;
     const askedMs = clock.monotonicMs();
     const options = { ttlMs: SESSION_TTL_MS, opening, contact };
     const { storeNowMs } = await store.renew(standbyOf(claimant), options);
-    checkedClock.compare(storeNowMs, askedMs);
+    this.#storeAnswered(storeNowMs, askedMs);
     return storeNowMs;
   }
 
-  #contactOf(session: { readonly isStandby: boolean }): string {
+  #contactOf(session: SessionKind): string {
     const { own } = this.view;
-    const notes = { ...own.notes, work: this.#workload?.notes(session) };
+    const notes = {
+      ...own.notes,
+      hasNoStore: session.hasNoStore,
+      work: this.#workload?.notes(session),
+    };
     return contactText({ ...own, ...session, notes });
   }
 
@@ -285,6 +354,8 @@ export class Participation implements SessionHooks {
   }
 }
 
+/** What the others should read at once. */
 function linksOf({ notes }: RosterView["own"]): string {
-  return `${notes.silent} ${notes.unreachable}`;
+  const isInDoubt = notes.silent.length > 0;
+  return `${notes.silent} ${notes.unreachable} ${notes.slow?.cause} ${isInDoubt && notes.workers}`;
 }

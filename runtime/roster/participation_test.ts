@@ -80,21 +80,22 @@ Deno.test("short breaks of a link move nothing, and longer ones make no node fla
   }
 });
 
-Deno.test("a node that is away from the store and the others excludes nobody (roster.K1)", async () => {
+Deno.test("a node that is away from the store and the others excludes only itself (roster.K1, roster.L2)", async () => {
   const cluster = new TestCluster();
   const [a] = await cluster.settled("a1", "b1");
   a!.kill();
   await cluster.clock.pass(20_000);
+  assert.match(why(a!), /takes no part, because it can't reach the store/);
   a!.storeFaults = () => ({});
   cluster.cut.clear();
   await cluster.clock.pass(8_000);
-  assert.deepEqual([await ownersOf(cluster), exclusions(cluster)], [["a1", "b1"], 0]);
+  assert.deepEqual([await ownersOf(cluster), exclusions(cluster)], [["a1", "b1"], 1]);
 });
 
 Deno.test("on a slow store, a killed node still ends (cluster.OW2)", async () => {
   const cluster = new TestCluster();
   const [a, b] = await cluster.settled("a1", "b1");
-  a!.storeFaults = () => ({ replyDelayMs: 800 });
+  a!.storeFaults = b!.storeFaults = () => ({ replyDelayMs: 800 });
   await cluster.clock.pass(10_000);
   b!.kill();
   await cluster.clock.pass(15_000);

@@ -10,6 +10,7 @@
  *   roster.R2. A newcomer displaces no member, except as {@link mayTakeId} and {@link givesWay} say.
  *   roster.R3. A node that couldn't join stays out for a while after the members have gone.
  *   roster.R4. A node with a wrong clock takes no part while a member has a right one.
+ *   roster.R5. A slow node takes no part while others can take over all its roles.
  * Cost: O(processes²).
  * @module
  */
@@ -19,7 +20,15 @@ import { keysFit, type ListedNode, type Refusal } from "./session_notes.ts";
 
 /** Why a process takes no part. `joining` passes by itself: an answer is still awaited. */
 export interface Exclusion {
-  readonly reason: "joining" | "unreachable" | "key" | "clock" | "replaced" | "members-away";
+  readonly reason:
+    | "joining"
+    | "unreachable"
+    | "key"
+    | "clock"
+    | "replaced"
+    | "members-away"
+    | "store"
+    | "slow";
   /** The nodes that it loses to. */
   readonly by: readonly ListedNode[];
 }
@@ -49,7 +58,8 @@ export function rosterOf(listing: Listing): Roster {
     if (exclusion !== undefined) excluded.set(one.boot, exclusion);
     return exclusion === undefined;
   };
-  const contenders = living.filter((one) => passes(one, replacement(one, listing)));
+  const present = living.filter((one) => passes(one, replacement(one, listing)));
+  const contenders = present.filter((one) => passes(one, sickness(one, present)));
   const linked: ListedNode[] = [];
   for (const one of lineUp(contenders)) {
     if (passes(one, absence(one, linked, listing) ?? conflict(one, linked))) linked.push(one);
@@ -65,6 +75,25 @@ export function rosterOf(listing: Listing): Roster {
 export function hasRightClock({ notes }: ListedNode): boolean {
   return notes !== undefined && !notes.hasWrongClock &&
     Math.abs(notes.skewMs) <= CLOCK_SKEW_MS_MAX / 2;
+}
+
+/** Tells whether it is a sound member, or a former one that would return if the members went. */
+export function canTakeOver({ notes, isStandby }: ListedNode): boolean {
+  if (notes?.admittedMs === undefined || notes.slow || notes.hasNoStore || notes.isDraining) {
+    return false;
+  }
+  return !isStandby || !notes.hasWrongClock && notes.refusal === undefined;
+}
+
+/** (roster.R5) */
+function sickness({ notes }: ListedNode, nodes: readonly ListedNode[]): Exclusion | undefined {
+  if (notes?.hasNoStore) return { reason: "store", by: [] };
+  if (!notes?.slow) return undefined;
+  const heirs = nodes.filter(canTakeOver);
+  return because(
+    "slow",
+    notes.roles.every((role) => heirs.some((one) => has(one, role))) ? heirs : [],
+  );
 }
 
 function because(reason: Exclusion["reason"], by: readonly ListedNode[]): Exclusion | undefined {
@@ -140,7 +169,10 @@ function conflict(one: ListedNode, linked: readonly ListedNode[]): Exclusion | u
     because("replaced", others.filter(({ node }) => node === one.node));
 }
 
-function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
+/** Of two nodes that can't work together, the earlier one stays. */
+export function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
+  // Nodes before 0.7.0 must come to the same order.
+  const troubleOf = nodes.every(({ notes }) => notes?.delays) ? signsOfTrouble : () => 0;
   const tiers = Map.groupBy(nodes, (one) => tierOf(one, nodes));
   return [...tiers].sort(([one], [other]) => one - other).flatMap(([, tier]) => {
     // Silent links count too, so the order is final before the first of them has lasted long enough to exclude a node.
@@ -148,9 +180,10 @@ function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
       one,
       broken: tier.filter((other) => isInDoubt(one, other)).length,
       worth: 2 * +has(one, "worker") + +has(one, "gateway"),
+      trouble: troubleOf(one, tier),
       sinceMs: one.notes?.admittedMs ?? Number.MAX_SAFE_INTEGER,
     })).sort((a, b) =>
-      a.broken - b.broken || b.worth - a.worth || a.sinceMs - b.sinceMs ||
+      a.broken - b.broken || b.worth - a.worth || a.trouble - b.trouble || a.sinceMs - b.sinceMs ||
       (a.one.boot < b.one.boot ? -1 : 1)
     ).map(({ one }) => one);
     // The first one's side stays, with a node of each role if it has one.
@@ -160,6 +193,13 @@ function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
     );
     return [...new Set([line[0]!, ...needed, ...line])];
   });
+}
+
+/** Slow links weigh most. Workers that don't call a node may be unable to. */
+function signsOfTrouble({ notes }: ListedNode, nodes: readonly ListedNode[]): number {
+  const slowLinks = nodes.filter(({ boot }) => notes?.delays?.links[boot]).length;
+  return 4 * Math.max(1, slowLinks) +
+    { calling: 0, none: 1, slow: 2, silent: 3 }[notes?.workers ?? "none"];
 }
 
 const TIERS = { member: 0, formerMember: 1, lastResort: 2, newcomer: 3, refused: 4 } as const;

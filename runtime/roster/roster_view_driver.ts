@@ -6,15 +6,17 @@
  * a sign of a broken link.
  * @module
  */
-import type { Clock, Timer } from "../clock.ts";
+import type { Timer } from "../clock.ts";
 import { OwnershipView, type SessionsReading } from "../cluster/ownership_view.ts";
 import type { InstanceId } from "../ids.ts";
-import { REFUSAL_KEPT_MS, SESSION_RENEW_MS } from "../limits.ts";
+import { REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
 import type { Claimant } from "../store/port.ts";
 import type { CheckedClock } from "./checked_clock.ts";
+import { DelayMeter, type DelayMeterOptions } from "./delay_meter_driver.ts";
+import { FutureLeases } from "./future_leases.ts";
 import { Links } from "./links.ts";
 import { listingOf } from "./listing.ts";
-import { type Exclusion, hasRightClock, type Roster, rosterOf } from "./roster.ts";
+import { type Exclusion, hasRightClock, type Listing, type Roster, rosterOf } from "./roster.ts";
 import {
   type Contact,
   type Description,
@@ -22,6 +24,8 @@ import {
   type ListedNode,
   type Notes,
 } from "./session_notes.ts";
+import { Slowness } from "./slowness.ts";
+import { WorkerLinks } from "./worker_links.ts";
 
 /** A node's way to the others. */
 export interface PeerLinks {
@@ -30,13 +34,18 @@ export interface PeerLinks {
   ping(to: ListedNode): void;
   /** Gives up the connection and the calls that wait on it. */
   reconnect(to: ListedNode): void;
+  /** Asks that node to renew this one's standby session; false: it didn't. */
+  renewThrough(peer: ListedNode, contact: string): Promise<boolean>;
+  /** Tells whether that node has stopped in order. */
+  hasLeft(boot: InstanceId): boolean;
 }
 
-export interface RosterViewOptions {
-  readonly clock: Clock;
+export interface RosterViewOptions extends DelayMeterOptions {
   readonly checkedClock: CheckedClock;
   readonly claimant: Claimant;
   readonly description: Description;
+  /** It takes part however slow it is. */
+  readonly staysWhenSlow?: boolean | undefined;
   /** Absent: this node has no port for others. */
   readonly peers: PeerLinks | undefined;
 }
@@ -55,6 +64,10 @@ const DOUBT_MS = 5_000;
 export class RosterView {
   isStandby = true;
   isDraining = false;
+  readonly workerLinks = new WorkerLinks();
+  readonly meter: DelayMeter;
+  readonly futureLeases = new FutureLeases();
+  readonly #slowness = new Slowness();
   readonly #options: RosterViewOptions;
   readonly #links = new Links();
   readonly #sessions = new OwnershipView();
@@ -69,12 +82,14 @@ export class RosterView {
 
   constructor(options: RosterViewOptions) {
     this.#options = options;
+    this.meter = new DelayMeter(options);
   }
 
   /** This node as it is now. */
   get own(): ListedNode & { readonly notes: Notes } {
     const { claimant, peers, description, checkedClock, clock } = this.#options;
     const { isStandby, isDraining } = this;
+    const nowMs = clock.monotonicMs();
     const notes: Notes = {
       ...description,
       isDraining,
@@ -82,7 +97,14 @@ export class RosterView {
       hasWrongClock: checkedClock.isWrong,
       overruledMs: this.#overruledMs,
       silent: this.#links.silent({ needsAnswer: isStandby }),
-      unreachable: this.#links.unreachable(clock.monotonicMs()),
+      unreachable: this.#links.unreachable(nowMs),
+      delays: {
+        ...this.meter.delays,
+        links: this.#links.delays,
+        workers: this.workerLinks.delayAt(nowMs),
+      },
+      slow: this.#slowness.slow,
+      workers: this.workerLinks.stateAt(nowMs),
       admittedMs: this.#admittedMs,
       refusal: this.#refusal,
     };
@@ -132,22 +154,22 @@ export class RosterView {
   }
 
   /** Returns true for a process's first answer. */
-  answered(boot: InstanceId): boolean {
-    return this.#links.answered(boot, this.#options.clock.monotonicMs());
+  answered(boot: InstanceId, askedMs?: number): boolean {
+    return this.#links.answered(boot, this.#options.clock.monotonicMs(), askedMs);
   }
 
   /** Takes in the sessions; returns what keeps this node out, if anything does. */
   read(reading: SessionsReading): Exclusion | undefined {
     const { claimant: { boot }, clock, checkedClock, peers } = this.#options;
     const isOther = (one: ListedNode) => one.boot !== boot;
-    this.#sessions.observe([], reading);
-    const listing = listingOf(reading, (session) => this.#sessions.isAlive(session.boot));
+    const listing = this.#listingOf(reading);
     const others = this.#others = listing.living.filter(isOther);
     const lapsed = listing.lapsed.filter(isOther);
     for (const one of this.#links.observe([...others, ...lapsed], clock.monotonicMs())) {
       peers?.reconnect(one);
     }
     this.#ping(others.filter((one) => !this.#links.has(one.boot)));
+    this.#judgeSpeed(listing.living.find((one) => !isOther(one)));
     const living: ListedNode[] = [this.own, ...others];
     if (living.some(({ notes }) => notes?.silent.length || notes?.unreachable.length)) {
       this.checkAllLinks();
@@ -163,6 +185,31 @@ export class RosterView {
 
   close(): void {
     this.#pings?.cancel();
+    this.meter.stop();
+  }
+
+  /** The notes of a lease that lies ahead compare a clock with the store's former one. */
+  #listingOf(reading: SessionsReading): Listing {
+    const { clock, checkedClock: { storeNowMs } } = this.#options;
+    this.#sessions.observe([], reading);
+    this.futureLeases.observe(reading.sessions, { storeNowMs, nowMs: clock.monotonicMs() });
+    const listing = listingOf(reading, (session) => this.#sessions.isAlive(session.boot));
+    const living = listing.living.map((one) =>
+      one.notes && this.futureLeases.has(one.boot)
+        ? {
+          ...one,
+          notes: { ...one.notes, skewMs: Math.max(SESSION_TTL_MS, one.leaseUntilMs - storeNowMs) },
+        }
+        : one
+    );
+    return { ...listing, living };
+  }
+
+  #judgeSpeed(stored: ListedNode | undefined): void {
+    const { clock, staysWhenSlow } = this.#options;
+    if (this.#others.length > 0) this.meter.start();
+    else this.meter.stop();
+    if (stored && !staysWhenSlow) this.#slowness.judge(stored, this.#others, clock.monotonicMs());
   }
 
   /** (roster.R3) */
@@ -192,14 +239,13 @@ export class RosterView {
       this.#options.clock.monotonicMs() < this.#doubtUntilMs;
   }
 
-  /** Those that answered longest ago, so one that doesn't answer is pinged every time. */
+  /** Those that answered longest ago, so one that doesn't answer is pinged every time; and those that were slow to. */
   #nextToPing(): readonly ListedNode[] {
     if (this.#pingsAll) return this.#others;
     const answeredMs = ({ boot }: ListedNode) => Math.max(0, this.#links.answeredMs(boot));
-    return this.#others.toSorted((one, other) => answeredMs(one) - answeredMs(other)).slice(
-      0,
-      PINGS_MAX,
-    );
+    const { delays } = this.#links;
+    return this.#others.toSorted((one, other) => answeredMs(one) - answeredMs(other))
+      .filter(({ boot }, at) => at < PINGS_MAX || delays[boot] !== undefined);
   }
 
   #ping(nodes: readonly ListedNode[]): void {

@@ -40,11 +40,47 @@ export interface Notes extends Description {
   /** The nodes that don't answer it at present, and those with which that has lasted (links.ts). */
   readonly silent: readonly InstanceId[];
   readonly unreachable: readonly InstanceId[];
+  /** Absent before 0.7.0. */
+  readonly delays?: Delays | undefined;
+  /** It is far slower than its peers, or was lately (slowness.ts). */
+  readonly slow?: Slow | undefined;
+  /** A peer has stored these notes for it. */
+  readonly hasNoStore?: boolean | undefined;
+  /** Workers call it, do so over slow links, or have lately stopped; absent: it has none. */
+  readonly workers?: "calling" | "slow" | "silent" | undefined;
   /** When it was first admitted; absent: never, or a cluster with another key has the store now. */
   readonly admittedMs?: number | undefined;
   readonly refusal?: Refusal | undefined;
   /** What the members need to know of its work, and no link may be left to tell them. */
   readonly work?: unknown;
+}
+
+/** Over the last seconds. */
+export interface Delay {
+  readonly usualMs: number;
+  readonly worstMs: number;
+}
+
+/** What holds a node up. */
+export interface Delays {
+  /** Round trips to the store. */
+  readonly store: Delay;
+  /** Times in which its process didn't run, or was busy with one thing. */
+  readonly pauses: Delay;
+  /** Times without an answer from the store. */
+  readonly outages: Delay;
+  /** Round trips to those peers that have been slow to answer. */
+  readonly links: Readonly<Record<InstanceId, Delay>>;
+  /** Round trips of the workers' polls. */
+  readonly workers: Delay;
+  /** The share of a core that it uses. */
+  readonly busy: number;
+}
+
+export interface Slow {
+  readonly cause: Exclude<keyof Delays, "busy">;
+  /** The usual delay when it was found slow. */
+  readonly ms: number;
 }
 
 /** The members that a node couldn't join. It leaves them the store for a while after they have gone. */

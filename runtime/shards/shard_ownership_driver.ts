@@ -35,7 +35,7 @@ import {
   SESSION_TTL_MS,
   STORE_RETRY_MIN_MS,
 } from "../limits.ts";
-import type { Claimant, Fence, Renewal, Session, Store } from "../store/port.ts";
+import type { Claimant, Fence, Renewal, RenewOptions, Session, Store } from "../store/port.ts";
 import { Handover, type HandoverHooks } from "./handover_driver.ts";
 import { type NextOwnerOf, OwnedShards } from "./owned_shards.ts";
 import { Lease } from "./lease.ts";
@@ -151,6 +151,13 @@ export class ShardOwnership {
   /** Renews at once, because the contact has changed. */
   renewSoon(): void {
     this.#schedule(0);
+  }
+
+  /** Renews another session than this node's, whose answer may still tell of lost writes. False after a fault. */
+  async renewOther(claimant: Claimant, options: RenewOptions): Promise<boolean> {
+    const renewal = await this.#options.store.renew(claimant, options).catch(() => undefined);
+    this.#forgetful ||= renewal?.forgetful === true;
+    return renewal !== undefined;
   }
 
   /** Shards gained and lost so far. */

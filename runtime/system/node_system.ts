@@ -21,7 +21,7 @@ import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import { CheckedClock } from "../roster/checked_clock.ts";
-import { Participation } from "../roster/participation_driver.ts";
+import { Participation, type ParticipationOptions } from "../roster/participation_driver.ts";
 import type { Description } from "../roster/session_notes.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
@@ -57,7 +57,8 @@ import { UnreadableRecords } from "./unreadable_records.ts";
 import { Sweeper } from "./sweeper.ts";
 import { WakeMessages } from "../wakeups/wake_messages.ts";
 
-export interface SystemOptions extends CommitTiming {
+export interface SystemOptions
+  extends CommitTiming, Pick<ParticipationOptions, "processorMs" | "staysWhenSlow"> {
   /** Hears of large actors that were read; absent: nothing does. */
   readonly memory?: Pick<MemoryBudget, "passed"> | undefined;
   readonly clock: Clock;

@@ -2,10 +2,17 @@
  * SystemClock: the machine's time as a {@link Clock}.
  * @module
  */
+import { builtinModule } from "../builtin_module_driver.ts";
 import type { Clock } from "../clock.ts";
 
 /** Longest delay of one platform timer; for a longer one several follow each other. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** The processor time that this process has used, ms. */
+export function processorMs(): number {
+  const { user, system } = builtinModule("node:process").cpuUsage();
+  return (user + system) / 1_000;
+}
 
 /** The wall clock, the monotonic clock and the timers of this process. */
 export const systemClock: Clock = {

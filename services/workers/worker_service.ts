@@ -1,20 +1,15 @@
 /**
  * WorkerService: answers the requests of remote workers on any node, and lists the workers of the cluster.
- *
- * Intuition: this node only relays. A report goes to the node that its token names; if that one doesn't supervise the
- * attempt, the store says which does, or that the attempt is over.
- *
- * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
  * @module
  */
 import { covers } from "../../actors/queue/namespaces.ts";
 import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
 import { stepStream } from "../../actors/job/attempt/step_journal.ts";
-import { decodeJob, HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
+import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
-import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
-import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
-import { PEER_WAIT, POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
+import type { LeasedJob } from "../../dispatch/workers/leases_driver.ts";
+import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
+import type { SlowPoll } from "../../dispatch/workers/link_reports_driver.ts";
 import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
 import {
   type HandedAttempt,
@@ -23,7 +18,6 @@ import {
   type Report,
   type StopOrder,
   type Verdict,
-  wasStartedOn,
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
 import { type AttemptCounts, isFailing, sumOf } from "../../dispatch/workers/recent_attempts.ts";
@@ -34,16 +28,13 @@ import {
 } from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { actorId, type InstanceId, isActorId } from "../../runtime/ids.ts";
-import { JOURNAL_LINES_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
-import { ReadPace } from "../../runtime/memory/read_pace.ts";
-import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { ifReadable } from "../../runtime/unreadable.ts";
 import { Refused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
-import { HedgedReports } from "./hedged_reports.ts";
+import { ReportRouter } from "./report_router.ts";
 
 /** How long a listing waits for another node, ms. */
 const LIST_WAIT = { deadlineMs: 2_000 } as const;
@@ -52,15 +43,6 @@ const ROOM_WAIT_MS = 1_000;
 /** Pairs of name and queue that are checked for a missing worker. */
 const UNSERVED_MAX = 1_000;
 
-const STALE: Verdict = {
-  verdict: "stale",
-  message: "the attempt is over, or this worker doesn't hold it",
-};
-const UNREACHED: Verdict = {
-  verdict: "retry",
-  message: "the node that supervises the attempt, or the store, can't be reached now",
-};
-
 export type { OpenPoll };
 
 export interface WorkRequest {
@@ -68,6 +50,7 @@ export interface WorkRequest {
   readonly poll?: { number: number; free: number; waitMs: number } | undefined;
   readonly reports: readonly Report[];
   readonly heartbeat?: Heartbeat | undefined;
+  readonly slowPoll?: SlowPoll | undefined;
 }
 
 /** What the caller of an exchange may take part in. */
@@ -128,11 +111,11 @@ export interface WorkerServiceDeps {
 
 export class WorkerService {
   readonly #deps: WorkerServiceDeps;
-  readonly #hedged: HedgedReports;
+  readonly #router: ReportRouter;
 
   constructor(deps: WorkerServiceDeps) {
     this.#deps = deps;
-    this.#hedged = new HedgedReports(deps.clock);
+    this.#router = new ReportRouter(deps);
   }
 
   /** An older supervisor would take a `check` for proof that the worker has the attempt (worker.L3). */
@@ -148,12 +131,13 @@ export class WorkerService {
 
   /** Answers one request. Rejects with `Refused`; then it is to be sent again. */
   async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
-    const { versions, workers: { standby } } = this.#deps;
+    const { versions, workers: { standby, links } } = this.#deps;
     const { worker, reports, heartbeat } = request;
     const sender = { id: worker.id, key: worker.key };
     const { whyNoWorkers } = standby;
     if (heartbeat !== undefined) standby.heard(sender);
     if (whyNoWorkers !== undefined) {
+      links.called(worker, undefined);
       if (reports.length > 0) standby.heard(sender, reports);
       throw new Refused("excluded", whyNoWorkers);
     }
@@ -162,11 +146,12 @@ export class WorkerService {
     const feature = worker.fallback ? "worker-fallback" : "workers";
     const mayPoll = versions.allows(feature);
     if (!mayPoll && !isRunning) await requireFeature(this.#deps, feature);
+    links.called(worker, request.slowPoll);
     this.#admit(request, { isRunning });
     const applied = isRunning
       ? Promise.all([
-        this.#report(sender, reports),
-        heartbeat && this.#heartbeat(sender, heartbeat),
+        this.#router.report(sender, reports),
+        heartbeat && this.#router.heartbeat(sender, heartbeat),
       ])
       : undefined;
     const poll = mayPoll || !isRunning ? request.poll : undefined;
@@ -268,6 +253,7 @@ export class WorkerService {
     try {
       const attempts = await this.#poll(request, hooks);
       const [verdicts = [], stop = []] = await request.applied ?? [];
+      if (request.poll) this.#deps.workers.links.pollAnswered(request.worker);
       return { attempts, verdicts, stop };
     } finally {
       this.#deps.workers.registry.requestEnded(request.worker.id);
@@ -357,92 +343,6 @@ export class WorkerService {
       waitSummary: undefined,
       ...history,
     };
-  }
-
-  async #report(sender: Sender, reports: readonly Report[]): Promise<Verdict[]> {
-    if (reports.length === 0) return [];
-    const { nodes } = this.#deps.workers;
-    const known = reports.every(({ token }) => wasStartedOn(nodes.self, token)) ? [] : nodes.all();
-    const verdicts = await this.#relay(
-      sender,
-      reports,
-      ({ token }) => known.find((node) => wasStartedOn(node, token)) ?? nodes.self,
-    );
-    const rest = reports.filter((_, at) => verdicts[at] === null);
-    if (rest.length === 0) return verdicts as Verdict[];
-    const supervisors = await this.#supervisors(sender, rest.map(({ token }) => token));
-    const later = await this.#relay(
-      sender,
-      rest,
-      ({ token }) => supervisors.get(token) ?? undefined,
-    );
-    const final = rest.map(({ token }, at) =>
-      later[at] ?? (supervisors.get(token) === null ? STALE : UNREACHED)
-    ).values();
-    return verdicts.map((verdict) => verdict ?? final.next().value ?? UNREACHED);
-  }
-
-  /** Sends each report to the node that `nodeOf` names. The verdict is null where none answers for it. */
-  async #relay(
-    sender: Sender,
-    reports: readonly Report[],
-    nodeOf: (report: Report) => InstanceId | undefined,
-  ): Promise<LocalVerdict[]> {
-    const { nodes, reports: channel } = this.#deps.workers;
-    const verdicts = reports.map((): LocalVerdict => null);
-    const groups = Map.groupBy(reports.map((_, at) => at), (at) => nodeOf(reports[at]!));
-    await Promise.all(Array.from(groups, async ([node, places]) => {
-      if (node === undefined) return;
-      const body = { sender, reports: places.map((at) => reports[at]!) };
-      const ask = () => channel.ask(node, body);
-      const asking = node === nodes.self ? ask() : this.#hedged.send(body.reports, ask);
-      const answers = await asking.catch(() => []);
-      answers.forEach((verdict, at) => verdicts[places[at]!] = verdict);
-    }));
-    return verdicts;
-  }
-
-  async #heartbeat(sender: Sender, heartbeat: Heartbeat): Promise<StopOrder[]> {
-    const answers = await this.#deps.workers.heartbeat(sender, heartbeat);
-    const known = new Set(answers.flatMap(({ known, ended = [] }) => [...known, ...ended]));
-    const unknown = heartbeat.held.filter((token) => !known.has(token));
-    const stop = answers.flatMap((answer): StopOrder[] => answer.stop);
-    for (const [token, node] of await this.#supervisors(sender, unknown)) {
-      if (node === null) stop.push({ token, reason: "stale" });
-    }
-    return stop;
-  }
-
-  /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Only those that were read in time. */
-  async #supervisors(
-    sender: Sender,
-    tokens: readonly string[],
-  ): Promise<Map<string, InstanceId | null>> {
-    const { system, clock } = this.#deps;
-    const supervisors = new Map<string, InstanceId | null>();
-    const tokensOf = Map.groupBy(tokens, (token) => parseWorkerToken(token).jobId);
-    const note = (id: string, snapshot?: Snapshot) => {
-      const job = snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined;
-      const { running, spec } = job ?? {};
-      for (const text of tokensOf.get(id)!) {
-        const isHeld = running?.token === parseWorkerToken(text).token &&
-          running.worker?.id === sender.id && covers(sender.key.namespaces, spec?.queue ?? "");
-        supervisors.set(text, isHeld ? running.boot : null);
-      }
-    };
-    for (const id of tokensOf.keys()) if (!isActorId(id)) note(id);
-    const unread = [...tokensOf.keys()].filter(isActorId);
-    const pace = new ReadPace(LOAD_IDS_MAX);
-    const untilMs = clock.monotonicMs() + PEER_WAIT.deadlineMs * 2;
-    while (unread.length > 0) {
-      const [ids, leftMs] = [unread.splice(0, pace.count), untilMs - clock.monotonicMs()];
-      const read = leftMs > 0 &&
-        await deadline(system.readAll(ids), leftMs, { clock }).catch(() => null);
-      if (!read) break;
-      pace.loaded(read);
-      ids.forEach((id, at) => note(id, read[at]));
-    }
-    return supervisors;
   }
 }
 

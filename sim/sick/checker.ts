@@ -1,9 +1,9 @@
 /**
  * Checker: compares the jobs of a run with a sick node with those of the same run with that node killed.
  *
- * Invariants, for the jobs of each stream that are due once the cluster has had time to settle: sim.SN1. At least
+ * Invariants: sim.SN1. Of the jobs of each stream that are due once the cluster has had time to settle, at least
  * `SHARE_MIN` as many have started, and as many have completed, when the fault ends. sim.SN2. Most are not much later.
- * For all jobs: sim.SN3. None from before is left unfinished. sim.SN4. No more fail. Those that a node's own handlers
+ * sim.SN3. No job from before is left unfinished. sim.SN4. No more fail. Those that a node's own handlers
  * began before it settled don't count: a kill fails them too, but not the same ones. sim.SN5. No at-most-once job starts
  * twice.
  * @module

@@ -9,7 +9,7 @@ import type { WorkAnswer } from "../../services/workers/worker_service.ts";
 import type { VirtualTime } from "../world/virtual_time.ts";
 import type { WorkerConnection } from "./worker_connection.ts";
 
-const POLL_WAIT_MS = { alone: 10_000, withReports: 5_000 } as const;
+const POLL_WAIT_MS = 3_000;
 const BACKOFF_MS = { first: 100, max: 1_000 } as const;
 /** The pause of an attempt's reports after the verdict `retry`, ms. */
 const RETRY_MS = 250;
@@ -77,8 +77,9 @@ export class LibraryWorker {
   async #exchange(batch: Unsent[], free: number): Promise<void> {
     const { connection, time } = this.#options;
     const reports = batch.map(({ report }) => report);
-    const waitMs = POLL_WAIT_MS[batch.length === 0 ? "alone" : "withReports"];
-    const poll = free === 0 ? undefined : { number: this.#finishedPoll + 1, free, waitMs };
+    const poll = free === 0
+      ? undefined
+      : { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
     this.#isPolling ||= free > 0;
     this.#isReporting ||= batch.length > 0;
     const answer = await connection.send({ worker: this.#worker, reports, poll }, (verdicts) => {
@@ -102,9 +103,18 @@ export class LibraryWorker {
       const { verdict } = verdicts[at] ?? {};
       this.#isReporting = false;
       if (verdict === undefined) this.#outbox.push(unsent);
-      else if (verdict === "retry") this.#options.time.after(RETRY_MS, () => this.#post(unsent));
+      else if (verdict === "retry") this.#options.time.after(RETRY_MS, () => this.#repeat(unsent));
       else unsent.settle(verdict === "ok");
     });
+  }
+
+  /** Beside the other requests. */
+  async #repeat(unsent: Unsent): Promise<void> {
+    const { connection, time } = this.#options;
+    const answer = await connection.send({ worker: this.#worker, reports: [unsent.report] });
+    const { verdict = "retry" } = answer?.verdicts[0] ?? {};
+    if (verdict === "retry") time.after(RETRY_MS, () => this.#repeat(unsent));
+    else unsent.settle(verdict === "ok");
   }
 
   #post(unsent: Unsent): void {

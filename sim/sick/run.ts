@@ -5,6 +5,7 @@
  * all jobs end.
  * @module
  */
+import { PROBATION_MS_MAX } from "../../runtime/roster/probation.ts";
 import type { Machine } from "../node/machine.ts";
 import type { Failure } from "../run.ts";
 import type { Verdict } from "../verdict.ts";
@@ -20,7 +21,7 @@ import { LIMITS, Workload } from "./workload.ts";
 /** By then the nodes have divided the shards, ms. */
 const BEGIN_MS = 4_000;
 const LOOK_EVERY_MS = 250;
-const RECOVERY_MS = 60_000;
+const RECOVERY_MS = PROBATION_MS_MAX + 10_000;
 
 /** Runs one seed; its verdict has up to `lines` of the last events. */
 export async function runSick(

@@ -1,5 +1,6 @@
 /**
- * WorkerConnection: which node gets a worker's request, and when the worker leaves it, by the rules of the libraries.
+ * WorkerConnection: which node gets a worker's request, and when the worker leaves it. It follows the rules of the
+ * libraries, in docs/reference/worker-protocol.md.
  * @module
  */
 import type { WorkAnswer, WorkRequest } from "../../services/workers/worker_service.ts";
@@ -8,64 +9,111 @@ import type { WorkerCluster } from "../workers/worker_cluster.ts";
 import type { SickPlan } from "./plan.ts";
 import type { Caller, WorkerNetwork } from "./worker_network.ts";
 
-/** How long an answer may take, beyond the wait of a poll that goes alone, and that to a heartbeat, ms. */
-const ANSWER_MS = 10_000;
-const BEAT_MS = 4_000;
+const TIMEOUT_MS = { main: 6_000, heartbeats: 4_000 } as const;
+/** Requests in a row that are repeated at once after a 503. */
+const DETOURS_MAX = 5;
+const SLOW_MS = 100;
+/** Slow heartbeats in a row after which the addresses are compared, and slow polls up to which it connects anew. */
+const SLOW_IN_A_ROW = { beats: 3, polls: 32 } as const;
+
+type Thread = keyof typeof TIMEOUT_MS;
 
 export class WorkerConnection {
-  /** The index of the address in use. */
-  #at: number;
+  /** Counts through the addresses. Each turn has new connections. */
+  #turn: number;
   /** Where the idle connections of each thread lead. */
-  readonly #idle = { main: [] as Machine[], heartbeats: [] as Machine[] };
-  /** Each gives up a request. */
-  readonly #open = new Set<() => void>();
+  #idle: Record<Thread, Machine[]> = { main: [], heartbeats: [] };
+  /** The function that gives up each request, and its turn. */
+  readonly #open = new Map<() => void, number>();
+  #detours = 0;
+  readonly #slow = { beats: 0, polls: 0 };
+  #slowPoll: WorkRequest["slowPoll"];
 
   constructor(
     private readonly routing: SickPlan["routing"],
     private readonly cluster: WorkerCluster,
     private readonly network: WorkerNetwork,
   ) {
-    this.#at = cluster.random.int(0, cluster.machines.length - 1);
+    this.#turn = cluster.random.int(0, cluster.machines.length - 1);
   }
 
   /** Undefined: it has failed. */
-  send(request: WorkRequest, heard: Caller["heard"]): Promise<WorkAnswer | undefined> {
-    const waitMs = request.reports.length === 0 ? request.poll?.waitMs ?? 0 : 0;
-    return this.#send(request, { idle: this.#idle.main, timeoutMs: waitMs + ANSWER_MS, heard });
+  send(request: WorkRequest, heard?: Caller["heard"]): Promise<WorkAnswer | undefined> {
+    const slowPoll = request.poll && this.#slowPoll;
+    if (request.poll) this.#slowPoll = undefined;
+    return this.#send({ ...request, slowPoll }, "main", heard);
   }
 
   /** Without a heartbeat, it only checks the node. */
   beat(request: WorkRequest): Promise<WorkAnswer | undefined> | undefined {
     if (request.heartbeat === undefined && this.routing !== "list") return undefined;
-    return this.#send(request, { idle: this.#idle.heartbeats, timeoutMs: BEAT_MS, heard() {} });
+    return this.#send(request, "heartbeats");
   }
 
   #send(
     request: WorkRequest,
-    { idle, timeoutMs, heard }: { idle: Machine[]; timeoutMs: number; heard: Caller["heard"] },
+    thread: Thread,
+    heard: Caller["heard"] = () => {},
   ): Promise<WorkAnswer | undefined> {
     const { routing, cluster: { machines, backends, random, time } } = this;
-    const machine = routing === "list" ? machines[this.#at]! : idle.pop() ?? random.pick(backends);
+    const [turn, sentMs] = [this.#turn, time.nowMs];
+    const machine = routing === "list"
+      ? machines[turn % machines.length]!
+      : this.#idle[thread].pop() ?? random.pick(backends);
+    const node = machine?.process?.workers?.nodes.self;
     return new Promise((resolve) => {
-      const end = (answer?: WorkAnswer) => {
+      const end = (answer?: WorkAnswer | Promise<WorkAnswer | undefined>) => {
         this.#open.delete(end);
         timer.cancel();
         close();
         resolve(answer);
       };
-      const failed = () => {
+      const fail = (givesUpOthers: boolean) => {
+        this.#move(turn);
         end();
-        if (routing !== "list") return;
-        this.#at = (this.#at + 1) % machines.length;
-        for (const giveUp of this.#open) giveUp();
+        for (const [giveUp, its] of givesUpOthers ? this.#open : []) if (its === turn) giveUp();
       };
-      const answered = (answer: WorkAnswer) => {
-        if (routing === "connections") idle.push(machine);
-        end(answer);
-      };
-      const timer = time.after(timeoutMs, failed);
-      const close = this.network.send(machine, request, { heard, failed, answered });
-      this.#open.add(end);
+      const timer = time.after(TIMEOUT_MS[thread], () => fail(true));
+      const close = this.network.send(machine, request, {
+        heard,
+        failed: () => fail(routing === "list"),
+        sentAway: () => {
+          this.#move(turn);
+          end(this.#detours++ < DETOURS_MAX ? this.#send(request, thread, heard) : undefined);
+        },
+        answered: (answer, heldMs) => {
+          const linkMs = time.nowMs - sentMs - heldMs;
+          this.#detours = 0;
+          if (routing === "connections") this.#idle[thread].push(machine);
+          if (request.poll) this.#pollTook({ node: node!, linkMs }, turn);
+          else if (thread === "heartbeats" && routing === "list") this.#beatTook(linkMs, turn);
+          end(answer);
+        },
+      });
+      this.#open.set(end, turn);
     });
+  }
+
+  #pollTook(poll: NonNullable<WorkRequest["slowPoll"]>, turn: number): void {
+    const inARow = this.#slow.polls = poll.linkMs < SLOW_MS ? 0 : this.#slow.polls + 1;
+    if (inARow === 0) return;
+    this.#slowPoll = poll;
+    if (this.routing !== "list" && inARow % 2 === 0 && inARow <= SLOW_IN_A_ROW.polls) {
+      this.#move(turn);
+    }
+  }
+
+  /** The comparison takes a round trip. Only one node is sick, so the next address wins it. */
+  #beatTook(linkMs: number, turn: number): void {
+    this.#slow.beats = linkMs < SLOW_MS ? 0 : this.#slow.beats + 1;
+    if (this.#slow.beats < SLOW_IN_A_ROW.beats) return;
+    this.#slow.beats = 0;
+    this.cluster.time.after(linkMs, () => this.#move(turn));
+  }
+
+  #move(from: number): void {
+    if (from !== this.#turn) return;
+    this.#turn++;
+    this.#idle = { main: [], heartbeats: [] };
   }
 }

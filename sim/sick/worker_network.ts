@@ -2,6 +2,7 @@
  * WorkerNetwork: the links between the workers and the nodes, and the health checks of their load balancer.
  * @module
  */
+import type { Refused } from "../../services/refused.ts";
 import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import {
   type OpenPoll,
@@ -23,8 +24,10 @@ export interface Caller {
   answered(answer: WorkAnswer, heldMs: number): void;
   /** Verdicts that were sent ahead. */
   heard(verdicts: WorkAnswer["verdicts"]): void;
-  /** The connection was refused or reset, or the answer was 503. */
+  /** The connection was refused or reset, or the answer was another error. */
   failed(): void;
+  /** The node takes no part. */
+  sentAway(): void;
 }
 
 export class WorkerNetwork {
@@ -82,7 +85,8 @@ export class WorkerNetwork {
         sendAhead: (verdicts) => (back(() => caller.heard(verdicts)), true),
       }).finally(() => poll = undefined).then(
         (answer) => back((heldMs) => caller.answered(answer, heldMs)),
-        () => back(() => caller.failed()),
+        ({ reason }: Refused) =>
+          back(() => reason === "excluded" ? caller.sentAway() : caller.failed()),
       );
     });
     return () => {

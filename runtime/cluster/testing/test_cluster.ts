@@ -10,7 +10,7 @@ import { metaOf } from "../../membership/testing/member_fixtures.ts";
 import { CheckedClock } from "../../roster/checked_clock.ts";
 import { type FaultPlan, faultyStore } from "../../store/faulty_store.ts";
 import { MemoryStore } from "../../store/memory.ts";
-import { NodeSystem } from "../../system/node_system.ts";
+import { NodeSystem, type SystemOptions } from "../../system/node_system.ts";
 import {
   counter,
   counterDraft,
@@ -70,7 +70,10 @@ export class TestCluster {
   /** Starts a node such as `a1`, whose seeds are all nodes before it unless given. */
   start(
     name: string,
-    more: Partial<Pick<ClusterOptions, "seeds" | "key">> & { skewMs?: () => number } = {},
+    more:
+      & Partial<Pick<ClusterOptions, "seeds" | "key">>
+      & Pick<SystemOptions, "processorMs" | "staysWhenSlow">
+      & { skewMs?: () => number } = {},
   ): TestClusterNode {
     const boot = name as InstanceId;
     const node = name.slice(0, 1) as NodeName;
@@ -100,6 +103,7 @@ export class TestCluster {
       ...more,
     });
     const system = new NodeSystem({
+      ...more,
       clock,
       store,
       claimant: { node, boot },

@@ -1,0 +1,99 @@
+/**
+ * DelayMeter: measures what holds this node up, for the comparison with its peers (slowness.ts).
+ * @module
+ */
+import type { Clock, Timer } from "../clock.ts";
+import { SESSION_TTL_MS } from "../limits.ts";
+import { RoundTrips } from "./round_trips.ts";
+import type { Delay, Delays } from "./session_notes.ts";
+
+/** Out of step with the 100 ms in which Linux applies a CPU limit. */
+const TICK_MS = 125;
+/** Timers are this late without a pause, ms. */
+const JITTER_MS = 10;
+/** Breaks are usual if, without the longest, they add up to `totalMs` within `withinMs`. */
+const USUAL = { totalMs: 1_800, withinMs: 10_000 } as const;
+/** Longer, so that a break of all nodes still shows on the others while it counts against one, ms. */
+const WORST_WITHIN_MS = 15_000;
+/** The use of the processor is a mean over about this time, ms. */
+const BUSY_OVER_MS = 5_000;
+
+export interface DelayMeterOptions {
+  readonly clock: Clock;
+  /** The processor time that this process has used, ms; absent: its work takes none. */
+  readonly processorMs?: (() => number) | undefined;
+}
+
+/** One per node. Times are monotonic, ms. */
+export class DelayMeter {
+  readonly #options: DelayMeterOptions;
+  readonly #renewals = new RoundTrips();
+  readonly #pauses = new Breaks();
+  readonly #outages = new Breaks();
+  #renewedMs = Infinity;
+  #busy = 0;
+  #ticker: Timer | undefined;
+
+  constructor(options: DelayMeterOptions) {
+    this.#options = options;
+  }
+
+  get delays(): Omit<Delays, "links" | "workers"> {
+    const nowMs = this.#options.clock.monotonicMs();
+    return {
+      store: this.#renewals.delay,
+      pauses: this.#pauses.delayAt(nowMs),
+      outages: this.#outages.delayAt(nowMs),
+      busy: Math.round(this.#busy * 100) / 100,
+    };
+  }
+
+  /** The store has answered a renewal. */
+  renewed(askedMs: number): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const gapMs = nowMs - this.#renewedMs;
+    if (gapMs > 2 / 3 * SESSION_TTL_MS) this.#outages.note(gapMs, nowMs);
+    this.#renewedMs = nowMs;
+    this.#renewals.note(askedMs, nowMs);
+  }
+
+  /** Pauses and the use of the processor are measured from now on. Idempotent. */
+  start(): void {
+    if (this.#ticker === undefined) this.#tickLater();
+  }
+
+  stop(): void {
+    this.#ticker?.cancel();
+    this.#ticker = undefined;
+  }
+
+  #tickLater(): void {
+    const { clock, processorMs = () => 0 } = this.#options;
+    const [setMs, usedMs] = [clock.monotonicMs(), processorMs()];
+    this.#ticker = clock.after(TICK_MS, () => {
+      const nowMs = clock.monotonicMs();
+      const tookMs = Math.max(TICK_MS, nowMs - setMs);
+      if (tookMs - TICK_MS > JITTER_MS) this.#pauses.note(tookMs - TICK_MS, nowMs);
+      const share = (processorMs() - usedMs) / tookMs;
+      this.#busy += (share - this.#busy) * Math.min(1, tookMs / BUSY_OVER_MS);
+      this.#tickLater();
+    });
+  }
+}
+
+/** Times in which nothing went on. A single one, however long, is no habit. */
+class Breaks {
+  #breaks: readonly { readonly ms: number; readonly endMs: number }[] = [];
+
+  note(ms: number, endMs: number): void {
+    const recent = this.#breaks.filter((one) => endMs - one.endMs < WORST_WITHIN_MS);
+    this.#breaks = [...recent, { ms: Math.round(ms), endMs }].sort((a, b) => b.ms - a.ms);
+  }
+
+  delayAt(nowMs: number): Delay {
+    const within = (spanMs: number) => this.#breaks.filter(({ endMs }) => nowMs - endMs < spanMs);
+    const others = within(USUAL.withinMs).slice(1);
+    const isUsual = others.reduce((sum, { ms }) => sum + ms, 0) >= USUAL.totalMs;
+    return { usualMs: isUsual ? others[0]!.ms : 0, worstMs: within(WORST_WITHIN_MS)[0]?.ms ?? 0 };
+  }
+}

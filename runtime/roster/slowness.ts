@@ -1,0 +1,127 @@
+/**
+ * Slowness: whether this node is so much slower than its peers that the cluster does better without it.
+ *
+ * Intuition: a worker's request waits for each node that it involves, so one slow node slows all workers. But handing
+ * over helps only if the others are fast, and would stay so with its work.
+ *
+ * Invariants: roster.S1. A node becomes slow only if its usual delay is far beyond the worst of at least half of the
+ * nodes, and those are not much less busy. So a slow store, overload and a burst of requests exclude nobody.
+ * roster.S2. Slow links count against a node only if they all end at it, and neither end is held up itself.
+ * roster.S3. It stays slow while half of that delay remains, and then for a probation.
+ * @module
+ */
+import { nextProbationMs, PROBATION_MS_MAX } from "./probation.ts";
+import { canTakeOver, lineUp } from "./roster.ts";
+import type { Delays, ListedNode, Slow } from "./session_notes.ts";
+
+/** A shorter delay makes no node slow, ms. Zones of one region are a few ms apart. */
+export const SLOW_MS = 100;
+const FAR_TIMES = 3;
+/** A node may use twice as much of the processor as a peer, and this share of a core more. */
+const BUSY_SLACK = 0.1;
+/** From this share of a core on, messages may wait at a node whose link is fast. */
+const SATURATED = 0.7;
+
+/** Pauses come first, because they show in the others too. */
+const OWN_CAUSES = ["pauses", "store", "outages", "workers"] as const;
+
+type Measured = ListedNode & { readonly notes: { readonly delays: Delays } };
+
+/** One per node. */
+export class Slowness {
+  #slow: Slow | undefined;
+  #probationMs = 0;
+  /** Monotonic, ms. */
+  #untilMs = -Infinity;
+
+  get slow(): Slow | undefined {
+    return this.#slow;
+  }
+
+  /** `own` is this node as the store shows it, so that its figures are as old as the others'. */
+  judge(own: ListedNode, others: readonly ListedNode[], nowMs: number): void {
+    if (!isMeasured(own)) return;
+    const nodes = others.filter(({ isStandby, notes }) =>
+      !isStandby || notes?.admittedMs !== undefined
+    );
+    const peers = nodes.filter(canTakeOver).filter(isMeasured);
+    if (this.#slow === undefined) {
+      this.#slow = ownDelay(own, peers, nodes.length + 1) ?? slowLinks(own, nodes);
+      if (this.#slow === undefined) return;
+      // No worker calls an excluded node, so only its return can show that their link is mended.
+      this.#probationMs = this.#slow.cause === "workers"
+        ? PROBATION_MS_MAX
+        : nextProbationMs(this.#probationMs, nowMs - this.#untilMs);
+    } else if (!peers.some((peer) => isStillBehind(own, peer))) {
+      if (nowMs >= this.#untilMs) this.#slow = undefined;
+      return;
+    }
+    this.#untilMs = nowMs + this.#probationMs;
+  }
+}
+
+/** A timer sees only the rest of a pause, and each message of a request meets one. */
+function slowMsOf(cause: Slow["cause"]): number {
+  return cause === "pauses" ? SLOW_MS / 2 : SLOW_MS;
+}
+
+function isMeasured(one: ListedNode): one is Measured {
+  return one.notes?.delays !== undefined;
+}
+
+/** (roster.S1) */
+function ownDelay(
+  { notes: { delays } }: Measured,
+  peers: readonly Measured[],
+  nodes: number,
+): Slow | undefined {
+  const alike = peers.map(({ notes }) => notes.delays).filter(({ busy }) =>
+    delays.busy <= 2 * busy + BUSY_SLACK
+  );
+  const cause = OWN_CAUSES.find((cause) => {
+    const { usualMs } = delays[cause];
+    const faster = alike.filter((peer) => usualMs >= FAR_TIMES * peer[cause].worstMs);
+    return usualMs >= slowMsOf(cause) && 2 * faster.length >= nodes;
+  });
+  return cause && { cause, ms: delays[cause].usualMs };
+}
+
+/** (roster.S2) */
+function slowLinks(own: Measured, nodes: readonly ListedNode[]): Slow | undefined {
+  const members = nodes.filter((one) => !one.isStandby && !one.notes?.slow);
+  if (!members.every(isMeasured)) return undefined;
+  const [worst] = members.filter((one) => isForLink(own, one))
+    .sort((one, other) => linkMs(own, other) - linkMs(own, one));
+  if (worst === undefined) return undefined;
+  const areOthersFast = members.every((one) =>
+    members.every(({ boot }) => !one.notes.delays.links[boot])
+  );
+  const line = lineUp([own, ...members]);
+  if (!areOthersFast || line.indexOf(own) < line.indexOf(worst)) return undefined;
+  return { cause: "links", ms: linkMs(own, worst) };
+}
+
+/** Tells whether the two are slow to answer each other, and nothing but their link explains that. */
+function isForLink(one: Measured, other: Measured): boolean {
+  const [a, b] = [one.notes.delays, other.notes.delays];
+  const ms = Math.min(linkMs(one, other), linkMs(other, one));
+  const explainedMs = Math.max(
+    a.pauses.worstMs,
+    b.pauses.worstMs,
+    Math.min(a.store.worstMs, b.store.worstMs),
+  );
+  return ms >= SLOW_MS && ms >= FAR_TIMES * explainedMs && Math.max(a.busy, b.busy) < SATURATED;
+}
+
+function linkMs(from: Measured, to: ListedNode): number {
+  return from.notes.delays.links[to.boot]?.usualMs ?? 0;
+}
+
+/** (roster.S3) */
+function isStillBehind(own: Measured, peer: Measured): boolean {
+  return linkMs(own, peer) >= SLOW_MS / 2 ||
+    OWN_CAUSES.some((cause) =>
+      2 * own.notes.delays[cause].usualMs >=
+        Math.max(slowMsOf(cause), FAR_TIMES * peer.notes.delays[cause].usualMs)
+    );
+}
