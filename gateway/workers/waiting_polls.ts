@@ -8,6 +8,8 @@ import type { Lifecycle } from "../http/lifecycle.ts";
 
 /** A poll that has waited this long begins its response, so that it is noticed when its worker goes, ms. */
 const HEADERS_AFTER_MS = 25;
+/** Libraries give a node 3 s beyond this wait, so a short one finds a frozen node behind any proxy, ms. */
+const WAIT_MS = { min: 3_000, max: 10_000 } as const;
 
 type Signals = readonly (AbortSignal | undefined)[];
 
@@ -18,6 +20,11 @@ export class WaitingPolls {
     lifecycle.stopping.addEventListener("abort", () => {
       for (const poll of this.#polls) poll.stopWaiting();
     });
+  }
+
+  /** The wait that workers should ask for. It grows with their number, so that 10,000 idle ones poll 1,000 times a second. */
+  get advisedWaitMs(): number {
+    return Math.min(WAIT_MS.max, Math.max(WAIT_MS.min, this.#polls.size));
   }
 
   /** Abandons the poll when one of the signals aborts. Returns the function to call when it is answered. */

@@ -34,6 +34,7 @@ export interface WorkerRouteParts {
 interface AnswerView extends Omit<WorkAnswer, "attempts"> {
   readonly attempts: readonly ReturnType<typeof attemptView>[];
   readonly heartbeatMs: number;
+  readonly pollWaitMs: number;
   readonly waitedMs: number;
   readonly declaration: string | undefined;
 }
@@ -143,6 +144,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
         verdicts: withRefusals(answer.verdicts, refusals),
         stop: answer.stop,
         heartbeatMs: heartbeatMsOf(worker.leaseMs),
+        pollWaitMs: waiting.advisedWaitMs,
         waitedMs: Math.round(clock.monotonicMs() - beganMs),
         declaration: workers.digests.digestOf(worker),
       }));

@@ -99,6 +99,8 @@ export const workAnswerSchema = z.object({
   })),
   stop: z.array(z.object({ token: z.string(), reason: z.enum(["cancelled", "timeout", "stale"]) })),
   heartbeatMs: z.int(),
+  pollWaitMs: z.int().optional()
+    .meta({ description: "The wait that polls should ask for. Nodes before 0.7.0 name none." }),
   waitedMs: z.int(),
   declaration: z.string().optional()
     .meta({ description: "The digest that the worker may send in place of its declaration." }),

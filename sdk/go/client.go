@@ -36,7 +36,8 @@ type ClientOptions struct {
 
 	// HTTPClient is for your own TLS settings or tracing. For a worker, it must allow several
 	// connections, and a Timeout of at least 30 s. If its Transport is not an *http.Transport, it may
-	// depend on the context of each call, so concurrent calls don't share requests.
+	// depend on the context of each call, so concurrent calls don't share requests. A worker leaves a
+	// node behind a load balancer with the Transport's CloseIdleConnections.
 	HTTPClient *http.Client
 }
 
@@ -248,7 +249,7 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
 	}
 	if res.StatusCode >= http.StatusMultipleChoices {
-		return response{header: res.Header}, refusalOf(res.StatusCode, body)
+		return response{header: res.Header, body: body}, refusalOf(res.StatusCode, body)
 	}
 	return response{header: res.Header, body: body}, nil
 }

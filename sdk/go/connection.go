@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,19 +13,36 @@ import (
 	"time"
 )
 
+const (
+	// notReady is the problem of a node that sends its workers away. It has applied nothing.
+	notReady = "urn:orrery:problem:not-ready"
+	// detoursMax is how many requests in a row are repeated at once after that.
+	detoursMax = 5
+)
+
+// sentAwayError is a refusal with the problem notReady.
+type sentAwayError struct{ error }
+
+func (e sentAwayError) Unwrap() error { return e.error }
+
 var errAddressLeft = errors.New("it didn't answer another request, so this one was given up")
 
 // connection sends a worker's requests: all to one of its addresses, and to the next after a failure. It
 // sends the worker's declaration only until it has a digest for it.
+//
+// Each move begins a new turn, with new connections: behind a single address, these may lead to another node.
 type connection struct {
 	clients     []*Client   // one for each address
 	streaming   []streaming // likewise
 	id          string
 	declaration atomic.Pointer[declared]
+	limits      timeLimits
+	turn        atomic.Int64 // counts through the addresses, and only grows
+	detours     atomic.Int64
 
-	mu      sync.Mutex
-	current int
-	open    map[*openRequest]struct{}
+	mu           sync.Mutex
+	silentBefore int64 // the turn after the latest one whose node didn't answer
+	open         map[*openRequest]struct{}
 }
 
 // declared is one version of a worker's declaration.
@@ -35,8 +53,9 @@ type declared struct {
 }
 
 type openRequest struct {
-	at     int // the index of its address
-	giveUp context.CancelCauseFunc
+	turn    int64
+	isLarge atomic.Bool
+	giveUp  context.CancelCauseFunc
 }
 
 // newConnection begins at a random address, so that a fleet with one list spreads over the nodes.
@@ -57,7 +76,7 @@ func newConnection(client *Client, urls []string, declaration object) (c *connec
 		c.clients = []*Client{client}
 	}
 	c.streaming = make([]streaming, len(c.clients))
-	c.current = rand.N(len(c.clients))
+	c.turn.Store(rand.N(int64(len(c.clients))))
 	return c, nil
 }
 
@@ -78,27 +97,41 @@ func (c *connection) declareConcurrency(concurrency int) error {
 
 func (c *connection) hasSeveral() bool { return len(c.clients) > 1 }
 
+func (c *connection) indexOf(turn int64) int { return int(turn % int64(len(c.clients))) }
+
 // streams tells whether the address in use is known to pass verdicts on while a poll waits.
 func (c *connection) streams() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.streaming[c.current].works()
+	return c.streaming[c.indexOf(c.turn.Load())].works()
 }
 
-// send also gives up the other requests at an address that doesn't answer.
 func (c *connection) send(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
-	// A single address may be a load balancer's, with the other requests at other nodes.
-	if !c.hasSeveral() {
-		return c.sendTo(ctx, 0, work, timeout)
+	for {
+		answer, err := c.sendInTurn(ctx, work, timeout)
+		if err == nil {
+			c.detours.Store(0)
+			c.limits.advise(time.Duration(answer.PollWaitMs) * time.Millisecond)
+			return answer, nil
+		}
+		if !errors.As(err, new(sentAwayError)) || c.detours.Add(1) > detoursMax {
+			return nil, err
+		}
 	}
+}
+
+func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	c.mu.Lock()
-	own := &openRequest{at: c.current, giveUp: giveUp}
+	own := &openRequest{turn: c.turn.Load(), giveUp: giveUp}
+	own.isLarge.Store(work.reportBytes() > smallAnswerMax)
 	c.open[own] = struct{}{}
 	c.mu.Unlock()
+	if onTransfer := work.onTransfer; onTransfer != nil {
+		work.onTransfer = func() { own.isLarge.Store(true); onTransfer() }
+	}
 
-	answer, err := c.sendTo(ctx, own.at, work, timeout)
+	sentAt := time.Now()
+	answer, err := c.sendTo(ctx, own.turn, work, timeout)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -106,18 +139,42 @@ func (c *connection) send(ctx context.Context, work workRequest, timeout time.Du
 	if err == nil || ctx.Err() != nil {
 		return answer, err
 	}
-	if c.current == own.at {
-		c.current = (own.at + 1) % len(c.clients)
+	status := statusOf(err)
+	isNodeFault := status == 0 || status == http.StatusServiceUnavailable
+	if isNodeFault {
+		c.clients[0].http.CloseIdleConnections() // All addresses share it.
 	}
-	for other := range c.open {
-		if other.at == own.at && statusOf(err) == 0 {
-			other.giveUp(errAddressLeft)
-		}
+	if isNodeFault || c.hasSeveral() {
+		c.move(own.turn, own.turn+1)
+	}
+	// A load balancer may close one connection while the others work.
+	if status == 0 && (c.hasSeveral() || time.Since(sentAt) >= timeout) {
+		c.leave(own.turn)
 	}
 	return nil, err
 }
 
-func (c *connection) sendTo(ctx context.Context, at int, work workRequest, timeout time.Duration) (*workAnswer, error) {
+// move does nothing if the turn from is over.
+func (c *connection) move(from, to int64) { c.turn.CompareAndSwap(from, to) }
+
+// leave gives up the requests that hang at a node which hasn't answered another one in that turn. The
+// caller holds c.mu.
+func (c *connection) leave(turn int64) {
+	if turn >= c.silentBefore {
+		c.silentBefore = turn + 1
+		c.limits.noteSilence()
+	}
+	for other := range c.open {
+		// Behind a single address, it may be at another node, or the only link may be slow.
+		isSpared := !c.hasSeveral() && (other.isLarge.Load() || c.limits.isPatient())
+		if other.turn <= turn && c.indexOf(other.turn) == c.indexOf(turn) && !isSpared {
+			other.giveUp(errAddressLeft)
+		}
+	}
+}
+
+func (c *connection) sendTo(ctx context.Context, turn int64, work workRequest, timeout time.Duration) (*workAnswer, error) {
+	at := c.indexOf(turn)
 	client, sentAt := c.clients[at], time.Now()
 	var firstLine time.Duration
 	var onFirstLine func([]byte)
@@ -140,9 +197,13 @@ func (c *connection) sendTo(ctx context.Context, at int, work workRequest, timeo
 		res, err = postWork(ctx, client, c.withWorker(work, declared, ""), timeout, onFirstLine)
 	}
 	if err != nil {
+		var problem struct{ Type string }
+		if json.Unmarshal(res.body, &problem) == nil && problem.Type == notReady {
+			err = sentAwayError{err}
+		}
 		return nil, err
 	}
-	var answer workAnswer
+	answer := workAnswer{turn: turn}
 	if err := client.read(res, &answer); err != nil {
 		return nil, err
 	}
@@ -152,6 +213,7 @@ func (c *connection) sendTo(ctx context.Context, at int, work workRequest, timeo
 	if work.Poll.mayWait() {
 		c.streaming[at].note(firstLine, time.Duration(answer.WaitedMs)*time.Millisecond)
 	}
+	answer.linkTime = time.Since(sentAt) - time.Duration(answer.WaitedMs)*time.Millisecond
 	declared.digest.Store(answer.Declaration)
 	return &answer, nil
 }

@@ -9,7 +9,7 @@ func TestWorkersWithOneListBeginAtAllOfItsAddresses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		firsts[conn.clients[conn.current].url.Host] = true
+		firsts[conn.clients[conn.turn.Load()].url.Host] = true
 	}
 	if len(firsts) != 3 {
 		t.Errorf("they began at %v", firsts)

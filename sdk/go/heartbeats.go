@@ -12,7 +12,8 @@ const heartbeatSlack = 2 * time.Second
 
 // heartbeatLoop renews the leases of held attempts, reports lost polls, and follows stop orders.
 func (w *Worker) heartbeatLoop(ctx context.Context) {
-	failures := 0
+	failures, link := 0, slowLink{connection: w.connection}
+	defer link.probes.Wait()
 	for timer := time.NewTimer(w.heartbeatInterval()); ; {
 		select {
 		case <-timer.C:
@@ -21,15 +22,20 @@ func (w *Worker) heartbeatLoop(ctx context.Context) {
 			return
 		}
 		timer.Reset(w.heartbeatInterval())
+		var answer *workAnswer
 		var err error
-		if beat, needed := w.nextHeartbeat(); needed {
+		beat, needed := w.nextHeartbeat()
+		if needed {
 			var begun []*report
 			if failures == 0 { // nothing may keep a heartbeat from getting through
 				begun = w.takeBegunReports()
 			}
-			err = w.sendHeartbeat(ctx, beat, begun)
+			answer, err = w.sendHeartbeat(ctx, beat, begun)
 		} else if w.connection.hasSeveral() { // An idle worker checks that its node still answers.
-			_, err = w.exchange(ctx, workRequest{}, w.heartbeatInterval()+heartbeatSlack)
+			answer, err = w.exchange(ctx, workRequest{}, w.heartbeatInterval()+heartbeatSlack)
+		}
+		if answer != nil && w.connection.hasSeveral() && beat.State == "" {
+			link.note(ctx, answer)
 		}
 		if err != nil {
 			w.noteFailure(ctx, err)
@@ -57,10 +63,10 @@ func (w *Worker) nextHeartbeat() (beat *heartbeat, needed bool) {
 	return beat, w.paused || len(beat.Held) > 0 || w.transfers.Load() > 0 || w.polls.lost > 0 || beat.State != ""
 }
 
-func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*report) error {
+func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*report) (*workAnswer, error) {
 	answer, err := w.exchange(ctx, workRequest{Heartbeat: beat, Reports: textsOf(begun)}, w.heartbeatInterval()+heartbeatSlack)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -85,7 +91,7 @@ func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*re
 			w.forget(a)
 		}
 	}
-	return nil
+	return answer, nil
 }
 
 // sendLastHeartbeat takes the worker off the list of connected workers. If that fails, it disappears
@@ -95,8 +101,8 @@ func (w *Worker) sendLastHeartbeat() {
 	defer cancel()
 	beat, _ := w.nextHeartbeat()
 	beat.State = "stopped"
-	for failures := 1; w.sendHeartbeat(ctx, beat, nil) != nil; failures++ {
-		if failures == 3 || sleep(ctx, workBackoff(failures)) != nil {
+	for failures := 1; ; failures++ {
+		if _, err := w.sendHeartbeat(ctx, beat, nil); err == nil || failures == 3 || sleep(ctx, workBackoff(failures)) != nil {
 			return
 		}
 	}

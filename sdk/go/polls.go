@@ -6,11 +6,7 @@ import (
 	"time"
 )
 
-const (
-	pollWait    = 10 * time.Second // less than the 15 s after which some proxies give up
-	sharedWait  = 5 * time.Second  // of a poll that goes with reports; it fits into their time limit
-	pollSizeMax = 256              // a node hands out no more at once
-)
+const pollSizeMax = 256 // a node hands out no more at once
 
 func (p *poll) mayWait() bool { return p != nil && p.WaitMs > 0 }
 
@@ -45,7 +41,7 @@ func (w *Worker) openPoll(wait time.Duration) *poll {
 	}
 	w.polls.last++
 	w.polls.open = append(w.polls.open, w.polls.last)
-	p := &poll{Number: w.polls.last, Free: min(w.free, pollSizeMax), WaitMs: wait.Milliseconds()}
+	p := &poll{Number: w.polls.last, Free: min(w.free, pollSizeMax), WaitMs: w.connection.limits.wait(wait).Milliseconds()}
 	w.polls.waiting = w.polls.waiting || p.mayWait()
 	w.free -= p.Free
 	return p
@@ -118,7 +114,7 @@ func (w *Worker) pollOnce(ctx context.Context) (polled bool, err error) {
 		return false, nil
 	}
 	sentAt := time.Now()
-	answer, err := w.exchangePatiently(ctx, workRequest{Poll: p}, pollWait+requestTimeout)
+	answer, err := w.exchangePatiently(ctx, workRequest{Poll: p})
 	if err != nil {
 		w.noteFailure(ctx, err)
 	}

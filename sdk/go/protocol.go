@@ -42,10 +42,13 @@ type workAnswer struct {
 	Verdicts    []verdict     `json:"verdicts"`
 	Stop        []stopOrder   `json:"stop"`
 	HeartbeatMs int64         `json:"heartbeatMs"`
+	PollWaitMs  int64         `json:"pollWaitMs"` // 0 before 0.7.0
 	WaitedMs    float64       `json:"waitedMs"`
 	Declaration string        `json:"declaration"` // the digest to send in its place, or ""
 
-	renewedAt time.Time // when a check renewed the leases of its attempts, if one did
+	turn      int64         // of the connection
+	linkTime  time.Duration // how long it took, without WaitedMs
+	renewedAt time.Time     // when a check renewed the leases of its attempts, if one did
 }
 
 // assignment is an attempt as a node hands it out.

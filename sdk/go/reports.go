@@ -44,7 +44,7 @@ type outbox struct {
 	endReport    *report   // the last one that was queued
 	endReplaced  bool      // its own end was refused
 	sending      bool      // a request has some of its reports, and later ones must not overtake them
-	retryAt      time.Time // its reports wait until then
+	retryAt      time.Time // if set, its reports wait until then, and go with repeatLoop
 	lastLog      *report
 	lastProgress *report
 	lastStatus   *report
@@ -155,14 +155,22 @@ func (w *Worker) appendLogLine(a *attempt, line string) {
 }
 
 // reportLoop sends one batch at a time. What handlers report meanwhile makes up the next.
-func (w *Worker) reportLoop(ctx context.Context) {
+func (w *Worker) reportLoop(ctx context.Context) { w.sendBatches(ctx, w.reportsQueued, false) }
+
+// repeatLoop sends the reports of attempts that got the verdict retry. A node may take long over them, so
+// they share no request with other reports or a poll.
+func (w *Worker) repeatLoop(ctx context.Context) { w.sendBatches(ctx, w.repeatsDue, true) }
+
+func (w *Worker) sendBatches(ctx context.Context, due signal, repeats bool) {
 	lengthMax, failures := batchReportsMax, 0
 	for ctx.Err() == nil {
-		w.linger()
-		batch, p := w.takeBatch(lengthMax)
+		if !repeats {
+			w.linger()
+		}
+		batch, p := w.takeBatch(lengthMax, repeats)
 		if len(batch) == 0 {
 			select {
-			case <-w.reportsQueued:
+			case <-due:
 			case <-ctx.Done():
 			}
 			continue
@@ -199,7 +207,7 @@ func (w *Worker) linger() {
 }
 
 // takeBatch returns the next reports to send, and a poll for the slots that their ends free.
-func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
+func (w *Worker) takeBatch(lengthMax int, repeats bool) (batch []*report, p *poll) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, size, full, ends := time.Now(), len(w.connection.declaration.Load().text), false, 0
@@ -210,7 +218,7 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 		if w.held[a.Token] != a {
 			continue
 		}
-		if full || a.sending || a.retryAt.After(now) {
+		if full || a.sending || a.retryAt.IsZero() == repeats || a.retryAt.After(now) {
 			w.reports = append(w.reports, r)
 			continue
 		}
@@ -245,7 +253,9 @@ func (w *Worker) takeBatch(lengthMax int) (batch []*report, p *poll) {
 	if full {
 		w.reportsQueued.notify() // for the other loop
 	}
-	if ends > 0 {
+	if ends > 0 && repeats {
+		w.slotsFreed.notify()
+	} else if ends > 0 {
 		var wait time.Duration
 		if !w.polls.waiting && w.connection.streams() {
 			wait = sharedWait
@@ -306,7 +316,7 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 		settled <- nil
 	}}
 	sentAt := time.Now()
-	answer, err := w.exchangePatiently(ctx, work, requestTimeout)
+	answer, err := w.exchangePatiently(ctx, work)
 	if isSettled && err != nil {
 		w.noteFailure(ctx, err)
 	}
@@ -338,6 +348,7 @@ func (w *Worker) settle(batch []*report, answer *workAnswer, err error) {
 	case err == nil:
 		w.applyVerdicts(batch, answer.Verdicts)
 	case statusOf(err) == http.StatusRequestEntityTooLarge && len(batch) == 1:
+		w.endRepeats(batch[0].attempt)
 		w.decide(batch[0], verdict{Verdict: verdictRefused, Message: tooLarge(batch[0])})
 	default:
 		w.sendAgain(batch)
@@ -351,19 +362,30 @@ func (w *Worker) sendAgain(reports []*report) {
 }
 
 func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
+	for _, r := range batch {
+		w.endRepeats(r.attempt)
+	}
 	var again []*report
 	retryAt := time.Now().Add(reportRetryDelay)
 	for i, r := range batch {
-		if verdicts[i].Verdict == verdictRetry {
+		if verdicts[i].Verdict != verdictRetry {
+			w.decide(r, verdicts[i])
+		} else if r.body.Kind != "begun" { // That list goes with the attempt's next report.
 			r.attempt.retryAt = retryAt
 			again = append(again, r)
-		} else {
-			w.decide(r, verdicts[i])
 		}
 	}
 	if len(again) > 0 {
 		w.sendAgain(again)
-		time.AfterFunc(reportRetryDelay, w.reportsQueued.notify)
+		time.AfterFunc(reportRetryDelay, w.repeatsDue.notify)
+	}
+}
+
+// endRepeats lets an attempt's reports go with those of the others again.
+func (w *Worker) endRepeats(a *attempt) {
+	if !a.retryAt.IsZero() {
+		a.retryAt = time.Time{}
+		w.reportsQueued.notify()
 	}
 }
 

@@ -40,7 +40,7 @@ func withTimeLimit(ctx context.Context, timeout time.Duration, onTransfer func()
 
 // exchangePatiently sends a request that may have a poll. While a large answer arrives, heartbeats
 // keep its leases. If that takes long, it asks whether they have lasted, which renews them.
-func (w *Worker) exchangePatiently(ctx context.Context, work workRequest, timeout time.Duration) (*workAnswer, error) {
+func (w *Worker) exchangePatiently(ctx context.Context, work workRequest) (*workAnswer, error) {
 	isLarge, sentAt := false, time.Now()
 	work.onTransfer = func() {
 		if !isLarge {
@@ -48,7 +48,7 @@ func (w *Worker) exchangePatiently(ctx context.Context, work workRequest, timeou
 			w.transfers.Add(1)
 		}
 	}
-	answer, err := w.exchange(ctx, work, timeout)
+	answer, err := w.exchange(ctx, work, w.connection.limits.of(work))
 	if !isLarge {
 		return answer, err
 	}

@@ -75,6 +75,7 @@ type Worker struct {
 	failing       atomic.Bool  // the last request failed
 	slotsFreed    signal
 	reportsQueued signal
+	repeatsDue    signal
 	heartbeatDue  signal
 	mayBeIdle     signal
 	allEnded      signal
@@ -142,6 +143,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),
 		reportsQueued: make(signal, 1),
+		repeatsDue:    make(signal, 1),
 		heartbeatDue:  make(signal, 1),
 		mayBeIdle:     make(signal, 1),
 		allEnded:      make(signal, 1),
@@ -226,7 +228,7 @@ func (w *Worker) Start(ctx context.Context) error {
 	w.state = workerRunning
 	w.base = context.WithoutCancel(ctx)
 	ctx, w.endLoops = context.WithCancel(w.base)
-	loops := []func(context.Context){w.pollLoop, w.heartbeatLoop}
+	loops := []func(context.Context){w.pollLoop, w.heartbeatLoop, w.repeatLoop}
 	for range reportLoops {
 		loops = append(loops, w.reportLoop)
 	}

@@ -17,8 +17,13 @@ def test_a_retry_keeps_its_number_and_place_and_delays_only_its_attempt() -> Non
     outbox.add(Report("b", {"kind": "completed"}))
     assert [report.token for report in outbox.take(1)] == ["b"]
     assert outbox.seconds_until_retry(1) == 4
-    again = [(report["seq"], report["lines"]) for report in sent(outbox.take(5))]
+    assert outbox.take(5) == []
+    again = [(report["seq"], report["lines"]) for report in sent(outbox.take(5, repeats=True))]
     assert again == [(1, ["one"]), (3, ["two"])]
+    outbox.add(Report("a", {"kind": "completed"}))
+    assert outbox.take(6) == []
+    outbox.end_repeats(first)
+    assert [report.token for report in outbox.take(6)] == ["a"]
 
 
 def test_an_outage_keeps_only_the_latest_lines_and_progress() -> None:

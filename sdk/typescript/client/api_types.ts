@@ -4593,6 +4593,8 @@ export interface components {
                 readonly reason: "cancelled" | "timeout" | "stale";
             }[];
             readonly heartbeatMs: number;
+            /** @description The wait that polls should ask for. Nodes before 0.7.0 name none. */
+            readonly pollWaitMs?: number;
             readonly waitedMs: number;
             /** @description The digest that the worker may send in place of its declaration. */
             readonly declaration?: string;

@@ -2,6 +2,8 @@
  * Connection: sends `POST /work` over connections that stay open, and moves on to the next address after a failure.
  * It sends the worker's declaration only until it has a digest for it.
  *
+ * Each move begins a new turn, with new connections: behind a single address, these may lead to another node.
+ *
  * It uses `node:http`: `fetch` takes several times as much processor time and memory.
  * @module
  */
@@ -18,17 +20,25 @@ import { CLOCK } from "./clock.ts";
 import type { Answer, Verdict } from "./protocol.ts";
 import { untraced } from "./spans.ts";
 import { Streaming } from "./streaming.ts";
+import { TimeLimits } from "./time_limits.ts";
 
 const LINE_BREAK = 10;
-/** An answer of more bytes is large: its time limit begins anew with each further piece. */
+/** A request or an answer of more bytes is large. The time limit begins anew with each further piece of an answer. */
 const SMALL_BYTES_MAX = 64 * 1024;
+/** The problem of a node that sends its workers away. It has applied nothing. */
+const NOT_READY = "urn:orrery:problem:not-ready";
+/** So many requests in a row are repeated at once after that. */
+const DETOURS_MAX = 5;
+const PROBE_MS = 4_000;
+/** A timer that is so late shows that this thread was blocked, and couldn't read the answer, ms. */
+const BLOCKED_MS = 250;
 
 /** Where requests go and who sends them; plain data, because the heartbeat thread gets a copy. */
 export interface Endpoint {
   readonly urls: readonly string[];
   readonly key: string | undefined;
-  /** Shared by both threads. The index of the address in use. */
-  readonly current: Int32Array<SharedArrayBuffer>;
+  /** Shared by both threads. It counts through the addresses, and only grows. */
+  readonly turn: BigInt64Array<SharedArrayBuffer>;
   readonly id: string;
   /** JSON text. */
   readonly declaration: string;
@@ -39,9 +49,9 @@ export function endpointOf(
   { urls, key }: Pick<Endpoint, "urls" | "key">,
   worker: { readonly id: string },
 ): Endpoint {
-  const current = new Int32Array(new SharedArrayBuffer(4));
-  if (!behavesAs("0.4")) current[0] = Math.floor(Math.random() * urls.length);
-  return { urls, key, current, id: worker.id, declaration: JSON.stringify(worker) };
+  const turn = new BigInt64Array(new SharedArrayBuffer(8));
+  if (!behavesAs("0.4")) turn[0] = BigInt(Math.floor(Math.random() * urls.length));
+  return { urls, key, turn, id: worker.id, declaration: JSON.stringify(worker) };
 }
 
 /** A request under way. */
@@ -67,27 +77,34 @@ interface Target {
 }
 
 interface OpenRequest extends Listeners {
-  /** The index of its address. */
-  readonly at: number;
+  turn: number;
+  /** Its failure moves nothing. */
+  readonly isProbe: boolean;
+  isLarge: boolean;
+  readonly timeoutMs: number;
   readonly fields: string;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: Error) => void;
-  readonly startTimer: () => ReturnType<typeof setTimeout>;
-  timer: ReturnType<typeof setTimeout>;
+  timer: ReturnType<typeof setTimeout> | undefined;
   outgoing: http.ClientRequest | undefined;
 }
 
 export class Connection {
   /** That of the latest answer. */
   digest: string | undefined;
+  readonly limits = new TimeLimits();
   readonly #endpoint: Endpoint;
   #declaration: string;
   readonly #targets: readonly Target[];
   readonly #open: OpenRequest[] = [];
-  readonly #onSilent: ((at: number) => void) | undefined;
+  readonly #onSilent: ((turn: number) => void) | undefined;
+  /** The turn that the idle connections belong to. */
+  #pooledTurn = -1;
+  #silentTurn = -1;
+  #detours = 0;
 
-  /** `onSilent` gets the index of an address that is left because it didn't answer. */
-  constructor(endpoint: Endpoint, onSilent?: (at: number) => void) {
+  /** `onSilent` gets a turn that is left because its node didn't answer. */
+  constructor(endpoint: Endpoint, onSilent?: (turn: number) => void) {
     const { urls, key } = endpoint;
     const headers = {
       "content-type": "application/json",
@@ -121,39 +138,45 @@ export class Connection {
     this.digest = undefined;
   }
 
+  get addresses(): number {
+    return this.#targets.length;
+  }
+
+  get turn(): number {
+    return Number(Atomics.load(this.#endpoint.turn, 0));
+  }
+
   /** Tells whether the address in use is known to pass verdicts on while a poll waits. */
   get streams(): boolean {
-    return this.#targets[Atomics.load(this.#endpoint.current, 0)]!.streaming.works;
+    return this.#targetOf(this.turn).streaming.works;
   }
 
   /** `fields`: the request's other fields as JSON text, each after a comma. */
-  send(fields: string, timeoutMs: number, { onVerdicts, onTransfer }: Listeners = {}): Exchange {
-    const at = Atomics.load(this.#endpoint.current, 0);
-    let open: OpenRequest;
-    const answer = new Promise<Answer>((resolve, reject) => {
-      const timeOut = () => this.#fail(open, new Error(`timed out after ${timeoutMs} ms`));
-      const startTimer = () => setTimeout(timeOut, timeoutMs);
-      const timer = startTimer();
-      open = {
-        at,
-        fields,
-        onVerdicts,
-        onTransfer,
-        resolve,
-        reject,
-        startTimer,
-        timer,
-        outgoing: undefined,
-      };
-      this.#open.push(open);
-      this.#post(open);
-    });
-    return { answer, abort: () => this.#giveUp(open, new Error("the request was given up")) };
+  send(fields: string, timeoutMs: number, listeners?: Listeners): Exchange {
+    return this.#begin({ fields, timeoutMs }, listeners);
   }
 
-  /** Gives up the requests that hang at an address which hasn't answered another one. */
-  leave(at: number): void {
-    for (const open of this.#open.filter((one) => one.at === at)) {
+  /** Tells whether the address of that turn answers a request with `worker` alone. */
+  probe(turn: number): Promise<boolean> {
+    return this.#begin({ fields: "", timeoutMs: PROBE_MS, probed: turn }).answer
+      .then(() => true, () => false);
+  }
+
+  /** Does nothing if the turn `from` is over. */
+  move({ from, to }: { readonly from: number; readonly to: number }): void {
+    Atomics.compareExchange(this.#endpoint.turn, 0, BigInt(from), BigInt(to));
+  }
+
+  /** Gives up the requests that hang at a node which hasn't answered another one in that turn. */
+  leave(turn: number): void {
+    const nowMs = CLOCK.monotonicMs();
+    if (turn > this.#silentTurn) this.limits.noteSilence(nowMs);
+    this.#silentTurn = Math.max(this.#silentTurn, turn);
+    this.#closeIdle();
+    for (const open of [...this.#open]) {
+      if (open.turn > turn || this.#targetOf(open.turn) !== this.#targetOf(turn)) continue;
+      // Behind a single address, it may be at another node, or the only link may be slow.
+      if (this.addresses === 1 && (open.isLarge || this.limits.isPatient(nowMs))) continue;
       this.#giveUp(open, new Error("it didn't answer another request, so this one was given up"));
     }
   }
@@ -163,15 +186,70 @@ export class Connection {
     for (const { options } of this.#targets) options.agent.destroy();
   }
 
+  #targetOf(turn: number): Target {
+    return this.#targets[turn % this.addresses]!;
+  }
+
+  /** `probed`: the turn of a probe. */
+  #begin(
+    { fields, timeoutMs, probed }: { fields: string; timeoutMs: number; probed?: number },
+    { onVerdicts, onTransfer }: Listeners = {},
+  ): Exchange {
+    let open: OpenRequest;
+    const answer = new Promise<Answer>((resolve, reject) => {
+      open = {
+        turn: probed ?? this.#enterTurn(),
+        isProbe: probed !== undefined,
+        isLarge: fields.length > SMALL_BYTES_MAX,
+        timeoutMs,
+        fields,
+        onVerdicts,
+        onTransfer,
+        resolve,
+        reject,
+        timer: undefined,
+        outgoing: undefined,
+      };
+      this.#open.push(open);
+      this.#post(open);
+    });
+    return { answer, abort: () => this.#giveUp(open, new Error("the request was given up")) };
+  }
+
+  /** The other thread may have begun the turn. */
+  #enterTurn(): number {
+    const { turn } = this;
+    if (turn !== this.#pooledTurn) this.#closeIdle();
+    return this.#pooledTurn = turn;
+  }
+
+  #closeIdle(): void {
+    for (const { options } of this.#targets) {
+      for (const socket of Object.values(options.agent.freeSockets).flat()) socket?.destroy();
+    }
+  }
+
+  #startTimer(open: OpenRequest, nowMs: number): void {
+    const timeOut = () =>
+      this.#fail(open, new Error(`timed out after ${open.timeoutMs} ms`), { isTimeout: true });
+    clearTimeout(open.timer);
+    open.timer = setTimeout(() => {
+      if (CLOCK.monotonicMs() - nowMs < open.timeoutMs + BLOCKED_MS) timeOut();
+      else open.timer = setTimeout(timeOut, BLOCKED_MS);
+    }, open.timeoutMs);
+  }
+
   #post(open: OpenRequest): void {
-    const { request, options, streaming } = this.#targets[open.at]!;
+    const { request, options, streaming } = this.#targetOf(open.turn);
     const { id } = this.#endpoint;
     const declaration = this.#declaration;
     const { digest } = this;
-    const fail = (error: unknown) => this.#fail(open, error);
+    const fail = (error: unknown) => open.outgoing === outgoing && this.#fail(open, error);
     const sentAtMs = CLOCK.monotonicMs();
-    const outgoing = open.outgoing = untraced(() => request(options));
+    this.#startTimer(open, sentAtMs);
+    const outgoing: http.ClientRequest = open.outgoing = untraced(() => request(options));
     outgoing.on("error", fail).on("response", (response) => {
+      const { socket } = response;
       const parts: Buffer[] = [];
       let bytes = 0;
       let seeksLine = open.onVerdicts !== undefined && response.statusCode === 200;
@@ -194,10 +272,13 @@ export class Connection {
             this.digest = undefined;
             return this.#post(open);
           }
+          if (response.statusCode === 503) socket.destroy();
           const answer = answerOf(response, joined(parts).toString());
           const nowMs = CLOCK.monotonicMs();
           if (open.onVerdicts !== undefined) streaming.note(firstLineMs, answer.waitedMs, nowMs);
           if (declaration === this.#declaration) this.digest = answer.declaration;
+          if (!open.isProbe) this.limits.advisedWaitMs = answer.pollWaitMs;
+          this.#detours = 0;
           this.#end(open);
           open.resolve(answer);
         } catch (error) {
@@ -212,31 +293,39 @@ export class Connection {
 
   #transferring(open: OpenRequest): void {
     if (!this.#open.includes(open)) return;
-    clearTimeout(open.timer);
-    open.timer = open.startTimer();
+    open.isLarge = true;
+    this.#startTimer(open, CLOCK.monotonicMs());
     open.onTransfer?.();
   }
 
-  #fail(open: OpenRequest, error: unknown): void {
+  #fail(open: OpenRequest, error: unknown, { isTimeout = false } = {}): void {
     if (!this.#open.includes(open)) return;
-    const { at } = open;
-    const next = (at + 1) % this.#targets.length;
-    Atomics.compareExchange(this.#endpoint.current, 0, at, next);
-    if (error instanceof RefusedError) {
-      this.#end(open);
-      return open.reject(error);
-    }
+    if (open.isProbe) return this.#giveUp(open, error);
+    if (error instanceof RefusedError) return this.#refused(open, error);
+    const { turn } = open;
+    this.move({ from: turn, to: turn + 1 });
     this.#giveUp(open, causeOf(error));
-    // A single address may be a load balancer's, with the other requests at other nodes.
-    if (next === at) return;
-    this.leave(at);
-    this.#onSilent?.(at);
+    // A load balancer may close one connection while the others work.
+    if (this.addresses === 1 && !isTimeout) return;
+    this.leave(turn);
+    this.#onSilent?.(turn);
+  }
+
+  #refused(open: OpenRequest, error: RefusedError): void {
+    const { turn } = open;
+    if (this.addresses > 1 || error.status === 503) this.move({ from: turn, to: turn + 1 });
+    if (error.problem.type === NOT_READY && this.#detours++ < DETOURS_MAX) {
+      open.turn = this.#enterTurn();
+      return this.#post(open);
+    }
+    this.#end(open);
+    open.reject(error);
   }
 
   #giveUp(open: OpenRequest, cause: unknown): void {
     if (!this.#open.includes(open)) return;
     this.#end(open);
-    open.reject(new UnreachableError(this.#targets[open.at]!.url, cause));
+    open.reject(new UnreachableError(this.#targetOf(open.turn).url, cause));
     open.outgoing?.destroy();
   }
 

@@ -7,9 +7,11 @@
  */
 import { parentPort } from "node:worker_threads";
 import { aged, type BegunList } from "./begun_list.ts";
+import { CLOCK } from "./clock.ts";
 import { Connection } from "./connection.ts";
 import type { FromThread, Start, ToThread } from "./heartbeats.ts";
 import { giveUpPoll, hasTransfer, readHoldings } from "./holdings.ts";
+import { SlowLink } from "./slow_link.ts";
 
 /** How much longer than the interval a heartbeat may take, ms. */
 const SLACK_MS = 2_000;
@@ -21,6 +23,7 @@ const REPORTS_MAX = 1_000;
 class Sender {
   readonly #start: Start;
   readonly #connection: Connection;
+  readonly #slowLink: SlowLink;
   #timer: ReturnType<typeof setTimeout>;
   /** Polls whose answers were lost, and how many of them a node has been told of. */
   readonly #lostPolls = { all: 0, told: 0 };
@@ -35,7 +38,8 @@ class Sender {
 
   constructor(start: Start) {
     this.#start = start;
-    this.#connection = new Connection(start.endpoint, (at) => this.#moved(at));
+    this.#connection = new Connection(start.endpoint, (turn) => this.#moved(turn));
+    this.#slowLink = new SlowLink(this.#connection);
     this.#connection.digest = start.digest;
     // Workers that start together would otherwise send their heartbeats in bursts.
     this.#timer = setTimeout(() => this.#tick(), Math.random() * start.intervalMs);
@@ -66,10 +70,12 @@ class Sender {
     void this.#beat({ isNeeded: isBlocked || this.#isPaused });
   }
 
-  /** The leases have been running meanwhile, so each other address is tried at once. */
-  #moved(at: number): void {
-    this.#post({ kind: "silent", at });
-    if (++this.#moves < this.#start.endpoint.urls.length) void this.#beat({ isNeeded: false });
+  /** The leases have been running meanwhile, so each other address, or a new connection, is tried at once. */
+  #moved(turn: number): void {
+    this.#post({ kind: "silent", turn });
+    if (++this.#moves < Math.max(2, this.#connection.addresses)) {
+      void this.#beat({ isNeeded: false });
+    }
   }
 
   async #stop(): Promise<void> {
@@ -92,10 +98,14 @@ class Sender {
     try {
       const fields = isIdle ? "" : `,"heartbeat":${JSON.stringify(heartbeat)}`;
       const reports = lists.length === 0 ? "" : `,"reports":[${lists.map(({ text }) => text)}]`;
-      const { stop, verdicts } = await this.#connection.send(
+      const [{ turn }, sentAtMs] = [this.#connection, CLOCK.monotonicMs()];
+      const { stop, verdicts, waitedMs } = await this.#connection.send(
         fields + reports,
         intervalMs + SLACK_MS,
       ).answer;
+      if (endpoint.urls.length > 1 && this.#state === undefined) {
+        this.#slowLink.note(turn, CLOCK.monotonicMs() - sentAtMs - waitedMs);
+      }
       lists.forEach(({ list }, at) => {
         const isTold = verdicts[at]?.verdict !== "retry" && this.#begun.get(list.token) === list;
         if (isTold) this.#begun.delete(list.token);

@@ -42,7 +42,7 @@ export type ToThread = Start | Change | {
 export type FromThread =
   | { readonly kind: "ready" | "ping" | "done" }
   | { readonly kind: "stop"; readonly orders: readonly StopOrder[] }
-  | { readonly kind: "silent"; readonly at: number }
+  | { readonly kind: "silent"; readonly turn: number }
   | { readonly kind: "failed"; readonly problem: string };
 
 type ThreadEvent = FromThread | { readonly kind: "exit"; readonly error: Error };
@@ -94,8 +94,8 @@ export interface HeartbeatParts {
   readonly onStopOrder: (order: StopOrder) => void;
   /** If a poll is under way, the thread has given it up. */
   readonly onPollGivenUp: () => void;
-  /** The address of this index didn't answer. */
-  readonly onSilent: (at: number) => void;
+  /** The node of this turn didn't answer. */
+  readonly onSilent: (turn: number) => void;
   readonly onProblem: (problem: string) => void;
 }
 
@@ -173,7 +173,7 @@ export class Heartbeats {
       case "stop":
         return event.orders.forEach(parts.onStopOrder);
       case "silent":
-        return parts.onSilent(event.at);
+        return parts.onSilent(event.turn);
       case "failed":
         return parts.onProblem(event.problem);
       case "ping":

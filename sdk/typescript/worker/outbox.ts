@@ -1,5 +1,8 @@
 /**
- * Outbox: the reports that have no verdict yet, in their order. They leave in batches, one batch at a time.
+ * Outbox: the reports that have no verdict yet, in their order. They leave in batches, one at a time in each lane.
+ *
+ * A node may take long over a report that got `retry`, so those are repeated in a lane of their own. Only the later
+ * reports of the same attempts wait for them.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -37,12 +40,21 @@ interface Entry {
   readonly settle: (verdict: Verdict) => void;
 }
 
+export type LaneName = "reports" | "repeats";
+
+interface Lane {
+  waiting: Entry[];
+  sent: Entry[];
+  sentBytes: number;
+}
+
 export class Outbox {
-  #waiting: Entry[] = [];
-  #sent: Entry[] = [];
+  readonly #lanes: Readonly<Record<LaneName, Lane>> = {
+    reports: { waiting: [], sent: [], sentBytes: 0 },
+    repeats: { waiting: [], sent: [], sentBytes: 0 },
+  };
   #seq = 0;
   #bytesMax = BATCH_BYTES_MAX;
-  #sentBytes = 0;
   readonly #onReport: () => void;
 
   constructor(onReport: () => void) {
@@ -54,18 +66,28 @@ export class Outbox {
   }
 
   add(sender: Sender, report: Entry["report"], settle: Entry["settle"]): void {
-    this.#waiting.push({ sender, seq: this.nextSeq(), report, text: undefined, settle });
+    this.#lanes.reports.waiting.push({
+      sender,
+      seq: this.nextSeq(),
+      report,
+      text: undefined,
+      settle,
+    });
     this.#onReport();
   }
 
   /** The next batch as a JSON list; undefined if nothing waits, or a batch is under way. */
-  take(): string | undefined {
-    if (this.#sent.length > 0) return undefined;
+  take(name: LaneName = "reports"): string | undefined {
+    const lane = this.#lanes[name];
+    if (lane.sent.length > 0 || lane.waiting.length === 0) return undefined;
+    const repeating = name === "reports" ? this.#repeating() : undefined;
+    const passed: Entry[] = [];
     const texts: string[] = [];
     let taken = 0;
-    this.#sentBytes = 0;
-    for (const entry of this.#waiting) {
+    lane.sentBytes = 0;
+    for (const entry of lane.waiting) {
       if (entry.sender.forgotten) entry.settle(STALE);
+      else if (repeating?.has(entry.sender.token)) passed.push(entry);
       else {
         const text = entry.text ??= textOf(entry);
         const size = Buffer.byteLength(text);
@@ -74,41 +96,53 @@ export class Outbox {
           taken++;
           continue;
         }
-        const bytes = this.#sentBytes + size;
+        const bytes = lane.sentBytes + size;
         if (texts.length === BATCH_REPORTS_MAX || texts.length > 0 && bytes > this.#bytesMax) break;
-        this.#sentBytes = bytes;
-        this.#sent.push(entry);
+        lane.sentBytes = bytes;
+        lane.sent.push(entry);
         texts.push(text);
       }
       taken++;
     }
-    this.#waiting = this.#waiting.slice(taken);
+    lane.waiting = passed.concat(lane.waiting.slice(taken));
     return texts.length === 0 ? undefined : `[${texts.join(",")}]`;
   }
 
-  /** Ends the batch; reports without a verdict, or with `retry`, are the next to go. Tells whether there are such. */
-  settle(verdicts: readonly Verdict[]): boolean {
-    const again = this.#sent.filter((entry, at) => {
+  /** Ends the batch; reports without a verdict are the next to go. Tells whether any got `retry`. */
+  settle(verdicts: readonly Verdict[], name: LaneName = "reports"): boolean {
+    const { [name]: lane, repeats } = this.#lanes;
+    const again: Entry[] = [];
+    lane.sent.forEach((entry, at) => {
       const verdict = verdicts[at];
-      if (verdict === undefined || verdict.verdict === "retry") return true;
-      entry.settle(verdict);
-      return false;
+      if (verdict !== undefined && verdict.verdict !== "retry") entry.settle(verdict);
+      else if (verdict === undefined || lane === repeats) again.push(entry);
+      else repeats.waiting.push(entry);
     });
-    this.#sent = [];
-    if (again.length > 0) this.#waiting = again.concat(this.#waiting);
-    return again.length > 0;
+    lane.sent = [];
+    if (again.length > 0) lane.waiting = again.concat(lane.waiting);
+    return verdicts.some(({ verdict }) => verdict === "retry");
   }
 
   /** Ends a batch that was too large: later ones are half as large, and a single report is refused. */
-  settleTooLarge(): void {
-    const isSingle = this.#sent.length === 1;
-    if (!isSingle) this.#bytesMax = Math.floor(this.#sentBytes / 2);
-    this.settle(isSingle ? [TOO_LARGE] : []);
+  settleTooLarge(name: LaneName = "reports"): void {
+    const { sent, sentBytes } = this.#lanes[name];
+    const isSingle = sent.length === 1;
+    if (!isSingle) this.#bytesMax = Math.floor(sentBytes / 2);
+    this.settle(isSingle ? [TOO_LARGE] : [], name);
   }
 
   /** Gives up all reports. */
   clear(): void {
-    for (const entry of [...this.#sent.splice(0), ...this.#waiting.splice(0)]) entry.settle(STALE);
+    for (const { sent, waiting } of [this.#lanes.repeats, this.#lanes.reports]) {
+      for (const entry of [...sent.splice(0), ...waiting.splice(0)]) entry.settle(STALE);
+    }
+  }
+
+  /** The tokens of the attempts that have reports to repeat, if there are any. */
+  #repeating(): ReadonlySet<string> | undefined {
+    const { sent, waiting } = this.#lanes.repeats;
+    if (sent.length + waiting.length === 0) return undefined;
+    return new Set([...sent, ...waiting].map(({ sender }) => sender.token));
   }
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Outbox } from "./outbox.ts";
+import { type LaneName, Outbox } from "./outbox.ts";
 
 const OK = { verdict: "ok" } as const;
 
@@ -15,18 +15,25 @@ function outboxWith(lengths: readonly number[]) {
       ({ verdict }) => verdicts.push(`${at + 1} ${verdict}`),
     );
   lengths.forEach(add);
-  const take = () => (JSON.parse(outbox.take() ?? "[]") as { seq: number }[]).map(({ seq }) => seq);
+  const take = (lane?: LaneName) =>
+    (JSON.parse(outbox.take(lane) ?? "[]") as { seq: number }[]).map(({ seq }) => seq);
   return { outbox, sender, verdicts, add, take };
 }
 
-Deno.test("one batch is under way at a time, and repeated reports go before newer ones", () => {
+Deno.test("one batch is under way at a time, and a repeated report holds up only its own attempt", () => {
   const { outbox, verdicts, add, take } = outboxWith([1, 1]);
   assert.deepEqual(take(), [1, 2]);
   add(1, 2);
   assert.deepEqual(take(), []);
   assert.equal(outbox.settle([OK, { verdict: "retry" }]), true);
-  assert.deepEqual(take(), [2, 3]);
-  assert.equal(outbox.settle([OK, OK]), false);
+  outbox.add({ token: "other", forgotten: false }, { kind: "checkpoint", value: "1" }, () => {});
+  assert.deepEqual([take("repeats"), take()], [[2], [4]]);
+  assert.equal(outbox.settle([OK]), false);
+  outbox.settle([], "repeats");
+  assert.deepEqual([take(), take("repeats")], [[], [2]]);
+  outbox.settle([OK], "repeats");
+  assert.deepEqual(take(), [3]);
+  outbox.settle([OK]);
   assert.deepEqual(verdicts, ["1 ok", "2 ok", "3 ok"]);
 });
 

@@ -146,6 +146,8 @@ export interface Answer {
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
   readonly heartbeatMs: number;
+  /** Absent before 0.7.0. */
+  readonly pollWaitMs?: number;
   readonly waitedMs: number;
   /** The digest to send in place of the declaration; absent: send all of it. */
   readonly declaration?: string;

@@ -4,7 +4,7 @@
  * One poll and one batch of reports are under way at most. When both are due they share a request, so a busy worker
  * needs one request for a whole batch of jobs. Smaller batches that overlap cost more than they gain, because each
  * request and each commit has a fixed cost. If no job is due, the node sends the verdicts ahead, and the request goes
- * on as a poll that waits.
+ * on as a poll that waits. Reports that got `retry` are repeated beside all that, in requests of their own.
  *
  * Invariants: worker.S1. A poll asks only for slots that are free. worker.S2. An attempt starts only if there is still a
  * slot for it. The others go back to the node.
@@ -28,18 +28,13 @@ import { Connection, endpointOf, type Exchange } from "./connection.ts";
 import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { hasTransfer, Holdings } from "./holdings.ts";
-import { Outbox } from "./outbox.ts";
+import { type LaneName, Outbox } from "./outbox.ts";
 import { type Answer, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { findSentryTracer } from "./spans.ts";
 import { watchRejections } from "./stray_rejections.ts";
+import { ANSWER_MS } from "./time_limits.ts";
 
-/** Less than the 15 s after which some proxies give up. */
-const POLL_WAIT_MS = 10_000;
-/** The wait of a poll that goes with reports. It fits into their time limit. */
-const SHARED_WAIT_MS = 5_000;
-/** How long an answer may take, beyond the wait of a poll that goes alone. */
-const ANSWER_MS = 10_000;
 /** How long `start()` waits for the answer from an address. */
 const START_MS = 5_000;
 const BACKOFF_MS = { first: 100, max: 1_000 };
@@ -80,8 +75,8 @@ export class Session {
   /** The request of a poll that waits. */
   #waitingPoll: Exchange | undefined;
   #reporting: Exchange | undefined;
-  /** While these timers run, no poll or no report is sent. */
-  readonly #pauses: { polls?: Timer | undefined; reports?: Timer | undefined } = {};
+  /** While these timers run, nothing of their kind is sent. */
+  readonly #pauses: { [What in "polls" | LaneName]?: Timer | undefined } = {};
   /** Requests that have failed in a row. */
   #failures = 0;
   #warnedAtMs: number | undefined;
@@ -111,7 +106,7 @@ export class Session {
       endpoint,
       leaseMs: settings.leaseMs,
       holdings: this.#holdings,
-      onSilent: (at) => this.#connection.leave(at),
+      onSilent: (turn) => this.#connection.leave(turn),
       onStopOrder: (order) => this.#attempts.obey(order),
       onPollGivenUp: () => this.#giveUpPoll(),
       onProblem: (problem) => this.#failed(problem),
@@ -165,8 +160,7 @@ export class Session {
       );
     }
     this.#state = "stopped";
-    this.#pauses.polls?.cancel();
-    this.#pauses.reports?.cancel();
+    for (const pause of Object.values(this.#pauses)) pause?.cancel();
     this.#reporting?.abort();
     // Before they are forgotten: the node takes unlisted attempts for ones that never began.
     await this.#heartbeats.stop();
@@ -211,6 +205,8 @@ export class Session {
   }
 
   #sendWhatIsDue(): void {
+    const repeats = this.#pauses.repeats === undefined ? this.#outbox.take("repeats") : undefined;
+    if (repeats !== undefined) void this.#repeat(repeats);
     const reports = this.#pauses.reports === undefined ? this.#outbox.take() : undefined;
     const mayPoll = !this.#isPolling && this.#pauses.polls === undefined;
     const slots = this.#freeSlots; // (worker.S1)
@@ -219,11 +215,27 @@ export class Session {
   }
 
   /** Never rejects. */
+  async #repeat(reports: string): Promise<void> {
+    const limitMs = this.#connection.limits.limitMs(reports.length, CLOCK.monotonicMs());
+    try {
+      const { verdicts } = await this.#connection.send(`,"reports":${reports}`, limitMs).answer;
+      if (this.#state === "stopped") return;
+      this.#succeeded();
+      this.#settle(verdicts, "repeats");
+    } catch (error) {
+      if (this.#state === "stopped") return;
+      this.#reportsFailed(error as Error, { lane: "repeats" });
+    }
+    this.#schedule();
+  }
+
+  /** Never rejects. */
   async #exchange(reports: string | undefined, free: number): Promise<void> {
+    const { limits } = this.#connection;
     const waitMs = reports === undefined
-      ? POLL_WAIT_MS
+      ? limits.waitMs("alone")
       : free > 0 && this.#connection.streams
-      ? SHARED_WAIT_MS
+      ? limits.waitMs("withReports")
       : 0;
     let fields = reports === undefined ? "" : `,"reports":${reports}`;
     if (free > 0) {
@@ -234,7 +246,7 @@ export class Session {
     const sentAtMs = CLOCK.monotonicMs();
     const exchange: Exchange = this.#connection.send(
       fields,
-      reports === undefined ? waitMs + ANSWER_MS : ANSWER_MS,
+      limits.limitMs(reports?.length ?? 0, sentAtMs),
       {
         onVerdicts: waitMs > 0 ? (verdicts) => this.#settleEarly(exchange, verdicts) : undefined,
         onTransfer: free > 0 ? () => this.#holdings.beginTransfer() : undefined,
@@ -279,8 +291,9 @@ export class Session {
     return areHeld && this.#mayStart(sentAtMs);
   }
 
-  #settle(verdicts: readonly Verdict[]): void {
-    if (this.#outbox.settle(verdicts)) this.#pause("reports", RETRY_MS);
+  #settle(verdicts: readonly Verdict[], lane?: LaneName): void {
+    const hasRetry = this.#outbox.settle(verdicts, lane);
+    if (hasRetry && this.#pauses.repeats === undefined) this.#pause("repeats", RETRY_MS);
   }
 
   /** From now on, the request is only a poll that waits. */
@@ -293,11 +306,16 @@ export class Session {
     this.#schedule();
   }
 
-  #reportsFailed(error: Error, { withPoll }: { readonly withPoll: boolean }): void {
-    if (error instanceof RefusedError && error.status === 413) return this.#outbox.settleTooLarge();
-    this.#outbox.settle([]);
+  #reportsFailed(
+    error: Error,
+    { lane = "reports", withPoll }: { readonly lane?: LaneName; readonly withPoll?: boolean },
+  ): void {
+    if (error instanceof RefusedError && error.status === 413) {
+      return this.#outbox.settleTooLarge(lane);
+    }
+    this.#outbox.settle([], lane);
     const pauseMs = this.#backOff(error);
-    this.#pause("reports", pauseMs);
+    this.#pause(lane, pauseMs);
     if (withPoll) this.#pause("polls", pauseMs);
   }
 
@@ -316,7 +334,7 @@ export class Session {
     this.#waitingPoll = undefined;
   }
 
-  #pause(what: "polls" | "reports", ms: number): void {
+  #pause(what: "polls" | LaneName, ms: number): void {
     this.#pauses[what]?.cancel();
     this.#pauses[what] = CLOCK.after(ms, () => {
       this.#pauses[what] = undefined;

@@ -7,6 +7,13 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 
+const NOT_READY = JSON.stringify({
+  type: "urn:orrery:problem:not-ready",
+  title: "The node is not ready",
+  status: 503,
+  detail: "this node is excluded",
+});
+
 /** A request that reached the balancer. */
 export interface Seen {
   readonly method: string;
@@ -18,6 +25,8 @@ export class Balancer implements AsyncDisposable {
   readonly seen: Seen[] = [];
   /** Returns the status to answer with, instead of asking a node. */
   refuses: (request: Seen) => number | undefined = () => undefined;
+  /** Returns true to answer as an excluded node does. The connection stays open, as it does behind a proxy. */
+  sendsAway: (request: Seen) => boolean = () => false;
   /** Returns what a request waits for before it is refused or passed on. */
   holds: (request: Seen) => Promise<void> | void = () => {};
   /** Returns true to close the connection instead of passing on the node's answer. */
@@ -62,6 +71,7 @@ export class Balancer implements AsyncDisposable {
     await this.holds(seen);
     const status = this.refuses(seen);
     if (status !== undefined) return void outgoing.writeHead(status).end("from the balancer");
+    if (this.sendsAway(seen)) return void outgoing.writeHead(503).end(NOT_READY);
 
     const edit = this.edits?.(seen.body);
     if (edit !== undefined) delete headers["content-length"];

@@ -69,6 +69,11 @@ export class Scene implements AsyncDisposable {
     return this.stage.nodes;
   }
 
+  /** Ends it with the scene. */
+  own<Part extends AsyncDisposable>(part: Part): Part {
+    return this.#owned.use(part);
+  }
+
   async balancer(nodes = this.nodes): Promise<Balancer> {
     return this.#owned.use(await Balancer.start(nodes));
   }

@@ -26,7 +26,9 @@ OnLine = Callable[[bytes, Callable[[], None]], None]
 """Gets the first line of a 200 as soon as it arrives, and a function that gives the request up."""
 OnTransfer = Callable[[], None]
 """Called when a response turns out to be large, before its rest is read."""
-_SMALL_BYTES_MAX = 64 * 1024
+OnOpen = Callable[[Callable[[], None]], None]
+"""Gets a function that gives the request up, when that has a connection."""
+SMALL_BYTES_MAX = 64 * 1024
 
 
 @dataclass(frozen=True)
@@ -91,18 +93,19 @@ class Transport:
         headers: Mapping[str, str] | None = None,
         on_line: OnLine | None = None,
         on_transfer: OnTransfer | None = None,
+        on_open: OnOpen | None = None,
     ) -> Response:
         """Sends one request, once. Raises an `UnreachableError` if there is no response."""
-        with self._sending(method, path, body, timeout, headers) as connection:
+        with self._sending(method, path, body, timeout, headers, on_open) as connection:
             sock = connection.sock
             response = connection.getresponse()
             data = b""
             if on_line is not None and response.status == 200:
-                data = response.readline(_SMALL_BYTES_MAX)
+                data = response.readline(SMALL_BYTES_MAX)
                 on_line(data, functools.partial(self._pool().give_up, connection, sock))
             if on_transfer is not None:
-                data += response.read(_SMALL_BYTES_MAX + 1 - len(data))
-                if len(data) > _SMALL_BYTES_MAX:
+                data += response.read(SMALL_BYTES_MAX + 1 - len(data))
+                if len(data) > SMALL_BYTES_MAX:
                     on_transfer()
             data += response.read()
         return Response(response.status, response.headers, self._parse(response, data))
@@ -138,6 +141,7 @@ class Transport:
         body: bytes | None,
         timeout: float,
         headers: Mapping[str, str] | None,
+        on_open: OnOpen | None = None,
     ) -> Iterator[http.client.HTTPConnection]:
         """A connection on which the request was sent. It is kept if nothing goes wrong."""
         all_headers = {**self._headers, **(headers or {})}
@@ -151,6 +155,8 @@ class Transport:
             if connection.sock is None:
                 connection.timeout = min(timeout, self._connect_seconds)
                 connection.connect()
+            if on_open is not None:
+                on_open(functools.partial(pool.give_up, connection, connection.sock))
             if self.is_aborted or connection not in pool.busy:
                 raise ConnectionAbortedError("the request was given up")
             connection.sock.settimeout(timeout)

@@ -72,6 +72,7 @@ class Outbox:
         self._begun_of = begun_of
         self._waiting: dict[str, list[Report]] = {}
         self._not_before: dict[str, float] = {}
+        """The attempts that got `retry`, until `end_repeats`."""
         self._sequence = itertools.count(1)
 
     def add(self, report: Report) -> None:
@@ -89,14 +90,13 @@ class Outbox:
                 waiting.remove(alike[0])
         waiting.append(report)
 
-    def take(self, now: float, count_max: int = REPORTS_MAX) -> list[Report]:
-        """Removes the reports for one request."""
+    def take(self, now: float, count_max: int = REPORTS_MAX, repeats: bool = False) -> list[Report]:
+        """Removes the reports for one request: of the attempts that got `retry`, or the others."""
         batch: list[Report] = []
         size = 0
         for token in list(self._waiting):
-            if self._not_before.get(token, 0) > now:
+            if (token in self._not_before) != repeats or self._not_before.get(token, 0) > now:
                 continue
-            self._not_before.pop(token, None)
             waiting = self._waiting.pop(token)
             if (begun := self._begun_of(token)) is not None:
                 waiting = [one for one in waiting if one.fields["kind"] != "begun"]
@@ -121,6 +121,11 @@ class Outbox:
             self._waiting.setdefault(report.token, []).insert(0, report)
             if not_before:
                 self._not_before[report.token] = not_before
+
+    def end_repeats(self, reports: list[Report]) -> None:
+        """Their attempts' reports go with the others again, unless they are put back for later."""
+        for report in reports:
+            self._not_before.pop(report.token, None)
 
     def discard(self, token: str) -> list[Report]:
         self._not_before.pop(token, None)

@@ -1,6 +1,9 @@
 """Sends a worker's requests: all to one of its addresses, and to the next after a failure.
 
 It sends the worker's declaration only until it has a digest for it.
+
+Each move begins a new turn, with new connections: behind a single address, these may lead to
+another node.
 """
 
 import math
@@ -12,13 +15,14 @@ from collections.abc import Callable, Mapping
 from typing import Any, Literal, NamedTuple, get_args
 
 from .._errors import RefusedError, UnreachableError
-from .._protocol.http import OnLine, OnTransfer, Response, Transport
+from .._protocol.http import SMALL_BYTES_MAX, OnLine, OnTransfer, Response, Transport
 from .._protocol.options import JobDefaults, camel_case
 from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
 from .._values.parsing import parse
 from .streaming import Streaming
+from .time_limits import TimeLimits
 
 _EARLY_VERDICTS = {"prefer": "early-verdicts"}
 _REQUEST_BYTES_MAX = 3 << 20
@@ -26,6 +30,11 @@ _LARGE_REQUEST_BYTES_MAX = 7 << 20
 """Of nodes whose attempts have `valueBytesMax`."""
 _CONNECT_SECONDS_OF_SEVERAL = 4
 """A request can't be given up while it connects, so that must not take longer than a heartbeat."""
+_NOT_READY = "urn:orrery:problem:not-ready"
+"""The problem of a node that sends its workers away. It has applied nothing."""
+_DETOURS_MAX = 5
+"""So many requests in a row are repeated at once after that."""
+_PROBE_SECONDS = 4
 _OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.(\w+)")
 _NEW_OPTIONS = frozenset(map(camel_case, JobDefaults.__annotations__))
 
@@ -43,16 +52,56 @@ class Endpoint(NamedTuple):
     tls: TlsSettings
 
 
+class _Request:
+    """One that is under way. Other threads may give it up."""
+
+    def __init__(
+        self, turn: int, fields: bytes, timeout: float, on_transfer: OnTransfer | None = None
+    ) -> None:
+        self.turn = turn
+        self.fields = fields
+        self.timeout = timeout
+        self.on_line: OnLine | None = None
+        self.is_large = len(fields) > SMALL_BYTES_MAX
+        self.is_given_up = False
+        self._on_transfer = on_transfer
+        self._end: Callable[[], None] | None = None
+
+    def post(self, transport: Transport, body: bytes) -> Response:
+        listeners = self.on_line, self._transferring if self._on_transfer else None, self._opened
+        try:
+            return transport.send("POST", "/work", body, self.timeout, _EARLY_VERDICTS, *listeners)
+        finally:
+            self._end = None
+
+    def give_up(self) -> None:
+        self.is_given_up = True
+        if (end := self._end) is not None:
+            end()
+
+    def _opened(self, end: Callable[[], None]) -> None:
+        self._end = end
+        if self.is_given_up:
+            end()
+
+    def _transferring(self) -> None:
+        self.is_large = True
+        if self._on_transfer is not None:
+            self._on_transfer()
+
+
 class Connection:
-    """Safe to share between threads. `on_failure` gets the arguments of each `leave` of its own."""
+    """Safe to share between threads. `on_move` gets the arguments of each `move_past`."""
 
     def __init__(
         self,
         endpoint: Endpoint,
         worker: Mapping[str, Any],
-        on_failure: Callable[[int, bool], None] | None = None,
+        on_move: Callable[[int, bool], None] | None = None,
     ) -> None:
         urls, key, tls = endpoint
+        self.limits = TimeLimits()
+        self.addresses = len(urls)
         self.has_several = len(urls) > 1
         self.turn = secrets.randbelow(len(urls))
         """Counts through the addresses. It only grows, so two processes can agree on the latest."""
@@ -62,7 +111,10 @@ class Connection:
         self._id: str = worker["id"]
         self._worker = worker
         self._withdrawals = 0
-        self._on_failure = on_failure
+        self._on_move = on_move
+        self._open: set[_Request] = set()
+        self._silent_turn = -1
+        self._detours = 0
         self._streaming = [Streaming() for _ in urls]
         self._lock = threading.Lock()
         options = {"connect_seconds": _CONNECT_SECONDS_OF_SEVERAL} if self.has_several else {}
@@ -91,25 +143,29 @@ class Connection:
 
         `on_verdicts` is for requests whose poll may wait.
         """
-        turn, withdrawals = self.turn, self._withdrawals
-        at = turn % len(self._urls)
-        transport = self._transports[at][kind]
+        withdrawals = self._withdrawals
+        while True:
+            request = _Request(self.turn, fields, timeout, on_transfer)
+            transport = self._transports[request.turn % self.addresses][kind]
+            try:
+                return self._send_once(transport, request, on_verdicts)
+            except (RefusedError, UnreachableError) as error:
+                is_withdrawn = on_verdicts is not None and withdrawals != self._withdrawals
+                if transport.is_aborted or is_withdrawn or request.is_given_up:
+                    raise
+                self._note_failure(request.turn, error)
+                if not _is_sent_away(error) or self._detours >= _DETOURS_MAX:
+                    raise
+                self._detours += 1
+
+    def probe(self, turn: int) -> bool:
+        """Whether the address of that turn answers a request with `worker` alone."""
+        transport = self._transports[turn % self.addresses]["report"]
         try:
-            if on_verdicts is None:
-                return self._exchange(transport, fields, timeout, None, on_transfer)
-            first_line = _FirstLine(on_verdicts)
-            answer = self._exchange(transport, fields, timeout, first_line.read, on_transfer)
-            self._streaming[at].note(first_line.after_ms, answer["waitedMs"])
-            return answer
-        except (RefusedError, UnreachableError) as error:
-            # A single address may be a load balancer's, with the other requests at other nodes.
-            is_withdrawn = on_verdicts is not None and withdrawals != self._withdrawals
-            if self.has_several and not (transport.is_aborted or is_withdrawn):
-                is_silent = isinstance(error, UnreachableError)
-                self.leave(turn, is_silent)
-                if self._on_failure is not None:
-                    self._on_failure(turn, is_silent)
-            raise
+            self._exchange(transport, _Request(turn, b"", _PROBE_SECONDS))
+        except (RefusedError, UnreachableError):
+            return False
+        return True
 
     def declare_concurrency(self, concurrency: int) -> None:
         with self._lock:
@@ -126,14 +182,31 @@ class Connection:
 
     def advance(self, turn: int) -> None:
         with self._lock:
-            self.turn = max(self.turn, turn)
+            if turn > self.turn:
+                self.close()
+                self.turn = turn
 
     def leave(self, turn: int, is_silent: bool) -> None:
-        """That turn's address has failed. If it didn't answer, its requests are given up."""
+        """That turn is over. If its node didn't answer, the requests there are given up."""
+        self.close()
         self.advance(turn + 1)
-        if is_silent:
-            for transport in self._transports[turn % len(self._urls)].values():
-                transport.give_up()
+        if not is_silent:
+            return
+        with self._lock:
+            if turn > self._silent_turn:
+                self._silent_turn = turn
+                self.limits.note_silence()
+        for request in self._open.copy():
+            is_there = request.turn <= turn and (turn - request.turn) % self.addresses == 0
+            # Behind a single address, it may be at another node, or the only link may be slow.
+            if is_there and (self.has_several or not (request.is_large or self.limits.is_patient)):
+                request.give_up()
+
+    def move_past(self, turn: int, is_silent: bool) -> None:
+        """Leaves that turn, and tells the other process."""
+        self.leave(turn, is_silent)
+        if self._on_move is not None:
+            self._on_move(turn, is_silent)
 
     def abort(self, kind: Kind) -> None:
         """Makes the requests of this kind fail, also later ones."""
@@ -141,31 +214,46 @@ class Connection:
             transports[kind].abort()
 
     def close(self) -> None:
+        """Closes the idle connections."""
         for transports in self._transports:
             for transport in transports.values():
                 transport.close()
 
-    def _exchange(
-        self,
-        transport: Transport,
-        fields: bytes,
-        timeout: float,
-        on_line: OnLine | None,
-        on_transfer: OnTransfer | None,
+    def _note_failure(self, turn: int, error: RefusedError | UnreachableError) -> None:
+        if isinstance(error, UnreachableError):
+            # A load balancer may close one connection while the others work.
+            self.move_past(turn, self.has_several or isinstance(error.__cause__, TimeoutError))
+        elif self.has_several or error.status == 503:
+            self.move_past(turn, is_silent=False)
+
+    def _send_once(
+        self, transport: Transport, request: _Request, on_verdicts: OnVerdicts | None
     ) -> dict[str, Any]:
+        if first_line := _FirstLine(on_verdicts) if on_verdicts else None:
+            request.on_line = first_line.read
+        self._open.add(request)
+        try:
+            answer = self._exchange(transport, request)
+        finally:
+            self._open.discard(request)
+        if first_line:
+            streaming = self._streaming[request.turn % self.addresses]
+            streaming.note(first_line.after_ms, answer["waitedMs"])
+        self.limits.advised_wait_ms, self._detours = answer.get("pollWaitMs"), 0
+        return answer
+
+    def _exchange(self, transport: Transport, request: _Request) -> dict[str, Any]:
         response, declared = None, self._worker
         if (digest := self.digest) is not None:
             worker = f'{{"id":"{self._id}","declaration":"{digest}"}}'.encode()
-            response = self._post(transport, worker + fields, timeout, on_line, on_transfer)
+            response = self._post(transport, request, worker)
         # With 400, the node doesn't know the digest, or is too old to read one. It applied nothing.
         if response is None or response.status == 400:
             self.digest = None
-            response = self._post(
-                transport, _declaration(declared) + fields, timeout, on_line, on_transfer
-            )
+            response = self._post(transport, request, _declaration(declared))
             if "delivery" in _unknown_options(response):
                 older = _declaration(_without_delivery(declared))
-                response = self._post(transport, older + fields, timeout, on_line, on_transfer)
+                response = self._post(transport, request, older)
         if unknown := ", ".join(sorted(_unknown_options(response))):
             detail = f"this node is too old for a handler's or schedule's {unknown}: it needs 0.6.0"
             raise RefusedError(response.status, {**response.body, "detail": detail})
@@ -181,20 +269,13 @@ class Connection:
             self._bytes_max = _LARGE_REQUEST_BYTES_MAX if takes_large else _REQUEST_BYTES_MAX
         return answer
 
-    def _post(
-        self,
-        transport: Transport,
-        fields: bytes,
-        timeout: float,
-        on_line: OnLine | None,
-        on_transfer: OnTransfer | None,
-    ) -> Response:
-        body = b'{"worker":%b}' % fields
+    def _post(self, transport: Transport, request: _Request, worker: bytes) -> Response:
+        body = b'{"worker":%b%b}' % (worker, request.fields)
         if len(body) > self._bytes_max:
             # A node may close the connection before its 413 is read, and that would be repeated.
             detail = f"the request has {len(body)} bytes, but a node takes {self._bytes_max}"
             raise RefusedError(413, {"status": 413, "detail": detail + "; see limits.valueKiB"})
-        return transport.send("POST", "/work", body, timeout, _EARLY_VERDICTS, on_line, on_transfer)
+        return request.post(transport, body)
 
 
 class _FirstLine:
@@ -214,6 +295,10 @@ class _FirstLine:
             return
         self.after_ms = (time.monotonic() - self._sent_at) * 1000
         self._on_verdicts(verdicts, give_up)
+
+
+def _is_sent_away(error: Exception) -> bool:
+    return isinstance(error, RefusedError) and error.problem.get("type") == _NOT_READY
 
 
 def _declaration(worker: Mapping[str, Any]) -> bytes:

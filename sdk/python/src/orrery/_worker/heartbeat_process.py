@@ -7,7 +7,7 @@ It reads lines of JSON. The first has the settings. The others have `startedPoll
 `turn` (of the addresses) and any of `held` (all tokens), `add`, `drop`, `state`, `begun` (by token:
 a `seq` and the tries of steps), `concurrency`, `paused`, `transfer` (a poll whose large answer is
 arriving) and `now` (send a heartbeat at once).
-It writes stop orders, problems, and the turns whose addresses have failed.
+It writes stop orders, problems, and the turns that it has left.
 
 Waking for each line would cost a third as much as the job. So it reads before each heartbeat, now
 and then, and when the parent rings the bell, which is a socket.
@@ -34,6 +34,7 @@ from .._protocol.outbox import REPORTS_MAX
 from .._protocol.step_starts import StepTry, begun_report
 from .._values.json_text import to_bytes
 from .connection import Connection, Endpoint
+from .slow_link import SlowLink
 
 _READS_PER_SILENCE = 20
 """A line counts from when it is read, so a silence is noticed later by this part of it."""
@@ -62,6 +63,7 @@ class _Sender:
             lambda turn, is_silent: self._output.put({"turn": turn, "silent": is_silent}),
         )
         self._connection.turn, self._connection.digest = settings["turn"], settings["digest"]
+        self._slow_link = SlowLink(self._connection)
         self._interval: float = min(2, settings["worker"]["leaseMs"] / 4000)
         self._lock = threading.Lock()
         self._wake = threading.Event()
@@ -135,6 +137,7 @@ class _Sender:
     def _send(self, fields: bytes, reports: dict[tuple[str, int], bytes]) -> bool:
         if reports:
             fields += b',"reports":[%b]' % b",".join(reports.values())
+        turn, sent_at = self._connection.turn, time.monotonic()
         try:
             answer = self._connection.send("report", fields, self._interval + 2)
         except (RefusedError, UnreachableError) as error:
@@ -143,6 +146,8 @@ class _Sender:
             self._failing = True
             return False
         self._failing = False
+        if self._connection.has_several and self._state is None:
+            self._slow_link.note(turn, time.monotonic() - sent_at - answer["waitedMs"] / 1000)
         self._interval = answer["heartbeatMs"] / 1000
         with self._lock:
             for (token, seq), verdict in zip(reports, answer["verdicts"], strict=False):

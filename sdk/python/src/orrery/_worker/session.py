@@ -3,7 +3,8 @@
 One lock guards all state. It is never held during a request.
 
 Two threads take turns with the reports. When the verdicts of a request come ahead of its attempts,
-its thread stays with the poll that waits, and the other one sends the next reports.
+its thread stays with the poll that waits, and the other one sends the next reports. A third
+repeats those that got `retry`: a node may take long over them, so they share no request.
 """
 
 import logging
@@ -28,6 +29,7 @@ from .._values.json_text import to_bytes, to_text
 from .connection import Connection, Endpoint, OnVerdicts
 from .heartbeat import Heartbeat
 from .queue_warnings import QueueWarnings
+from .time_limits import RESPONSE_SECONDS
 
 logger = logging.getLogger("orrery")
 
@@ -37,7 +39,6 @@ _POLL_WAIT_MS = 10_000
 """Less than the 15 s after which some proxies give up."""
 _SHARED_WAIT_MS = 5_000
 """The wait of a poll that goes with reports. It fits into their time limit."""
-_RESPONSE_SECONDS = 10
 _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
 _TICK_SECONDS = 0.5
@@ -67,6 +68,7 @@ class Session:
         self.lock = threading.RLock()
         self._can_poll = threading.Condition(self.lock)
         self._can_report = threading.Condition(self.lock)
+        self._can_repeat = threading.Condition(self.lock)
         self._timer_changed = threading.Condition(self.lock)
         self._forgotten = threading.Condition(self.lock)
         self._handlers = handlers
@@ -126,6 +128,7 @@ class Session:
                 ("polls", self._poll_forever),
                 ("reports", self._report_forever),
                 ("reports", self._report_forever),
+                ("repeats", self._repeat_forever),
                 ("timers", self._time_forever),
             ]
         ]
@@ -149,6 +152,7 @@ class Session:
             self._state = "stopped"
             self._connection.abort("report")
             self._can_report.notify()
+            self._can_repeat.notify()
             self._timer_changed.notify()
             self._heartbeat.expect_exit()
             if unreported:
@@ -248,12 +252,13 @@ class Session:
             parts.append(b',"poll":{"number":%d,"free":%d,"waitMs":%d}' % poll)
         if reports:
             parts += [b',"reports":[', b",".join([report.encoded for report in reports]), b"]"]
-        timeout = _RESPONSE_SECONDS + (poll.wait_ms / 1000 if poll and not reports else 0)
+        fields = b"".join(parts)
+        wait_ms = poll.wait_ms if poll else 0
         answer = self._connection.send(
             "report" if reports else "poll",
-            b"".join(parts),
-            timeout,
-            on_verdicts if poll and poll.wait_ms else None,
+            fields,
+            self._connection.limits.seconds(wait_ms, len(fields) if reports else 0),
+            on_verdicts if wait_ms else None,
             (lambda: self._begin_transfer(poll)) if poll else None,
         )
         if len(answer["verdicts"]) != len(reports):
@@ -273,7 +278,7 @@ class Session:
         """Asks whether the leases have outlasted a long transfer, which renews them."""
         checks = to_bytes([{"token": token, "kind": "check"} for token in tokens])
         try:
-            answer = self._connection.send("poll", b',"reports":' + checks, _RESPONSE_SECONDS)
+            answer = self._connection.send("poll", b',"reports":' + checks, RESPONSE_SECONDS)
         except (RefusedError, UnreachableError):
             return False
         return all(one["verdict"] == "ok" for one in answer["verdicts"])
@@ -323,7 +328,7 @@ class Session:
         self._last_poll += 1
         self._open_polls[self._last_poll] = free
         self._tell()
-        poll = _Poll(self._last_poll, free, wait_ms)
+        poll = _Poll(self._last_poll, free, self._connection.limits.wait_ms(wait_ms))
         if wait_ms:
             self._waiting_poll = poll
         return poll
@@ -389,10 +394,10 @@ class Session:
         with self.lock:
             if failures := self._report_failures:
                 self._can_report.wait_for(lambda: self._state == "stopped", _backoff(failures))
-            while not (reports := self._outbox.take(now := time.monotonic(), self._reports_max)):
+            while not (reports := self._outbox.take(time.monotonic(), self._reports_max)):
                 if self._state == "stopped":
                     return None
-                self._can_report.wait(self._outbox.seconds_until_retry(now))
+                self._can_report.wait()
             for report in reports:
                 if report.is_end:
                     self._running.pop(report.token, None)
@@ -434,14 +439,44 @@ class Session:
         if not has_turn:
             self._report_turn.acquire()
 
+    def _repeat_forever(self) -> None:
+        failures = 0
+        while reports := self._next_repeats():
+            try:
+                verdicts, failures = self._request(None, reports)["verdicts"], 0
+            except (RefusedError, UnreachableError) as error:
+                verdicts, failures = self._verdicts_after(error, reports), failures + 1
+            with self.lock:
+                self._outbox.end_repeats(reports)
+                self._apply(reports, verdicts, _backoff(failures) if failures else RETRY_SECONDS)
+                self._can_report.notify()
+
+    def _next_repeats(self) -> list[Report]:
+        """Waits until some are due. Empty: it has stopped."""
+        with self.lock:
+            while self._state != "stopped":
+                now = time.monotonic()
+                if reports := self._outbox.take(now, self._reports_max, repeats=True):
+                    for report in reports:
+                        if report.is_end:
+                            self._free_slot(report.token)
+                    return reports
+                self._can_repeat.wait(self._outbox.seconds_until_retry(now))
+            return []
+
     def _batch_answered(self, reports: list[Report], verdicts: list[Verdict]) -> None:
         self._report_failures = 0
         self._reports_max = min(REPORTS_MAX, self._reports_max + 1)
         self._apply(reports, verdicts, RETRY_SECONDS)
 
     def _batch_failed(self, reports: list[Report], error: Exception) -> None:
+        if not _is_too_large(error):
+            self._report_failures += 1
+        self._apply(reports, self._verdicts_after(error, reports), 0)
+
+    def _verdicts_after(self, error: Exception, reports: list[Report]) -> list[Verdict]:
         verdicts: list[Verdict] = [{"verdict": "retry"}] * len(reports)
-        if isinstance(error, RefusedError) and error.status == 413:
+        if _is_too_large(error):
             self._reports_max = max(1, len(reports) // 2)
             if len(reports) == 1 and (smaller := self._without_result(reports[0], error)):
                 verdicts = [{"verdict": "refused", "message": str(error), "instead": smaller}]
@@ -449,8 +484,7 @@ class Session:
                 verdicts = [{"verdict": "refused", "message": f"too large: {error}"}]
         elif self._state != "stopped":
             self._warn(error)
-            self._report_failures += 1
-        self._apply(reports, verdicts, 0)
+        return verdicts
 
     def _apply(self, reports: list[Report], verdicts: list[Verdict], retry_seconds: float) -> None:
         again = []
@@ -473,6 +507,8 @@ class Session:
                     report.verdict.set_result(_STALE)
             again = [report for report in again if report.token in self._held]
             self._outbox.put_back(again, retry_seconds and time.monotonic() + retry_seconds)
+            if again:
+                self._can_repeat.notify()
             if len(self._held) + self._concurrency >= HELD_MAX:
                 self._can_poll.notify()
 
@@ -558,6 +594,10 @@ class Session:
             if self._lost_poll <= finished:
                 self._lost_poll = 0
         self._heartbeat.tell(message)
+
+
+def _is_too_large(error: Exception) -> bool:
+    return isinstance(error, RefusedError) and error.status == 413
 
 
 def _is_final(error: RefusedError) -> bool:

@@ -1,0 +1,71 @@
+import { hashOfKey } from "../../../services/keys/key_ring.ts";
+import { hasRedis } from "../../../tools/redis.ts";
+import { ClusterRig } from "../../support/cluster_rig.ts";
+import { HAS_POSTGRES, PostgresProcess } from "../../support/postgres_process.ts";
+import { RedisProcess } from "../../support/redis_process.ts";
+import { LONG } from "../../support/test_length.ts";
+import { commandOf, LANGUAGES } from "./languages.ts";
+import { KEYS, Scene } from "./scene.ts";
+import { beforeFreeze, SICK_NODE_CASES, waitsForSlowAnswers } from "./sick_node_cases.ts";
+import { WAYS } from "./ways.ts";
+
+const keys = [
+  { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
+  { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
+];
+
+/** Both kinds of Python handlers have the same connection. */
+const LIBRARIES = LANGUAGES.filter(({ name }) => name !== "python-async");
+
+async function check(test: Deno.TestContext, store: RedisProcess | PostgresProcess): Promise<void> {
+  const options = { key: KEYS.user, config: { security: { keys } } };
+  await using rig = await ClusterRig.on(store, ["a", "b"], options);
+  const nodes = rig.nodes.map(({ process }) => process.url);
+  const stages = await Promise.all(
+    LIBRARIES.map(async (one) => ({ ...one, nodes, command: await commandOf(one), settings: {} })),
+  );
+  await rig.untilBalanced();
+  // The cases run side by side, but Deno's steps can't: each step shows a case that has ended.
+  let shown: Promise<unknown> = Promise.resolve();
+  const show = async (title: string, ended: Promise<void>) => {
+    await ended.catch(() => {});
+    await (shown = shown.then(() => test.step(title, () => ended)));
+  };
+  let count = 0;
+  const inAll = (title: string, run: (scene: Scene) => Promise<void>) =>
+    Promise.all(stages.map(async (stage) => {
+      await using scene = new Scene(stage, `${stage.name}-${++count}`);
+      await show(`${stage.name}: ${title}`, run(scene));
+    }));
+  const slow = inAll("a worker goes on when all answers take 7 s", waitsForSlowAnswers);
+  await Promise.all(Object.entries(SICK_NODE_CASES).map(([title, run]) => inAll(title, run)));
+
+  await using scenes = new AsyncDisposableStack();
+  const workers = [];
+  for (const way of Object.keys(WAYS)) {
+    const starts = stages.flatMap((stage) =>
+      ["idle", "busy"].map(async (state) => {
+        const scene = scenes.use(new Scene(stage, `${stage.name}-${state}-${++count}`));
+        const title = `${stage.name}: ${state}, with ${way}, a worker leaves a frozen node`;
+        return { title, leaves: await beforeFreeze(scene, { way, isBusy: state === "busy" }) };
+      })
+    );
+    workers.push(...await Promise.all(starts));
+  }
+  const ids = await rig.idsOf(rig.nodes[0]!, { prefix: "new", count: workers.length });
+  rig.nodes[1]!.process.signal("SIGSTOP");
+  await Promise.all(workers.map(({ title, leaves }, at) => show(title, leaves(ids[at]!))));
+  await slow;
+}
+
+Deno.test("workers of sick nodes, on Redis", { ignore: !await hasRedis() }, async (test) => {
+  await check(test, await RedisProcess.start());
+});
+
+Deno.test(
+  "workers of sick nodes, on PostgreSQL",
+  { ignore: !LONG || !HAS_POSTGRES },
+  async (test) => {
+    await check(test, await PostgresProcess.start());
+  },
+);
