@@ -35,4 +35,13 @@ export async function* checkNodes(
       yield warning("nodes", `${title} takes part, but ${skewText(notes.skewMs)}: use NTP on both`);
     } else yield ok("nodes", `${title} ${isStandby ? "is joining" : "takes part"}`);
   }
+  const names = new Set(listing.living.map(({ node }) => node));
+  for (const one of names.size === 0 ? [] : listing.lapsed.filter(({ node }) => !names.has(node))) {
+    yield warning(
+      "nodes",
+      `${
+        titleOf(one)
+      } is down: it was killed, is frozen, or reaches neither the store nor another node`,
+    );
+  }
 }

@@ -108,11 +108,14 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
   static async on<Store extends Served>(
     redis: Store,
     names: readonly string[],
-    options: WorkspaceOptions & Pick<RigOptions, "sourceOf" | "key"> = {},
+    options:
+      & WorkspaceOptions
+      & Pick<RigOptions, "sourceOf" | "key">
+      & Partial<Pick<Site, "storeOf">> = {},
   ): Promise<ClusterRig<Store>> {
     const workspace = await Workspace.create(options);
-    const { sourceOf, key } = options;
-    const rig = new ClusterRig(redis, { workspace, storeOf: () => redis.url, sourceOf, key });
+    const { sourceOf, key, storeOf = () => redis.url } = options;
+    const rig = new ClusterRig(redis, { workspace, storeOf, sourceOf, key });
     await rig.#begin(names);
     return rig;
   }

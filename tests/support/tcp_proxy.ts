@@ -5,6 +5,7 @@
  * sent meanwhile arrives later, unless an end has given up.
  * @module
  */
+import { pause } from "./eventually.ts";
 
 /** The common state of the connections of one period. */
 interface Line {
@@ -14,6 +15,8 @@ interface Line {
 
 export class TcpProxy implements AsyncDisposable {
   readonly port: number;
+  /** What the target sends arrives so much later. */
+  delayMs = 0;
   readonly #listener: Deno.Listener<Deno.Conn, Deno.NetAddr>;
   readonly #open = new Set<Deno.Conn>();
   readonly #accepting: Promise<void>;
@@ -79,7 +82,11 @@ export class TcpProxy implements AsyncDisposable {
     try {
       const far = await Deno.connect({ hostname: "127.0.0.1", port: this.target() });
       this.#open.add(far);
-      await Promise.all([this.#pump(near, far, line), this.#pump(far, near, line)]);
+      for (const end of [near, far]) (end as Partial<Deno.TcpConn>).setNoDelay?.(true);
+      await Promise.all([
+        this.#pump(near, far, line),
+        this.#pump(far, near, line, () => this.delayMs),
+      ]);
       this.#open.delete(far);
     } catch {
       close(near);
@@ -88,21 +95,30 @@ export class TcpProxy implements AsyncDisposable {
   }
 
   /** Passes data from one end to the other until either has ended; then ends both. */
-  async #pump(from: Deno.Conn, to: Deno.Conn, line: Line): Promise<void> {
+  async #pump(from: Deno.Conn, to: Deno.Conn, line: Line, delayMs = () => 0): Promise<void> {
+    let written: Promise<void> = Promise.resolve();
     const buffer = new Uint8Array(64 * 1024);
     try {
       for (let count = await from.read(buffer); count !== null; count = await from.read(buffer)) {
         await this.#passable;
         await line.dead;
-        for (let at = 0; at < count;) at += await to.write(buffer.subarray(at, count));
+        const [bytes, due] = [buffer.slice(0, count), delayMs() > 0 && pause(delayMs())];
+        written = Promise.all([written, due]).then(() => writeAll(to, bytes)).catch(() =>
+          close(from)
+        );
+        if (!due) await written;
       }
     } catch {
       // An end of it was closed.
     }
-    await this.#passable;
+    await Promise.all([written, this.#passable]);
     close(from);
     close(to);
   }
+}
+
+async function writeAll(to: Deno.Conn, bytes: Uint8Array): Promise<void> {
+  for (let at = 0; at < bytes.length;) at += await to.write(bytes.subarray(at));
 }
 
 function close(connection: Deno.Conn): void {
