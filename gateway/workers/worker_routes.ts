@@ -3,8 +3,10 @@
  * @module
  */
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
+import type { SlowPoll } from "../../dispatch/workers/link_reports_driver.ts";
 import type { Report, Verdict } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
 import type { OpenPoll, WorkAnswer, WorkerService } from "../../services/workers/worker_service.ts";
 import { LateAnswer } from "../http/late_answer.ts";
 import { type Lifecycle, STOPPING, WORK_PATH } from "../http/lifecycle.ts";
@@ -46,6 +48,14 @@ const EARLY_VERDICTS: RequestHeader<boolean> = {
     "the verdicts are then sent ahead, as the first line of the answer",
   read: (headers) => headers.get("prefer")?.includes("early-verdicts") ?? false,
 };
+const SLOW_POLL: RequestHeader<SlowPoll | undefined> = {
+  description:
+    "INSTANCE MS: the worker's previous poll has spent so long on its way to that node and back",
+  read(headers) {
+    const found = headers.get("slow-poll")?.match(/^(\S+) (\d{1,6})$/);
+    return found ? { node: found[1] as InstanceId, linkMs: Number(found[2]) } : undefined;
+  },
+};
 const NO_WORKERS = { workers: [], unserved: [], unreachable: [] };
 
 export function workerRoutes(parts: WorkerRouteParts): Route[] {
@@ -78,7 +88,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
     description: "The page docs/reference/worker-protocol.md describes the protocol.",
-    headers: { Prefer: EARLY_VERDICTS },
+    headers: { Prefer: EARLY_VERDICTS, "Slow-Poll": SLOW_POLL },
     memoryKinds: { body: "reports", answer: "attempts" },
     body: {
       schema: workSchema,
@@ -94,7 +104,10 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
       },
     },
     // Not async, and no closure has the body: a poll that waits must not keep it in memory.
-    handle: ({ body, headers: { Prefer: readsEarly }, raw, memory }, { principal }) => {
+    handle: (
+      { body, headers: { Prefer: readsEarly, "Slow-Poll": slowPoll }, raw, memory },
+      { principal },
+    ) => {
       const beganMs = clock.monotonicMs();
       const worker = declarations.read(body.worker, principal);
       if (worker instanceof Problem) return worker;
@@ -115,7 +128,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
         response.resolve(new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined));
       let unwatch: (() => void) | undefined;
       const answering: Promise<AnswerView> = workers.exchange(
-        { worker, poll, reports, heartbeat },
+        { worker, poll, reports, heartbeat, slowPoll },
         {
           opened: !isPollOnly ? undefined : (open) => {
             memory.release();
@@ -145,6 +158,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
         stop: answer.stop,
         heartbeatMs: heartbeatMsOf(worker.leaseMs),
         pollWaitMs: waiting.advisedWaitMs,
+        instance: answer.instance,
         waitedMs: Math.round(clock.monotonicMs() - beganMs),
         declaration: workers.digests.digestOf(worker),
       }));

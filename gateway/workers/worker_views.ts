@@ -101,6 +101,10 @@ export const workAnswerSchema = z.object({
   heartbeatMs: z.int(),
   pollWaitMs: z.int().optional()
     .meta({ description: "The wait that polls should ask for. Nodes before 0.7.0 name none." }),
+  instance: z.string().optional()
+    .meta({
+      description: "The node's process, for Slow-Poll. Only for polls in a cluster, from 0.7.0 on.",
+    }),
   waitedMs: z.int(),
   declaration: z.string().optional()
     .meta({ description: "The digest that the worker may send in place of its declaration." }),

@@ -80,8 +80,10 @@ function ownDelay(
   );
   const cause = OWN_CAUSES.find((cause) => {
     const { usualMs } = delays[cause];
-    const faster = alike.filter((peer) => usualMs >= FAR_TIMES * peer[cause].worstMs);
-    return usualMs >= slowMsOf(cause) && 2 * faster.length >= nodes;
+    const isFaster = (peer: Delays) => usualMs >= FAR_TIMES * peer[cause].worstMs;
+    // Half of the nodes may have no workers, and so look fast.
+    if (cause === "workers" && peers.some(({ notes }) => !isFaster(notes.delays))) return false;
+    return usualMs >= slowMsOf(cause) && 2 * alike.filter(isFaster).length >= nodes;
   });
   return cause && { cause, ms: delays[cause].usualMs };
 }

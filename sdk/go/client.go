@@ -133,6 +133,7 @@ type request struct {
 	body           []byte
 	idempotencyKey string
 	batchToken     string
+	slowPoll       string      // the header Slow-Poll, or ""
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
 	retryAges      []*retryAge // one for each job or flow that it submits
@@ -290,6 +291,9 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	}
 	if age := retryAgeHeader(req.retryAges); age != "" {
 		out.Header.Set("Retry-Age", age)
+	}
+	if req.slowPoll != "" {
+		out.Header.Set("Slow-Poll", req.slowPoll)
 	}
 	if req.minimal {
 		out.Header.Set("Prefer", "return=minimal")

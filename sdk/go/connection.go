@@ -42,6 +42,7 @@ type connection struct {
 
 	mu           sync.Mutex
 	silentBefore int64 // the turn after the latest one whose node didn't answer
+	slowPolls    slowPolls
 	open         map[*openRequest]struct{}
 }
 
@@ -125,6 +126,9 @@ func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout t
 	own := &openRequest{turn: c.turn.Load(), giveUp: giveUp}
 	own.isLarge.Store(work.reportBytes() > smallAnswerMax)
 	c.open[own] = struct{}{}
+	if work.Poll != nil {
+		work.slowPoll, c.slowPolls.header = c.slowPolls.header, ""
+	}
 	c.mu.Unlock()
 	if onTransfer := work.onTransfer; onTransfer != nil {
 		work.onTransfer = func() { own.isLarge.Store(true); onTransfer() }
@@ -136,6 +140,9 @@ func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout t
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.open, own)
+	if err == nil && work.Poll != nil && !own.isLarge.Load() && c.slowPolls.note(answer) && !c.hasSeveral() {
+		c.clients[0].http.CloseIdleConnections()
+	}
 	if err == nil || ctx.Err() != nil {
 		return answer, err
 	}
@@ -231,5 +238,5 @@ func postWork(ctx context.Context, client *Client, work workRequest, timeout tim
 	if err != nil {
 		return response{}, err
 	}
-	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, onFirstLine: onFirstLine, onTransfer: work.onTransfer}, timeout)
+	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, slowPoll: work.slowPoll, onFirstLine: onFirstLine, onTransfer: work.onTransfer}, timeout)
 }

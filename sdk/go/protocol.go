@@ -23,6 +23,7 @@ type workRequest struct {
 
 	onVerdicts func([]verdict) // gets those that the node sends ahead of the attempts; may be nil
 	onTransfer func()          // as in request
+	slowPoll   string          // likewise
 }
 
 type poll struct {
@@ -43,6 +44,7 @@ type workAnswer struct {
 	Stop        []stopOrder   `json:"stop"`
 	HeartbeatMs int64         `json:"heartbeatMs"`
 	PollWaitMs  int64         `json:"pollWaitMs"` // 0 before 0.7.0
+	Instance    string        `json:"instance"`   // the node's process; "" before 0.7.0
 	WaitedMs    float64       `json:"waitedMs"`
 	Declaration string        `json:"declaration"` // the digest to send in its place, or ""
 

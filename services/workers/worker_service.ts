@@ -28,7 +28,7 @@ import {
 } from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { actorId } from "../../runtime/ids.ts";
+import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -70,6 +70,8 @@ export interface WorkAnswer {
   readonly attempts: readonly (HandedAttempt & Partial<History>)[];
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
+  /** This node, if the request had a poll and there are others to compare it with. */
+  readonly instance?: InstanceId | undefined;
 }
 
 /** What has come of a request's reports and heartbeat. */
@@ -253,8 +255,10 @@ export class WorkerService {
     try {
       const attempts = await this.#poll(request, hooks);
       const [verdicts = [], stop = []] = await request.applied ?? [];
-      if (request.poll) this.#deps.workers.links.pollAnswered(request.worker);
-      return { attempts, verdicts, stop };
+      const { links, nodes } = this.#deps.workers;
+      if (request.poll === undefined || nodes.isOnlyNode) return { attempts, verdicts, stop };
+      links.pollAnswered(request.worker);
+      return { attempts, verdicts, stop, instance: nodes.self };
     } finally {
       this.#deps.workers.registry.requestEnded(request.worker.id);
     }

@@ -14,7 +14,7 @@ const TIMEOUT_MS = { main: 6_000, heartbeats: 4_000 } as const;
 const DETOURS_MAX = 5;
 const SLOW_MS = 100;
 /** Slow heartbeats in a row after which the addresses are compared, and slow polls up to which it connects anew. */
-const SLOW_IN_A_ROW = { beats: 3, polls: 32 } as const;
+const SLOW_IN_A_ROW = { beats: 2, polls: 32 } as const;
 
 type Thread = keyof typeof TIMEOUT_MS;
 
@@ -60,7 +60,6 @@ export class WorkerConnection {
     const machine = routing === "list"
       ? machines[turn % machines.length]!
       : this.#idle[thread].pop() ?? random.pick(backends);
-    const node = machine?.process?.workers?.nodes.self;
     return new Promise((resolve) => {
       const end = (answer?: WorkAnswer | Promise<WorkAnswer | undefined>) => {
         this.#open.delete(end);
@@ -85,7 +84,7 @@ export class WorkerConnection {
           const linkMs = time.nowMs - sentMs - heldMs;
           this.#detours = 0;
           if (routing === "connections") this.#idle[thread].push(machine);
-          if (request.poll) this.#pollTook({ node: node!, linkMs }, turn);
+          if (answer.instance) this.#pollTook({ node: answer.instance, linkMs }, turn);
           else if (thread === "heartbeats" && routing === "list") this.#beatTook(linkMs, turn);
           end(answer);
         },

@@ -18,6 +18,7 @@ import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
 import { CLOCK } from "./clock.ts";
 import type { Answer, Verdict } from "./protocol.ts";
+import { SlowPolls } from "./slow_polls.ts";
 import { untraced } from "./spans.ts";
 import { Streaming } from "./streaming.ts";
 import { TimeLimits } from "./time_limits.ts";
@@ -65,7 +66,7 @@ export interface Exchange {
 interface Listeners {
   /** Gets the verdicts that a node sends ahead. Only for requests whose poll may wait. */
   readonly onVerdicts?: ((verdicts: readonly Verdict[]) => void) | undefined;
-  /** Called for each piece of a large answer. */
+  /** Called for each piece of a large answer. Present if the request has a poll. */
   readonly onTransfer?: (() => void) | undefined;
 }
 
@@ -102,6 +103,7 @@ export class Connection {
   #pooledTurn = -1;
   #silentTurn = -1;
   #detours = 0;
+  readonly #slowPolls = new SlowPolls();
 
   /** `onSilent` gets a turn that is left because its node didn't answer. */
   constructor(endpoint: Endpoint, onSilent?: (turn: number) => void) {
@@ -248,6 +250,8 @@ export class Connection {
     const sentAtMs = CLOCK.monotonicMs();
     this.#startTimer(open, sentAtMs);
     const outgoing: http.ClientRequest = open.outgoing = untraced(() => request(options));
+    const slowPoll = open.onTransfer && this.#slowPolls.takeHeader();
+    if (slowPoll) outgoing.setHeader("slow-poll", slowPoll);
     outgoing.on("error", fail).on("response", (response) => {
       const { socket } = response;
       const parts: Buffer[] = [];
@@ -279,6 +283,10 @@ export class Connection {
           if (declaration === this.#declaration) this.digest = answer.declaration;
           if (!open.isProbe) this.limits.advisedWaitMs = answer.pollWaitMs;
           this.#detours = 0;
+          if (this.#wantsNewWay(open, answer, nowMs - sentAtMs)) {
+            socket.destroy();
+            this.move({ from: open.turn, to: open.turn + 1 });
+          }
           this.#end(open);
           open.resolve(answer);
         } catch (error) {
@@ -289,6 +297,11 @@ export class Connection {
     const worker = digest === undefined ? declaration : JSON.stringify({ id, declaration: digest });
     // In Node.js 20, Sentry sees a request only when its headers are written.
     untraced(() => outgoing.end(`{"worker":${worker}${open.fields}}`));
+  }
+
+  #wantsNewWay(open: OpenRequest, { instance, waitedMs }: Answer, tookMs: number): boolean {
+    if (open.onTransfer === undefined || open.isLarge) return false;
+    return this.#slowPolls.note(instance, tookMs - waitedMs) && this.addresses === 1;
   }
 
   #transferring(open: OpenRequest): void {

@@ -146,8 +146,10 @@ export interface Answer {
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
   readonly heartbeatMs: number;
-  /** Absent before 0.7.0. */
+  /** This and the next are absent before 0.7.0. */
   readonly pollWaitMs?: number;
+  /** The node's process. Only in answers to polls. */
+  readonly instance?: string;
   readonly waitedMs: number;
   /** The digest to send in place of the declaration; absent: send all of it. */
   readonly declaration?: string;

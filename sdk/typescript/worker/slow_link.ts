@@ -7,8 +7,8 @@
  */
 import { CLOCK } from "./clock.ts";
 import type { Connection } from "./connection.ts";
+import { SLOW_LINK_MS } from "./slow_polls.ts";
 
-const SLOW_MS = 100;
 const SLOW_IN_A_ROW = 2;
 /** Another address must be so many times as quick. */
 const GAIN_MIN = 3;
@@ -24,9 +24,9 @@ export class SlowLink {
 
   /** Notes a heartbeat that was sent in this turn. */
   note(turn: number, linkMs: number): void {
-    if (turn !== this.#turn || linkMs < SLOW_MS) this.#timesMs = [];
+    if (turn !== this.#turn || linkMs < SLOW_LINK_MS) this.#timesMs = [];
     this.#turn = turn;
-    if (linkMs < SLOW_MS || this.#timesMs.push(linkMs) < SLOW_IN_A_ROW) return;
+    if (linkMs < SLOW_LINK_MS || this.#timesMs.push(linkMs) < SLOW_IN_A_ROW) return;
     void this.#compare(turn, Math.min(...this.#timesMs.splice(0)));
   }
 
@@ -41,7 +41,7 @@ export class SlowLink {
     }
     await connection.probe(turn);
     const ownMs = Math.min(leastMs, CLOCK.monotonicMs() - beganMs);
-    if (first !== undefined && ownMs >= SLOW_MS && first.ms * GAIN_MIN < ownMs) {
+    if (first !== undefined && ownMs >= SLOW_LINK_MS && first.ms * GAIN_MIN < ownMs) {
       connection.move({ from: turn, to: first.turn });
     }
   }

@@ -21,6 +21,7 @@ from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
 from .._values.parsing import parse
+from .slow_polls import SlowPolls
 from .streaming import Streaming
 from .time_limits import TimeLimits
 
@@ -64,13 +65,15 @@ class _Request:
         self.on_line: OnLine | None = None
         self.is_large = len(fields) > SMALL_BYTES_MAX
         self.is_given_up = False
+        self.has_poll = on_transfer is not None
+        self.headers = _EARLY_VERDICTS
         self._on_transfer = on_transfer
         self._end: Callable[[], None] | None = None
 
     def post(self, transport: Transport, body: bytes) -> Response:
         listeners = self.on_line, self._transferring if self._on_transfer else None, self._opened
         try:
-            return transport.send("POST", "/work", body, self.timeout, _EARLY_VERDICTS, *listeners)
+            return transport.send("POST", "/work", body, self.timeout, self.headers, *listeners)
         finally:
             self._end = None
 
@@ -115,6 +118,7 @@ class Connection:
         self._open: set[_Request] = set()
         self._silent_turn = -1
         self._detours = 0
+        self._slow_polls = SlowPolls()
         self._streaming = [Streaming() for _ in urls]
         self._lock = threading.Lock()
         options = {"connect_seconds": _CONNECT_SECONDS_OF_SEVERAL} if self.has_several else {}
@@ -141,7 +145,7 @@ class Connection:
     ) -> dict[str, Any]:
         """`fields` has the request's other fields as JSON, each after a comma.
 
-        `on_verdicts` is for requests whose poll may wait.
+        `on_verdicts` is for requests whose poll may wait, and `on_transfer` for all with a poll.
         """
         withdrawals = self._withdrawals
         while True:
@@ -231,6 +235,9 @@ class Connection:
     ) -> dict[str, Any]:
         if first_line := _FirstLine(on_verdicts) if on_verdicts else None:
             request.on_line = first_line.read
+        if request.has_poll and (slow_poll := self._slow_polls.take_header()):
+            request.headers = {**request.headers, "slow-poll": slow_poll}
+        sent_at = time.monotonic()
         self._open.add(request)
         try:
             answer = self._exchange(transport, request)
@@ -240,6 +247,10 @@ class Connection:
             streaming = self._streaming[request.turn % self.addresses]
             streaming.note(first_line.after_ms, answer["waitedMs"])
         self.limits.advised_wait_ms, self._detours = answer.get("pollWaitMs"), 0
+        if request.has_poll and not request.is_large:
+            seconds = time.monotonic() - sent_at - answer["waitedMs"] / 1000
+            if self._slow_polls.note(answer.get("instance"), seconds) and not self.has_several:
+                self.move_past(request.turn, is_silent=False)
         return answer
 
     def _exchange(self, transport: Transport, request: _Request) -> dict[str, Any]:

@@ -8,8 +8,8 @@ import threading
 import time
 
 from .connection import Connection
+from .slow_polls import SLOW_LINK_SECONDS
 
-_SLOW_SECONDS = 0.1
 _SLOW_IN_A_ROW = 2
 _GAIN_MIN = 3
 """Another address must be so many times as quick."""
@@ -23,9 +23,9 @@ class SlowLink:
 
     def note(self, turn: int, seconds: float) -> None:
         """Notes a heartbeat that was sent in this turn. It returns at once."""
-        if turn != self._turn or seconds < _SLOW_SECONDS:
+        if turn != self._turn or seconds < SLOW_LINK_SECONDS:
             self._turn, self._times = turn, []
-        if seconds >= _SLOW_SECONDS:
+        if seconds >= SLOW_LINK_SECONDS:
             self._times.append(seconds)
         if len(self._times) == _SLOW_IN_A_ROW:
             least, self._times = min(self._times), []
@@ -44,5 +44,5 @@ class SlowLink:
         connection.probe(turn)
         own = min(least, time.monotonic() - began)
         seconds, quickest = min(answered, default=(own, turn))
-        if own >= _SLOW_SECONDS and seconds * _GAIN_MIN < own and connection.turn == turn:
+        if own >= SLOW_LINK_SECONDS and seconds * _GAIN_MIN < own and connection.turn == turn:
             connection.move_past(quickest - 1, is_silent=False)

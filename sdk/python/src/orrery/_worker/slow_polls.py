@@ -1,0 +1,29 @@
+"""Tells the nodes of each poll that was long on its way.
+
+Behind a balancer of requests, only they can avoid a slow link; behind one of connections, a new
+connection may.
+"""
+
+SLOW_LINK_SECONDS = 0.1
+_IN_A_ROW_MAX = 32
+"""After so many slow polls in a row, all ways are taken to be slow."""
+
+
+class SlowPolls:
+    def __init__(self) -> None:
+        self._header: str | None = None
+        self._in_a_row = 0
+
+    def take_header(self) -> str | None:
+        """The next poll's `Slow-Poll`."""
+        header, self._header = self._header, None
+        return header
+
+    def note(self, instance: str | None, seconds: float) -> bool:
+        """Whether to try new connections. They get two polls: the first has their handshake."""
+        if instance is None or seconds < SLOW_LINK_SECONDS:
+            self._in_a_row = 0
+            return False
+        self._in_a_row += 1
+        self._header = f"{instance} {round(seconds * 1000)}"
+        return self._in_a_row % 2 == 0 and self._in_a_row <= _IN_A_ROW_MAX

@@ -1,0 +1,29 @@
+/**
+ * SlowPolls: tells the nodes of each poll that was long on its way. Behind a balancer of requests, only they can avoid a
+ * slow link; behind one of connections, a new connection may.
+ * @module
+ */
+
+export const SLOW_LINK_MS = 100;
+/** After so many slow polls in a row, all ways are taken to be slow. */
+const IN_A_ROW_MAX = 32;
+
+export class SlowPolls {
+  #header: string | undefined;
+  #inARow = 0;
+
+  /** The next poll's `Slow-Poll`. */
+  takeHeader(): string | undefined {
+    const header = this.#header;
+    this.#header = undefined;
+    return header;
+  }
+
+  /** True: new connections are worth a try. They get two polls, because the first includes their handshake. */
+  note(instance: string | undefined, linkMs: number): boolean {
+    this.#inARow = instance === undefined || linkMs < SLOW_LINK_MS ? 0 : this.#inARow + 1;
+    if (this.#inARow === 0) return false;
+    this.#header = `${instance} ${Math.round(linkMs)}`;
+    return this.#inARow % 2 === 0 && this.#inARow <= IN_A_ROW_MAX;
+  }
+}
