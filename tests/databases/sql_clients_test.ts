@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { createClient, type SqlTransaction } from "../../sdk/typescript/client.ts";
 import { isInstalled } from "../../tools/programs.ts";
-import { PYTHON, run } from "../sdk/conformance/languages.ts";
+import { pip, PYTHON, run } from "../sdk/conformance/languages.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { Workspace } from "../support/workspace.ts";
 import { Application, PAYLOAD_HANDLER } from "./application.ts";
@@ -83,8 +83,7 @@ Deno.test("clients submit in a transaction", { ignore: !HAS_POSTGRES }, async (t
     ignore: !isInstalled("python3"),
     async fn() {
       const target = workspace.path("python");
-      const install = ["install", "--quiet", "--no-compile", "--target", target, ...DRIVERS];
-      await run(["python3", "-m", "pip", ...install]);
+      await pip(["install", "--quiet", "--no-compile", "--target", target, ...DRIVERS]);
       const env = { PYTHONPATH: `${target}:${PYTHON}/src`, PYTHONDONTWRITEBYTECODE: "1" };
       const output = await run(["python3", `${CLIENTS}python_app.py`, server.url], { env });
       const pairs = output.trim().split("\n");

@@ -32,6 +32,12 @@ export async function run(
   return output;
 }
 
+/** Runs pip, but not through pyenv's shim, which rewrites its folder after an install: two at once can fail. */
+export async function pip(args: readonly string[]): Promise<void> {
+  const interpreter = await run(["python3", "-c", "import sys; print(sys.executable)"]);
+  await run([interpreter.trim(), "-m", "pip", ...args]);
+}
+
 /** The interpreter of an environment with the pinned tools. */
 export function pythonWithTools(): Promise<string> {
   return pythonWith("python3", [`${PYTHON}/requirements-dev.txt`]);
@@ -60,18 +66,7 @@ export async function pythonWith(program: string, files: readonly string[]): Pro
 async function installPython(folder: string, root: string): Promise<readonly string[]> {
   const python = `${folder}/venv/bin/python`;
   await run(["python3", "-m", "venv", "--without-pip", `${folder}/venv`]);
-  // Not through pyenv's shim, which rewrites its folder after an install: two at once can fail.
-  const interpreter = await run(["python3", "-c", "import sys; print(sys.executable)"]);
-  await run([
-    interpreter.trim(),
-    "-m",
-    "pip",
-    "--python",
-    python,
-    "install",
-    "--quiet",
-    `${root}sdk/python`,
-  ]);
+  await pip(["--python", python, "install", "--quiet", `${root}sdk/python`]);
   return [python, `${root}sdk/python/tests/conformance.py`];
 }
 
