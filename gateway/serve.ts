@@ -13,6 +13,7 @@
  * @module
  */
 import type { KeyPair } from "../runtime/files/credentials_driver.ts";
+import { ReopeningServer } from "../runtime/http/reopening_server_driver.ts";
 import type { Gateway } from "./gateway.ts";
 import type { Connection } from "./http/connection.ts";
 import { Problem, problemResponse } from "./http/problem.ts";
@@ -30,6 +31,8 @@ export interface ServeOptions {
   readonly tls?: KeyPair | undefined;
   /** How long a stop waits for requests under way, ms. Beyond it they are cut. */
   readonly stopGraceMs?: number;
+  /** Called while no connection can be accepted, as without file descriptors. */
+  readonly onClosed?: (error: Error) => void;
 }
 
 /** A gateway that listens. */
@@ -67,10 +70,9 @@ export function serveGateway(
   gateway: Pick<Gateway, "fetch" | "stop">,
   options: ServeOptions,
 ): ServedGateway {
-  let abort = new AbortController();
   let { tls } = options;
-  let server = listen(gateway, options, abort.signal);
-  const { port } = server.addr;
+  let server = listen(gateway, options);
+  const { port } = server;
   const host = options.host.includes(":") ? `[${options.host}]` : options.host;
   /** Servers with earlier certificates, which finish their requests. */
   let earlier: Promise<unknown> = Promise.resolve();
@@ -78,7 +80,7 @@ export function serveGateway(
   const stop = async (): Promise<void> => {
     const late = Promise.withResolvers<"late">();
     const cut = setTimeout(() => late.resolve("late"), options.stopGraceMs ?? STOP_GRACE_MS);
-    if (await Promise.race([gateway.stop(), late.promise]) === "late") abort.abort();
+    if (await Promise.race([gateway.stop(), late.promise]) === "late") server.abort();
     // Aborting a server that shuts down throws, so a client that doesn't read is left behind.
     await Promise.race([Promise.all([server.shutdown(), earlier]), late.promise]);
     clearTimeout(cut);
@@ -86,12 +88,11 @@ export function serveGateway(
   // The platform can't change the certificate of a server, so another one takes over its port.
   const renew = async (next: KeyPair): Promise<string | null> => {
     earlier = Promise.all([earlier, server.shutdown()]);
-    abort = new AbortController();
     let refusal: string | null = null;
     for (let tries = 0; stopped === null; tries++) {
       try {
         const pair: KeyPair | undefined = refusal === null ? next : tls;
-        server = listen(gateway, { ...options, port, tls: pair }, abort.signal);
+        server = listen(gateway, { ...options, port, tls: pair });
         tls = pair;
         break;
       } catch (error) {
@@ -109,12 +110,19 @@ export function serveGateway(
 
 function listen(
   gateway: Pick<Gateway, "fetch">,
-  { host, port, tls, reusePort = false }: ServeOptions,
-  signal: AbortSignal,
-): Deno.HttpServer<Deno.NetAddr> {
-  const options = { hostname: host, port, reusePort, signal, ...tls, onListen: () => {} };
+  { host, port, tls, reusePort = false, onClosed }: ServeOptions,
+): ReopeningServer {
+  const options = { hostname: host, reusePort, ...tls, onListen: () => {} };
   try {
-    return Deno.serve(options, (request, connection) => gateway.fetch(request, connection));
+    return new ReopeningServer({
+      port,
+      onClosed,
+      serve: (at) =>
+        Deno.serve(
+          { ...options, ...at },
+          (request, connection) => gateway.fetch(request, connection),
+        ),
+    });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const message =

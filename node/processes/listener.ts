@@ -6,6 +6,8 @@ import type { Config } from "../../config/schema.ts";
 import { behindPublicUrl } from "../../gateway/http/public_address.ts";
 import { type ServedGateway, serveGateway, type StartupResponder } from "../../gateway/serve.ts";
 import { readKeyPair, rereading } from "../../runtime/files/credentials_driver.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
+import { limitWarning } from "../../runtime/telemetry/limit_warnings.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 
 /** How often the files are read, ms. Watching them would miss the swapped links of mounted secrets. */
@@ -21,7 +23,14 @@ export function listen(
   },
 ): ServedGateway {
   const { hosts, tls } = config.node;
-  const http = { ...config.node.http, reusePort: siblings !== undefined };
+  const warnClosed = limitWarning(
+    { clock: systemClock, log },
+    "open-files",
+    (why) =>
+      `this node refuses new connections for now (${why}); allow it more open files (ulimit -n, LimitNOFILE)`,
+  );
+  const onClosed = ({ message }: Error) => warnClosed(message);
+  const http = { ...config.node.http, reusePort: siblings !== undefined, onClosed };
   const fetch = behindPublicUrl(hosts.publicUrl, front.fetch.bind(front));
   const gateway = { fetch, stop: () => front.stop() };
   if (tls === null) return serveGateway(gateway, http);

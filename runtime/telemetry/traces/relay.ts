@@ -6,6 +6,7 @@
  * @module
  */
 import { trace } from "../../../deps.ts";
+import { ReopeningServer } from "../../http/reopening_server_driver.ts";
 import type { ReadableSpan, Resource } from "./deps.ts";
 import { exportHostSpansTo } from "./host_variables.ts";
 import { readSpans } from "./otlp_reader.ts";
@@ -32,7 +33,10 @@ export function relayHostSpans(
     readSpans(body, type === "application/json" ? "json" : "protobuf", resource).forEach(take);
     return new Response(null, { headers: isGrpc ? { "grpc-status": "0" } : {} });
   };
-  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, receive);
-  exportHostSpansTo(`http://127.0.0.1:${server.addr.port}${path}`, settings);
+  const server = new ReopeningServer({
+    port: 0,
+    serve: (at) => Deno.serve({ hostname: "127.0.0.1", ...at, onListen() {} }, receive),
+  });
+  exportHostSpansTo(`http://127.0.0.1:${server.port}${path}`, settings);
   return server;
 }
