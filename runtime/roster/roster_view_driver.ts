@@ -59,6 +59,7 @@ export class RosterView {
   readonly #links = new Links();
   readonly #sessions = new OwnershipView();
   #others: readonly ListedNode[] = [];
+  #lapsed: readonly ListedNode[] = [];
   #roster: Roster = { members: [], excluded: new Map() };
   #admittedMs: Notes["admittedMs"];
   #refusal: Notes["refusal"];
@@ -98,6 +99,11 @@ export class RosterView {
   /** The other living processes on the store. */
   get others(): readonly ListedNode[] {
     return this.#others;
+  }
+
+  /** The members whose sessions have run out lately. One that is stopped deletes its session. */
+  get lapsed(): readonly ListedNode[] {
+    return this.#lapsed;
   }
 
   /** Why that process takes no part; undefined: it does, is joining, or is not known. */
@@ -143,7 +149,7 @@ export class RosterView {
     this.#sessions.observe([], reading);
     const listing = listingOf(reading, (session) => this.#sessions.isAlive(session.boot));
     const others = this.#others = listing.living.filter(isOther);
-    const lapsed = listing.lapsed.filter(isOther);
+    const lapsed = this.#lapsed = listing.lapsed.filter(isOther);
     for (const one of this.#links.observe([...others, ...lapsed], clock.monotonicMs())) {
       peers?.reconnect(one);
     }
