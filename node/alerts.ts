@@ -288,6 +288,7 @@ export class NodeAlerts {
       boot: nodes.self,
       node,
       members: () => this.#members(),
+      lapsed: () => system.participation.view.lapsed,
       connections: () => this.#connections?.() ?? [],
       monitorsQueues: () => this.watchesForAll,
       tallies: () => system.tallies(JOB_KIND),

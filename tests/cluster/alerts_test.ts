@@ -53,6 +53,28 @@ Deno.test("a killed node is reported once, whichever node noticed, and so is its
   assert.deepEqual(await hears(2), ["firing: node c is down", "resolved: node c is up"]);
 });
 
+Deno.test(
+  "nodes that were all killed are reported by successors with other ids",
+  { ignore },
+  async () => {
+    await using receiver = Receiver.start();
+    await using rig = await start(receiver, ["a", "b", "stopped"], "node.lost");
+    await rig.untilAgreed();
+    await rig.nodes.pop()!.process.end();
+    await Promise.all(rig.nodes.splice(0).map(({ process }) => process.end("SIGKILL")));
+    await Promise.all([rig.add("c"), rig.add("d")]);
+    // On a busy machine, living nodes may be taken for dead for a moment.
+    const latest = (name: string) =>
+      told(receiver.requests).findLast((text) => text.includes(`node ${name} `));
+    await eventually(
+      () =>
+        ["a", "b"].every((name) => latest(name) === `firing: node ${name} is down`) || undefined,
+      { what: () => `notices of a and b: ${told(receiver.requests)}` },
+    );
+    assert.doesNotMatch(latest("stopped") ?? "", /firing/);
+  },
+);
+
 Deno.test("an outage of the store is reported while it lasts, and resolved under the same key", {
   ignore,
 }, async () => {

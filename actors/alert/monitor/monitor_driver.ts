@@ -16,7 +16,7 @@ import type { AlertEvent, EndCounts } from "../event.ts";
 import { type AlertRule, concerns } from "../rule.ts";
 import { BacklogMonitor, type QueueDepths, type RuleEvent } from "./backlog_monitor.ts";
 import { ConnectionMonitor, type ObservedConnection } from "./connection_monitor.ts";
-import { NodeMonitor, type ObservedMember } from "./node_monitor.ts";
+import { type LapsedSession, NodeMonitor, type ObservedMember } from "./node_monitor.ts";
 
 /** How often nodes are looked at and ended jobs are told, ms. */
 export const CHECK_EVERY_MS = 1_000;
@@ -31,6 +31,7 @@ export interface MonitorOptions {
   readonly boot: string;
   readonly node: string;
   readonly members: () => readonly ObservedMember[];
+  readonly lapsed: () => readonly LapsedSession[];
   /** Absent: the node has no connections to brokers. */
   readonly connections?: () => readonly ObservedConnection[];
   /** True while this node is the one that watches the queues. */
@@ -112,10 +113,10 @@ export class MonitorDriver {
   }
 
   #check(): void {
-    const { clock } = this.#options;
+    const { clock, members, lapsed } = this.#options;
     this.#timer = clock.after(CHECK_EVERY_MS, () => this.#check());
     const nowMs = clock.wallMs();
-    if (this.#wantsNodes) this.#raise(this.#nodes.check(this.#options.members(), nowMs));
+    if (this.#wantsNodes) this.#raise(this.#nodes.check(members(), nowMs, lapsed()));
     this.#reportEnds();
     this.#options.checkStore();
     const connections = this.#options.connections?.() ?? [];

@@ -24,6 +24,7 @@ function setup(rules: readonly AlertRule[]) {
     boot: "boot-1",
     node: "a",
     members: () => world.members,
+    lapsed: () => [],
     monitorsQueues: () => world.watches,
     tallies: () => {
       world.looks++;

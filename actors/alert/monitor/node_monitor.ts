@@ -3,6 +3,7 @@
  *
  * Intuition: every node sees it and tells it; the incident knows events again by their ids, which all give
  * alike. That a node is back is told of every one that comes, lost or not: whoever saw it go may be gone too.
+ * A node that died without a witness is known by its lapsed session.
  * @module
  */
 import type { AlertEvent } from "../event.ts";
@@ -11,6 +12,16 @@ import type { AlertEvent } from "../event.ts";
 const SEEN_TOGETHER_MS = 60_000;
 /** The same for an exclusion, ms: no node returns and is excluded again within it. */
 const EXCLUDED_TOGETHER_MS = 10_000;
+
+/** After an outage of the store all sessions have lapsed: their nodes get this long to renew them, ms. */
+const RENEWAL_AWAITED_MS = 5_000;
+
+/** The session of a node that has neither renewed nor ended it. */
+export interface LapsedSession {
+  readonly node: string;
+  readonly boot: string;
+  readonly leaseUntilMs: number;
+}
 
 /** A member of the cluster. */
 export interface ObservedMember {
@@ -25,9 +36,15 @@ export interface ObservedMember {
 export class NodeMonitor {
   /** By process start, at the last look. */
   #known: ReadonlyMap<string, ObservedMember> = new Map();
+  /** When each process with a lapsed session counts as lost, ms; Infinity: there is nothing more to tell. */
+  #lostAtMs = new Map<string, number>();
 
   /** What is to be told after a look at all members, this node included; none: it doesn't watch now. */
-  check(members: readonly ObservedMember[], nowMs: number): readonly AlertEvent[] {
+  check(
+    members: readonly ObservedMember[],
+    nowMs: number,
+    lapsed: readonly LapsedSession[] = [],
+  ): readonly AlertEvent[] {
     const before = this.#known;
     // A suspect is what it was before.
     const known = this.#known = new Map(
@@ -56,13 +73,34 @@ export class NodeMonitor {
         const id = `node/${one.boot}/excluded/${Math.floor(nowMs / EXCLUDED_TOGETHER_MS)}`;
         events.push({ ...eventOf(one, "firing", nowMs), id, ...one.excluded });
       } else if (one.state === "dead" && wasUp) {
-        // Who is dead at the first look was told by those who saw it.
-        events.push(eventOf(one, "firing", nowMs));
+        const session = lapsed.find(({ boot }) => boot === one.boot);
+        events.push(session ? this.#lost(session, nowMs) : eventOf(one, "firing", nowMs));
       } else if (one.state === "alive" && (!wasUp || was.state === "suspect")) {
         events.push(eventOf(one, "resolved", nowMs));
       }
     }
-    return events;
+    return [...events, ...this.#checkSessions(lapsed, nowMs)];
+  }
+
+  #checkSessions(lapsed: readonly LapsedSession[], nowMs: number): AlertEvent[] {
+    const members = [...this.#known.values()];
+    const lostAtMs = ({ node, boot }: LapsedSession): number => {
+      const earlierMs = this.#lostAtMs.get(boot);
+      if (earlierMs === Infinity || this.#known.get(boot)?.state === "left") return Infinity;
+      const mayLive = members.length === 0 ||
+        members.some(({ name, state }) => name === node && state !== "dead" && state !== "left");
+      return mayLive || earlierMs === undefined ? nowMs + RENEWAL_AWAITED_MS : earlierMs;
+    };
+    this.#lostAtMs = new Map(lapsed.map((one) => [one.boot, lostAtMs(one)]));
+    return lapsed.filter(({ boot }) => this.#lostAtMs.get(boot)! <= nowMs).map((one) =>
+      this.#lost(one, nowMs)
+    );
+  }
+
+  /** Its id goes by the lease, so that a node that starts minutes later gives the same. */
+  #lost({ node, boot, leaseUntilMs }: LapsedSession, nowMs: number): AlertEvent {
+    this.#lostAtMs.set(boot, Infinity);
+    return { ...eventOf({ name: node, boot }, "firing", leaseUntilMs), atMs: nowMs };
   }
 }
 

@@ -31,3 +31,29 @@ Deno.test("a stray's alert ends with it, and leaves the member of its name alone
     ]);
   }
 });
+
+/** The ids of the alerts after each state of node b, a minute apart, while its session is lapsed. */
+function lost(...states: string[]): string[] {
+  const monitor = new NodeMonitor();
+  return states.map((state, at) => {
+    const own = { name: "a", boot: "a1", state: "alive" } as const;
+    const others = state === "" ? [] : [{ name: "b", boot: "b1", state } as ObservedMember];
+    return monitor.check([own, ...others], at * 60_000, [{
+      node: "b",
+      boot: "b1",
+      leaseUntilMs: 0,
+    }])
+      .flatMap(({ status, id }) => status === "firing" ? id : []).join();
+  });
+}
+
+Deno.test("a lapsed session alerts once, under the id that a witness gives", () => {
+  const id = "node/b1/firing/0";
+  assert.deepEqual(lost("", "", ""), ["", id, ""]);
+  assert.deepEqual(lost("alive", "alive", "dead", "dead", ""), ["", "", id, "", ""]);
+});
+
+Deno.test("a lapsed session doesn't alert if its node answers, or has left in order", () => {
+  assert.deepEqual(lost("", "alive", "alive"), ["", "", ""]);
+  assert.deepEqual(lost("left", "", ""), ["", "", ""]);
+});
