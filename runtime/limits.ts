@@ -397,7 +397,7 @@ export const TRANSPORT_KEYS_HELD_MAX = 4_096;
 export const STORE_RETRY_MIN_MS = 50;
 /** The same for what is not urgent: adoption, a store that cannot be opened. */
 export const STORE_RETRY_MAX_MS = 1_000;
-/** A failed write makes the node unready for this long, ms: longer than load balancers take between two checks. */
+/** A failed write makes the node unready for up to this long, ms: longer than load balancers take between two checks. */
 export const WRITE_FAULT_SHOWN_MS = 5_000;
 
 invariant(SESSION_RENEW_MS * 3 < SESSION_TTL_MS, "a session must survive two lost renewals");

@@ -86,6 +86,11 @@ export interface CommitTiming {
   readonly afterInput?: (act: () => void) => void;
 }
 
+interface CommitOptions extends CommitTiming {
+  /** Called for every batch that has changed something; it must not throw. */
+  readonly committed?: () => void;
+}
+
 /** The one way in which a node's writes reach its store. */
 export class GroupCommit {
   readonly #store: Committing;
@@ -115,7 +120,7 @@ export class GroupCommit {
   constructor(
     store: Committing,
     faulted: (fault: Fault) => void = () => {},
-    private readonly timing: CommitTiming = {},
+    private readonly options: CommitOptions = {},
   ) {
     this.#store = store;
     this.#writesMax = Math.min(store.commitWritesMax ?? BATCH_WRITES_MAX, BATCH_WRITES_MAX);
@@ -176,7 +181,7 @@ export class GroupCommit {
   }
 
   #sendOrGather(): void {
-    const { afterInput } = this.timing;
+    const { afterInput } = this.options;
     const isSmall = this.#queue.length - this.#first < BATCH_BEHIND_WRITES_MIN;
     if (afterInput === undefined || !this.#isLoaded || !isSmall) return this.#send();
     if (this.#awaitsInput) return;
@@ -201,7 +206,10 @@ export class GroupCommit {
   #apply(batch: Waiting[]): Promise<void> {
     this.#underWay.push(batch);
     return this.#store.apply(batch.map(({ write }) => write)).then(
-      (outcomes) => this.#settle(batch, (at) => outcomes[at] as WriteOutcome),
+      (outcomes) => {
+        if (outcomes.some(isApplied)) this.options.committed?.();
+        this.#settle(batch, (at) => outcomes[at] as WriteOutcome);
+      },
       (error: unknown) => this.#failed(batch, error),
     );
   }
@@ -218,7 +226,7 @@ export class GroupCommit {
   }
 
   #pipelineDepth(): number {
-    const steps = Math.max(1, Math.floor((this.timing.roundTripMs?.() ?? 0) / PIPELINE_STEP_MS));
+    const steps = Math.max(1, Math.floor((this.options.roundTripMs?.() ?? 0) / PIPELINE_STEP_MS));
     return Math.min(steps, this.#store.pipelineDepth?.() ?? 1, PIPELINE_DEPTH_MAX);
   }
 

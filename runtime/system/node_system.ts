@@ -124,7 +124,10 @@ export class NodeSystem implements ActorSystem {
     this.#options = options;
     this.deadLetters = new DeadLetters((letter) => this.#logDeadLetter(letter));
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
-    this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault), options);
+    this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault), {
+      ...options,
+      committed: () => this.#health.committed(),
+    });
     this.participation = this.#makeParticipation();
     this.#marks = options.reindexMarks && new ReindexMarks({
       ...options.reindexMarks,

@@ -347,6 +347,20 @@ Deno.test("expired actors are swept (system.W5)", async () => {
   assert.equal(await system.read(actorId("x")), undefined);
 });
 
+Deno.test("a commit makes the node ready again, unless the store was full (system.H2)", async () => {
+  const { start, create, wire, system } = setup();
+  await start();
+  await create("old");
+  for (const [fault, reasons] of [["unavailable", []], ["full", ["store: full"]]] as const) {
+    wire.next("apply", { fault });
+    await assert.rejects(create(fault));
+    await create("old");
+    assert.deepEqual(system.readiness().reasons, [`store: ${fault}`], "that has written nothing");
+    await create(fault);
+    assert.deepEqual(system.readiness().reasons, reasons);
+  }
+});
+
 Deno.test("readiness() says what is missing, shards() which node owns which", async () => {
   const { start, system } = setup();
   assert.deepEqual(system.readiness().reasons, ["shards: 0 of 4 owned"]);

@@ -6,7 +6,7 @@
  * ever prove that the store works again.
  *
  * Invariants: system.H1. Unhealthy while renewals fail. system.H2. Unhealthy for `WRITE_FAULT_SHOWN_MS` after a write
- * failed.
+ * failed, or until another is committed, unless the store was full: small writes may still pass then.
  * system.H3. Each change of the fault is reported once.
  * @module
  */
@@ -55,6 +55,13 @@ export class StoreHealth {
   /** A batch of writes was refused by the store. */
   writeFailed(fault: Fault): void {
     this.#write = { fault, untilMs: this.#clock.monotonicMs() + WRITE_FAULT_SHOWN_MS };
+    this.#compare();
+  }
+
+  /** The store has committed a write (system.H2). */
+  committed(): void {
+    if (this.#write === null || this.#write.fault.code === "full") return;
+    this.#write = null;
     this.#compare();
   }
 
