@@ -12,7 +12,7 @@ const FAILOVERS = Number(Deno.env.get("ORRERY_FAILOVERS") ?? 1);
 type Rig = ClusterRig<RedisWithSentinel>;
 
 async function start(store: object): Promise<Rig> {
-  const redis = await RedisWithSentinel.start({ replicas: 2 });
+  const redis = await RedisWithSentinel.start({ replicas: 2, sentinels: 3 });
   return await ClusterRig.on(redis, ["a", "b"], { inline: ["ledger"], config: { store } });
 }
 

@@ -1,5 +1,5 @@
 /**
- * RedisWithSentinel: a primary, its replica, and a Sentinel that promotes the replica when the primary is unreachable.
+ * RedisWithSentinel: a primary, its replicas, and Sentinels that promote one when the primary is unreachable.
  * @module
  */
 import assert from "node:assert/strict";
@@ -12,42 +12,53 @@ export class RedisWithSentinel implements AsyncDisposable {
   private constructor(
     readonly primary: RedisProcess,
     private readonly replicas: readonly RedisProcess[],
-    private readonly sentinel: RedisProcess,
+    private readonly sentinels: readonly RedisProcess[],
   ) {}
 
   /** Starts them and waits until all know of each other. */
-  static async start({ replicas: length = 1 } = {}): Promise<RedisWithSentinel> {
+  static async start(
+    { replicas: length = 1, sentinels: count = 1 } = {},
+  ): Promise<RedisWithSentinel> {
     const primary = await RedisProcess.start(COPY_AT_ONCE);
     const following = [...COPY_AT_ONCE, "--replicaof", `127.0.0.1 ${primary.port}`];
     const replicas = await Promise.all(Array.from({ length }, () => RedisProcess.start(following)));
     await Promise.all(replicas.map(untilReplicated));
-    const sentinel = await RedisProcess.sentinel(primary.port);
-    // A Sentinel that doesn't know the replica can't promote it.
-    await eventually(
-      async () => (await sentinel.info("sentinel")).includes(`slaves=${length}`) || undefined,
-      { what: () => "a Sentinel that knows the replica" },
+    const sentinels = await Promise.all(
+      Array.from({ length: count }, () => RedisProcess.sentinel(primary.port)),
     );
-    return new RedisWithSentinel(primary, replicas, sentinel);
+    // A Sentinel that doesn't know a replica can't promote it.
+    const all = `slaves=${length},sentinels=${count}`;
+    for (const one of sentinels) {
+      await eventually(async () => (await one.info("sentinel")).includes(all) || undefined, {
+        what: `a Sentinel with ${all}`,
+      });
+    }
+    return new RedisWithSentinel(primary, replicas, sentinels);
   }
 
   /** The value for `--store`. */
   get url(): string {
-    return `redis-sentinel://127.0.0.1:${this.sentinel.port}/jobs`;
+    return `redis-sentinel://${this.sentinels.map(({ port }) => `127.0.0.1:${port}`)}/jobs`;
+  }
+
+  /** It leads the failovers; the others learn of them later. */
+  get #leader(): RedisProcess {
+    return this.sentinels.at(-1)!;
   }
 
   /** Kills or stops the primary. Only then does the Sentinel become impatient, so a busy machine causes no failover before. */
   async failPrimary(signal: "SIGKILL" | "SIGSTOP"): Promise<void> {
     if (signal === "SIGKILL") await this.primary.kill();
     else this.primary.signal(signal);
-    assert.equal(await this.sentinel.send("SENTINEL SET jobs down-after-milliseconds 500"), "+OK");
+    assert.equal(await this.#leader.send("SENTINEL SET jobs down-after-milliseconds 500"), "+OK");
   }
 
   /** A planned failover. Resolves when all other servers follow the new primary. */
   async failOver(): Promise<void> {
     const before = await this.#settledPrimary();
-    await this.sentinel.send(`SENTINEL SET jobs failover-timeout ${HANGS_AFTER_MS}`);
+    await this.#leader.send(`SENTINEL SET jobs failover-timeout ${HANGS_AFTER_MS}`);
     await eventually(
-      async () => await this.sentinel.send("SENTINEL FAILOVER jobs") === "+OK" || undefined,
+      async () => await this.#leader.send("SENTINEL FAILOVER jobs") === "+OK" || undefined,
       { what: "a failover" },
     );
     await this.#settledPrimary(before);
@@ -67,7 +78,7 @@ export class RedisWithSentinel implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const one of [this.sentinel, ...this.replicas, this.primary]) {
+    for (const one of [...this.sentinels, ...this.replicas, this.primary]) {
       await one[Symbol.asyncDispose]();
     }
   }

@@ -9,7 +9,7 @@
 import { builtinModule } from "../../../builtin_module_driver.ts";
 import { Redis } from "../../../deps.ts";
 import { REDIS_CALL_MS, REDIS_RECONNECT_MAX_MS } from "../../../limits.ts";
-import { serverOf } from "./connection.ts";
+import { isConnectedTo } from "./connection.ts";
 
 const ASK_EVERY_MS = 200;
 
@@ -48,7 +48,7 @@ export class SentinelWatch {
     for (const sentinel of this.#sentinels) sentinel.disconnect();
   }
 
-  /** Each answer counts once, because Sentinels may disagree. A host name can't be compared, so only its change does. */
+  /** Each answer counts once, because Sentinels may disagree. A first host name may be the primary's alias. */
   async #ask(sentinel: Redis): Promise<void> {
     const name = this.clients[0]!.options.name!;
     const answer = await sentinel.call("SENTINEL", "get-master-addr-by-name", name).catch(() =>
@@ -60,7 +60,7 @@ export class SentinelWatch {
     this.#named.set(sentinel, primary);
     if (before === primary || before === undefined && !isAddress) return;
     for (const client of this.clients) {
-      if (serverOf(client) !== primary) client.stream.destroy();
+      if (!isConnectedTo(client, primary)) client.stream.destroy();
     }
   }
 }
