@@ -302,6 +302,11 @@ export interface Store {
   readonly pipelineDepth?: (() => number) | undefined;
   /** Absent unless a restart or failover of its server can lose acknowledged writes. */
   readonly server?: ServerWatch | undefined;
+  /**
+   * For a store whose reads may show writes that aren't durable yet. Call it before reading; the returned function
+   * resolves when all that was read since is durable. Undefined: there is nothing to wait for.
+   */
+  readonly beginReads?: (() => (() => Promise<void>) | undefined) | undefined;
   /** Submissions from SQL. Absent unless applications can write to the store's database. */
   readonly inbox?: Inbox | undefined;
   /** Begins a backup; null while another is under way. Absent unless the store is a file. */

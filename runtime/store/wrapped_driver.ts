@@ -7,7 +7,7 @@ import type { Store } from "./port.ts";
 /** A method of the store that can fail. */
 export type StoreOp = Exclude<
   keyof Store,
-  "close" | "commitWritesMax" | "pipelineDepth" | "backup" | "inbox" | "server"
+  "close" | "commitWritesMax" | "pipelineDepth" | "backup" | "inbox" | "server" | "beginReads"
 >;
 
 /** Runs in place of a call: it may call `work` once, later or never, and may change the answer. */
@@ -43,6 +43,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     pipelineDepth: inner.pipelineDepth,
     backup: inner.backup,
     inbox: inner.inbox,
+    beginReads: inner.beginReads,
     server: inner.server,
     eraseOldData: inner.eraseOldData,
     close: () => inner.close(),

@@ -36,7 +36,8 @@ export interface ShardView {
 }
 
 /** See the module's header. Methods that reach the store reject with `Fault` (see its codes). */
-export interface ActorSystem extends Pick<Store, "tallies" | "labelCounts" | "journal" | "sweep"> {
+export interface ActorSystem
+  extends Pick<Store, "tallies" | "labelCounts" | "journal" | "sweep" | "beginReads"> {
   /** One page of a search. Unless it is `indexOnly`, records that can't be read are listed apart. */
   find(query: FindQuery): Promise<ReadablePage>;
   /** Replaces a record that can't be read by `content`, or deletes it. Returns what was committed, or why nothing was. */

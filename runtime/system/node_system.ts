@@ -345,6 +345,7 @@ export class NodeSystem implements ActorSystem {
     return snapshots;
   }
 
+  readonly beginReads = () => this.#options.store.beginReads?.();
   readonly labelCounts = (query: LabelsQuery) => this.#options.store.labelCounts(query);
   readonly tallies = (kind: string) => this.#options.store.tallies(kind);
 

@@ -41,7 +41,10 @@ const LIST_READ_MAX = 10;
 
 /** What the service needs of the node. */
 export interface FlowServiceDeps {
-  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "readAll" | "find" | "tallies">;
+  readonly system: Pick<
+    ActorSystem,
+    "beginReads" | "create" | "ref" | "read" | "readAll" | "find" | "tallies"
+  >;
   readonly clock: Pick<Clock, "wallMs">;
   readonly ids: { next(nowMs: number): ActorId };
   /** Absent: there is room for whatever comes. */
@@ -60,8 +63,9 @@ class Flows implements FlowService {
     this.#indexes = new SharedReads((ids) => deps.system.readAll(ids, { indexOnly: true }));
   }
 
-  create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
-    return createWithinQuota(this.deps.quotas, {
+  async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
+    const confirm = this.deps.system.beginReads?.();
+    const outcome = await createWithinQuota(this.deps.quotas, {
       jobs: jobsOfPlan(plan).map(({ job }) => job),
       create: () => this.#create(plan, naming),
       exists: async () => {
@@ -69,6 +73,8 @@ class Flows implements FlowService {
         return id !== undefined && await this.get(id) !== undefined;
       },
     });
+    if (outcome.kind !== "accepted") await confirm?.(); // (submit.U6)
+    return outcome;
   }
 
   async #create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {

@@ -66,6 +66,7 @@ import type {
 import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import type { NumberedWrite } from "./codec.ts";
+import { ConfirmedReads } from "./link/confirmed_reads.ts";
 import { clientFor, connectAll } from "./link/connection.ts";
 import type { CredentialFiles } from "../kind.ts";
 import { credentialOptions } from "./link/credentials.ts";
@@ -113,6 +114,7 @@ export class RedisStore implements Store {
   readonly #primaries: Primaries;
   #sentinels: SentinelWatch | undefined;
   readonly server: ServerWatch;
+  readonly beginReads: Store["beginReads"];
 
   private constructor(calls: RedisCalls, primaries: Primaries, options: RedisOptions) {
     const { shards, groups = 1 } = options;
@@ -132,6 +134,9 @@ export class RedisStore implements Store {
     );
     this.#shards = Array.from({ length: shards }, (_, shard) => shard as ShardId);
     this.commitWritesMax = REDIS_COMMIT_WRITES_MAX * groups;
+    if (calls.waitsForReplicas && options.replicas) {
+      this.beginReads = new ConfirmedReads(calls, () => this.#group(0).confirm()).begin;
+    }
   }
 
   /**

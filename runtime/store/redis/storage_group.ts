@@ -93,8 +93,17 @@ export class StorageGroup implements LaneSource {
   async apply(
     batch: readonly NumberedWrite[],
   ): Promise<{ readonly outcomes: readonly WriteOutcome[]; readonly newest: number }> {
-    const answer = await this.#run("apply", "apply", [packWrites(batch)]);
+    const answer = await this.#apply("apply", batch);
     return outcomesOf(answer as number[], batch.length);
+  }
+
+  /** Resolves when the replicas have all earlier writes of the server (redis.RC3). */
+  async confirm(): Promise<void> {
+    await this.#apply("confirm", []);
+  }
+
+  #apply(op: string, batch: readonly NumberedWrite[]): Promise<unknown> {
+    return this.#run(op, "apply", [packWrites(batch), Number(this.calls.waitsForReplicas)]);
   }
 
   /** The group's highest serial. */

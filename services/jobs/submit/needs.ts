@@ -15,7 +15,15 @@ import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 export interface SubmissionDeps {
   readonly system: Pick<
     ActorSystem,
-    "create" | "createAll" | "mayRefuseActors" | "read" | "readAll" | "ref" | "shardOf" | "sweep"
+    | "beginReads"
+    | "create"
+    | "createAll"
+    | "mayRefuseActors"
+    | "read"
+    | "readAll"
+    | "ref"
+    | "shardOf"
+    | "sweep"
   >;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   /** `mayRepeat`: an earlier try of the submission got the same id. */

@@ -6,7 +6,7 @@
  *
  * Invariants: submit.U1. `accepted` is answered only after the insert is durable (promise promise.P1).
  * submit.U2. The same key and request, however often, make one job. submit.U5. An id that is taken is the caller's own
- * job's, or he is told that it is not, and no more.
+ * job's, or he is told that it is not, and no more. submit.U6. Other answers wait until the jobs that they rest on are durable.
  * @module
  */
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
@@ -67,7 +67,16 @@ export class UnorderedSubmissions {
   constructor(private readonly deps: SubmissionDeps, private readonly holding?: Holding) {}
 
   /** As `JobService.submitAll`, for jobs that need no place in an ordered key. */
-  readonly submitAll: SubmitAll = layer(
+  readonly submitAll: SubmitAll = (submissions, answer) => {
+    const confirm = this.deps.system.beginReads?.();
+    if (confirm === undefined) return this.#submitAll(submissions, answer);
+    this.#submitAll(submissions, (at, outcome) => {
+      if (outcome instanceof Error || outcome.kind === "accepted") answer(at, outcome);
+      else answerWith(confirm().then(() => outcome), at, answer); // (submit.U6)
+    });
+  };
+
+  readonly #submitAll: SubmitAll = layer(
     (submission: Submission) => this.#admit(submission),
     (inserts: readonly Insert[], answer) => this.#insertAll(inserts, answer),
   );

@@ -55,7 +55,17 @@ export class RedisCalls {
       client.on("error", (error) => this.refusal = error.lastNodeError ?? error);
       client.on("ready", () => this.refusal = undefined);
     }
-    this.#replicated = committing && new ReplicatedCommits(committing, replicas);
+    this.#replicated = committing &&
+      new ReplicatedCommits(committing, { reading: redis as Redis, replicas });
+  }
+
+  get waitsForReplicas(): boolean {
+    return this.#replicated !== null;
+  }
+
+  /** `connections`, with those of the client for commits. */
+  get allConnections(): number {
+    return this.connections + (this.#replicated?.connections ?? 0);
   }
 
   /** Runs a script on the group at `prefix`; its answer is raw: numbers, bytes, and arrays of them. */
@@ -83,9 +93,7 @@ export class RedisCalls {
     this.#calls++;
     try {
       if (!this.#replicated?.confirms(op)) return await ask(this.#redis);
-      const answer = await this.#replicated.commit(op, ask);
-      if (op === "acquire") this.#replicated.checkSameServer(this.#redis as Redis);
-      return answer;
+      return await this.#replicated.commit(op, ask);
     } catch (error) {
       throw faultOf(`store.${op}`, error, { writes: WRITES.has(op), refusal: this.refusal });
     } finally {

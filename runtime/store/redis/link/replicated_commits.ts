@@ -7,6 +7,8 @@
  * Invariants: redis.RC1. A commit is confirmed on the connection that wrote it: another one's WAIT knows nothing of it.
  * redis.RC2. With a number of replicas, no job starts on an unconfirmed write: its shard is acquired again before that
  * write is read back, and this must be confirmed, too.
+ * redis.RC3. A batch that changes nothing writes all the same, because its outcomes may rest on unconfirmed writes, and
+ * since Redis 7.2 WAIT covers only the connection's own.
  * @module
  */
 import type { Redis } from "../../../deps.ts";
@@ -17,13 +19,18 @@ import { serverOf } from "./connection.ts";
 /** Commits on a connection of their own. */
 export class ReplicatedCommits {
   /** How often the client has connected. */
-  #connections = 0;
+  connections = 0;
+  /** The WAIT under way. */
+  #waiting: Promise<number> | undefined;
   /** Shorter after a commit without a replica: accepted jobs go on, though each step is read again after this wait. */
   #waitMs: number = REDIS_REPLICATE_MS;
 
-  /** `replicas`: how many must confirm; null: one, and accepted jobs go on without it. */
-  constructor(private readonly redis: Redis, private readonly replicas: number | null = null) {
-    redis.on("ready", () => this.#connections++);
+  /** `reading`: the other client. `replicas`: how many must confirm; null: one, and accepted jobs go on without it. */
+  constructor(
+    private readonly redis: Redis,
+    private readonly options: { readonly reading: Redis; readonly replicas: number | null },
+  ) {
+    redis.on("ready", () => this.connections++);
   }
 
   /**
@@ -31,17 +38,22 @@ export class ReplicatedCommits {
    * when they are missing: a session lapses, an expired actor is deleted again.
    */
   confirms(op: string): boolean {
-    return op === "apply" || op === "acquire" && this.replicas !== null; // (redis.RC2)
+    return op === "apply" || op === "confirm" || op === "acquire" && this.options.replicas !== null; // (redis.RC2)
   }
 
   /** Sends a command and waits for the replicas; without them rejects with a `timeout` Fault. */
   async commit<Answer>(op: string, ask: (redis: Redis) => Promise<Answer>): Promise<Answer> {
-    const connection = this.#connections;
+    const connection = this.connections;
     const answer = await ask(this.redis);
-    const wanted = this.replicas ?? 1;
-    const replicas = await this.redis.wait(wanted, this.#waitMs);
+    const wanted = this.options.replicas ?? 1;
+    // Answers come in order, so a WAIT that is still unanswered runs after this command, and covers it.
+    this.#waiting ??= this.redis.wait(wanted, this.#waitMs).finally(() =>
+      this.#waiting = undefined
+    );
+    const replicas = await this.#waiting;
+    if (op !== "apply") this.#checkSameServer(op);
     this.#waitMs = replicas >= wanted ? REDIS_REPLICATE_MS : REDIS_REPLICA_LOOK_MS;
-    if (replicas >= wanted && this.#connections === connection) return answer; // (redis.RC1)
+    if (replicas >= wanted && this.connections === connection) return answer; // (redis.RC1)
     const who = wanted === 1
       ? "no replica has"
       : `fewer than ${wanted} replicas (store.replicas) have`;
@@ -50,11 +62,12 @@ export class ReplicatedCommits {
   }
 
   /** After a failover, `reading` may still be at the old primary, which has unconfirmed writes (redis.RC2). */
-  checkSameServer(reading: Redis): void {
+  #checkSameServer(op: string): void {
+    const { reading } = this.options;
     // Without Sentinels, two addresses may be those of one proxy.
     if (!reading.options.sentinels || serverOf(reading) === serverOf(this.redis)) return;
     const message = "this node is connected to two Redis servers; it waits for the failover to end";
-    throw new Fault("store.acquire", "timeout", { message });
+    throw new Fault(`store.${op}`, "timeout", { message });
   }
 
   close(): void {

@@ -17,7 +17,10 @@ class FakeRedis extends EventEmitter {
 
 function setup() {
   const redis = new FakeRedis();
-  const commits = new ReplicatedCommits(redis as unknown as Redis);
+  const commits = new ReplicatedCommits(redis as unknown as Redis, {
+    reading: {} as Redis,
+    replicas: null,
+  });
   redis.emit("ready");
   return { redis, commit: () => commits.commit("apply", () => Promise.resolve("written")) };
 }
@@ -44,11 +47,31 @@ Deno.test("commit() times out when the connection that confirms it is another on
   await committed;
 });
 
-Deno.test("ReplicatedCommits refuses shards while reads go to another primary (redis.RC2)", () => {
+Deno.test("ReplicatedCommits refuses shards while reads go to another primary (redis.RC2)", async () => {
   const at = (remotePort: number, sentinels: object[] | null = [{}]) =>
-    ({ on() {}, options: { sentinels }, stream: { remoteAddress: "::1", remotePort } }) as never;
-  const commits = new ReplicatedCommits(at(1), 2);
-  assert.throws(() => commits.checkSameServer(at(2)), /two Redis servers/);
-  commits.checkSameServer(at(1));
-  commits.checkSameServer(at(2, null));
+    Object.assign(new FakeRedis(), {
+      options: { sentinels },
+      stream: { remoteAddress: "::1", remotePort },
+    }) as never;
+  const acquire = (reading: Redis) =>
+    new ReplicatedCommits(at(1), { reading, replicas: 1 }).commit(
+      "acquire",
+      () => Promise.resolve(),
+    );
+  await assert.rejects(acquire(at(2)), /two Redis servers/);
+  await acquire(at(1));
+  await acquire(at(2, null));
+});
+
+Deno.test("commit() shares no WAIT that was answered just before its command", async () => {
+  const [first, second] = [Promise.withResolvers<number>(), Promise.withResolvers<void>()];
+  const waits = [first.promise, Promise.resolve(0)];
+  const redis = { on() {}, wait: () => waits.shift() } as never;
+  const commits = new ReplicatedCommits(redis, { reading: redis, replicas: 1 });
+  const early = commits.commit("apply", () => Promise.resolve());
+  await Promise.resolve();
+  const late = commits.commit("apply", () => second.promise);
+  first.resolve(1);
+  second.resolve();
+  await Promise.all([early, assert.rejects(late, inDoubt)]);
 });

@@ -1,7 +1,7 @@
 -- Apply: one batch of writes, each on its own (store.S1 to store.S6), what a transition carries with it (store.S8).
 -- ARGV[1]: packed {shapes, ids, fields, whether there are inserts, the shards of fenced writes as texts}. `fields` has
 -- FIELDS values for each id, in one list because every table costs; codec.ts has their order. A write names its shape
--- by its place.
+-- by its place. ARGV[2]: 1 if a WAIT follows.
 -- Answers the highest serial, then three numbers for each write that was not applied: its place, why, and a detail.
 -- Cost: one call reads all records and one writes them; then those of the index.
 local EXISTS, FENCED, CONFLICT, MISSING = 2, 3, 4, 5
@@ -225,5 +225,10 @@ end
 for from, bucket in pairs(names) do call('HSET', G .. 's:' .. digits(from / BUCKET), unpack(bucket)) end
 writeCreations()
 writeIndex()
+if ARGV[2] == '1' and #answers == 1 + 3 * #ids then -- (redis.RC3)
+  letIn()
+  call('SET', KEYS[2], '')
+  call('DEL', KEYS[2])
+end
 answers[1] = last
 return answers
