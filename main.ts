@@ -24,6 +24,7 @@ import { type SignalActions, Signals } from "./node/signals/signals.ts";
 import { WrapperWatch } from "./node/signals/wrappers.ts";
 import { type NodeTraces, tracesOf } from "./node/traces/node_traces.ts";
 import { type RunningNode, startNode } from "./node.ts";
+import { builtinModule } from "./runtime/builtin_module_driver.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import { readTextFileIfAny } from "./runtime/files/text_file_driver.ts";
 import { configureLog, log, type LogOptions, takeConsole } from "./runtime/telemetry/log.ts";
@@ -100,6 +101,11 @@ function catchTheRest(): void {
   });
 }
 
+/** Deno's parser opens a file at its first use, and ends the process if a late import finds no file descriptor for that. */
+function prepareParser(): void {
+  builtinModule("node:module").stripTypeScriptTypes("if (a) { (b); } else if (c) {}");
+}
+
 /** Passes on the signals of the process, and the end of its wrappers. */
 function listenTo(signals: Signals): void {
   for (const signal of ["SIGTERM", "SIGINT"] as const) {
@@ -130,6 +136,7 @@ export function runNode(
   },
 ): Promise<RunningNode> {
   catchTheRest();
+  prepareParser();
   const service = { version: VERSION, node: config.node.id };
   let traces: NodeTraces | undefined;
   const span = () => traces?.tracer.active();

@@ -34,7 +34,7 @@ const resultSchema = z.looseObject({
 
 /** `POST /graphql`. */
 export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDeps): Route {
-  let engine: Promise<Engine> | undefined;
+  let engine: Engine | undefined;
   return route({
     method: "POST",
     path: "/graphql",
@@ -65,11 +65,13 @@ export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDep
     },
     handle: async ({ body: { query, variables, operationName }, raw, context, memory }) => {
       // Loaded with the first document: its libraries would make every node start later.
-      engine ??= import("./engine.ts").then(({ createEngine }) => createEngine(unexpected));
-      const execute = await engine;
+      if (engine === undefined) {
+        const { createEngine } = await import("./engine.ts");
+        engine ??= createEngine(unexpected);
+      }
       const connection = context.env as Connection | undefined;
       const document = { query, variables, operationName };
-      return await execute(document, raw, {
+      return await engine(document, raw, {
         dispatch: (ask) => dispatch(ask, connection),
         claim: memory.answer,
       });

@@ -52,7 +52,7 @@ type Registry = InstanceType<Prometheus["Registry"]>;
 /** Renders `metrics`. Needs no closing. */
 export class Exposition {
   readonly #metrics: readonly Metric[];
-  #registry: Promise<Registry> | undefined;
+  #registry: Registry | undefined;
   /** The metrics being rendered, in order. */
   #read: readonly Rendered[] = [];
   #underWay: Promise<ExposedMetrics> | undefined;
@@ -67,7 +67,7 @@ export class Exposition {
   }
 
   async #render(): Promise<ExposedMetrics> {
-    const registry = await (this.#registry ??= this.#makeRegistry());
+    const registry = this.#registry ??= await this.#makeRegistry();
     // Read all together, so that they show one moment and wait for the store once.
     this.#read = await Promise.all(this.#metrics.map(renderedOf));
     const texts: string[] = [];

@@ -5,6 +5,7 @@ import type { NodeProcess } from "../support/node_process.ts";
 import { Workspace } from "../support/workspace.ts";
 
 const FILES_MAX = 128;
+const QUERY = JSON.stringify({ query: "{__typename}" });
 const through = ["sh", "-c", `ulimit -n ${FILES_MAX} && exec "$@"`, "sh"];
 
 /** The status line of the answer; "": the connection was closed. */
@@ -52,4 +53,26 @@ Deno.test("a node without file descriptors keeps its connections, and takes new 
   using held = new DisposableStack();
   await exhaust(node, held);
   assert.equal((await node.end()).code, 0, node.texts.join("\n"));
+});
+
+Deno.test("a node survives loading more of its code without file descriptors", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  await using workspace = await Workspace.create();
+  // With a cold cache, the start itself would have used Deno's parser.
+  await (await workspace.start()).end();
+  const node = await workspace.start();
+  using open = await Deno.connect({ hostname: "127.0.0.1", port: Number(new URL(node.url).port) });
+  await ask(open, "HEAD /healthz");
+  const limitTo = async (files: number) => {
+    const args = [`--pid=${node.pid}`, `--nofile=${files}:`];
+    assert.ok((await new Deno.Command("prlimit", { args }).output()).success);
+  };
+  await limitTo(8);
+  assert.match(await ask(open, "HEAD /metrics"), /^HTTP/);
+  assert.match(await ask(open, "POST /graphql", QUERY), /^HTTP/);
+  await limitTo(FILES_MAX);
+  using fresh = await Deno.connect({ ...open.remoteAddr, transport: "tcp" });
+  assert.match(await ask(fresh, "HEAD /metrics"), / 200 /);
+  assert.match(await ask(fresh, "POST /graphql", QUERY), / 200 /);
 });
