@@ -72,6 +72,7 @@ export class RosterView {
   readonly #links = new Links();
   readonly #sessions = new OwnershipView();
   #others: readonly ListedNode[] = [];
+  #lapsed: readonly ListedNode[] = [];
   #roster: Roster = { members: [], excluded: new Map() };
   #admittedMs: Notes["admittedMs"];
   #refusal: Notes["refusal"];
@@ -122,6 +123,11 @@ export class RosterView {
     return this.#others;
   }
 
+  /** The members whose sessions have run out lately. One that is stopped deletes its session. */
+  get lapsed(): readonly ListedNode[] {
+    return this.#lapsed;
+  }
+
   /** Why that process takes no part; undefined: it does, is joining, or is not known. */
   exclusionOf(boot: InstanceId): Exclusion | undefined {
     const exclusion = this.#roster.excluded.get(boot);
@@ -164,7 +170,7 @@ export class RosterView {
     const isOther = (one: ListedNode) => one.boot !== boot;
     const listing = this.#listingOf(reading);
     const others = this.#others = listing.living.filter(isOther);
-    const lapsed = listing.lapsed.filter(isOther);
+    const lapsed = this.#lapsed = listing.lapsed.filter(isOther);
     for (const one of this.#links.observe([...others, ...lapsed], clock.monotonicMs())) {
       peers?.reconnect(one);
     }
