@@ -353,6 +353,7 @@ export class SimProcess {
           match: (consumers) => due.match(mapDemands(consumers, observed)),
         }),
       beforeWake: (entry) => this.#dispatcher.beforeWake(entry),
+      afterWake: (entry) => this.#dispatcher.afterWake(entry),
       wakeEnded: (entry) => {
         if (this.life.dead) return;
         observe({ kind: "wake-over", boot, entry });

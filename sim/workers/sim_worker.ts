@@ -12,6 +12,8 @@ import { HANDLER, type WorkerCluster } from "./worker_cluster.ts";
 const POLL_WAIT_MS = 5_000;
 /** The share of workers that don't ask for early verdicts. */
 const OLD_SHARE = 0.2;
+const RETURNED = { kind: "ok", result: "null" } as const;
+const THROWN = { kind: "error", error: { name: "Error", message: "no" }, retryable: true } as const;
 
 type OnVerdicts = (verdicts: WorkAnswer["verdicts"]) => void;
 
@@ -19,6 +21,8 @@ type OnVerdicts = (verdicts: WorkAnswer["verdicts"]) => void;
 export interface SimHandlers {
   /** A handler begins; returns how long it runs, ms. */
   began(jobId: string, worker: SimWorker): number;
+  /** Tells whether it throws then; absent: never. */
+  fails?(jobId: string): boolean;
   /** A handler has returned, or died with its worker. */
   ended(jobId: string): void;
   /** A worker has the last verdict for a job that it completed. */
@@ -136,7 +140,8 @@ export class SimWorker {
     this.#running--;
     attempt.isRunning = false;
     this.#handlers.ended(jobId);
-    const end: Report = { kind: "end", token, outcome: { kind: "ok", result: "null" } };
+    const outcome = this.#handlers.fails?.(jobId) ? THROWN : RETURNED;
+    const end: Report = { kind: "end", token, outcome };
     while (((await this.#report(end))[0]?.verdict ?? "retry") === "retry") await this.#sleep(250);
     this.#held.delete(token);
     this.#handlers.settled(jobId);
