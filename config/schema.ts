@@ -310,6 +310,15 @@ const retention = z.strictObject({
   failedMs: failed,
 }));
 
+const workers = z.strictObject({
+  probation: field(z.boolean().default(true), {
+    description:
+      "Keep a handler's jobs from a remote worker that fails them while other workers don't; " +
+      "see docs/reference/workers.md.",
+    relation: "Use the same value on all nodes.",
+  }),
+}).prefault({});
+
 const timings = z.strictObject({
   drainTimeout: field(
     duration({ minMs: 0, maxMs: DAY_MS }).prefault("25s"),
@@ -356,6 +365,7 @@ export const SECTIONS = {
   shards,
   handlers,
   executors,
+  workers,
   queues,
   calendars,
   schedules,

@@ -110,7 +110,9 @@ export class Dispatcher implements WakeAdmission {
       const shortage = histories?.shortageOf(lane);
       if (shortage) return { kind: "shortage", shortage };
       const cause = remoteWorkers?.dispatcher.causeOf(lane, name) ?? { kind: "slot" };
-      return hasPausedWorker && cause.kind === "worker" ? { kind: "other-workers" } : cause;
+      return hasPausedWorker && cause.kind === "worker"
+        ? { ...cause, kind: "other-workers" }
+        : cause;
     }
     const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) ??
       histories?.shortageOf(lane);

@@ -15,12 +15,12 @@ const OWNER_WAIT = { deadlineMs: 250 } as const;
 export type WaitCause =
   /** A limit is reached, or its limiter has not said yet whether it is. */
   | { readonly kind: Refusal; readonly isUnanswered?: true }
-  /** All slots of the nodes, or of the workers, are busy. */
-  | { readonly kind: "slot" | "worker" }
+  /** All slots of the nodes, or of the workers, are busy. `hasProbation`: apart from workers on probation. */
+  | { readonly kind: "slot" | "worker"; readonly hasProbation?: true }
   /** No node that can start jobs has said that it owns the job; those named in `silent` have said nothing. */
   | { readonly kind: "owner"; readonly silent: readonly string[] }
   /** All of its workers are paused; or some are, and the others are busy. */
-  | { readonly kind: "paused-workers" | "other-workers" }
+  | { readonly kind: "paused-workers" | "other-workers"; readonly hasProbation?: true }
   | { readonly kind: "shortage"; readonly shortage: string }
   /** It is a suspect, of which one worker runs only so many at once. */
   | { readonly kind: "suspect"; readonly groupSize: number };

@@ -19,7 +19,10 @@ import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
 import { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
-import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
+import {
+  RemoteWorkers,
+  type RemoteWorkersOptions,
+} from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
 
@@ -34,6 +37,7 @@ export interface ActorsOptions extends
     | "hasLatestRevision"
     | "valueBytesMax"
   >,
+  Pick<RemoteWorkersOptions, "usesProbation">,
   Pick<JobOptions, "failsOnMismatch" | "runsAtMostOnce">,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;

@@ -39,6 +39,8 @@ export interface StartMessage {
   readonly executor?: ExecutorPlace;
   /** The remote worker that gets the attempt. */
   readonly worker?: AssignedWorker;
+  /** That worker gets no retry of a job or of a step (worker.PB1). */
+  readonly refusesRetry?: boolean;
 }
 
 /** A message without its sender. */

@@ -26,6 +26,7 @@ import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
 import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } from "./state.ts";
 import { firstRunOf, summaryOf } from "./waits/state.ts";
+import { isInStepBackoff } from "./waits/step_backoff.ts";
 import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
 import { largeInputChars } from "./value_limit.ts";
 import { traceparentOf } from "./job_trace.ts";
@@ -36,6 +37,11 @@ export type SandboxAnswer = "ready" | "soon" | "none";
 /** Tells whether a job in this state waits for its time or for a slot. */
 export function isWaiting(state: JobState["state"]): boolean {
   return state === "pending" || state === "scheduled" || state === "retrying";
+}
+
+/** Tells whether a waiting job runs next because it has failed, or a step of it has. */
+export function isRetry(job: JobState): boolean {
+  return job.counted > 0 || isInStepBackoff(job);
 }
 
 /** Tells whether no attempt of a job was ever ordered. */

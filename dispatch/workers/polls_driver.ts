@@ -345,7 +345,7 @@ export class Polls {
   }
 
   #isFor({ worker }: Poll, { offer, from }: ReceivedOffer): boolean {
-    if (!takes(worker, offer)) return false;
+    if (!takes(worker, offer) || offer.except?.workerIds.includes(worker.id)) return false;
     const { reservations } = this.#options;
     const { level = 0, process } = offer;
     if (process !== undefined && process !== processOf(worker.id)) return false;

@@ -241,6 +241,11 @@ export interface Offer extends DueJobs {
   readonly polls?: number;
   /** Present: only those of the workers of this process. */
   readonly process?: string;
+  /**
+   * Present: not those of these workers, which are on probation. `pool` tells it from other offers of the same kind.
+   * Nodes up to 0.6.0 let them follow, and their takes bring nothing.
+   */
+  readonly except?: { readonly pool: number; readonly workerIds: readonly string[] };
 }
 
 /** Suspects never are: a loss fails such a job. */

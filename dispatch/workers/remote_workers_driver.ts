@@ -34,6 +34,7 @@ import { NO_MEMORY } from "./lease_driver.ts";
 import { Orphans } from "./orphans_driver.ts";
 import { Peers } from "./peers_driver.ts";
 import { Polls } from "./polls_driver.ts";
+import { Probations, type ProbationsOptions } from "./probations_driver.ts";
 import {
   type Heartbeat,
   isAtMostOnce,
@@ -58,7 +59,8 @@ export interface RemoteWorkersOptions extends
     LeasesOptions,
     "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls" | "inquire"
   >,
-  Pick<AttemptsOptions, "log" | "histories"> {
+  Pick<AttemptsOptions, "histories"> {
+  readonly log: ProbationsOptions["log"];
   readonly system: Pick<ActorSystem, "labelCounts"> & {
     readonly mayWork: boolean;
     readonly participation: StandbyOptions["participation"];
@@ -67,6 +69,8 @@ export interface RemoteWorkersOptions extends
   };
   readonly nodes: Nodes;
   readonly events: Pick<JobEvents, "subscribe">;
+  /** False: workers get jobs however many they fail. */
+  readonly usesProbation?: boolean;
 }
 
 /** What one node supervises for one worker. */
@@ -76,6 +80,8 @@ export interface WorkerLoad {
   readonly jobs: readonly LeasedJob[];
   /** The attempts whose ends the node has committed. Absent from versions before 0.5.0. */
   readonly recent?: AttemptCounts;
+  /** The handlers with which the node has it on probation. Absent from versions before 0.7.0. */
+  readonly probation?: readonly string[];
 }
 
 type LimiterBehaviour = Behaviour<LimiterState, LimiterMessage, LimiterReply, LimiterEffect>;
@@ -96,6 +102,7 @@ export class RemoteWorkers implements Runner {
   readonly loads: Channel<{ namespaces: readonly string[] | null }, WorkerLoad[]>;
   readonly #options: RemoteWorkersOptions;
   readonly #recent = new RecentAttempts();
+  readonly #probations: Probations;
   readonly #heartbeats: Heartbeats;
   readonly #offers: Channel<Offer, boolean>;
   readonly #cancels: Channel<AttemptKey, void>;
@@ -139,6 +146,8 @@ export class RemoteWorkers implements Runner {
     const pools = new WorkerPools();
     const polls = this.polls = this.#polls({ reservations, pools, peers });
     this.#heartbeats = new Heartbeats({ clock, nodes, peers, registry, leases, polls });
+    const probations = this.#probations = this.#probationsIn(pools);
+    options.events.subscribe(probations);
     this.dispatcher = new WorkerDispatcher({
       clock,
       self: self.boot,
@@ -149,6 +158,7 @@ export class RemoteWorkers implements Runner {
       polls,
       registry,
       trials,
+      probations,
       leases,
       offers: this.#offers,
       doWorkersRoam: () => registry.doWorkersRoam,
@@ -263,6 +273,19 @@ export class RemoteWorkers implements Runner {
     });
   }
 
+  #probationsIn(pools: WorkerPools): Probations {
+    const { clock, log, usesProbation = true } = this.#options;
+    return new Probations({
+      clock,
+      log,
+      nodes: this.nodes.since("0.7.0"),
+      registry: this.registry,
+      pools,
+      regroup: () => this.dispatcher.regroup(),
+      isEnabled: usesProbation,
+    });
+  }
+
   #standby(): Standby {
     const { clock, attempts, system: { participation } } = this.#options;
     return new Standby({
@@ -317,7 +340,8 @@ export class RemoteWorkers implements Runner {
       const jobs = visible.slice(0, Math.min(room, JOBS_LISTED_MAX.worker));
       room -= jobs.length;
       const recent = this.#recent.of(workerId, { namespaces, nowMs });
-      return { workerId, running: visible.length, jobs, recent };
-    }).filter(({ running, recent }) => running + recent.attempts > 0);
+      const probation = this.#probations.handlersOf(workerId, namespaces);
+      return { workerId, running: visible.length, jobs, recent, probation };
+    }).filter(({ running, recent, probation }) => running + recent.attempts + probation.length > 0);
   }
 }

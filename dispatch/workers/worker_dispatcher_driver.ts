@@ -8,7 +8,7 @@
  * Invariant: worker.T1. A job starts for a worker only within its queue's limits, and takes none of the node's slots.
  * @module
  */
-import type { InstanceId } from "../../runtime/ids.ts";
+import { fnv1a, type InstanceId } from "../../runtime/ids.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { Consumers, NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
@@ -27,6 +27,7 @@ import {
   type Surplus,
 } from "./matching/remote_polls_driver.ts";
 import type { OwnJobs, Polls } from "./polls_driver.ts";
+import type { Probations } from "./probations_driver.ts";
 import {
   type DueJobs,
   type HandedAttempt,
@@ -53,6 +54,7 @@ export interface WorkerDispatcherOptions extends RemotePollsOptions {
   readonly polls: Polls;
   readonly registry: Pick<WorkerRegistry, "get" | "onChange" | "isPaused">;
   readonly trials: Trials;
+  readonly probations: Pick<Probations, "admit">;
   readonly leases: Pick<
     Leases,
     "start" | "handOut" | "giveBack" | "giveBackUnready" | "storeTimeouts"
@@ -119,7 +121,15 @@ export class WorkerDispatcher {
     const pool = this.#pools.ofLane(lane, name);
     if (pool === undefined) return undefined;
     const groupSize = this.#options.trials.groupSizeOf(pool.jobs);
-    return groupSize === Infinity ? { kind: "worker" } : { kind: "suspect", groupSize };
+    if (groupSize < Infinity) return { kind: "suspect", groupSize };
+    return { kind: "worker", ...(pool.probations && { hasProbation: true }) };
+  }
+
+  /** All pools are void: sorts the lanes anew. */
+  regroup(): void {
+    this.#suspects.clear();
+    this.#remote.clear();
+    this.#options.regroup();
   }
 
   /** Starts due jobs for a poll at the node `from`, and resolves with their attempts. */
@@ -186,13 +196,9 @@ export class WorkerDispatcher {
   }
 
   #changed({ worker, state }: ConnectedWorker): void {
-    const { registry, polls, regroup, matchAgain } = this.#options;
+    const { registry, polls, matchAgain } = this.#options;
     const takesJobs = state === "working" && !registry.isPaused(worker.id);
-    if (this.#pools.update(worker, { takesJobs })) {
-      this.#suspects.clear();
-      this.#remote.clear();
-      regroup();
-    }
+    if (this.#pools.update(worker, { takesJobs })) this.regroup();
     for (const node of this.#early) this.#offerAgain(node, { isRefused: false });
     this.#early.clear();
     polls.changed(worker.id);
@@ -257,13 +263,25 @@ export class WorkerDispatcher {
     }
   }
 
-  #offerOf({ name, jobs, fleets }: WorkerPool, due: Matching, { isScarce }: Surplus): Offer {
+  #offerOf(
+    { name, jobs, fleets, probations }: WorkerPool,
+    due: Matching,
+    { isScarce }: Surplus,
+  ): Offer {
     const { trials, polls } = this.#options;
     const throughputs = Object.fromEntries(
       Array.from(fleets, (fleet) => [fleet.id, polls.throughputOf(fleet)]),
     );
     const isContested = isScarce && this.#pools.among(due.pools()).length > 1;
-    return { ...trials.treatmentOf(jobs), throughputs, front: due.frontOf(name), isContested };
+    const offer = {
+      ...trials.treatmentOf(jobs),
+      throughputs,
+      front: due.frontOf(name),
+      isContested,
+    };
+    if (probations === undefined) return offer;
+    const workerIds = [...probations].filter(([, one]) => !one.isProbeDue).map(([id]) => id);
+    return { ...offer, except: { pool: fnv1a(name), workerIds } };
   }
 
   async #attemptsOf(take: Take): Promise<HandedAttempt[]> {
@@ -281,7 +299,10 @@ export class WorkerDispatcher {
     run: Run,
     { take, pool, part }: { take: Take; pool: WorkerPool; part: number },
   ): Reservation | NoRoom {
-    const { slots, histories } = this.#options;
+    const { slots, histories, probations } = this.#options;
+    const workerId = take.worker.id;
+    const probation = pool.probations?.get(workerId);
+    if (probation?.isProbeDue === false) return "no-slot";
     const { jobs } = pool;
     const lane = baseLane(run[0].lane);
     const isLarge = isLargeLane(run[0].lane);
@@ -291,7 +312,11 @@ export class WorkerDispatcher {
     const { name = "", concurrency = Infinity } = slots.tightestOf(lane) ?? {};
     const under = take.wokenUnder?.get(name) ?? 0;
     const share = Math.ceil(Math.max(1, concurrency) * part) - under; // (worker.T5)
-    const wanted = Math.min(take.roomFor(run, chars), share, jobs.level ? 1 : Infinity);
+    const wanted = Math.min(
+      take.roomFor(run, chars),
+      share,
+      jobs.level || probation ? 1 : Infinity,
+    );
     if (isLarge && wanted > 0 && histories?.admits(run[0]) === false) return "no-key";
     const hold = wanted > 0 ? holdSlots(slots, { lane, wanted }) : slots.check(lane) ?? "pass";
     if (typeof hold === "string") {
@@ -305,7 +330,8 @@ export class WorkerDispatcher {
     if (concurrency < Infinity) (take.wokenUnder ??= new Map()).set(name, under + hold.count);
     take.expect(run, { count: hold.count, chars });
     this.#suspects.delete(pool);
-    return this.#reservation(run[0].lane, { take, jobs, hold });
+    const room = this.#reservation(run[0].lane, { take, jobs, hold });
+    return pool.probations ? probations.admit(room, { workerId, pool, job: run[0] }) : room;
   }
 
   #reservation(

@@ -3,13 +3,17 @@
  *
  * Intuition: the workers of a deployment have the same handlers and queues, and form a fleet. Lanes that the same fleets
  * take are one pool, so a worker has few pools however many handlers it has. Jobs that not every poll may get have pools
- * of their own: at-most-once jobs, and suspects by their level.
+ * of their own: at-most-once jobs, suspects by their level, and those with which a worker is on probation.
+ *
+ * Invariant: worker.PB2. Probations apply to a lane only if a worker without one takes it.
  * @module
  */
 import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
 import { fnv1a } from "../../runtime/ids.ts";
-import { isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
+import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
+import type { TakersOf } from "./failure_streaks.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
+import type { Probation } from "./probation.ts";
 import { type DueJobs, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
 
 /** Pairs of queue and handler whose pools are remembered; beyond it they are found anew. */
@@ -32,6 +36,9 @@ export interface WorkerPool {
   /** Stands for all of its jobs: a worker that takes this kind takes the others. */
   readonly jobs: DueJobs;
   readonly fleets: ReadonlySet<Fleet>;
+  /** Of the workers that get its jobs only as probes, by id; and their slots together. */
+  readonly probations?: ReadonlyMap<string, Probation>;
+  readonly slotsOnProbation?: number;
 }
 
 /** The lanes of one queue and handler. */
@@ -43,6 +50,9 @@ interface Kind {
   pool: WorkerPool | undefined;
 }
 
+/** And then by the worker's id. */
+type ProbationsByHandler = ReadonlyMap<string, ReadonlyMap<string, Probation>>;
+
 /** One per node. */
 export class WorkerPools {
   /** By signature. */
@@ -51,6 +61,7 @@ export class WorkerPools {
   readonly #members = new Map<string, { readonly fleet: Fleet; readonly slots: number }>();
   readonly #pools = new Map<string, WorkerPool>();
   readonly #byKind = new Map<string, Kind>();
+  #probations: ProbationsByHandler = new Map();
   #made = 0;
 
   /** A worker has connected, changed or gone. True: all pools are void, and lanes must be sorted anew. */
@@ -78,10 +89,30 @@ export class WorkerPools {
     if (kind === undefined) {
       if (this.#byKind.size >= KINDS_KEPT_MAX) this.#byKind.clear();
       const jobs = { queue: queueOfLane(lane) ?? "", name };
-      const fleets = [...this.#fleets.values()].filter(({ worker }) => takes(worker, jobs));
-      this.#byKind.set(key, kind = { jobs, fleets, pool: undefined });
+      this.#byKind.set(key, kind = { jobs, fleets: this.#fleetsFor(jobs), pool: undefined });
     }
-    return kind.pool ??= this.#find(lane, kind);
+    const pool = kind.pool ??= this.#find(lane, kind);
+    return pool && this.#probations.has(name) ? this.#withProbations(pool, { lane, name }) : pool;
+  }
+
+  /** All pools are void then. */
+  setProbations(probations: ProbationsByHandler): void {
+    this.#probations = probations;
+    this.#pools.clear();
+    for (const kind of this.#byKind.values()) kind.pool = undefined;
+  }
+
+  /** For the lanes of the handler `name`, until a worker changes. */
+  takersOf(name: string): TakersOf {
+    const known = new Map<string, string[]>();
+    return (lane) => {
+      const fleets = this.#fleetsFor({ queue: queueOfLane(lane) ?? "", name });
+      const key = fleets.map(({ number }) => number).join();
+      const ids = known.get(key) ??
+        [...this.#members].filter(([, { fleet }]) => fleets.includes(fleet)).map(([id]) => id);
+      known.set(key, ids);
+      return ids;
+    };
   }
 
   /** Undefined: the worker takes no jobs now. */
@@ -98,13 +129,34 @@ export class WorkerPools {
     return names.map((name) => this.#pools.get(name)).filter((pool) => pool !== undefined);
   }
 
-  /** The worker's part of all slots for the pool's jobs, up to 1; 0: it doesn't take them. */
-  partOf(workerId: string, { fleets }: WorkerPool): number {
+  /** The worker's part of all slots for the pool's jobs, up to 1; 0: it doesn't take them now. */
+  partOf(workerId: string, { fleets, probations, slotsOnProbation = 0 }: WorkerPool): number {
     const member = this.#members.get(workerId);
     if (member === undefined || !fleets.has(member.fleet)) return 0;
-    let slots = 0;
-    for (const fleet of fleets) slots += fleet.slots;
-    return member.slots / slots;
+    if (probations?.get(workerId)?.isProbeDue === false) return 0;
+    return member.slots / Math.max(member.slots, slotsOf(fleets) - slotsOnProbation);
+  }
+
+  #fleetsFor(jobs: JobKind): Fleet[] {
+    return [...this.#fleets.values()].filter(({ worker }) => takes(worker, jobs));
+  }
+
+  #withProbations(pool: WorkerPool, of: { lane: string; name: string }): WorkerPool {
+    const lane = baseLane(of.lane);
+    const probations = new Map<string, Probation>();
+    let slotsOnProbation = 0;
+    for (const [id, probation] of this.#probations.get(of.name) ?? []) {
+      const member = this.#members.get(id);
+      if (!member || !pool.fleets.has(member.fleet) || !probation.covers(lane)) continue;
+      probations.set(id, probation);
+      slotsOnProbation += member.slots;
+    }
+    if (probations.size === 0 || slotsOnProbation === slotsOf(pool.fleets)) return pool; // (worker.PB2)
+    const name = `${pool.name} ${of.name} without ${[...probations.keys()]}`;
+    if (!this.#pools.has(name)) {
+      this.#pools.set(name, { ...pool, name, probations, slotsOnProbation });
+    }
+    return this.#pools.get(name)!;
   }
 
   /** True: it is the first of its fleet. */
@@ -134,4 +186,10 @@ export class WorkerPools {
     if (!this.#pools.has(name)) this.#pools.set(name, { name, jobs, fleets: new Set(fleets) });
     return this.#pools.get(name);
   }
+}
+
+function slotsOf(fleets: Iterable<Fleet>): number {
+  let slots = 0;
+  for (const fleet of fleets) slots += fleet.slots;
+  return slots;
 }

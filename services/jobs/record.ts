@@ -138,12 +138,14 @@ function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): 
     case "slot":
       return { reason: "no-free-slot", detail: "every slot is busy with earlier jobs" };
     case "worker":
-      return { reason: "no-free-slot", detail: "every worker that has its handler is busy" };
-    case "other-workers":
-      return {
-        reason: "no-free-slot",
-        detail: "every worker that has its handler is busy or paused",
-      };
+    case "other-workers": {
+      const paused = cause.kind === "worker" ? "" : " or paused";
+      const failing = cause.hasProbation
+        ? ", or on probation for failing such jobs; see orrery workers"
+        : "";
+      const detail = `every worker that has its handler is busy${paused}${failing}`;
+      return { reason: "no-free-slot", detail };
+    }
     case "paused-workers":
       return { reason: "worker-paused", detail: "every worker that can run it is paused" };
     case "shortage":

@@ -1,0 +1,161 @@
+/**
+ * FailureStreaks: finds the workers that keep failing one handler's jobs while other workers don't.
+ *
+ * Intuition: a streak is a worker's failures since its last success. It is the worker's fault if the others would hardly
+ * ever fail so many such jobs in a row. Jobs are alike if they have the same base lane, that is, queue and key.
+ *
+ * Invariants: worker.FS1. A streak in few lanes counts only for those, so one tenant's failures cost the others no
+ * worker. worker.FS2. A broken worker fails a backlog before a sound one ends its first job. So workers without a streak
+ * are presumed to do better if they are at least half of all; fewer must have succeeded since the streak began.
+ * Not here: what follows from it (probations_driver.ts).
+ * @module
+ */
+
+/** Failures in a lane from which a streak counts there, and lanes from which it counts in all (worker.FS1). */
+const STREAK_MIN = 5;
+/** The ends that are kept of a worker, the lanes of its streak, and the failures that count in each. */
+const KEPT_MAX = 32;
+/** A streak that is less likely than this is no accident. */
+const CHANCE_MAX = 1e-4;
+/** Any job is taken to fail at least so often: then `STREAK_MIN` failures are just enough. */
+const SHARE_MIN = 0.15;
+/** Bounds the cost of a judgement. Streaks that would need further comparisons don't count. */
+const COMPARISONS_MAX = 64;
+
+export interface LaneEnd {
+  readonly lane: string;
+  readonly failed: boolean;
+}
+
+/** The lanes in which a worker does worse than the others. */
+export interface Blame {
+  readonly lanes: readonly string[];
+  /** They stand for all lanes of the handler. */
+  readonly isGeneral: boolean;
+}
+
+/** The ids of the workers that take a lane's jobs now; the same array for the same workers. */
+export type TakersOf = (lane: string) => readonly string[];
+
+interface History {
+  /** The latest, numbered across all workers. */
+  readonly ends: (LaneEnd & { readonly number: number })[];
+  /** Failures by lane. */
+  readonly streak: Map<string, number>;
+  /** The number of its first. */
+  streakSince: number;
+}
+
+/** How the workers without a streak do. */
+interface Comparison {
+  /** They do better only than streaks that began before the end of this number (worker.FS2). */
+  readonly provenAt: number;
+  readonly failureShareIn: (lane: string) => number;
+}
+
+/** One for each handler that has failed lately. */
+export class FailureStreaks {
+  readonly #histories = new Map<string, History>();
+  /** Those whose last end is a failure. */
+  readonly #failing = new Map<string, History>();
+  #ends = 0;
+  #keptFailures = 0;
+
+  get workerCount(): number {
+    return this.#histories.size;
+  }
+
+  get hasStreaks(): boolean {
+    return this.#failing.size > 0;
+  }
+
+  /** False: it knows nothing worth keeping. */
+  get hasFailures(): boolean {
+    return this.#keptFailures > 0;
+  }
+
+  add(workerId: string, { lane, failed }: LaneEnd): void {
+    let history = this.#histories.get(workerId);
+    if (history === undefined) {
+      this.#histories.set(workerId, history = { ends: [], streak: new Map(), streakSince: 0 });
+    }
+    const { ends, streak } = history;
+    ends.push({ lane, failed, number: ++this.#ends });
+    if (ends.length > KEPT_MAX && ends.shift()!.failed) this.#keptFailures--;
+    if (!failed) return void (this.#failing.delete(workerId) && streak.clear());
+    this.#keptFailures++;
+    this.#failing.set(workerId, history);
+    if (streak.size === 0) history.streakSince = this.#ends;
+    streak.set(lane, Math.min(KEPT_MAX, (streak.get(lane) ?? 0) + 1));
+    if (streak.size > KEPT_MAX) streak.delete(streak.keys().next().value!);
+  }
+
+  forget(workerId: string): void {
+    const { ends = [] } = this.#histories.get(workerId) ?? {};
+    this.#keptFailures -= ends.filter(({ failed }) => failed).length;
+    this.#histories.delete(workerId);
+    this.#failing.delete(workerId);
+  }
+
+  /** The workers that are to blame for their streaks, by id. */
+  judge(takersOf: TakersOf): Map<string, Blame> {
+    const compare = this.#comparer();
+    const blames = new Map<string, Blame>();
+    for (const [id, { streak, streakSince }] of this.#failing) {
+      const isGeneral = streak.size >= STREAK_MIN;
+      const lanes: string[] = [];
+      let chanceOfAll = 1;
+      for (const [lane, failures] of streak) {
+        if (!isGeneral && failures < STREAK_MIN) continue;
+        const others = compare(takersOf(lane), isGeneral ? undefined : lane);
+        if (others === undefined || others.provenAt < streakSince) continue;
+        const chance = Math.max(SHARE_MIN, others.failureShareIn(lane)) ** failures;
+        chanceOfAll *= chance;
+        if (isGeneral || chance < CHANCE_MAX) lanes.push(lane);
+      }
+      if (lanes.length > 0 && chanceOfAll < CHANCE_MAX) blames.set(id, { lanes, isGeneral });
+    }
+    return blames;
+  }
+
+  /** Makes each comparison once. */
+  #comparer(): (takers: readonly string[], lane: string | undefined) => Comparison | undefined {
+    const known = new Map<readonly string[], Map<string | undefined, Comparison>>();
+    let left = COMPARISONS_MAX;
+    return (takers, lane) => {
+      const byLane = known.get(takers) ?? new Map<string | undefined, Comparison>();
+      if (!byLane.has(lane) && left-- > 0) {
+        known.set(takers, byLane.set(lane, this.#compare(takers, lane)));
+      }
+      return byLane.get(lane);
+    };
+  }
+
+  /** For streaks in the lane `only`, or without one, for those in all lanes. */
+  #compare(takers: readonly string[], only: string | undefined): Comparison {
+    const sound = takers.filter((id) => {
+      const streak = this.#failing.get(id)?.streak;
+      return !streak || streak.size < STREAK_MIN && (streak.get(only ?? "") ?? 0) < STREAK_MIN;
+    });
+    const ends = sound.flatMap((id) => this.#histories.get(id)?.ends ?? []);
+    const provenAt = sound.length > 0 && 2 * sound.length >= takers.length ? Infinity : ends
+      .filter(({ lane, failed }) => !failed && lane === (only ?? lane))
+      .reduce((latest, { number }) => Math.max(latest, number), 0);
+    return { provenAt, failureShareIn: failureShares(ends) };
+  }
+}
+
+/** Each lane begins with one end at the mean of all lanes, so that a single failure doesn't excuse every streak. */
+function failureShares(ends: readonly LaneEnd[]): Comparison["failureShareIn"] {
+  const counts = new Map<string, { all: number; failures: number }>();
+  for (const { lane, failed } of ends) {
+    const { all = 0, failures = 0 } = counts.get(lane) ?? {};
+    counts.set(lane, { all: all + 1, failures: failures + Number(failed) });
+  }
+  const sum = [...counts.values()].reduce((sum, { all, failures }) => sum + failures / all, 0);
+  const mean = sum / (counts.size + 2);
+  return (lane) => {
+    const { all = 0, failures = 0 } = counts.get(lane) ?? {};
+    return (failures + mean) / (all + 1);
+  };
+}

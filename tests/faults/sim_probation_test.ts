@@ -1,0 +1,96 @@
+/** Four simulated workers with two slots each, of which some are broken, or for which some jobs are. */
+import assert from "node:assert/strict";
+import type { JobSpec } from "../../actors/job/spec.ts";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
+import { SimWorker } from "../../sim/workers/sim_worker.ts";
+import { WorkerCluster } from "../../sim/workers/worker_cluster.ts";
+import { LONG } from "../support/test_length.ts";
+
+const JOBS = 150;
+const JOB_MS = 2_000;
+const SITES = Array.from({ length: LONG ? 10 : 1 }, (_, at) => [
+  { seed: at + 1, nodes: 1, roams: false },
+  { seed: at + 1, nodes: 3, roams: false },
+  { seed: at + 1, nodes: 5, roams: true },
+]).flat();
+
+interface Scene {
+  /** Such attempts fail at once. */
+  readonly fails: (job: number, worker: number) => boolean;
+  readonly specOf?: (job: number) => Partial<JobSpec>;
+}
+
+/** Returns how many jobs have failed for good, and when the last of the others completed. */
+async function run({ seed, nodes, roams }: typeof SITES[number], { fails, specOf }: Scene) {
+  const limits = [{ queue: "limited", concurrency: 4, rate: null, perKey: UNLIMITED }];
+  const cluster = new WorkerCluster(seed, { nodes, loss: 0, limits, slots: 10, shards: 60 });
+  const { time, machines } = cluster;
+  const passUntil = (ms: number) => time.runUntil(() => time.nowMs >= ms);
+  await passUntil(8_000);
+  for (let at = 0; at < 4; at++) {
+    const handlers = {
+      began: (id: string) => fails(Number(id), at) ? 0 : JOB_MS,
+      fails: (id: string) => fails(Number(id), at),
+      ended: () => {},
+      settled: () => {},
+    };
+    const machine = roams ? undefined : machines[at % nodes];
+    new SimWorker({ id: `w${at}`, leaseMs: 15_000, concurrency: 2, machine }, {
+      cluster,
+      handlers,
+    });
+  }
+  await passUntil(10_000);
+  const ids = Array.from({ length: JOBS }, (_, at) => String(at));
+  ids.forEach((id, at) => void cluster.submit(id, specOf?.(at)));
+  for (;;) {
+    await passUntil(time.nowMs + 5_000);
+    assert.ok(time.nowMs < 200_000, "all jobs end");
+    const jobs = await cluster.stored(ids);
+    if (!jobs.every((job) => job?.finishedAtMs)) continue;
+    assert.deepEqual(cluster.failures, []);
+    const spans = jobs.flatMap((job) =>
+      job?.state === "completed" ? job.finishedAtMs! - job.createdAtMs : []
+    );
+    return { failed: JOBS - spans.length, tookMs: Math.max(...spans) };
+  }
+}
+
+const firstWorker: Scene["fails"] = (_job, worker) => worker === 0;
+const mostJobs = (job: number) => job % 3 > 0;
+const byTenant = (job: number) => ({ concurrencyKey: mostJobs(job) ? "acme" : `t${job % 4}` });
+
+/** `slots`: those that can complete jobs. */
+const SCENES: Record<string, Scene & { slots: number; failed?: number }> = {
+  "one worker is broken": { fails: firstWorker, slots: 6 },
+  "two workers are broken": { fails: (_job, worker) => worker < 2, slots: 4 },
+  "one is broken, and each job has its own key": {
+    fails: firstWorker,
+    specOf: (job) => ({ concurrencyKey: `k${job}` }),
+    slots: 6,
+  },
+  "one is broken, under a limit": {
+    fails: firstWorker,
+    specOf: () => ({ queue: "limited" }),
+    slots: 4,
+  },
+  "one tenant's jobs fail everywhere": { fails: mostJobs, specOf: byTenant, slots: 8, failed: 100 },
+  "most jobs fail everywhere, without keys": { fails: mostJobs, slots: 8, failed: 100 },
+  "a worker and a tenant are broken": {
+    fails: (job, worker) => worker === 0 || mostJobs(job),
+    specOf: byTenant,
+    slots: 6,
+    failed: 100,
+  },
+};
+
+for (const [name, { slots, failed = 0, ...scene }] of Object.entries(SCENES)) {
+  Deno.test(`sound jobs complete at the pace of the sound workers when ${name}`, async () => {
+    const idealMs = Math.ceil((JOBS - failed) / slots) * JOB_MS;
+    for (const site of SITES) {
+      const result = await run(site, scene);
+      const told = JSON.stringify({ ...site, ...result, idealMs });
+      assert.ok(result.failed === failed && result.tookMs <= idealMs * 1.1, told);
+    }
+  });
+}
