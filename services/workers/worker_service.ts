@@ -105,6 +105,8 @@ export interface WorkerRecord extends ConnectedWorker {
   /** Those that have run longest. */
   readonly jobs: readonly LeasedJob[];
   readonly recent: AttemptCounts & { readonly failing: boolean };
+  /** The handlers with which some node has it on probation. */
+  readonly probation: readonly string[];
 }
 
 export interface WorkerList {
@@ -197,7 +199,9 @@ export class WorkerService {
         const counts = sumOf(own.flatMap(({ recent }) => recent ?? []));
         const recent = { ...counts, failing: isFailing(counts, { all }) };
         const paused = registry.isPaused(worker.id);
-        return { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent };
+        const probation = [...new Set(own.flatMap((load) => load.probation ?? []))].sort();
+        const load = { running, jobs, recent, probation };
+        return { worker, state, paused, connectedAtMs, lastSeenAtMs, ...load };
       })
       .sort((one, other) => one.connectedAtMs - other.connectedAtMs);
     return { workers, ...unserved, unreachable: unreachable.sort() };
