@@ -5,7 +5,7 @@
 import type { Worker, WorkerList } from "../../sdk/typescript/client/api_types.ts";
 import type { Commands } from "../command.ts";
 import { addedColumns, table } from "../table.ts";
-import { failedAttempts, failingWorkers } from "./worker_failures.ts";
+import { failedAttempts, failingWorkers, workersOnProbation } from "./worker_failures.ts";
 
 export const WORKER_COMMANDS: Commands = {
   "workers": {
@@ -51,7 +51,7 @@ function workerTables({ workers, unserved, unservedLimit, unreachable }: WorkerL
   if (unreachable.length > 0) {
     parts.push(`Some running jobs are missing: no answer from node ${unreachable.join(", ")}.`);
   }
-  return [...parts, ...failingWorkers(workers)].join("\n\n");
+  return [...parts, ...workersOnProbation(workers), ...failingWorkers(workers)].join("\n\n");
 }
 
 function workerRow(worker: Worker): string[] {

@@ -23,3 +23,15 @@ export function failingWorkers(workers: readonly Worker[]): string[] {
     `To see a worker's jobs: orrery list --worker ${failing[0].id}`,
   ];
 }
+
+/** Nothing if there are none. */
+export function workersOnProbation(workers: readonly Worker[]): string[] {
+  const rows = workers.flatMap(({ id, host, probation }) =>
+    probation ? [[id, host ?? "-", probation.join(",")]] : []
+  );
+  if (rows.length === 0) return [];
+  return [
+    table(rows, ["ON PROBATION", "HOST", "HANDLERS"]),
+    "A worker on probation gets only an occasional job of the kind that it keeps failing, until one succeeds.",
+  ];
+}

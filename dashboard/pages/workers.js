@@ -44,6 +44,10 @@ const UNSERVED_COLUMNS = [
   { label: "Queue" },
   { label: "Pending jobs", kind: "num" },
 ];
+const PROBATION_COLUMNS = [
+  { label: "Worker", kind: "lead" },
+  { label: "Keeps failing", kind: "wrap" },
+];
 const JOB_COLUMNS = [
   { label: "Job", kind: "lead mono" },
   { label: "Handler" },
@@ -66,6 +70,7 @@ export function workersPage(page) {
         body,
         unreachable.length > 0 && el("p", { class: "note bad" }, missing),
         unserved.length > 0 && unservedCard(unserved),
+        probationCard(workers),
         workers.length === 0
           ? empty(
             "No worker is connected",
@@ -102,6 +107,22 @@ function unservedCard(unserved) {
   return card(title, { aside }, table(title, UNSERVED_COLUMNS, rows));
 }
 
+/** @param {readonly api.Worker[]} workers */
+function probationCard(workers) {
+  const rows = workers.filter(({ probation }) => probation).map((worker) => ({
+    key: worker.id,
+    cells: [nameOf(worker), el("span", {}, handlerLinks(worker.probation ?? []))],
+  }));
+  const title = "On probation";
+  const aside = badge("few such jobs until one succeeds", "warning");
+  return rows.length > 0 && card(title, { aside }, table(title, PROBATION_COLUMNS, rows));
+}
+
+/** @param {readonly string[]} names */
+function handlerLinks(names) {
+  return names.map((name, at) => [at > 0 && ", ", link(handlerPath(name), name)]);
+}
+
 /**
  * @param {api.Worker} worker
  * @param {() => unknown} load
@@ -121,7 +142,7 @@ function workerRow(worker, load) {
       el(
         "span",
         {},
-        handlers.map(({ name }, at) => [at > 0 && ", ", link(handlerPath(name), name)]),
+        handlerLinks(handlers.map(({ name }) => name)),
         worker.fallback && (handlers.length > 0 ? ", any other" : "any"),
       ),
       queues?.join(", ") ?? "all",

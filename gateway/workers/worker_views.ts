@@ -167,6 +167,10 @@ const workerSchema = z.object({
     }),
     lastFailedJobId: z.string().nullable(),
   }).meta({ description: "Its attempts that have ended in the last 10 minutes." }),
+  probation: z.array(z.string()).optional().meta({
+    description: "The handlers whose jobs it keeps failing while other workers don't: " +
+      "it gets few of them until one succeeds. Absent if there are none.",
+  }),
 }).meta({ id: "Worker" });
 
 export const workerListSchema = z.object({
@@ -185,7 +189,7 @@ export function workerListView({ workers, unserved, unservedLimit, unreachable }
   const iso = (ms: number) => new Date(ms).toISOString();
   return {
     workers: workers.map((
-      { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent },
+      { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent, probation },
     ) => ({
       ...worker,
       handlers: worker.handlers.map(({ schedulePayload: _, ...handler }) => handler),
@@ -197,6 +201,7 @@ export function workerListView({ workers, unserved, unservedLimit, unreachable }
       running,
       jobs: jobs.map(({ startedAtMs, ...job }) => ({ ...job, startedAt: iso(startedAtMs) })),
       recent: recentView(recent),
+      ...(probation.length > 0 && { probation }),
     })),
     unserved,
     unservedLimit,

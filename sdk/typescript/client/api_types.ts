@@ -4998,6 +4998,8 @@ export interface components {
                 readonly failing: boolean;
                 readonly lastFailedJobId: string | null;
             };
+            /** @description The handlers whose jobs it keeps failing while other workers don't: it gets few of them until one succeeds. Absent if there are none. */
+            readonly probation?: readonly string[];
         };
         readonly Pauses: {
             readonly pauses: readonly components["schemas"]["Pause"][];

@@ -1,0 +1,139 @@
+/** A worker that fails a handler's jobs beside one that is busy, against one node on a virtual clock. */
+import assert from "node:assert/strict";
+import { type Json, only, protocolNode, type Workers } from "../support/protocol_node.ts";
+
+const ERROR = { name: "Error", message: "no secret" };
+const FAILED = { kind: "failed", error: ERROR };
+const DONE = { kind: "completed" };
+const DECLARED = { leaseMs: 3_600_000, handlers: [{ name: "greet" }, { name: "other" }] };
+
+/** `broken` has ended five such jobs with these reports. */
+async function setup(
+  { config = {}, job = {}, rival = {}, reports = [FAILED] }: {
+    config?: Json;
+    job?: Json;
+    rival?: Json;
+    reports?: Json[];
+  } = {},
+) {
+  const node = await protocolNode(config);
+  const broken = node.workerOf("broken", DECLARED);
+  const sound = node.workerOf("sound", { ...DECLARED, ...rival });
+  await sound.beat([]);
+  for (const id of "abcde") await node.submit({ id, ...job });
+  for (const attempt of await broken.poll(5)) await broken.report(attempt, ...reports);
+  await node.pass(1_500);
+  const probations = async () =>
+    (await node.ask<Workers>("GET /workers")).workers
+      .flatMap(({ id, probation }) => probation ? `${id}: ${probation}` : []);
+  return { ...node, broken, sound, probations };
+}
+
+Deno.test("a worker on probation gets no retries, and ever fewer new jobs, until one succeeds", async () => {
+  const { broken, sound, submit, job, pass, probations } = await setup();
+  assert.deepEqual(await probations(), ["broken: greet"]);
+  assert.deepEqual(await broken.poll(5, 10_000), []);
+  assert.match(JSON.stringify((await job("a")).waiting), /no-free-slot.*busy, or on probation/);
+  assert.equal((await sound.poll(5)).length, 5);
+  for (const id of "fghij") await submit({ id, retry: { attempts: 1 } });
+  for (const pauseMs of [2_000, 4_000]) {
+    await broken.report(only(await broken.poll(5, 3_000)), FAILED);
+    assert.deepEqual(await broken.poll(5, pauseMs - 100), []);
+  }
+  await broken.report(only(await broken.poll(5, 3_000)), DONE);
+  await pass(100);
+  assert.equal((await broken.poll(5)).length, 2);
+  assert.deepEqual(await probations(), []);
+});
+
+Deno.test("a probation leaves the worker its other handlers and tenants (worker.FS1)", async () => {
+  const { broken, submit } = await setup({ job: { concurrencyKey: "acme" } });
+  for (const id of "fg") await submit({ id, name: "other", concurrencyKey: "acme" });
+  for (const id of "hi") await submit({ id, concurrencyKey: "zeta" });
+  assert.deepEqual((await broken.poll(10)).map(({ jobId }) => jobId).sort(), [..."fghi"]);
+});
+
+Deno.test("a probation ends when the other worker stops, is paused or fails too", async () => {
+  for (const how of ["stops", "is paused", "fails"]) {
+    const { broken, sound, ask, pass, probations } = await setup();
+    if (how === "stops") await sound.beat([], { state: "stopped" });
+    else if (how === "is paused") await ask("POST /workers/pause", { id: "sound" });
+    else for (const attempt of await sound.poll(5)) await sound.report(attempt, FAILED);
+    await pass(3_000);
+    assert.deepEqual([await probations(), (await broken.poll(5)).length], [[], 5], how);
+  }
+});
+
+Deno.test("there is no probation without another worker for the queue, or if it is turned off", async () => {
+  for (
+    const terms of [{ rival: { queues: ["mail"] } }, { config: { workers: { probation: false } } }]
+  ) {
+    const { broken, probations } = await setup(terms);
+    assert.deepEqual([await probations(), (await broken.poll(5)).length], [[], 5]);
+  }
+});
+
+Deno.test("failures of many tenants count for all, but not in a queue without another worker (worker.PB2)", async () => {
+  const { broken, submit, pass } = await setup({ rival: { queues: ["default"] }, reports: [DONE] });
+  for (const concurrencyKey of "abcde") await submit({ concurrencyKey });
+  for (const attempt of await broken.poll(5)) await broken.report(attempt, FAILED);
+  await pass(100);
+  for (const queue of ["default", "mail", "mail"]) await submit({ queue, concurrencyKey: "new" });
+  assert.deepEqual((await broken.poll(5)).map(({ queue }) => queue), ["mail", "mail"]);
+});
+
+Deno.test("retries that no other worker takes go to the one on probation, ever more rarely (worker.PB1)", async () => {
+  const { broken, pass } = await setup();
+  for (const patienceMs of [60_000, 120_000]) {
+    await pass(patienceMs - 10_000);
+    assert.deepEqual(await broken.poll(5, 5_000), []);
+    await broken.report(only(await broken.poll(5, 10_000)), FAILED);
+  }
+});
+
+Deno.test("retries wait for a slow worker as long as it takes some", async () => {
+  const { broken, sound, pass } = await setup();
+  for (let round = 0; round < 3; round++) {
+    only(await sound.poll());
+    await pass(40_000);
+    assert.deepEqual(await broken.poll(5), []);
+  }
+});
+
+Deno.test("a retry that was woken for a worker on probation keeps its place and its rate", async () => {
+  const { broken, sound, ask } = await setup();
+  await ask("PUT /queue/default", { rate: { limit: 5, per: "hour" } });
+  assert.deepEqual(await broken.poll(5, 10_000), []);
+  for (let at = 0; at < 5; at++) only(await sound.poll(1, 100));
+});
+
+Deno.test("the retries of ordered keys go to the other worker, before their later jobs", async () => {
+  const config = { queues: { default: { perKey: { ordered: true } } } };
+  const { broken, sound, submit } = await setup({ config, reports: [DONE] });
+  for (const id of "fghijFGHIJ") await submit({ id, concurrencyKey: id.toLowerCase() });
+  for (let at = 0; at < 5; at++) await broken.report(only(await broken.poll()), FAILED);
+  assert.deepEqual(await broken.poll(5, 5_000), []);
+  assert.deepEqual((await sound.poll(10)).map(({ jobId }) => jobId).sort(), [..."fghij"]);
+});
+
+Deno.test("the retries of steps count like those of jobs, and a plain sleep is no failure", async () => {
+  const sleep = (name: string) => ({
+    kind: "waiting",
+    known: 0,
+    begin: [{ kind: "sleep", name, turn: 1, delayMs: 1_000 }],
+    awaited: [`sleep:1:${name}`],
+  });
+  const step = {
+    kind: "step",
+    name: "pay",
+    result: "null",
+    turn: 1,
+    error: ERROR,
+    backoffMs: 1_000,
+  };
+  const { broken, sound } = await setup({ reports: [step, sleep("pay (retry)")] });
+  assert.deepEqual(await broken.poll(5, 3_000), []);
+  assert.deepEqual((await sound.poll(5)).map(({ attempt }) => attempt), [1, 1, 1, 1, 1]);
+  const sleeping = await setup({ reports: [sleep("rest")] });
+  assert.equal((await sleeping.broken.poll(5)).length, 5);
+});
