@@ -6,7 +6,7 @@
  * ever prove that the store works again.
  *
  * Invariants: system.H1. Unhealthy while renewals fail. system.H2. Unhealthy for `WRITE_FAULT_SHOWN_MS` after a write
- * failed, or until another is committed, unless the store was full: small writes may still pass then.
+ * failed, or until another is committed, unless the store was full or only some of the writes pass.
  * system.H3. Each change of the fault is reported once.
  * @module
  */
@@ -19,6 +19,9 @@ export class StoreHealth {
   readonly #tell: (fault: Fault | null) => void;
   #session: Fault | null = null;
   #write: { readonly fault: Fault; readonly untilMs: number } | null = null;
+  /** Until when the write fault that a commit has ended would have lasted. */
+  #sparedUntilMs = -Infinity;
+  #isRelapse = false;
   #reported: Fault | null = null;
   #renewedMs: number | undefined;
 
@@ -54,13 +57,16 @@ export class StoreHealth {
 
   /** A batch of writes was refused by the store. */
   writeFailed(fault: Fault): void {
-    this.#write = { fault, untilMs: this.#clock.monotonicMs() + WRITE_FAULT_SHOWN_MS };
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs >= (this.#write?.untilMs ?? -Infinity)) this.#isRelapse = nowMs < this.#sparedUntilMs;
+    this.#write = { fault, untilMs: nowMs + WRITE_FAULT_SHOWN_MS };
     this.#compare();
   }
 
   /** The store has committed a write (system.H2). */
   committed(): void {
-    if (this.#write === null || this.#write.fault.code === "full") return;
+    if (this.#write === null || this.#write.fault.code === "full" || this.#isRelapse) return;
+    this.#sparedUntilMs = this.#write.untilMs;
     this.#write = null;
     this.#compare();
   }

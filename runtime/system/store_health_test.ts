@@ -59,3 +59,17 @@ Deno.test("StoreHealth names the session's fault first", () => {
   assert.equal(health.fault?.code, "unavailable");
   assert.deepEqual(reported, ["full", "unavailable"]);
 });
+
+Deno.test("a store that fails every other write stays unhealthy (system.H2)", () => {
+  let nowMs = 0;
+  const told: boolean[] = [];
+  const health = new StoreHealth({
+    clock: { monotonicMs: () => nowMs },
+    tell: (fault) => told.push(fault !== null),
+  });
+  for (; nowMs < 30_000; nowMs += 500) {
+    health.writeFailed(new Fault("store.apply", "unavailable", { message: "away" }));
+    health.committed();
+  }
+  assert.deepEqual(told, [true, false, true]);
+});
