@@ -45,6 +45,25 @@ export const FAULTS = {
   "stray-key": stray({ name: "a" }, A),
   "stray-alone": stray({ name: "laptop", alone: true }, C),
   "two-halves": { named: [["a", "b"], ["c", "d"]], fourth: "d", ...cut([A, B], [C, NEWCOMER]) },
+  "cut-off": {
+    named: [["a"]],
+    begin({ parts: { store, machines, network } }) {
+      store.refuses = (address) => address === machines[A]?.address;
+      return network.cut([A], [B, C]);
+    },
+    end({ parts: { store, network } }) {
+      store.refuses = undefined;
+      return network.heal([A], [B, C]);
+    },
+  },
+  "store-outage": {
+    slows: true,
+    async meanwhile({ parts: { store } }) {
+      store.refuses = () => true;
+      await pause(20_000);
+      store.refuses = undefined;
+    },
+  },
   "slow-store": {
     slows: true,
     begin: ({ parts }) => parts.store.delayMs = 600,

@@ -18,6 +18,8 @@ const READY = "Z\0\0\0\x05";
 
 export class ProxiedStore implements AsyncDisposable {
   delayMs = 0;
+  /** Chooses the machines whose connections are closed. */
+  refuses: ((address: string | undefined) => boolean) | undefined;
   calls = 0;
   /** In both directions. */
   bytes = 0;
@@ -48,6 +50,7 @@ export class ProxiedStore implements AsyncDisposable {
     const far = connect({ host: "127.0.0.1", port: this.server.port, noDelay: true });
     let passed: Promise<unknown> = Promise.resolve();
     near.on("data", (bytes) => {
+      if (this.refuses?.(near.remoteAddress)) return void near.destroy();
       this.#count(bytes, this.server instanceof RedisProcess ? COMMAND : undefined);
       far.write(bytes);
     });
