@@ -6,15 +6,8 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
-import type { InstanceId } from "../../runtime/ids.ts";
 import type { Participation } from "../../runtime/roster/participation_driver.ts";
-import type { WorkerInfo } from "./protocol.ts";
-
-/** A worker's previous poll, which has spent so long on its way to that node and back. */
-export interface SlowPoll {
-  readonly node: InstanceId;
-  readonly linkMs: number;
-}
+import type { SlowPoll, WorkerInfo } from "./protocol.ts";
 
 /** One per node. */
 export class LinkReports {

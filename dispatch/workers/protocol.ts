@@ -159,6 +159,12 @@ export type Verdict =
   | { readonly verdict: "stale"; readonly message: string } & EndAnswer
   | { readonly verdict: "refused"; readonly message: string; readonly retryable?: true };
 
+/** A worker's previous poll, which has spent so long on its way to that node and back. */
+export interface SlowPoll {
+  readonly node: InstanceId;
+  readonly linkMs: number;
+}
+
 export interface StopOrder {
   readonly token: string;
   readonly reason: "cancelled" | "timeout" | "stale";

@@ -3,8 +3,7 @@
  * @module
  */
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
-import type { SlowPoll } from "../../dispatch/workers/link_reports_driver.ts";
-import type { Report, Verdict } from "../../dispatch/workers/protocol.ts";
+import type { Report, SlowPoll, Verdict } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { OpenPoll, WorkAnswer, WorkerService } from "../../services/workers/worker_service.ts";

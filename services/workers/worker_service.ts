@@ -9,13 +9,13 @@ import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import type { LeasedJob } from "../../dispatch/workers/leases_driver.ts";
 import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
-import type { SlowPoll } from "../../dispatch/workers/link_reports_driver.ts";
 import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
 import {
   type HandedAttempt,
   type Heartbeat,
   parseWorkerToken,
   type Report,
+  type SlowPoll,
   type StopOrder,
   type Verdict,
   type WorkerInfo,
