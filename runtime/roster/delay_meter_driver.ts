@@ -31,6 +31,7 @@ export class DelayMeter {
   readonly #pauses = new Breaks();
   readonly #outages = new Breaks();
   #renewedMs = Infinity;
+  #firstMs = Infinity;
   #busy = 0;
   #ticker: Timer | undefined;
 
@@ -43,7 +44,10 @@ export class DelayMeter {
     return {
       store: this.#renewals.delay,
       pauses: this.#pauses.delayAt(nowMs),
-      outages: this.#outages.delayAt(nowMs),
+      // A new node can't vouch for the store before its start.
+      outages: nowMs - this.#firstMs < USUAL.withinMs
+        ? { usualMs: 0, worstMs: USUAL.withinMs }
+        : this.#outages.delayAt(nowMs),
       busy: Math.round(this.#busy * 100) / 100,
     };
   }
@@ -53,6 +57,7 @@ export class DelayMeter {
     const nowMs = this.#options.clock.monotonicMs();
     const gapMs = nowMs - this.#renewedMs;
     if (gapMs > 2 / 3 * SESSION_TTL_MS) this.#outages.note(gapMs, nowMs);
+    this.#firstMs = Math.min(this.#firstMs, nowMs);
     this.#renewedMs = nowMs;
     this.#renewals.note(askedMs, nowMs);
   }

@@ -23,6 +23,8 @@ import { RosterView, type RosterViewOptions } from "./roster_view_driver.ts";
 import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
 import { StoreLoss } from "./store_loss_driver.ts";
 
+/** How long the shards of a slow node wait for its last writes, ms. */
+const SLOW_STOP_MS = 500;
 const NO_STORE: Exclusion = { reason: "store", by: [] };
 
 export interface ParticipationOptions extends RosterViewOptions, RosterLogOptions {
@@ -238,10 +240,11 @@ export class Participation implements SessionHooks {
     this.#exclude(exclusion);
     ownership().renewSoon();
     // The members must find it on standby as soon as its own session is gone.
+    const shown = this.#showOnStandby();
+    const isSlow = exclusion.reason === "slow";
     const steps = [
-      () => this.#workload?.windDown(),
-      () => this.#renewStandbySession().catch(() => {}),
-      () => ownership().stop(),
+      () => Promise.all([this.#workload?.windDown(), isSlow || shown]),
+      () => ownership().stop(isSlow ? SLOW_STOP_MS : undefined),
     ];
     for (const step of steps) {
       await step();
@@ -253,6 +256,12 @@ export class Participation implements SessionHooks {
     void this.#workload?.windDown();
     this.#outUntilMs = clock.monotonicMs() + SESSION_TTL_MS;
     this.#lookAfter(0);
+  }
+
+  /** Until its next look. */
+  async #showOnStandby(): Promise<void> {
+    this.#timer = this.#options.clock.after(SESSION_RENEW_MS, () => void this.#showOnStandby());
+    await this.#renewStandbySession().catch(() => {});
   }
 
   #exclude(exclusion: Exclusion | undefined): void {

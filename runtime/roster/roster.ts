@@ -51,6 +51,9 @@ export interface Roster {
 /** How long the key and the clock of a member that has gone still keep others out, ms: it may be restarting. */
 const STILL_COUNTS_MS = 20_000;
 
+/** Of two equal sides, one with such delays gives way, ms. */
+const SLUGGISH_MS = 25;
+
 export function rosterOf(listing: Listing): Roster {
   const { living } = listing;
   const excluded = new Map<InstanceId, Exclusion>();
@@ -89,7 +92,10 @@ export function canTakeOver({ notes, isStandby }: ListedNode): boolean {
 function sickness({ notes }: ListedNode, nodes: readonly ListedNode[]): Exclusion | undefined {
   if (notes?.hasNoStore) return { reason: "store", by: [] };
   if (!notes?.slow) return undefined;
-  const heirs = nodes.filter(canTakeOver);
+  const sound = nodes.filter(canTakeOver);
+  const heirs = sound.filter((one) =>
+    !sound.some((other) => !other.isStandby && eitherLists("unreachable", one, other))
+  );
   return because(
     "slow",
     notes.roles.every((role) => heirs.some((one) => has(one, role))) ? heirs : [],
@@ -198,8 +204,10 @@ export function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
 /** Slow links weigh most. Workers that don't call a node may be unable to. */
 function signsOfTrouble({ notes }: ListedNode, nodes: readonly ListedNode[]): number {
   const slowLinks = nodes.filter(({ boot }) => notes?.delays?.links[boot]).length;
-  return 4 * Math.max(1, slowLinks) +
-    { calling: 0, none: 1, slow: 2, silent: 3 }[notes?.workers ?? "none"];
+  const { store, pauses } = notes!.delays!;
+  const isSluggish = Math.max(store.usualMs, store.worstMs / 10, pauses.usualMs) >= SLUGGISH_MS;
+  return 8 * Math.max(1, slowLinks) + (isSluggish ? 3 : 0) +
+    { calling: 0, none: 2, slow: 3, silent: 4 }[notes?.workers ?? "none"];
 }
 
 const TIERS = { member: 0, formerMember: 1, lastResort: 2, newcomer: 3, refused: 4 } as const;

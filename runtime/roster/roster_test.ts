@@ -127,3 +127,22 @@ Deno.test("a member with a wrong clock steps out for another member, but not for
   assert.equal(membersOf(wrong, member("b")), "b");
   assert.equal(membersOf(wrong, member("b", "", {}, { isStandby: true })), "a");
 });
+
+Deno.test("a slow node stays unless another can take over its role (roster.R5)", () => {
+  const roles = ["worker"];
+  const nodes = [
+    member("g", "", { roles: ["gateway"] }),
+    member("s", "", { roles, slow: { cause: "store", ms: 200 } }),
+  ];
+  assert.equal(membersOf(...nodes), "gs");
+  assert.equal(membersOf(...nodes, member("w", "g", { roles }, { isStandby: true })), "gs");
+  assert.equal(membersOf(...nodes, member("w", "", { roles })), "gw");
+});
+
+Deno.test("of equal sides, the one with the workers stays, unless an older version must agree", () => {
+  const none = { usualMs: 0, worstMs: 0 };
+  const delays = { store: none, pauses: none, links: {} };
+  const called = member("b", "a", { delays, workers: "calling" });
+  assert.equal(membersOf(member("a", "b", { delays }), called), "b");
+  assert.equal(membersOf(member("a", "b"), called), "a");
+});

@@ -101,7 +101,8 @@ export class RosterView {
       unreachable: this.#links.unreachable(nowMs),
       delays: {
         ...this.meter.delays,
-        links: this.#links.delays,
+        // Links count only if both ends note them, so no other node goes in its place.
+        links: this.#options.staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
       },
       slow: this.#slowness.slow,

@@ -67,7 +67,7 @@ Deno.test("a node that keeps losing the store stays out", async () => {
 Deno.test("a slow node hands over, and stays out longer after each relapse (roster.S3)", async () => {
   const { cluster, a, c, pass } = await three();
   for (const probationMs of [10_000, 20_000, 40_000]) {
-    slow([c], 300);
+    slow([c], 120);
     await pass(9_000);
     assert.deepEqual([await ownersOf(cluster), reasonAt(a, c)], [["a1", "b1"], "slow"]);
     slow([c], 70);
@@ -79,6 +79,29 @@ Deno.test("a slow node hands over, and stays out longer after each relapse (rost
     assert.deepEqual(await ownersOf(cluster), ALL);
   }
   assert.deepEqual(exclusions(cluster), [0, 0, 3]);
+});
+
+Deno.test("a cured node returns although another is far away", async () => {
+  const { cluster, a, pass } = await three();
+  cluster.hub.network = { fate: ({ from, to }) => [[from, to].includes("c1:1") ? 35 : 1] };
+  slow([a], 400);
+  await pass(10_000);
+  slow([a], 60);
+  await pass(20_000);
+  assert.deepEqual([await ownersOf(cluster), exclusions(cluster)], [ALL, [1, 0, 0]]);
+});
+
+Deno.test("outages of the store don't count against a node when another joins afterwards", async () => {
+  const cluster = new TestCluster();
+  const nodes = await cluster.settled("a1");
+  for (let left = 4; left > 0; left--) {
+    nodes[0]!.storeFaults = () => ({ fault: "unavailable" });
+    await cluster.clock.pass(2_500);
+    slow(nodes, 0);
+    await cluster.clock.pass(500);
+  }
+  await cluster.settled("b1");
+  assert.deepEqual(exclusions(cluster), [0, 0]);
 });
 
 Deno.test("a slow node takes over when the others die (roster.R5)", async () => {

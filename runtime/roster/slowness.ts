@@ -7,7 +7,7 @@
  * Invariants: roster.S1. A node becomes slow only if its usual delay is far beyond the worst of at least half of the
  * nodes, and those are not much less busy. So a slow store, overload and a burst of requests exclude nobody.
  * roster.S2. Slow links count against a node only if they all end at it, and neither end is held up itself.
- * roster.S3. It stays slow while half of that delay remains, and then for a probation.
+ * roster.S3. It stays slow until that delay is below its limit and has halved, and then for a probation.
  * @module
  */
 import { nextProbationMs, PROBATION_MS_MAX } from "./probation.ts";
@@ -45,15 +45,17 @@ export class Slowness {
       !isStandby || notes?.admittedMs !== undefined
     );
     const peers = nodes.filter(canTakeOver).filter(isMeasured);
+    const found = ownDelay(own, peers, nodes.length + 1) ?? slowLinks(own, nodes);
     if (this.#slow === undefined) {
-      this.#slow = ownDelay(own, peers, nodes.length + 1) ?? slowLinks(own, nodes);
+      this.#slow = found;
       if (this.#slow === undefined) return;
       // No worker calls an excluded node, so only its return can show that their link is mended.
       this.#probationMs = this.#slow.cause === "workers"
         ? PROBATION_MS_MAX
         : nextProbationMs(this.#probationMs, nowMs - this.#untilMs);
-    } else if (!peers.some((peer) => isStillBehind(own, peer))) {
-      if (nowMs >= this.#untilMs) this.#slow = undefined;
+    } else if (!remains(this.#slow, own, peers)) {
+      this.#slow = found ?? this.#slow;
+      if (nowMs >= this.#untilMs) this.#slow = found;
       return;
     }
     this.#untilMs = nowMs + this.#probationMs;
@@ -120,10 +122,12 @@ function linkMs(from: Measured, to: ListedNode): number {
 }
 
 /** (roster.S3) */
-function isStillBehind(own: Measured, peer: Measured): boolean {
-  return linkMs(own, peer) >= SLOW_MS / 2 ||
-    OWN_CAUSES.some((cause) =>
-      2 * own.notes.delays[cause].usualMs >=
-        Math.max(slowMsOf(cause), FAR_TIMES * peer.notes.delays[cause].usualMs)
-    );
+function remains({ cause, ms }: Slow, own: Measured, peers: readonly Measured[]): boolean {
+  const limitMs = Math.min(slowMsOf(cause), ms / 2);
+  return peers.some((peer) =>
+    cause === "links"
+      ? Math.min(linkMs(own, peer), linkMs(peer, own)) >= limitMs
+      : own.notes.delays[cause].usualMs >=
+        Math.max(limitMs, FAR_TIMES / 2 * peer.notes.delays[cause].usualMs)
+  );
 }

@@ -138,13 +138,20 @@ export class ShardOwnership {
     this.#beating = this.#beat();
   }
 
-  /** Lets the actors finish what they do, then releases all shards and ends the session, until the next start. */
-  async stop(): Promise<void> {
+  /**
+   * Lets the actors finish what they do, then releases all shards and ends the session, until the next start. After
+   * `withinMs` the session ends in any case, as if it had lapsed.
+   */
+  async stop(withinMs?: number): Promise<void> {
+    const { clock, store, claimant } = this.#options;
+    const endSession = () => void (this.#closed || store.leave(claimant).catch(() => {}));
+    const limit = withinMs === undefined ? undefined : clock.after(withinMs, endSession);
     this.#stopped = true;
     this.#timer?.cancel();
     await this.#beating;
     const shards = this.owned();
     await this.#handover.rest(shards);
+    limit?.cancel();
     if (!this.#closed) await this.#leave(shards);
   }
 

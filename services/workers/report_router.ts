@@ -69,11 +69,11 @@ export class ReportRouter {
     const known = nodes.all();
     return byNode(
       reports,
-      ({ token }) => known.find((node) => wasStartedOn(node, token)) ?? self,
+      ({ token }) => known.find((node) => wasStartedOn(node, token)),
       (node, part) =>
-        node === self
-          ? this.#route(node, sender, part)
-          : this.#late.of(sender, part, (open) => this.#route(node, sender, open)),
+        node === self || known.length === 1
+          ? this.#route(self, sender, part)
+          : this.#late.of(sender, part, (open) => this.#route(node ?? self, sender, open)),
     );
   }
 

@@ -42,8 +42,8 @@ export function compare(
       figuresOf(jobs.filter((job) => job.stream === stream), window);
     const [one, other] = [of(sick), of(killed)];
     const holds: Record<keyof Figures, boolean> = {
-      starts: one.starts >= SHARE_MIN * other.starts,
-      ends: one.ends >= SHARE_MIN * other.ends,
+      starts: other.starts > 0 && one.starts >= SHARE_MIN * other.starts,
+      ends: other.ends > 0 && one.ends >= SHARE_MIN * other.ends,
       lateness: one.lateness <= other.lateness + LATE.ms,
       unfinished: one.unfinished <= other.unfinished,
       failures: one.failures <= other.failures,

@@ -1,7 +1,8 @@
 /**
  * Sick run: the same work twice on 2 to 5 nodes, with one of them sick and with it killed. checker.ts compares the two.
  *
- * Invariants: sim.SN6. No node is excluded twice for one fault. sim.SN7. After the cure, all nodes take part again, and
+ * Invariants: sim.SN6. No node is excluded twice for one fault, and a healthy one only for its link to the sick one.
+ * sim.SN7. After the cure, all nodes take part again, and
  * all jobs end.
  * @module
  */
@@ -31,9 +32,11 @@ export async function runSick(
 ): Promise<Verdict> {
   const [killed, sick] = [new World(seed, plan), new World(seed, plan)];
   const window = { fromMs: plan.atMs + SETTLE_MS, untilMs: plan.atMs + SETTLE_MS + WINDOW_MS };
-  const worse = compare(await sick.live("sick"), await killed.live("killed"), window);
+  const reference = await killed.live("killed");
+  const worse = compare(await sick.live("sick"), reference, window);
   await sick.recover();
-  const failures = [...worse, ...sick.failures, ...killed.failures];
+  const afterwards = worse.length > 0 ? [] : compare(sick.fates(), reference, window);
+  const failures = [...worse, ...afterwards, ...sick.failures, ...killed.failures];
   const message = failures.map((one) => one.message).join("\n  ");
   const { trace, cluster: { time, ledger } } = sick;
   const commits = ledger.jobs.values().reduce((sum, job) => sum + job.commits.length, 0);
@@ -86,6 +89,10 @@ class World {
     else cluster.machines[plan.sick]!.crash(untilMs);
     network.reset();
     await this.#passUntil(untilMs);
+    return this.fates();
+  }
+
+  fates(): JobFate[] {
     return this.#workload.fates();
   }
 
@@ -115,11 +122,16 @@ class World {
 
   #look(): void {
     const { time, machines } = this.cluster;
-    const states = machines.map((machine) => {
+    const { sick, peers } = this.#plan;
+    const states = machines.map((machine, at) => {
       const { name, process } = machine;
       const { reason } = process?.system.participation.exclusion ?? {};
       const was = this.#excluded.get(machine);
       if (reason && was === false) this.#fail("steady", `${name} is excluded again`); // (sim.SN6)
+      const isBystander = at !== sick && peers[at < sick ? at : at - 1] === 0;
+      if (reason && !was && isBystander) {
+        this.#fail("steady", `the healthy node ${name} is excluded`);
+      }
       if (reason || was) this.#excluded.set(machine, reason !== undefined);
       return `${name} has ${process?.system.owned().length}${
         reason ? ` (excluded: ${reason})` : ""
