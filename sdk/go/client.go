@@ -37,7 +37,8 @@ type ClientOptions struct {
 	// HTTPClient is for your own TLS settings or tracing. For a worker, it must allow several
 	// connections, and a Timeout of at least 30 s. If its Transport is not an *http.Transport, it may
 	// depend on the context of each call, so concurrent calls don't share requests. A worker leaves a
-	// node behind a load balancer with the Transport's CloseIdleConnections.
+	// node behind a load balancer with the Transport's CloseIdleConnections, so give it a Transport of
+	// its own, without HTTP/2.
 	HTTPClient *http.Client
 }
 

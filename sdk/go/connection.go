@@ -140,8 +140,11 @@ func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout t
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.open, own)
-	if err == nil && work.Poll != nil && !own.isLarge.Load() && c.slowPolls.note(answer) && !c.hasSeveral() {
-		c.clients[0].http.CloseIdleConnections()
+	if err == nil && !own.isLarge.Load() {
+		c.limits.noteSmallAnswer(time.Since(sentAt))
+		if work.Poll != nil && c.slowPolls.note(answer) && !c.hasSeveral() {
+			c.clients[0].http.CloseIdleConnections()
+		}
 	}
 	if err == nil || ctx.Err() != nil {
 		return answer, err

@@ -38,6 +38,15 @@ func (l *timeLimits) noteSilence() {
 	l.silences[0] = time.Now()
 }
 
+// noteSmallAnswer keeps the long limits if the answer would have missed the short one.
+func (l *timeLimits) noteSmallAnswer(took time.Duration) {
+	if took > l.wait(pollWait)+promptTimeout && l.isPatient() {
+		for range patientAfter {
+			l.noteSilence()
+		}
+	}
+}
+
 func (l *timeLimits) isPatient() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,7 +18,7 @@ import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
 import { CLOCK } from "./clock.ts";
 import type { Answer, Verdict } from "./protocol.ts";
-import { SlowPolls } from "./slow_polls.ts";
+import { busyMs, SlowPolls } from "./slow_polls.ts";
 import { untraced } from "./spans.ts";
 import { Streaming } from "./streaming.ts";
 import { TimeLimits } from "./time_limits.ts";
@@ -247,7 +247,7 @@ export class Connection {
     const declaration = this.#declaration;
     const { digest } = this;
     const fail = (error: unknown) => open.outgoing === outgoing && this.#fail(open, error);
-    const sentAtMs = CLOCK.monotonicMs();
+    const [sentAtMs, busyBeforeMs] = [CLOCK.monotonicMs(), busyMs()];
     this.#startTimer(open, sentAtMs);
     const outgoing: http.ClientRequest = open.outgoing = untraced(() => request(options));
     const slowPoll = open.onTransfer && this.#slowPolls.takeHeader();
@@ -282,8 +282,9 @@ export class Connection {
           if (open.onVerdicts !== undefined) streaming.note(firstLineMs, answer.waitedMs, nowMs);
           if (declaration === this.#declaration) this.digest = answer.declaration;
           if (!open.isProbe) this.limits.advisedWaitMs = answer.pollWaitMs;
+          if (!open.isLarge) this.limits.noteSmallAnswer(nowMs - sentAtMs, nowMs);
           this.#detours = 0;
-          if (this.#wantsNewWay(open, answer, nowMs - sentAtMs)) {
+          if (this.#wantsNewWay(open, answer, nowMs - sentAtMs - (busyMs() - busyBeforeMs))) {
             socket.destroy();
             this.move({ from: open.turn, to: open.turn + 1 });
           }

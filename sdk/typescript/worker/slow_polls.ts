@@ -3,10 +3,17 @@
  * slow link; behind one of connections, a new connection may.
  * @module
  */
+import { performance } from "node:perf_hooks";
+import process from "node:process";
 
 export const SLOW_LINK_MS = 100;
 /** After so many slow polls in a row, all ways are taken to be slow. */
 const IN_A_ROW_MAX = 32;
+
+/** The time in which this thread couldn't have read an answer. Where the event loop doesn't tell, the processor does. */
+export function busyMs(): number {
+  return performance.eventLoopUtilization().active || process.cpuUsage().user / 1_000;
+}
 
 export class SlowPolls {
   #header: string | undefined;

@@ -25,6 +25,13 @@ export class TimeLimits {
     this.#silencesMs = [nowMs, ...this.#silencesMs].slice(0, PATIENT_AFTER.silences);
   }
 
+  /** One that would have missed the short limit keeps the long ones. */
+  noteSmallAnswer(tookMs: number, nowMs: number): void {
+    if (tookMs > (this.advisedWaitMs ?? Infinity) + PROMPT_MS && this.isPatient(nowMs)) {
+      this.#silencesMs = this.#silencesMs.map(() => nowMs);
+    }
+  }
+
   isPatient(nowMs: number): boolean {
     const { silences, withinMs } = PATIENT_AFTER;
     return nowMs - (this.#silencesMs[silences - 1] ?? -Infinity) < withinMs;

@@ -21,5 +21,8 @@ Deno.test("time limits are long while three silences lie within the last 30 s", 
   assert.equal(limits.limitMs(0, 6_000), 6_000);
   limits.noteSilence(12_000);
   assert.deepEqual(timesOf(limits, 29_999), [3_000, 3_000, 13_000, 10_000, 10_000]);
+  limits.noteSmallAnswer(5_000, 20_000);
   assert.equal(limits.limitMs(0, 30_000), 6_000);
+  limits.noteSmallAnswer(7_000, 25_000);
+  assert.deepEqual([54_999, 55_000].map((nowMs) => limits.limitMs(0, nowMs)), [13_000, 6_000]);
 });

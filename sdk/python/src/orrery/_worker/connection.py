@@ -237,7 +237,7 @@ class Connection:
             request.on_line = first_line.read
         if request.has_poll and (slow_poll := self._slow_polls.take_header()):
             request.headers = {**request.headers, "slow-poll": slow_poll}
-        sent_at = time.monotonic()
+        sent_at, busy_before = time.monotonic(), time.process_time()
         self._open.add(request)
         try:
             answer = self._exchange(transport, request)
@@ -247,8 +247,12 @@ class Connection:
             streaming = self._streaming[request.turn % self.addresses]
             streaming.note(first_line.after_ms, answer["waitedMs"])
         self.limits.advised_wait_ms, self._detours = answer.get("pollWaitMs"), 0
-        if request.has_poll and not request.is_large:
-            seconds = time.monotonic() - sent_at - answer["waitedMs"] / 1000
+        if request.is_large:
+            return answer
+        self.limits.note_small_answer(seconds := time.monotonic() - sent_at)
+        if request.has_poll:
+            # A handler that computes keeps this thread from reading.
+            seconds -= answer["waitedMs"] / 1000 + time.process_time() - busy_before
             if self._slow_polls.note(answer.get("instance"), seconds) and not self.has_several:
                 self.move_past(request.turn, is_silent=False)
         return answer

@@ -26,6 +26,12 @@ class TimeLimits:
         """A node was left because it didn't answer."""
         self._silences = [*self._silences[1:], time.monotonic()]
 
+    def note_small_answer(self, seconds: float) -> None:
+        """One that would have missed the short limit keeps the long ones."""
+        short = (self.advised_wait_ms or math.inf) / 1000 + _PROMPT_SECONDS
+        if seconds > short and self.is_patient:
+            self._silences = [time.monotonic()] * _PATIENT_AFTER_SILENCES
+
     @property
     def is_patient(self) -> bool:
         return time.monotonic() - self._silences[0] < _PATIENT_WITHIN_SECONDS
