@@ -10,11 +10,13 @@ import { STORES } from "../../tests/drills/store.ts";
 import { folderOfRelease, type Release, RELEASES } from "../../tests/support/previous_release.ts";
 import { measureFailover } from "./failover.ts";
 import { measureIdle } from "./idle.ts";
-import { measureFlapping, measureOverload } from "./moves.ts";
+import { measureFlapping, measureOutage, measureOverload, measureUpgrade } from "./moves.ts";
 
 const BENCHMARKS = new Map([
   ["overload", measureOverload],
   ["flapping", measureFlapping],
+  ["outage", measureOutage],
+  ["upgrade", measureUpgrade],
   ["failover", measureFailover],
   ["idle", measureIdle],
 ]);

@@ -8,6 +8,8 @@ import { longestGaps } from "../../tests/drills/judge.ts";
 import { Load, startApplication } from "../../tests/drills/load.ts";
 import { A, B, C, Site } from "../../tests/drills/site.ts";
 import { pause } from "../../tests/support/eventually.ts";
+import { folderOfRelease, RELEASES } from "../../tests/support/previous_release.ts";
+import { NODE_NAMES } from "../../tests/support/test_length.ts";
 import { short, table } from "../report.ts";
 import type { Options } from "./options.ts";
 
@@ -23,6 +25,36 @@ export function measureOverload(options: Options): Promise<string[]> {
     const hog = new Deno.Command("sh", { args: ["-c", "while kill -0 $PPID; do :; done"] });
     for (let count = 0; count < options.hogs; count++) hogs.use(hog.spawn());
     await pause(options.seconds * 1_000);
+  });
+}
+
+/** All nodes lose the store, in turn for a moment and for longer than a worker's lease. */
+export function measureOutage(options: Options): Promise<string[]> {
+  return measure(options, async (sites) => {
+    const untilMs = Date.now() + options.seconds * 1_000;
+    for (let round = 0; Date.now() < untilMs; round++) {
+      await pause(UP_MS);
+      for (const { parts } of sites) parts.store.refuses = () => true;
+      await pause(round % 2 === 0 ? 20_000 : 4_000);
+      for (const { parts } of sites) parts.store.refuses = undefined;
+    }
+    await pause(SETTLE_MS);
+  });
+}
+
+/** The nodes begin with the last release, and restart with the version one by one. */
+export async function measureUpgrade(options: Options): Promise<string[]> {
+  const source = await folderOfRelease(RELEASES[0]!);
+  const versions = options.versions.map(({ title }) => ({ title, source }));
+  return measure({ ...options, versions }, async (sites) => {
+    for (const [machine, name] of NODE_NAMES.entries()) {
+      await Promise.all(sites.map(async (site, at) => {
+        site.parts.source = options.versions[at]!.source;
+        await site.stop(machine);
+        await site.launch(machine, { name });
+      }));
+      await pause(2 * SETTLE_MS);
+    }
   });
 }
 
@@ -55,14 +87,25 @@ async function measure(
     const span = { fromMs: load.beganMs, toMs: Date.now() };
     load.stop();
     const gap = longestGaps(await evidenceOf(site, load), span)[0]!;
+    const failures = await checkEndings(site, load);
+    const lost = (await site.client.list()).flatMap(({ attempts }) => attempts).filter((
+      { outcome },
+    ) => outcome === "lost");
     return [
       versions[at]!.title,
-      ...[moved, retaken, load.jobs.length].map(String),
+      ...[moved, retaken, lost.length, load.jobs.length].map(String),
       `${short(gap.ms / 1_000)} s (${gap.kind})`,
-      (await checkEndings(site, load)).join("; ") || "none",
+      failures.join("; ") || "none",
     ];
   }));
-  const head = ["shards moved", "taken again by their owner", "jobs", "longest gap", "failures"];
+  const head = [
+    "shards moved",
+    "taken again by their owner",
+    "lost attempts",
+    "jobs",
+    "longest gap",
+    "failures",
+  ];
   return table(["version", ...head], rows);
 }
 

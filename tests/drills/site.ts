@@ -32,7 +32,7 @@ interface Parts {
   /** The node that each firing alert has named. */
   readonly alerts: { readonly node: string; readonly atMs: number }[];
   /** See `LaunchOptions`. */
-  readonly source: string | undefined;
+  source: string | undefined;
 }
 
 export class Site implements AsyncDisposable {
