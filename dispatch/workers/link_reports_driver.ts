@@ -7,31 +7,33 @@
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Participation } from "../../runtime/roster/participation_driver.ts";
-import type { SlowPoll, WorkerInfo } from "./protocol.ts";
+import type { SlowRequest, WorkerInfo } from "./protocol.ts";
 
 /** One per node. */
 export class LinkReports {
-  readonly #slowPolls: Channel<number, void>;
+  readonly #slowRequests: Channel<number, void>;
 
   constructor(
     private readonly clock: Clock,
     nodes: Nodes,
     private readonly links: Participation["view"]["workerLinks"],
   ) {
-    this.#slowPolls = nodes.channel(
-      "workers/slow-poll",
+    this.#slowRequests = nodes.channel(
+      "workers/slow-request",
       (linkMs, from) =>
         links.wasSlow({ linkMs, isElsewhere: from !== nodes.self }, clock.monotonicMs()),
     );
   }
 
   /** A request has come. */
-  called({ key }: WorkerInfo, slowPoll: SlowPoll | undefined): void {
+  called({ key }: WorkerInfo, slowRequest: SlowRequest | undefined): void {
     this.links.called(this.clock.monotonicMs());
-    if (slowPoll && key.namespaces === null) this.#slowPolls.tell(slowPoll.node, slowPoll.linkMs);
+    if (slowRequest && key.namespaces === null) {
+      this.#slowRequests.tell(slowRequest.node, slowRequest.linkMs);
+    }
   }
 
-  pollAnswered({ key }: WorkerInfo): void {
-    if (key.namespaces === null) this.links.pollAnswered();
+  answered({ key }: WorkerInfo): void {
+    if (key.namespaces === null) this.links.answered();
   }
 }

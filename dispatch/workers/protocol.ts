@@ -159,8 +159,8 @@ export type Verdict =
   | { readonly verdict: "stale"; readonly message: string } & EndAnswer
   | { readonly verdict: "refused"; readonly message: string; readonly retryable?: true };
 
-/** A worker's previous poll, which has spent so long on its way to that node and back. */
-export interface SlowPoll {
+/** A worker's previous request, which has spent so long on its way to that node and back. */
+export interface SlowRequest {
   readonly node: InstanceId;
   readonly linkMs: number;
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
-import type { Report, SlowPoll, Verdict } from "../../dispatch/workers/protocol.ts";
+import type { Report, SlowRequest, Verdict } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { OpenPoll, WorkAnswer, WorkerService } from "../../services/workers/worker_service.ts";
@@ -47,11 +47,11 @@ const EARLY_VERDICTS: RequestHeader<boolean> = {
     "the verdicts are then sent ahead, as the first line of the answer",
   read: (headers) => headers.get("prefer")?.includes("early-verdicts") ?? false,
 };
-const SLOW_POLL: RequestHeader<SlowPoll | undefined> = {
+const SLOW_REQUEST: RequestHeader<SlowRequest | undefined> = {
   description:
-    "INSTANCE MS: the worker's previous poll has spent so long on its way to that node and back",
+    "INSTANCE MS: the worker's previous request has spent so long on its way to that node and back",
   read(headers) {
-    const found = headers.get("slow-poll")?.match(/^(\S+) (\d{1,6})$/);
+    const found = headers.get("slow-request")?.match(/^(\S+) (\d{1,6})$/);
     return found ? { node: found[1] as InstanceId, linkMs: Number(found[2]) } : undefined;
   },
 };
@@ -87,7 +87,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
     description: "The page docs/reference/worker-protocol.md describes the protocol.",
-    headers: { Prefer: EARLY_VERDICTS, "Slow-Poll": SLOW_POLL },
+    headers: { Prefer: EARLY_VERDICTS, "Slow-Request": SLOW_REQUEST },
     memoryKinds: { body: "reports", answer: "attempts" },
     body: {
       schema: workSchema,
@@ -104,7 +104,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
     },
     // Not async, and no closure has the body: a poll that waits must not keep it in memory.
     handle: (
-      { body, headers: { Prefer: readsEarly, "Slow-Poll": slowPoll }, raw, memory },
+      { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory },
       { principal },
     ) => {
       const beganMs = clock.monotonicMs();
@@ -127,7 +127,7 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
         response.resolve(new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined));
       let unwatch: (() => void) | undefined;
       const answering: Promise<AnswerView> = workers.exchange(
-        { worker, poll, reports, heartbeat, slowPoll },
+        { worker, poll, reports, heartbeat, slowRequest },
         {
           opened: !isPollOnly ? undefined : (open) => {
             memory.release();

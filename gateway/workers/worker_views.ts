@@ -103,7 +103,8 @@ export const workAnswerSchema = z.object({
     .meta({ description: "The wait that polls should ask for. Nodes before 0.7.0 name none." }),
   instance: z.string().optional()
     .meta({
-      description: "The node's process, for Slow-Poll. Only for polls in a cluster, from 0.7.0 on.",
+      description:
+        "The node's process, for Slow-Request. Only for polls and reports in a cluster, from 0.7.0 on.",
     }),
   waitedMs: z.int(),
   declaration: z.string().optional()

@@ -71,7 +71,7 @@ export interface Delays {
   readonly outages: Delay;
   /** Round trips to those peers that have been slow to answer. */
   readonly links: Readonly<Record<InstanceId, Delay>>;
-  /** Round trips of the workers' polls. */
+  /** Round trips of the workers' requests. */
   readonly workers: Delay;
   /** The share of a core that it uses. */
   readonly busy: number;

@@ -153,7 +153,7 @@ Deno.test("workers that are far from all nodes, or use only one, exclude none", 
     const { cluster, pass } = await three();
     for (let poll = 0; poll < 30; poll++) {
       const { workerLinks } = cluster.nodes[poll % count]!.system.participation.view;
-      workerLinks.pollAnswered();
+      workerLinks.answered();
       workerLinks.wasSlow({ linkMs: 300, isElsewhere }, cluster.clock.monotonicMs());
       await pass(400);
     }

@@ -1,7 +1,7 @@
 /**
  * WorkerLinks: how well the workers reach this node.
  *
- * Intuition: only a worker can time the way to a node and back. When a poll's was slow, it says so with its next poll,
+ * Intuition: only a worker can time the way to a node and back. When a request's was slow, it says so with its next request,
  * at whichever node. A worker that tells other nodes uses those too, so the nodes can be compared.
  * @module
  */
@@ -9,13 +9,13 @@ import type { Delay, Notes } from "./session_notes.ts";
 
 /** Workers call every 3 s at least. Without a call they are silent, and then taken to have gone, ms. */
 const UNCALLED_MS = { silent: 3_250, gone: 30_000 } as const;
-/** Slow polls are usual once so many were told through other nodes, over so much time. */
+/** Slow requests are usual once so many were told through other nodes, over so much time. */
 const USUAL = { elsewhere: 3, overMs: 2_000 } as const;
 /** Answers that may be without a complaint beyond half of all, because that is still on its way. */
 const UNTOLD_MAX = 3;
 const KEPT_MS = 10_000;
 
-/** A time in which most polls were slow. */
+/** A time in which most requests were slow. */
 interface Streak {
   readonly firstMs: number;
   leastMs: number;
@@ -35,12 +35,12 @@ export class WorkerLinks {
     this.#calledMs = nowMs;
   }
 
-  pollAnswered(): void {
+  answered(): void {
     const streak = this.#streak;
     if (streak && ++streak.answered > 2 * streak.slow + UNTOLD_MAX) this.#streak = undefined;
   }
 
-  /** A poll at this node has spent `linkMs` on its way. `isElsewhere`: its worker has told another node. */
+  /** A request at this node has spent `linkMs` on its way. `isElsewhere`: its worker has told another node. */
   wasSlow(
     { linkMs, isElsewhere }: { readonly linkMs: number; readonly isElsewhere: boolean },
     nowMs: number,

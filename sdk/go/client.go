@@ -134,7 +134,7 @@ type request struct {
 	body           []byte
 	idempotencyKey string
 	batchToken     string
-	slowPoll       string      // the header Slow-Poll, or ""
+	slowRequest    string      // the header Slow-Request, or ""
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
 	retryAges      []*retryAge // one for each job or flow that it submits
@@ -293,8 +293,8 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	if age := retryAgeHeader(req.retryAges); age != "" {
 		out.Header.Set("Retry-Age", age)
 	}
-	if req.slowPoll != "" {
-		out.Header.Set("Slow-Poll", req.slowPoll)
+	if req.slowRequest != "" {
+		out.Header.Set("Slow-Request", req.slowRequest)
 	}
 	if req.minimal {
 		out.Header.Set("Prefer", "return=minimal")

@@ -42,7 +42,7 @@ type connection struct {
 
 	mu           sync.Mutex
 	silentBefore int64 // the turn after the latest one whose node didn't answer
-	slowPolls    slowPolls
+	slowRequests slowRequests
 	open         map[*openRequest]struct{}
 }
 
@@ -126,9 +126,7 @@ func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout t
 	own := &openRequest{turn: c.turn.Load(), giveUp: giveUp}
 	own.isLarge.Store(work.reportBytes() > smallAnswerMax)
 	c.open[own] = struct{}{}
-	if work.Poll != nil {
-		work.slowPoll, c.slowPolls.header = c.slowPolls.header, ""
-	}
+	work.slowRequest, c.slowRequests.header = c.slowRequests.header, ""
 	c.mu.Unlock()
 	if onTransfer := work.onTransfer; onTransfer != nil {
 		work.onTransfer = func() { own.isLarge.Store(true); onTransfer() }
@@ -142,7 +140,7 @@ func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout t
 	delete(c.open, own)
 	if err == nil && !own.isLarge.Load() {
 		c.limits.noteSmallAnswer(time.Since(sentAt))
-		if work.Poll != nil && c.slowPolls.note(answer) && !c.hasSeveral() {
+		if answer.Instance != "" && c.slowRequests.note(answer) && !c.hasSeveral() {
 			c.clients[0].http.CloseIdleConnections()
 		}
 	}
@@ -241,5 +239,5 @@ func postWork(ctx context.Context, client *Client, work workRequest, timeout tim
 	if err != nil {
 		return response{}, err
 	}
-	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, slowPoll: work.slowPoll, onFirstLine: onFirstLine, onTransfer: work.onTransfer}, timeout)
+	return client.sendOnce(ctx, request{method: http.MethodPost, path: "/work", body: body, slowRequest: work.slowRequest, onFirstLine: onFirstLine, onTransfer: work.onTransfer}, timeout)
 }

@@ -21,9 +21,9 @@ type workRequest struct {
 	Reports   []json.RawMessage `json:"reports,omitempty"`
 	Worker    json.RawMessage   `json:"worker"`
 
-	onVerdicts func([]verdict) // gets those that the node sends ahead of the attempts; may be nil
-	onTransfer func()          // as in request
-	slowPoll   string          // likewise
+	onVerdicts  func([]verdict) // gets those that the node sends ahead of the attempts; may be nil
+	onTransfer  func()          // as in request
+	slowRequest string          // likewise
 }
 
 type poll struct {

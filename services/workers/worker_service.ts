@@ -15,7 +15,7 @@ import {
   type Heartbeat,
   parseWorkerToken,
   type Report,
-  type SlowPoll,
+  type SlowRequest,
   type StopOrder,
   type Verdict,
   type WorkerInfo,
@@ -50,7 +50,7 @@ export interface WorkRequest {
   readonly poll?: { number: number; free: number; waitMs: number } | undefined;
   readonly reports: readonly Report[];
   readonly heartbeat?: Heartbeat | undefined;
-  readonly slowPoll?: SlowPoll | undefined;
+  readonly slowRequest?: SlowRequest | undefined;
 }
 
 /** What the caller of an exchange may take part in. */
@@ -70,7 +70,7 @@ export interface WorkAnswer {
   readonly attempts: readonly (HandedAttempt & Partial<History>)[];
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
-  /** This node, if the request had a poll and there are others to compare it with. */
+  /** This node, if the request had a poll or reports, no heartbeat, and there are others to compare it with. */
   readonly instance?: InstanceId | undefined;
 }
 
@@ -81,6 +81,8 @@ type Applied = readonly [verdicts: readonly Verdict[], stop: readonly StopOrder[
 interface Admitted extends Pick<WorkRequest, "worker" | "poll"> {
   /** Undefined: it has neither reports nor a heartbeat. */
   readonly applied: Promise<Applied> | undefined;
+  /** Its worker tells if it was slow. */
+  readonly isTimed: boolean;
 }
 
 /** A worker, and what it runs. */
@@ -150,7 +152,7 @@ export class WorkerService {
     const feature = worker.fallback ? "worker-fallback" : "workers";
     const mayPoll = versions.allows(feature);
     if (!mayPoll && !isRunning) await requireFeature(this.#deps, feature);
-    links.called(worker, request.slowPoll);
+    links.called(worker, request.slowRequest);
     this.#admit(request, { isRunning });
     const applied = isRunning
       ? Promise.all([
@@ -159,8 +161,9 @@ export class WorkerService {
       ])
       : undefined;
     const poll = mayPoll || !isRunning ? request.poll : undefined;
+    const isTimed = heartbeat === undefined && (isRunning || poll !== undefined);
     // Not awaited: a poll that waits must not keep the reports in memory.
-    return this.#answer({ worker, poll, applied }, hooks);
+    return this.#answer({ worker, poll, applied, isTimed }, hooks);
   }
 
   /** The workers of the cluster, as a caller with these namespaces may see them. */
@@ -260,8 +263,8 @@ export class WorkerService {
       const attempts = await this.#poll(request, hooks);
       const [verdicts = [], stop = []] = await request.applied ?? [];
       const { links, nodes } = this.#deps.workers;
-      if (request.poll === undefined || nodes.isOnlyNode) return { attempts, verdicts, stop };
-      links.pollAnswered(request.worker);
+      if (!request.isTimed || nodes.isOnlyNode) return { attempts, verdicts, stop };
+      links.answered(request.worker);
       return { attempts, verdicts, stop, instance: nodes.self };
     } finally {
       this.#deps.workers.registry.requestEnded(request.worker.id);

@@ -13,8 +13,8 @@ const TIMEOUT_MS = { main: 6_000, heartbeats: 4_000 } as const;
 /** Requests in a row that are repeated at once after a 503. */
 const DETOURS_MAX = 5;
 const SLOW_MS = 100;
-/** Slow heartbeats in a row after which the addresses are compared, and slow polls up to which it connects anew. */
-const SLOW_IN_A_ROW = { beats: 2, polls: 32 } as const;
+/** Slow heartbeats in a row after which the addresses are compared, and slow requests up to which it connects anew. */
+const SLOW_IN_A_ROW = { beats: 2, requests: 32 } as const;
 
 type Thread = keyof typeof TIMEOUT_MS;
 
@@ -26,8 +26,8 @@ export class WorkerConnection {
   /** The function that gives up each request, and its turn. */
   readonly #open = new Map<() => void, number>();
   #detours = 0;
-  readonly #slow = { beats: 0, polls: 0 };
-  #slowPoll: WorkRequest["slowPoll"];
+  readonly #slow = { beats: 0, requests: 0 };
+  #slowRequest: WorkRequest["slowRequest"];
 
   constructor(
     private readonly routing: SickPlan["routing"],
@@ -39,9 +39,9 @@ export class WorkerConnection {
 
   /** Undefined: it has failed. */
   send(request: WorkRequest, heard?: Caller["heard"]): Promise<WorkAnswer | undefined> {
-    const slowPoll = request.poll && this.#slowPoll;
-    if (request.poll) this.#slowPoll = undefined;
-    return this.#send({ ...request, slowPoll }, "main", heard);
+    const slowRequest = this.#slowRequest;
+    this.#slowRequest = undefined;
+    return this.#send({ ...request, slowRequest }, "main", heard);
   }
 
   /** Without a heartbeat, it only checks the node. */
@@ -84,7 +84,7 @@ export class WorkerConnection {
           const linkMs = time.nowMs - sentMs - heldMs;
           this.#detours = 0;
           if (routing === "connections") this.#idle[thread].push(machine);
-          if (answer.instance) this.#pollTook({ node: answer.instance, linkMs }, turn);
+          if (answer.instance) this.#requestTook({ node: answer.instance, linkMs }, turn);
           else if (thread === "heartbeats" && routing === "list") this.#beatTook(linkMs, turn);
           end(answer);
         },
@@ -93,11 +93,11 @@ export class WorkerConnection {
     });
   }
 
-  #pollTook(poll: NonNullable<WorkRequest["slowPoll"]>, turn: number): void {
-    const inARow = this.#slow.polls = poll.linkMs < SLOW_MS ? 0 : this.#slow.polls + 1;
+  #requestTook(request: NonNullable<WorkRequest["slowRequest"]>, turn: number): void {
+    const inARow = this.#slow.requests = request.linkMs < SLOW_MS ? 0 : this.#slow.requests + 1;
     if (inARow === 0) return;
-    this.#slowPoll = poll;
-    if (this.routing !== "list" && inARow % 2 === 0 && inARow <= SLOW_IN_A_ROW.polls) {
+    this.#slowRequest = request;
+    if (this.routing !== "list" && inARow % 2 === 0 && inARow <= SLOW_IN_A_ROW.requests) {
       this.#move(turn);
     }
   }

@@ -4595,7 +4595,7 @@ export interface components {
             readonly heartbeatMs: number;
             /** @description The wait that polls should ask for. Nodes before 0.7.0 name none. */
             readonly pollWaitMs?: number;
-            /** @description The node's process, for Slow-Poll. Only for polls in a cluster, from 0.7.0 on. */
+            /** @description The node's process, for Slow-Request. Only for polls and reports in a cluster, from 0.7.0 on. */
             readonly instance?: string;
             readonly waitedMs: number;
             /** @description The digest that the worker may send in place of its declaration. */
@@ -8839,8 +8839,8 @@ export interface operations {
             readonly header?: {
                 /** @description early-verdicts: a poll may wait in a request with reports; the verdicts are then sent ahead, as the first line of the answer */
                 readonly Prefer?: string;
-                /** @description INSTANCE MS: the worker's previous poll has spent so long on its way to that node and back */
-                readonly "Slow-Poll"?: string;
+                /** @description INSTANCE MS: the worker's previous request has spent so long on its way to that node and back */
+                readonly "Slow-Request"?: string;
             };
             readonly path?: never;
             readonly cookie?: never;

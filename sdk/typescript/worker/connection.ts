@@ -18,7 +18,7 @@ import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
 import { CLOCK } from "./clock.ts";
 import type { Answer, Verdict } from "./protocol.ts";
-import { busyMs, SlowPolls } from "./slow_polls.ts";
+import { busyMs, SlowRequests } from "./slow_requests.ts";
 import { untraced } from "./spans.ts";
 import { Streaming } from "./streaming.ts";
 import { TimeLimits } from "./time_limits.ts";
@@ -66,7 +66,7 @@ export interface Exchange {
 interface Listeners {
   /** Gets the verdicts that a node sends ahead. Only for requests whose poll may wait. */
   readonly onVerdicts?: ((verdicts: readonly Verdict[]) => void) | undefined;
-  /** Called for each piece of a large answer. Present if the request has a poll. */
+  /** Called for each piece of a large answer. */
   readonly onTransfer?: (() => void) | undefined;
 }
 
@@ -103,7 +103,7 @@ export class Connection {
   #pooledTurn = -1;
   #silentTurn = -1;
   #detours = 0;
-  readonly #slowPolls = new SlowPolls();
+  readonly #slowRequests = new SlowRequests();
 
   /** `onSilent` gets a turn that is left because its node didn't answer. */
   constructor(endpoint: Endpoint, onSilent?: (turn: number) => void) {
@@ -250,8 +250,8 @@ export class Connection {
     const [sentAtMs, busyBeforeMs] = [CLOCK.monotonicMs(), busyMs()];
     this.#startTimer(open, sentAtMs);
     const outgoing: http.ClientRequest = open.outgoing = untraced(() => request(options));
-    const slowPoll = open.onTransfer && this.#slowPolls.takeHeader();
-    if (slowPoll) outgoing.setHeader("slow-poll", slowPoll);
+    const slowRequest = this.#slowRequests.takeHeader();
+    if (slowRequest) outgoing.setHeader("slow-request", slowRequest);
     outgoing.on("error", fail).on("response", (response) => {
       const { socket } = response;
       const parts: Buffer[] = [];
@@ -301,8 +301,8 @@ export class Connection {
   }
 
   #wantsNewWay(open: OpenRequest, { instance, waitedMs }: Answer, tookMs: number): boolean {
-    if (open.onTransfer === undefined || open.isLarge) return false;
-    return this.#slowPolls.note(instance, tookMs - waitedMs) && this.addresses === 1;
+    if (instance === undefined || open.isLarge) return false;
+    return this.#slowRequests.note(instance, tookMs - waitedMs) && this.addresses === 1;
   }
 
   #transferring(open: OpenRequest): void {

@@ -148,7 +148,7 @@ export interface Answer {
   readonly heartbeatMs: number;
   /** This and the next are absent before 0.7.0. */
   readonly pollWaitMs?: number;
-  /** The node's process. Only in answers to polls. */
+  /** The node's process. Only for polls and reports in a cluster. */
   readonly instance?: string;
   readonly waitedMs: number;
   /** The digest to send in place of the declaration; absent: send all of it. */

@@ -21,7 +21,7 @@ from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
 from .._values.parsing import parse
-from .slow_polls import SlowPolls
+from .slow_requests import SlowRequests
 from .streaming import Streaming
 from .time_limits import TimeLimits
 
@@ -65,7 +65,6 @@ class _Request:
         self.on_line: OnLine | None = None
         self.is_large = len(fields) > SMALL_BYTES_MAX
         self.is_given_up = False
-        self.has_poll = on_transfer is not None
         self.headers = _EARLY_VERDICTS
         self._on_transfer = on_transfer
         self._end: Callable[[], None] | None = None
@@ -118,7 +117,7 @@ class Connection:
         self._open: set[_Request] = set()
         self._silent_turn = -1
         self._detours = 0
-        self._slow_polls = SlowPolls()
+        self._slow_requests = SlowRequests()
         self._streaming = [Streaming() for _ in urls]
         self._lock = threading.Lock()
         options = {"connect_seconds": _CONNECT_SECONDS_OF_SEVERAL} if self.has_several else {}
@@ -145,7 +144,7 @@ class Connection:
     ) -> dict[str, Any]:
         """`fields` has the request's other fields as JSON, each after a comma.
 
-        `on_verdicts` is for requests whose poll may wait, and `on_transfer` for all with a poll.
+        `on_verdicts` is for requests whose poll may wait.
         """
         withdrawals = self._withdrawals
         while True:
@@ -235,8 +234,8 @@ class Connection:
     ) -> dict[str, Any]:
         if first_line := _FirstLine(on_verdicts) if on_verdicts else None:
             request.on_line = first_line.read
-        if request.has_poll and (slow_poll := self._slow_polls.take_header()):
-            request.headers = {**request.headers, "slow-poll": slow_poll}
+        if slow_request := self._slow_requests.take_header():
+            request.headers = {**request.headers, "slow-request": slow_request}
         sent_at, busy_before = time.monotonic(), time.process_time()
         self._open.add(request)
         try:
@@ -250,10 +249,10 @@ class Connection:
         if request.is_large:
             return answer
         self.limits.note_small_answer(seconds := time.monotonic() - sent_at)
-        if request.has_poll:
+        if instance := answer.get("instance"):
             # A handler that computes keeps this thread from reading.
             seconds -= answer["waitedMs"] / 1000 + time.process_time() - busy_before
-            if self._slow_polls.note(answer.get("instance"), seconds) and not self.has_several:
+            if self._slow_requests.note(instance, seconds) and not self.has_several:
                 self.move_past(request.turn, is_silent=False)
         return answer
 

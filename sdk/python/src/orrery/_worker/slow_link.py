@@ -8,7 +8,7 @@ import threading
 import time
 
 from .connection import Connection
-from .slow_polls import SLOW_LINK_SECONDS
+from .slow_requests import SLOW_LINK_SECONDS
 
 _SLOW_IN_A_ROW = 2
 _GAIN_MIN = 3

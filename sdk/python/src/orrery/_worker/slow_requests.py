@@ -1,4 +1,4 @@
-"""Tells the nodes of each poll that was long on its way.
+"""Tells the nodes of each request that was long on its way.
 
 Behind a balancer of requests, only they can avoid a slow link; behind one of connections, a new
 connection may.
@@ -6,22 +6,22 @@ connection may.
 
 SLOW_LINK_SECONDS = 0.1
 _IN_A_ROW_MAX = 32
-"""After so many slow polls in a row, all ways are taken to be slow."""
+"""After so many slow requests in a row, all ways are taken to be slow."""
 
 
-class SlowPolls:
+class SlowRequests:
     def __init__(self) -> None:
         self._header: str | None = None
         self._in_a_row = 0
 
     def take_header(self) -> str | None:
-        """The next poll's `Slow-Poll`."""
+        """The next request's `Slow-Request`."""
         header, self._header = self._header, None
         return header
 
-    def note(self, instance: str | None, seconds: float) -> bool:
-        """Whether to try new connections. They get two polls: the first has their handshake."""
-        if instance is None or seconds < SLOW_LINK_SECONDS:
+    def note(self, instance: str, seconds: float) -> bool:
+        """Whether to try new connections. They get two requests: one has their handshake."""
+        if seconds < SLOW_LINK_SECONDS:
             self._in_a_row = 0
             return False
         self._in_a_row += 1

@@ -1,5 +1,5 @@
 /**
- * SlowPolls: tells the nodes of each poll that was long on its way. Behind a balancer of requests, only they can avoid a
+ * SlowRequests: tells the nodes of each request that was long on its way. Behind a balancer of requests, only they can avoid a
  * slow link; behind one of connections, a new connection may.
  * @module
  */
@@ -7,7 +7,7 @@ import { performance } from "node:perf_hooks";
 import process from "node:process";
 
 export const SLOW_LINK_MS = 100;
-/** After so many slow polls in a row, all ways are taken to be slow. */
+/** After so many slow requests in a row, all ways are taken to be slow. */
 const IN_A_ROW_MAX = 32;
 
 /** The time in which this thread couldn't have read an answer. Where the event loop doesn't tell, the processor does. */
@@ -15,20 +15,20 @@ export function busyMs(): number {
   return performance.eventLoopUtilization().active || process.cpuUsage().user / 1_000;
 }
 
-export class SlowPolls {
+export class SlowRequests {
   #header: string | undefined;
   #inARow = 0;
 
-  /** The next poll's `Slow-Poll`. */
+  /** The next request's `Slow-Request`. */
   takeHeader(): string | undefined {
     const header = this.#header;
     this.#header = undefined;
     return header;
   }
 
-  /** True: new connections are worth a try. They get two polls, because the first includes their handshake. */
-  note(instance: string | undefined, linkMs: number): boolean {
-    this.#inARow = instance === undefined || linkMs < SLOW_LINK_MS ? 0 : this.#inARow + 1;
+  /** True: new connections are worth a try. They get two requests, because the first includes their handshake. */
+  note(instance: string, linkMs: number): boolean {
+    this.#inARow = linkMs < SLOW_LINK_MS ? 0 : this.#inARow + 1;
     if (this.#inARow === 0) return false;
     this.#header = `${instance} ${Math.round(linkMs)}`;
     return this.#inARow % 2 === 0 && this.#inARow <= IN_A_ROW_MAX;

@@ -1,0 +1,25 @@
+package orrery
+
+import "fmt"
+
+// slowRequestsMax is the number of slow requests in a row after which all ways are taken to be slow.
+const slowRequestsMax = 32
+
+// slowRequests tells the nodes of each request that was long on its way. Behind a balancer of requests, only they
+// can avoid a slow link; behind one of connections, a new connection may. The connection's mutex guards it.
+type slowRequests struct {
+	header string // the next request's Slow-Request
+	inARow int
+}
+
+// note tells whether new connections are worth a try. They get two requests, because the first includes
+// their handshake.
+func (s *slowRequests) note(answer *workAnswer) bool {
+	if answer.linkTime < slowLinkTime {
+		s.inARow = 0
+		return false
+	}
+	s.inARow++
+	s.header = fmt.Sprintf("%s %d", answer.Instance, answer.linkTime.Milliseconds())
+	return s.inARow%2 == 0 && s.inARow <= slowRequestsMax
+}
