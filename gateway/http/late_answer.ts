@@ -17,6 +17,9 @@ const UNBUFFERED = {
 };
 
 export class LateAnswer<Value> {
+  /** Sends a space ahead of the value. It is set when the response begins, if that has a first line. */
+  pulse: (() => void) | undefined;
+
   /**
    * `gone` is called if the client leaves while it can have nothing of the value. `ahead` has some fields of the value,
    * which are sent with the headers, as the first line of its JSON.
@@ -44,13 +47,19 @@ export class LateAnswer<Value> {
 export function lateResponse(
   rest: Promise<string | ReadableStream<Uint8Array>>,
   gone: () => void,
-  firstLine?: string,
+  answer?: Pick<LateAnswer<unknown>, "firstLine" | "pulse">,
 ): Response {
+  const firstLine = answer?.firstLine;
   const reading = rest.then((body) => typeof body === "string" ? body : body.getReader());
   let hasBegun = false;
+  let isCancelled = false;
   const body = new ReadableStream<Uint8Array>({
     start(controller) {
-      if (firstLine !== undefined) controller.enqueue(ENCODER.encode(firstLine));
+      if (answer === undefined || firstLine === undefined) return;
+      controller.enqueue(ENCODER.encode(firstLine));
+      answer.pulse = () => {
+        if (!hasBegun && !isCancelled) controller.enqueue(ENCODER.encode(" "));
+      };
     },
     async pull(controller) {
       const source = await reading;
@@ -62,6 +71,7 @@ export function lateResponse(
       if (done) controller.close();
     },
     cancel() {
+      isCancelled = true;
       if (!hasBegun) gone();
       reading.then((source) => typeof source === "string" ? undefined : source.cancel()).catch(
         () => {},

@@ -120,7 +120,7 @@ function handler(route: Route, options: MountOptions) {
         return text.length <= SMALL_BYTES ? text : send(new JsonText(text)).body!;
       }).finally(() => memory.release());
       rest.catch((error) => unexpected(error, context.req.path));
-      return lateResponse(rest, result.gone, result.firstLine);
+      return lateResponse(rest, result.gone, result);
     } catch (error) {
       // Hono's onError only gets instances of Error.
       return refuse(context, failureProblem(error, { where: context.req.path, unexpected }));

@@ -20,6 +20,7 @@ import {
   workSchema,
 } from "./work_request.ts";
 import { parseWork } from "./declared_payloads.ts";
+import { startPulses } from "./pulses.ts";
 import { WaitingPolls } from "./waiting_polls.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
 
@@ -111,9 +112,13 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
       const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
       const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
       const response = Promise.withResolvers<AnswerView | LateAnswer<AnswerView>>();
+      let late: LateAnswer<AnswerView> | undefined;
       const beginResponse = ({ abandon }: OpenPoll, verdicts: readonly Verdict[]) =>
-        response.resolve(new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined));
+        response.resolve(
+          late = new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined),
+        );
       let unwatch: (() => void) | undefined;
+      let stopPulses: (() => void) | undefined;
       const answering: Promise<AnswerView> = workers.exchange(
         { worker, poll, reports, heartbeat },
         {
@@ -137,9 +142,15 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
             beginResponse(open, verdicts);
             return true;
           },
-          roomFor: (chars, forMs) => memory.roomForAnswer(chars, forMs),
+          roomFor: (chars, forMs) => {
+            stopPulses ??= startPulses(clock, () => late?.pulse?.());
+            return memory.roomForAnswer(chars, forMs);
+          },
         },
-      ).finally(() => unwatch?.()).then((answer) => ({
+      ).finally(() => {
+        unwatch?.();
+        stopPulses?.();
+      }).then((answer) => ({
         attempts: answer.attempts.map(attemptView),
         verdicts: withRefusals(answer.verdicts, refusals),
         stop: answer.stop,

@@ -11,31 +11,38 @@ import (
 // smallAnswerMax is the size in bytes beyond which an answer may take long to arrive.
 const smallAnswerMax = 64 << 10
 
-// transferReader calls onPiece for each piece of a large answer.
+// transferReader calls onPiece for each piece of a large answer, and for the spaces that a node sends
+// while it prepares one.
 type transferReader struct {
 	io.ReadCloser
 	bytes   int
-	onPiece func()
+	onPiece func(isLarge bool)
 }
 
 func (r *transferReader) Read(into []byte) (int, error) {
 	count, err := r.ReadCloser.Read(into)
-	if r.bytes += count; r.bytes > smallAnswerMax {
-		r.onPiece()
+	if r.bytes += count; r.bytes > smallAnswerMax || count > 0 && into[count-1] == ' ' {
+		r.onPiece(r.bytes > smallAnswerMax)
 	}
 	return count, err
 }
 
 // withTimeLimit ends the context after the timeout. With onTransfer it returns onPiece, which calls
-// that and begins the time anew.
-func withTimeLimit(ctx context.Context, timeout time.Duration, onTransfer func()) (_ context.Context, onPiece, cancel func()) {
+// that for a large answer, and begins the time anew.
+func withTimeLimit(ctx context.Context, timeout time.Duration, onTransfer func()) (_ context.Context, onPiece func(bool), cancel func()) {
 	if onTransfer == nil {
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		return ctx, nil, cancel
 	}
 	ctx, end := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(timeout, func() { end(context.DeadlineExceeded) })
-	return ctx, func() { timer.Reset(timeout); onTransfer() }, func() { timer.Stop(); end(nil) }
+	onPiece = func(isLarge bool) {
+		timer.Reset(timeout)
+		if isLarge {
+			onTransfer()
+		}
+	}
+	return ctx, onPiece, func() { timer.Stop(); end(nil) }
 }
 
 // exchangePatiently sends a request that may have a poll. While a large answer arrives, heartbeats

@@ -27,7 +27,7 @@ async function busyWorker() {
     const first = await read();
     assert.ok(node.world.clock.monotonicMs() - beganMs < 100, "nothing delays the verdicts");
     const whole = async (): Promise<Answer> => JSON.parse(first + await read());
-    return { first, whole, headers, close: () => reader.cancel() };
+    return { first, read, whole, headers, close: () => reader.cancel() };
   };
   return { ...node, one, end, report };
 }
@@ -83,4 +83,16 @@ Deno.test("early verdicts: the wait ends for a stop, and for a job that needs a 
     const { attempts, waitedMs } = await whole();
     assert.ok(attempts.length === 0 && waitedMs < WAIT_MS, reason);
   }
+});
+
+Deno.test("early verdicts: a space shows that the node reads large steps", async () => {
+  const { report, end } = await busyWorker();
+  const { token } = end;
+  const step = { name: "a", turn: 1, result: JSON.stringify("x".repeat(200_000)) };
+  const { read, close } = await report({
+    reports: [{ token, kind: "step", ...step }, { token, kind: "postponed", delayMs: 1_000 }],
+  });
+  assert.equal(await read(), " ");
+  assert.match(await read(), /^"attempts":\[\{/);
+  await close();
 });

@@ -23,6 +23,8 @@ import { Streaming } from "./streaming.ts";
 import { TimeLimits } from "./time_limits.ts";
 
 const LINE_BREAK = 10;
+/** A node sends spaces while it prepares a large answer. The time limit begins anew with each. */
+const SPACE = 32;
 /** A request or an answer of more bytes is large. The time limit begins anew with each further piece of an answer. */
 const SMALL_BYTES_MAX = 64 * 1024;
 /** The problem of a node that sends its workers away. It has applied nothing. */
@@ -258,6 +260,9 @@ export class Connection {
         parts.push(part);
         bytes += part.length;
         if (bytes > SMALL_BYTES_MAX) this.#transferring(open);
+        else if (part.at(-1) === SPACE && this.#open.includes(open)) {
+          this.#startTimer(open, CLOCK.monotonicMs());
+        }
         if (!seeksLine || !part.includes(LINE_BREAK)) return;
         seeksLine = false;
         const verdicts = earlyVerdicts(joined(parts));

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
+import { pause } from "../../support/eventually.ts";
 
 const NOT_READY = JSON.stringify({
   type: "urn:orrery:problem:not-ready",
@@ -35,6 +36,8 @@ export class Balancer implements AsyncDisposable {
   edits: ((body: string) => { body: string; answer: (text: string) => string }) | undefined;
   /** Returns what the last byte of an answer waits for. */
   delays: (answer: string) => Promise<unknown> | undefined = () => undefined;
+  /** Returns for how many seconds an answer is preceded by spaces, as if the node were preparing it. */
+  prepares: (answer: string) => number = () => 0;
   /** True: it passes each piece of an answer on at once, and neither drops nor edits it. */
   streams = false;
   readonly #server = createServer((incoming, outgoing) => {
@@ -86,6 +89,14 @@ export class Balancer implements AsyncDisposable {
     }
     const text = await buffer(answer);
     if (this.drops(seen, text.toString())) return void outgoing.destroy();
+    const seconds = this.prepares(text.toString());
+    if (seconds > 0) {
+      for (let left = seconds; left > 0; left--) {
+        outgoing.write(" ");
+        await pause(1_000);
+      }
+      return void outgoing.end(text);
+    }
     const delay = this.delays(text.toString());
     if (delay !== undefined) {
       outgoing.writeHead(answer.statusCode!, answerHeaders).write(text.subarray(0, -1));

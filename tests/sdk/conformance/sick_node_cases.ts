@@ -130,6 +130,15 @@ export const SICK_NODE_CASES: Record<string, (scene: Scene) => Promise<void>> = 
     assert.equal(balancer.seen.filter(isLarge).length, 1);
   },
 
+  async "a worker waits while its node sends spaces"(scene) {
+    const balancer = await scene.balancer(scene.nodes.slice(0, 1));
+    await scene.worker({ url: balancer.url, leaseMs: 60_000 });
+    let handedOut = 0;
+    balancer.prepares = (answer) => answer.includes('"jobId"') && ++handedOut === 1 ? 8 : 0;
+    await scene.ends(await scene.script([]));
+    assert.equal(handedOut, 1);
+  },
+
   async "a worker moves from a slow link to the only fast one"(scene) {
     const [used, next, fast] = await withThreeAddresses(scene, LEASE_MS);
     used!.holds = next!.holds = () => pause(800);
