@@ -4,17 +4,21 @@
  * Intuition: a streak is a worker's failures since its last success. It is the worker's fault if the others would hardly
  * ever fail so many such jobs in a row. Jobs are alike if they have the same base lane, that is, queue and key.
  *
- * Invariants: worker.FS1. A streak in few lanes counts only for those, so one tenant's failures cost the others no
- * worker. worker.FS2. A broken worker fails a backlog before a sound one ends its first job. So workers without a streak
+ * Invariants: worker.FS1. A streak counts only for its own lanes, so one tenant's failures cost the others no worker. One
+ * in many lanes counts for all keys of their queues once another worker succeeds in one, or they are too many to keep.
+ * worker.FS2. A broken worker fails a backlog before a sound one ends its first job. So workers without a streak
  * are presumed to do better if they are at least half of all; fewer must have succeeded since the streak began.
  * Not here: what follows from it (probations_driver.ts).
  * @module
  */
+import { laneWithoutKey } from "../../runtime/snapshot.ts";
 
-/** Failures in a lane from which a streak counts there, and lanes from which it counts in all (worker.FS1). */
+/** Failures in a lane from which a streak counts there, and lanes from which their failures count together. */
 const STREAK_MIN = 5;
-/** The ends that are kept of a worker, the lanes of its streak, and the failures that count in each. */
+/** The ends that are kept of a worker, and the failures that count in each lane. */
 const KEPT_MAX = 32;
+/** The lanes that are kept of a streak. */
+const LANES_MAX = 256;
 /** A streak that is less likely than this is no accident. */
 const CHANCE_MAX = 1e-4;
 /** Any job is taken to fail at least so often: then `STREAK_MIN` failures are just enough. */
@@ -29,9 +33,9 @@ export interface LaneEnd {
 
 /** The lanes in which a worker does worse than the others. */
 export interface Blame {
-  readonly lanes: readonly string[];
-  /** They stand for all lanes of the handler. */
-  readonly isGeneral: boolean;
+  readonly lanes: ReadonlySet<string>;
+  /** They have no keys, and stand for their whole queues (worker.FS1). */
+  readonly hasAllKeys: boolean;
 }
 
 /** The ids of the workers that take a lane's jobs now; the same array for the same workers. */
@@ -44,6 +48,8 @@ interface History {
   readonly streak: Map<string, number>;
   /** The number of its first. */
   streakSince: number;
+  /** The number of the latest success of another worker in a lane of its streak. */
+  outdoneAt: number;
 }
 
 /** How the workers without a streak do. */
@@ -77,17 +83,24 @@ export class FailureStreaks {
   add(workerId: string, { lane, failed }: LaneEnd): void {
     let history = this.#histories.get(workerId);
     if (history === undefined) {
-      this.#histories.set(workerId, history = { ends: [], streak: new Map(), streakSince: 0 });
+      history = { ends: [], streak: new Map(), streakSince: 0, outdoneAt: 0 };
+      this.#histories.set(workerId, history);
     }
     const { ends, streak } = history;
     ends.push({ lane, failed, number: ++this.#ends });
     if (ends.length > KEPT_MAX && ends.shift()!.failed) this.#keptFailures--;
-    if (!failed) return void (this.#failing.delete(workerId) && streak.clear());
+    if (!failed) {
+      if (this.#failing.delete(workerId)) streak.clear();
+      for (const other of this.#failing.values()) {
+        if (other.streak.has(lane)) other.outdoneAt = this.#ends;
+      }
+      return;
+    }
     this.#keptFailures++;
     this.#failing.set(workerId, history);
     if (streak.size === 0) history.streakSince = this.#ends;
     streak.set(lane, Math.min(KEPT_MAX, (streak.get(lane) ?? 0) + 1));
-    if (streak.size > KEPT_MAX) streak.delete(streak.keys().next().value!);
+    if (streak.size > LANES_MAX) streak.delete(streak.keys().next().value!);
   }
 
   forget(workerId: string): void {
@@ -101,19 +114,20 @@ export class FailureStreaks {
   judge(takersOf: TakersOf): Map<string, Blame> {
     const compare = this.#comparer();
     const blames = new Map<string, Blame>();
-    for (const [id, { streak, streakSince }] of this.#failing) {
-      const isGeneral = streak.size >= STREAK_MIN;
-      const lanes: string[] = [];
+    for (const [id, { streak, streakSince, outdoneAt }] of this.#failing) {
+      const isWide = streak.size >= STREAK_MIN;
+      const hasAllKeys = isWide && outdoneAt > streakSince || streak.size === LANES_MAX;
+      const lanes = new Set<string>();
       let chanceOfAll = 1;
       for (const [lane, failures] of streak) {
-        if (!isGeneral && failures < STREAK_MIN) continue;
-        const others = compare(takersOf(lane), isGeneral ? undefined : lane);
+        if (!isWide && failures < STREAK_MIN) continue;
+        const others = compare(takersOf(lane), isWide ? undefined : lane);
         if (others === undefined || others.provenAt < streakSince) continue;
         const chance = Math.max(SHARE_MIN, others.failureShareIn(lane)) ** failures;
         chanceOfAll *= chance;
-        if (isGeneral || chance < CHANCE_MAX) lanes.push(lane);
+        if (isWide || chance < CHANCE_MAX) lanes.add(hasAllKeys ? laneWithoutKey(lane) : lane);
       }
-      if (lanes.length > 0 && chanceOfAll < CHANCE_MAX) blames.set(id, { lanes, isGeneral });
+      if (lanes.size > 0 && chanceOfAll < CHANCE_MAX) blames.set(id, { lanes, hasAllKeys });
     }
     return blames;
   }
@@ -131,7 +145,7 @@ export class FailureStreaks {
     };
   }
 
-  /** For streaks in the lane `only`, or without one, for those in all lanes. */
+  /** For streaks in the lane `only`, or without one, for those in many lanes. */
   #compare(takers: readonly string[], only: string | undefined): Comparison {
     const sound = takers.filter((id) => {
       const streak = this.#failing.get(id)?.streak;

@@ -20,6 +20,7 @@ import type { DueEntry } from "../../runtime/snapshot.ts";
 import type { Reservation } from "../runner.ts";
 import { type Blame, FailureStreaks, type LaneEnd } from "./failure_streaks.ts";
 import { Probation } from "./probation.ts";
+import { ProbeSearch } from "./probe_search_driver.ts";
 import type { ConnectedWorker, WorkerRegistry } from "./registry_driver.ts";
 import type { WorkerPool, WorkerPools } from "./worker_pools.ts";
 
@@ -60,6 +61,7 @@ export class Probations {
   #histories = 0;
   /** By handler, and then by worker. */
   readonly #probations = new Map<string, Map<string, Probation>>();
+  readonly #searches = new WeakMap<Probation, ProbeSearch>();
   /** The handlers that are judged next. */
   readonly #unreviewed = new Set<string>();
   #haveWorkersChanged = false;
@@ -93,7 +95,7 @@ export class Probations {
   handlersOf(workerId: string, namespaces: readonly string[] | null): string[] {
     const isVisible = (lane: string) => covers(namespaces, queueOfLane(lane) ?? "");
     return [...this.#probations]
-      .filter(([, byWorker]) => byWorker.get(workerId)?.blame.lanes.some(isVisible))
+      .filter(([, byWorker]) => [...byWorker.get(workerId)?.blame.lanes ?? []].some(isVisible))
       .map(([name]) => name);
   }
 
@@ -111,17 +113,9 @@ export class Probations {
     }
     const untakenMs = clock.monotonicMs() - (this.#takenMs.get(pool.name) ?? -Infinity);
     const leftForMs = Math.min(untakenMs, clock.wallMs() - job.wakeAtMs);
-    const mayBeRetry = probation.reserveProbe({ leftForMs });
-    return {
-      ...room,
-      start: { ...room.start, refusesRetry: !mayBeRetry },
-      // Only a job that has not started gets here. It keeps its place, for the other workers.
-      afterWake: () => Promise.resolve("again"),
-      run: (effect) => {
-        probation.probeStarted({ isRetry: mayBeRetry && effect.repeated });
-        room.run(effect);
-      },
-    };
+    const search = this.#searches.get(probation) ?? new ProbeSearch(probation, clock);
+    this.#searches.set(probation, search);
+    return search.probe(room, { leftForMs });
   }
 
   /** True: it may change a judgement. */
@@ -233,7 +227,7 @@ export class Probations {
 
 function coverageOf(probations: ReadonlyMap<string, Probation>): string {
   return JSON.stringify(
-    Array.from(probations, ([id, { blame }]) => [id, blame.isGeneral || blame.lanes]),
+    Array.from(probations, ([id, { blame }]) => [id, blame.hasAllKeys, ...blame.lanes]),
   );
 }
 

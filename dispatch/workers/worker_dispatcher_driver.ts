@@ -227,7 +227,8 @@ export class WorkerDispatcher {
     for (const [pool, remote] of this.#remote) {
       const { jobs } = pool;
       if (from === self && !jobs.needsNewPoll) continue;
-      if (this.#pools.partOf(asker.worker.id, pool) === 0) continue;
+      const { id } = asker.worker;
+      if (this.#pools.partOf(id, pool) === 0 && !pool.probations?.has(id)) continue;
       const isRefused = due.sizeOf(pool.name) > 0 && !trials.allows(asker, jobs);
       if (!isRefused || !isOld || !jobs.needsNewPoll) remote.polled(from, { isRefused });
     }
@@ -280,7 +281,7 @@ export class WorkerDispatcher {
       isContested,
     };
     if (probations === undefined) return offer;
-    const workerIds = [...probations].filter(([, one]) => !one.isProbeDue).map(([id]) => id);
+    const workerIds = [...probations].filter(([, one]) => one.isPausing).map(([id]) => id);
     return { ...offer, except: { pool: fnv1a(name), workerIds } };
   }
 

@@ -94,3 +94,37 @@ for (const [name, { slots, failed = 0, ...scene }] of Object.entries(SCENES)) {
     }
   });
 }
+
+Deno.test("a sound worker is back within seconds of a run of bad jobs, while the other is busy (worker.PB3)", async () => {
+  for (const { seed, nodes, roams } of SITES) {
+    const cluster = new WorkerCluster(seed, { nodes, loss: 0, limits: [], slots: 10, shards: 60 });
+    const { time, machines } = cluster;
+    const passUntil = (ms: number) => time.runUntil(() => time.nowMs >= ms);
+    const handlers = {
+      began: (id: string) => id.startsWith("long") ? 600_000 : 100,
+      fails: (id: string) => id.startsWith("bad"),
+      ended: () => {},
+      settled: () => {},
+    };
+    const connect = (id: string, concurrency: number) => {
+      const machine = roams ? undefined : machines[0];
+      new SimWorker({ id, leaseMs: 15_000, concurrency, machine }, { cluster, handlers });
+    };
+    const submit = (kind: string, length: number) => {
+      const ids = Array.from({ length }, (_, at) => `${kind}-${at}`);
+      for (const id of ids) void cluster.submit(id);
+      return ids;
+    };
+    await passUntil(8_000);
+    connect("busy", 1);
+    submit("long", 1);
+    await passUntil(10_000);
+    connect("free", 50);
+    submit("bad", 50);
+    await passUntil(20_000);
+    const ids = submit("good", seed % 2 === 0 ? 100 : 1);
+    await passUntil(26_000);
+    const left = (await cluster.stored(ids)).filter((job) => job?.state !== "completed");
+    assert.deepEqual([left.length, cluster.failures], [0, []], `seed ${seed}, ${nodes} nodes`);
+  }
+});

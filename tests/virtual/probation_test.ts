@@ -35,8 +35,8 @@ Deno.test("a worker on probation gets no retries, and ever fewer new jobs, until
   assert.deepEqual(await broken.poll(5, 10_000), []);
   assert.match(JSON.stringify((await job("a")).waiting), /no-free-slot.*busy, or on probation/);
   assert.equal((await sound.poll(5)).length, 5);
-  for (const id of "fghij") await submit({ id, retry: { attempts: 1 } });
-  for (const pauseMs of [2_000, 4_000]) {
+  for (const id of "fghijkl") await submit({ id, retry: { attempts: 1 } });
+  for (const pauseMs of [2_000, 4_000, 8_000, 8_000]) {
     await broken.report(only(await broken.poll(5, 3_000)), FAILED);
     assert.deepEqual(await broken.poll(5, pauseMs - 100), []);
   }
@@ -73,18 +73,64 @@ Deno.test("there is no probation without another worker for the queue, or if it 
   }
 });
 
-Deno.test("failures of many tenants count for all, but not in a queue without another worker (worker.PB2)", async () => {
-  const { broken, submit, pass } = await setup({ rival: { queues: ["default"] }, reports: [DONE] });
-  for (const concurrencyKey of "abcde") await submit({ concurrencyKey });
-  for (const attempt of await broken.poll(5)) await broken.report(attempt, FAILED);
+Deno.test("a probe finds the first attempt behind retries, which keep their places (worker.PB3)", async () => {
+  for (const job of [{}, { concurrencyKey: "acme" }]) {
+    const { broken, submit, pass, probations } = await setup({ job });
+    assert.deepEqual(await broken.poll(1, 10_000), []);
+    for (const id of "fg") await submit({ id, ...job });
+    const probe = only(await broken.poll(1, 3_000));
+    assert.equal(probe.jobId, "f");
+    await broken.report(probe, DONE);
+    await pass(100);
+    assert.deepEqual(await probations(), []);
+    assert.deepEqual((await broken.poll(5)).map(({ jobId }) => jobId).sort(), [..."abcde"]);
+  }
+});
+
+/** `broken` has failed one job of each of these kinds. */
+async function setupBurst(count: number, jobOf: (at: number) => Json) {
+  const node = await setup({ reports: [DONE] });
+  const { broken, submit, pass, probations } = node;
+  for (let at = 0; at < count; at++) {
+    await submit(jobOf(at));
+    await broken.report(only(await broken.poll()), FAILED);
+  }
   await pass(100);
-  for (const queue of ["default", "mail", "mail"]) await submit({ queue, concurrencyKey: "new" });
-  assert.deepEqual((await broken.poll(5)).map(({ queue }) => queue), ["mail", "mail"]);
+  assert.deepEqual(await probations(), ["broken: greet"]);
+  /** Those in which it gets the jobs of another tenant at once. */
+  const openQueues = async () => {
+    const queues = ["default", "shop.mail"];
+    for (const queue of [...queues, ...queues]) await submit({ queue, concurrencyKey: "zeta" });
+    const attempts = await broken.poll(10, 50);
+    return queues.filter((name) => attempts.filter(({ queue }) => queue === name).length === 2);
+  };
+  return { ...node, openQueues };
+}
+
+const ownKey = (at: number) => ({ concurrencyKey: `acme-${at}` });
+
+Deno.test("one tenant's failures in many keys or queues cost the others no worker (worker.FS1)", async () => {
+  for (const jobOf of [ownKey, (at: number) => ({ queue: `acme.q${at}` })]) {
+    const { openQueues } = await setupBurst(50, jobOf);
+    assert.deepEqual(await openQueues(), ["default", "shop.mail"]);
+  }
+});
+
+Deno.test("failures in many keys count for their queue once another worker succeeds in one (worker.FS1)", async () => {
+  const { sound, pass, openQueues } = await setupBurst(5, ownKey);
+  await sound.report(only(await sound.poll(1, 3_000)), DONE);
+  await pass(100);
+  assert.deepEqual(await openQueues(), ["shop.mail"]);
+});
+
+Deno.test("failures in too many keys to remember count for their queue (worker.FS1)", async () => {
+  const { openQueues } = await setupBurst(256, ownKey);
+  assert.deepEqual(await openQueues(), ["shop.mail"]);
 });
 
 Deno.test("retries that no other worker takes go to the one on probation, ever more rarely (worker.PB1)", async () => {
   const { broken, pass } = await setup();
-  for (const patienceMs of [60_000, 120_000]) {
+  for (const patienceMs of [60_000, 120_000, 240_000, 240_000]) {
     await pass(patienceMs - 10_000);
     assert.deepEqual(await broken.poll(5, 5_000), []);
     await broken.report(only(await broken.poll(5, 10_000)), FAILED);

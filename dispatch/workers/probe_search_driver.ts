@@ -1,0 +1,65 @@
+/**
+ * ProbeSearch: finds a first attempt for a worker on probation among the due jobs.
+ *
+ * Intuition: only a job that is woken knows whether it is a retry. One that refuses to start stays out of its lane for a
+ * moment, so that the worker's poll is matched with the job behind it.
+ *
+ * Invariant: worker.PB3. Retries that a search has passed hold no room, and return to their places when it ends.
+ * @module
+ */
+import type { Clock, Timer } from "../../runtime/clock.ts";
+import type { Reservation } from "../runner.ts";
+import type { Probation } from "./probation.ts";
+
+/** A search ends if no further job is matched for this long, ms; or after so many retries. */
+const NEXT_JOB_MS = 100;
+const PASSED_MAX = 1_000;
+
+/** One for each probation. */
+export class ProbeSearch {
+  /** Each returns a retry to its lane. */
+  readonly #passed: (() => void)[] = [];
+  #timer: Timer | undefined;
+
+  constructor(private readonly probation: Probation, private readonly clock: Clock) {}
+
+  /** Makes a probe of the room for one job, which the other workers have left for so long. */
+  probe(room: Reservation, job: { readonly leftForMs: number }): Reservation {
+    const mayBeRetry = this.probation.reserveProbe(job);
+    let isPassed = false;
+    this.#timer?.cancel();
+    return {
+      ...room,
+      start: { ...room.start, refusesRetry: !mayBeRetry },
+      // Only a job that has not started gets here.
+      afterWake: (entry) =>
+        new Promise((decide) => {
+          isPassed = true;
+          this.#pass(() => decide("again"));
+          room.release(entry);
+        }),
+      run: (effect) => {
+        this.#end();
+        this.probation.probeStarted({ isRetry: mayBeRetry && effect.repeated });
+        room.run(effect);
+      },
+      release: (entry) => {
+        if (isPassed) return;
+        this.#end();
+        room.release(entry);
+      },
+    };
+  }
+
+  #pass(putBack: () => void): void {
+    if (this.#passed.push(putBack) >= PASSED_MAX) return this.#end();
+    this.probation.retryPassed();
+    this.#timer = this.clock.after(NEXT_JOB_MS, () => this.#end());
+  }
+
+  #end(): void {
+    this.#timer?.cancel();
+    this.probation.searchEnded({ passed: this.#passed.length });
+    for (const putBack of this.#passed.splice(0)) putBack();
+  }
+}
