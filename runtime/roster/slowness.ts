@@ -83,6 +83,8 @@ function ownDelay(
   const cause = OWN_CAUSES.find((cause) => {
     const { usualMs } = delays[cause];
     const isFaster = (peer: Delays) => usualMs >= FAR_TIMES * peer[cause].worstMs;
+    // Requests also wait while this node is held up.
+    if (cause === "workers" && usualMs < FAR_TIMES * delays.pauses.worstMs) return false;
     // Half of the nodes may have no workers, and so look fast.
     if (cause === "workers" && peers.some(({ notes }) => !isFaster(notes.delays))) return false;
     return usualMs >= slowMsOf(cause) && 2 * alike.filter(isFaster).length >= nodes;

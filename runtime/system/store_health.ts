@@ -50,6 +50,8 @@ export class StoreHealth {
 
   /** A renewal of the session succeeded (null) or failed. */
   renewed(fault: Fault | null): void {
+    // The whole store was away, which explains the failed writes.
+    if (this.#session !== null) this.#isRelapse = false;
     this.#session = fault;
     this.#renewedMs = this.#clock.monotonicMs();
     this.#compare();

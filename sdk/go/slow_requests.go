@@ -1,6 +1,9 @@
 package orrery
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // slowRequestsMax is the number of slow requests in a row after which all ways are taken to be slow.
 const slowRequestsMax = 32
@@ -8,14 +11,20 @@ const slowRequestsMax = 32
 // slowRequests tells the nodes of each request that was long on its way. Behind a balancer of requests, only they
 // can avoid a slow link; behind one of connections, a new connection may. The connection's mutex guards it.
 type slowRequests struct {
-	header string // the next request's Slow-Request
-	inARow int
+	header        string // the next request's Slow-Request
+	inARow        int
+	instance      string        // of the latest answer
+	latest, other time.Duration // the latest times to that node, and to another
 }
 
 // note tells whether new connections are worth a try. They get two requests, because the first includes
 // their handshake.
 func (s *slowRequests) note(answer *workAnswer) bool {
-	if answer.linkTime < slowLinkTime {
+	if answer.Instance != s.instance {
+		s.other = s.latest
+	}
+	s.instance, s.latest = answer.Instance, answer.linkTime
+	if answer.linkTime < max(slowLinkTime, linkGainMin*s.other) {
 		s.inARow = 0
 		return false
 	}

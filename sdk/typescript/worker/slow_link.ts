@@ -7,11 +7,9 @@
  */
 import { CLOCK } from "./clock.ts";
 import type { Connection } from "./connection.ts";
-import { SLOW_LINK_MS } from "./slow_requests.ts";
+import { GAIN_MIN, SLOW_LINK_MS } from "./slow_requests.ts";
 
 const SLOW_IN_A_ROW = 2;
-/** Another address must be so many times as quick. */
-const GAIN_MIN = 3;
 
 export class SlowLink {
   readonly #connection: Connection;

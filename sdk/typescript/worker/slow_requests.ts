@@ -7,6 +7,8 @@ import { performance } from "node:perf_hooks";
 import process from "node:process";
 
 export const SLOW_LINK_MS = 100;
+/** Another way must be so many times as quick. */
+export const GAIN_MIN = 3;
 /** After so many slow requests in a row, all ways are taken to be slow. */
 const IN_A_ROW_MAX = 32;
 
@@ -18,6 +20,9 @@ export function busyMs(): number {
 export class SlowRequests {
   #header: string | undefined;
   #inARow = 0;
+  #latest = { instance: "", linkMs: 0 };
+  /** The latest time to another node than that. */
+  #otherMs = 0;
 
   /** The next request's `Slow-Request`. */
   takeHeader(): string | undefined {
@@ -28,7 +33,9 @@ export class SlowRequests {
 
   /** True: new connections are worth a try. They get two requests, because the first includes their handshake. */
   note(instance: string, linkMs: number): boolean {
-    this.#inARow = linkMs < SLOW_LINK_MS ? 0 : this.#inARow + 1;
+    if (instance !== this.#latest.instance) this.#otherMs = this.#latest.linkMs;
+    this.#latest = { instance, linkMs };
+    this.#inARow = linkMs < Math.max(SLOW_LINK_MS, GAIN_MIN * this.#otherMs) ? 0 : this.#inARow + 1;
     if (this.#inARow === 0) return false;
     this.#header = `${instance} ${Math.round(linkMs)}`;
     return this.#inARow % 2 === 0 && this.#inARow <= IN_A_ROW_MAX;

@@ -8,11 +8,9 @@ import threading
 import time
 
 from .connection import Connection
-from .slow_requests import SLOW_LINK_SECONDS
+from .slow_requests import GAIN_MIN, SLOW_LINK_SECONDS
 
 _SLOW_IN_A_ROW = 2
-_GAIN_MIN = 3
-"""Another address must be so many times as quick."""
 
 
 class SlowLink:
@@ -44,5 +42,5 @@ class SlowLink:
         connection.probe(turn)
         own = min(least, time.monotonic() - began)
         seconds, quickest = min(answered, default=(own, turn))
-        if own >= SLOW_LINK_SECONDS and seconds * _GAIN_MIN < own and connection.turn == turn:
+        if own >= SLOW_LINK_SECONDS and seconds * GAIN_MIN < own and connection.turn == turn:
             connection.move_past(quickest - 1, is_silent=False)

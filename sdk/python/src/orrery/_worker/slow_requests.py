@@ -5,6 +5,8 @@ connection may.
 """
 
 SLOW_LINK_SECONDS = 0.1
+GAIN_MIN = 3
+"""Another way must be so many times as quick."""
 _IN_A_ROW_MAX = 32
 """After so many slow requests in a row, all ways are taken to be slow."""
 
@@ -13,6 +15,9 @@ class SlowRequests:
     def __init__(self) -> None:
         self._header: str | None = None
         self._in_a_row = 0
+        self._instance, self._seconds = "", 0.0
+        self._other_seconds = 0.0
+        """The latest time to another node than that."""
 
     def take_header(self) -> str | None:
         """The next request's `Slow-Request`."""
@@ -21,7 +26,10 @@ class SlowRequests:
 
     def note(self, instance: str, seconds: float) -> bool:
         """Whether to try new connections. They get two requests: one has their handshake."""
-        if seconds < SLOW_LINK_SECONDS:
+        if instance != self._instance:
+            self._other_seconds = self._seconds
+        self._instance, self._seconds = instance, seconds
+        if seconds < max(SLOW_LINK_SECONDS, GAIN_MIN * self._other_seconds):
             self._in_a_row = 0
             return False
         self._in_a_row += 1
