@@ -239,14 +239,7 @@ export class Participation implements SessionHooks {
     this.#state = "stepping-out";
     this.#exclude(exclusion);
     ownership().renewSoon();
-    // The members must find it on standby as soon as its own session is gone.
-    const shown = this.#showOnStandby();
-    const isSlow = exclusion.reason === "slow";
-    const steps = [
-      () => Promise.all([this.#workload?.windDown(), isSlow || shown]),
-      () => ownership().stop(isSlow ? SLOW_STOP_MS : undefined),
-    ];
-    for (const step of steps) {
+    for (const step of this.#stepsOut(exclusion)) {
       await step();
       if (this.#state !== "stepping-out") return;
     }
@@ -256,6 +249,19 @@ export class Participation implements SessionHooks {
     void this.#workload?.windDown();
     this.#outUntilMs = clock.monotonicMs() + SESSION_TTL_MS;
     this.#lookAfter(0);
+  }
+
+  #stepsOut({ reason }: Exclusion): (() => unknown)[] {
+    const ownership = this.#options.ownership();
+    // The members must find it on standby as soon as its own session is gone.
+    const shown = this.#showOnStandby();
+    const woundDown = this.#workload?.windDown();
+    if (reason !== "slow") return [() => Promise.all([woundDown, shown]), () => ownership.stop()];
+    // With longer delays, nothing could be stored in that time.
+    if (this.view.own.notes.slow!.ms > SLOW_STOP_MS) {
+      return [() => ownership.stop(0), () => woundDown];
+    }
+    return [() => woundDown, () => ownership.stop(SLOW_STOP_MS)];
   }
 
   /** Until its next look. */

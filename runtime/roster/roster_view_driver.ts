@@ -216,7 +216,11 @@ export class RosterView {
     const { clock, staysWhenSlow } = this.#options;
     if (this.#others.length > 0) this.meter.start();
     else this.meter.stop();
-    if (stored && !staysWhenSlow) this.#slowness.judge(stored, this.#others, clock.monotonicMs());
+    if (!stored?.notes?.delays || staysWhenSlow) return;
+    // Its round trips must be as old as the others'. But a break of all shows on them before a second one counts here.
+    const { pauses, outages, busy } = this.meter.delays;
+    const notes = { ...stored.notes, delays: { ...stored.notes.delays, pauses, outages, busy } };
+    this.#slowness.judge({ ...stored, notes }, this.#others, clock.monotonicMs());
   }
 
   /** (roster.R3) */

@@ -38,7 +38,6 @@ export class Slowness {
     return this.#slow;
   }
 
-  /** `own` is this node as the store shows it, so that its figures are as old as the others'. */
   judge(own: ListedNode, others: readonly ListedNode[], nowMs: number): void {
     if (!isMeasured(own)) return;
     const nodes = others.filter(({ isStandby, notes }) =>

@@ -199,7 +199,8 @@ export class WorkerCluster {
   async submit(id: string, options: Partial<JobSpec> = {}, waits?: "handler"): Promise<void> {
     const timer = this.time.after(1_000, () => void this.submit(id, options, waits));
     const process = this.anyProcess();
-    if (!process?.life.running) return;
+    if (process === null) return;
+    if (!process.life.running) await process.life.turn();
     const nowMs = process.clock.wallMs();
     const spec = { ...SPEC_DEFAULTS, name: HANDLER, runAtMs: nowMs, ...options };
     const waiting = process.workers?.registry.serves(spec.name) ? "handler" : waits ?? null;
