@@ -205,7 +205,7 @@ export function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
 function signsOfTrouble({ notes }: ListedNode, nodes: readonly ListedNode[]): number {
   const slowLinks = nodes.filter(({ boot }) => notes?.delays?.links[boot]).length;
   const { store, pauses } = notes!.delays!;
-  const isSluggish = Math.max(store.usualMs, store.worstMs / 10, pauses.usualMs) >= SLUGGISH_MS;
+  const isSluggish = Math.max(store.usualMs, store.worstMs / 4, pauses.usualMs) >= SLUGGISH_MS;
   return 8 * Math.max(1, slowLinks) + (isSluggish ? 3 : 0) +
     { calling: 0, none: 2, slow: 3, silent: 4 }[notes?.workers ?? "none"];
 }

@@ -44,7 +44,12 @@ export class Slowness {
       !isStandby || notes?.admittedMs !== undefined
     );
     const peers = nodes.filter(canTakeOver).filter(isMeasured);
-    const found = ownDelay(own, peers, nodes.length + 1) ?? slowLinks(own, nodes);
+    // One that is out for a link may have gone in this node's place.
+    const witnesses = [
+      ...peers,
+      ...nodes.filter(isMeasured).filter(({ notes }) => notes.slow?.cause === "links"),
+    ];
+    const found = ownDelay(own, witnesses, nodes.length + 1) ?? slowLinks(own, nodes);
     if (this.#slow === undefined) {
       this.#slow = found;
       if (this.#slow === undefined) return;
