@@ -1,7 +1,7 @@
 /**
  * Flow: jobs that wait for one another, as one actor, from its creation until all of them have ended.
  *
- *     running ──all settled──▶ completed, failed ──retry──▶ running
+ *     running ──all settled──▶ completed, failed ──retry, resume──▶ running
  *        └──cancel──▶ cancelling ──all settled──▶ cancelled ──retry──▶ running
  *
  * Intuition: a job that ends notifies its flow, which may fail. The flow then reads its jobs without a commit, and when
@@ -22,8 +22,9 @@ import {
   isWithoutQueue,
   LABEL_UNDER_WAY,
 } from "./codec.ts";
-import { forget, forgottenOf } from "./forget.ts";
+import { forget } from "./forget.ts";
 import type { FlowEffect, FlowMessage, FlowReply } from "./messages.ts";
+import { whyForgotten, whyNoResume } from "./resume.ts";
 import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
 import { type FlowStep, FlowTransition } from "./transition.ts";
@@ -67,7 +68,10 @@ function receive(flow: FlowState, message: FlowMessage, context: ReducerContext)
     }
     case "looked":
       if (message.run !== flow.run) return turn.step(); // (flow.F6)
-      for (const ending of message.ends) turn.settle(ending);
+      for (const ending of message.ends) {
+        if (message.resumes === flow.resumes || ending.end === "c") turn.settle(ending);
+        else turn.checkAgain(ending.node); // (flow.F6)
+      }
       turn.advance(message.gathered);
       return turn.step();
     case "retried":
@@ -81,6 +85,13 @@ function receive(flow: FlowState, message: FlowMessage, context: ReducerContext)
       return cancelled(flow, turn, message.by);
     case "retry":
       return retried(flow, turn, message.by);
+    case "resume": {
+      const why = whyNoResume(flow);
+      if (why !== null) return refused(flow, why);
+      turn.resume(message.jobs, message.by);
+      turn.advance();
+      return turn.step();
+    }
     case "forget":
       return forget(flow, message.jobIds, context);
     default:
@@ -102,10 +113,8 @@ function retried(flow: FlowState, turn: FlowTransition, by: string | undefined):
     const why = `only a failed or cancelled flow can be retried; this one is ${flow.state}`;
     return refused(flow, why);
   }
-  const forgotten = forgottenOf(flow);
-  if (forgotten !== undefined) {
-    return refused(flow, `the flow's job ${forgotten} was permanently deleted: submit a new flow`);
-  }
+  const why = whyForgotten(flow);
+  if (why !== null) return refused(flow, why);
   turn.rerun(by);
   turn.advance();
   return turn.step();

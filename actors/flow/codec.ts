@@ -119,6 +119,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     wakeAtMs,
     quiet,
     endedAtMs,
+    ...(flow.resumes && { resumes: flow.resumes }),
     ...(taken && { taken }),
     ...(by !== undefined && { by }),
     ...(late && { late }),

@@ -66,6 +66,8 @@ interface JobsQuery {
   readonly flow: ActorId;
   readonly createdAtMs: number;
   readonly run: number;
+  /** As of the oldest check that it joins. */
+  readonly resumes: number | undefined;
   readonly open: Map<number, ActorId>;
   readonly children: Map<number, ChildQuery>;
 }
@@ -129,10 +131,14 @@ export class FlowDriver {
     }
   }
 
-  #retry({ run, node, jobId, parents, by }: FlowEffect & { kind: "retry" }, flow: Snapshot): void {
+  #retry(
+    { run, node, jobId, parents, time, by }: FlowEffect & { kind: "retry" },
+    flow: Snapshot,
+  ): void {
     const message: JobMessage = {
       kind: "retry",
       onBehalfOf: flowAsMaker(flow),
+      ...time,
       ...(parents !== "" && { parents }),
       ...(by !== undefined && { by }),
     };
@@ -146,7 +152,7 @@ export class FlowDriver {
 
   /** The answer to a check that needs no read, because it is only about one job that has just ended here. */
   #knownAnswer(
-    { run, open: [only], children, isOnly }: FlowEffect & { kind: "look" },
+    { run, resumes, open: [only], children, isOnly }: FlowEffect & { kind: "look" },
     flow: Snapshot,
   ): FlowMessage | undefined {
     if (!isOnly || only === undefined || children.some(({ parents }) => parents.length > 1)) {
@@ -160,15 +166,21 @@ export class FlowDriver {
     const key = children[0]?.parents[0]?.key;
     const parents = key === undefined ? "" : parentsText([{ key, end, result, error }]);
     const gathered = children.map(({ node }) => ({ node, parents, ends: end }));
-    return { kind: "looked", run, ends: [{ node: only.node, end }], gathered };
+    return {
+      kind: "looked",
+      run,
+      ...(resumes && { resumes }),
+      ends: [{ node: only.node, end }],
+      gathered,
+    };
   }
 
   #ask(effect: FlowEffect & { kind: "look" }, { id: flow, createdAtMs }: Snapshot): void {
-    const { run } = effect;
+    const { run, resumes } = effect;
     const waiting = this.#waiting.get(flow);
     const query: JobsQuery = waiting?.run === run
       ? waiting
-      : { flow, createdAtMs, run, open: new Map(), children: new Map() };
+      : { flow, createdAtMs, run, resumes, open: new Map(), children: new Map() };
     for (const { node, jobId } of effect.open) query.open.set(node, jobId);
     for (const child of effect.children) query.children.set(child.node, child);
     this.#waiting.set(flow, query);
@@ -199,11 +211,12 @@ export class FlowDriver {
     this.#begin();
   }
 
-  async #see({ flow, createdAtMs, run, open, children }: JobsQuery): Promise<FlowMessage> {
+  async #see({ flow, createdAtMs, run, resumes, open, children }: JobsQuery): Promise<FlowMessage> {
     const sight = new JobsReader((ids) => this.options.read(ids), { flow, createdAtMs });
     const wishes = [...children.values()];
     const ends = await sight.endsOf(open);
-    return { kind: "looked", run, ends, gathered: await sight.gather(wishes) };
+    const gathered = await sight.gather(wishes);
+    return { kind: "looked", run, ...(resumes && { resumes }), ends, gathered };
   }
 }
 

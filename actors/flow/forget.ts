@@ -49,12 +49,6 @@ export function whyNeeded({ state }: FlowState): string | null {
   return `the flow needs its jobs until it has ended, and it is ${state}: cancel it first`;
 }
 
-/** The key of a job that a retry would have to create or run without its payload; undefined: there is none. */
-export function forgottenOf({ spec, nodes }: FlowState): string | undefined {
-  const node = spec.nodes.find(({ job }, at) => job.forgotten && nodes[at] !== "c");
-  return node?.key ?? (spec.callback?.forgotten ? "~callback" : undefined);
-}
-
 /** Its name and its queue stay, because they are shown and decide who may see the flow. */
 function blanked({ text, relative }: FlowJob, createdAtMs: number): FlowJob {
   const { metadata: _, traceContext: _context, ...job } = decodeBody(text, createdAtMs);

@@ -17,6 +17,7 @@ export type FlowMessage =
   | {
     readonly kind: "looked";
     readonly run: number;
+    readonly resumes?: number;
     readonly ends: readonly JobEnding[];
     readonly gathered: readonly GatheredParents[];
   }
@@ -33,8 +34,22 @@ export type FlowMessage =
   | { readonly kind: "cancel"; readonly by?: string }
   /** A user runs the jobs again that did not complete. */
   | { readonly kind: "retry"; readonly by?: string }
+  /** A user lets it go on from these failed jobs, also while others run. */
+  | { readonly kind: "resume"; readonly jobs: readonly JobToResume[]; readonly by?: string }
   /** These jobs of it are being purged. */
   | { readonly kind: "forget"; readonly jobIds: readonly string[] };
+
+export interface JobToResume {
+  readonly id: string;
+  /** Absent: the job has been retried already. */
+  readonly retry?: RetryTime;
+}
+
+/** When a retried job starts, as in a job's own `retry`; by default at once. */
+export interface RetryTime {
+  readonly atMs?: number;
+  readonly keepsTime?: boolean;
+}
 
 /** A node whose job has ended. */
 export interface JobEnding {
@@ -66,6 +81,7 @@ export type FlowEffect =
   | {
     readonly kind: "look";
     readonly run: number;
+    readonly resumes?: number;
     readonly open: readonly NodeJob[];
     readonly children: readonly ChildQuery[];
     /** The flow's only open job has reported its end, so no other end could share this check and its commit. */
@@ -87,6 +103,7 @@ export type FlowEffect =
     readonly node: number;
     readonly jobId: ActorId;
     readonly parents: string;
+    readonly time?: RetryTime;
     readonly by?: string;
   };
 

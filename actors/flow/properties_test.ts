@@ -1,8 +1,9 @@
 /** Random flows with random faults, compared with a model without messages. */
 import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
+import { flowJobId } from "./ids.ts";
 import { caseOf, expected, type Pick, walk } from "./testing/model.ts";
-import { type Ending, FlowWorld } from "./testing/world.ts";
+import { type Ending, FLOW, FlowWorld } from "./testing/world.ts";
 
 /** Faults of one run: afterwards there are none, so that every flow ends. */
 const TROUBLES_MAX = 12;
@@ -96,6 +97,43 @@ Deno.test("any flow that is retried until it completes runs each job that did no
       assert.doesNotMatch(nodes, /[^cs]/);
       for (const [key, count] of before) assert.equal(world.completions.get(key), count);
       for (const count of world.completions.values()) assert.equal(count, 1);
+    }),
+    { numRuns: 200 },
+  );
+});
+
+Deno.test("any flow whose failed jobs are resumed, each once and at any moment, runs all its jobs once (flow.F6)", async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.nat({ max: 2 ** 31 }), async (seed) => {
+      const pick = walk(seed);
+      const drawn = caseOf(pick, 8);
+      const nodes = drawn.plan.nodes.map((node) => ({
+        ...node,
+        edges: node.edges.map(({ parent }) => ({ parent, policy: "fail" as const })),
+      }));
+      const world = new FlowWorld({ ...drawn.plan, nodes, onFailure: "fail" });
+      const endings = [...drawn.endings];
+      let troubles = TROUBLES_MAX;
+      const happening = { endings, pick, troubled: () => pick(6) === 0 && troubles-- > 0 };
+      while (endings.some((ending) => ending !== "ok")) {
+        if (!await happen(world, happening)) world.wake();
+        const failed = nodes.filter(({ key }, at) =>
+          endings[at] !== "ok" && world.job(key)?.finishedAtMs
+        );
+        assert.ok(failed.length > 0 || world.flow.endedAtMs === null, "a resumption was lost");
+        const jobs = failed.filter(() => pick(4) === 0).map((node) => {
+          endings[nodes.indexOf(node)] = "ok";
+          const id = flowJobId(FLOW, node.key);
+          if (pick(2) === 0) return { id, retry: {} };
+          world.tellJob(id, { kind: "retry" });
+          return { id };
+        });
+        if (jobs.length > 0) world.tell({ kind: "resume", jobs }, { dies: happening.troubled() });
+        await world.drained();
+      }
+      await runThrough(world, { endings, pick, troubles: TROUBLES_MAX });
+      assert.equal(world.flow.state, "completed");
+      assert.deepEqual([...world.completions.values()], nodes.map(() => 1));
     }),
     { numRuns: 200 },
   );

@@ -36,6 +36,8 @@ export interface FlowState {
   readonly nodes: string;
   /** 1, and one more with every retry. */
   readonly run: number;
+  /** How often it was resumed while it ran (flow.F6); absent: never. */
+  readonly resumes?: number;
   /** When it must check its jobs by itself, ms; null once it has ended. */
   readonly wakeAtMs: number | null;
   /** Checks in a row without a change. */

@@ -10,11 +10,12 @@
  *   flow.F1. A node's job is created only when all its parents are settled and every edge allows their ends: order is
  *     respected.
  *   flow.F2. A node leaves `w` in the commit that inserts its job, whose id names flow and key: no node has two jobs.
- *   flow.F3. A settled node stays as it is until the flow is retried, and a completed one for ever.
+ *   flow.F3. A settled node stays as it is until the flow is retried or resumed, and a completed one for ever.
  *   flow.F4. A step creates at most `ATOMIC_INSERTS_MAX` jobs and deadlines, of about `MADE_CHARS_MAX` characters; the
  *     others follow at once.
  *   flow.F5. A flow ends when all its nodes are settled, and its callback is created in that commit: once for each run.
  *   flow.F6. Answers from an earlier run are ignored in a later one: jobs that failed then may run again by now.
+ *     For the same reason, a failure that was asked for before a resumption is read again.
  * @module
  */
 import { exponentialBackoff } from "../../runtime/backoff.ts";
@@ -33,8 +34,10 @@ import type {
   FlowReply,
   GatheredParents,
   JobEnding,
+  JobToResume,
   NodeJob,
 } from "./messages.ts";
+import { aftermathOf } from "./resume.ts";
 import { FLOW_JOB_KEPT_MIN_MS } from "./spec.ts";
 import { type FlowState, hasEnded, isSettled, isWaiting, type NodeEnd } from "./state.ts";
 import { Statuses } from "./statuses.ts";
@@ -78,7 +81,7 @@ export class FlowTransition {
 
   /** The node of `jobId`, while its end is not known. */
   openNodeOf(jobId: string): number | undefined {
-    const node = this.#state.graph.placeOf(jobId.slice(this.#id.length + 1));
+    const node = this.#nodeOf(jobId);
     return node !== undefined && this.#isOpen(node) ? node : undefined;
   }
 
@@ -128,6 +131,53 @@ export class FlowTransition {
     this.#nodes.skipBelow(before.graph.order);
   }
 
+  /** Goes on from these jobs, and with what their failures have stopped. After its end, that is another run. */
+  resume(jobs: readonly JobToResume[], by: string | undefined): void {
+    const failed = jobs.flatMap(({ id, retry }) => {
+      const node = this.#nodeOf(id);
+      // An open node's failure may be on its way.
+      return node !== undefined && "fxo".includes(this.#nodes.at(node)) ? { node, retry } : [];
+    });
+    if (failed.length === 0) return;
+    const { reopened } = aftermathOf(this.before, failed.map(({ node }) => node));
+    const { taken = [], by: _, ...before } = this.#state;
+    const stillTaken = taken.filter((node) => !reopened.has(node));
+    const { run, resumes = 0, graph } = before;
+    this.#state = {
+      ...before,
+      state: "running",
+      endedAtMs: null,
+      ...(hasEnded(before.state) ? { run: run + 1 } : { resumes: resumes + 1 }),
+      ...(stillTaken.length > 0 && { taken: stillTaken }),
+      ...(by !== undefined && { by }),
+    };
+    // Only after an earlier retry can a skipped node have a job.
+    const skipped = run === 1 && resumes === 0 ? "w" : "v";
+    for (const node of reopened) {
+      this.#nodes.set(node, this.#nodes.at(node) === "s" ? skipped : "v");
+    }
+    for (const { node, retry } of failed) if (!reopened.has(node)) this.#reopen(node, retry);
+    this.#nodes.skipBelow(graph.order);
+  }
+
+  #reopen(node: number, time: JobToResume["retry"]): void {
+    const { graph, run } = this.#state;
+    if (time === undefined) {
+      this.#nodes.set(node, "o");
+      this.checkAgain(node);
+    } else if (graph.edgesOf(node).every(({ policy }) => policy === "fail")) {
+      // Its parents had completed, so it has their final results.
+      this.#nodes.set(node, "r");
+      const jobId = this.#jobId(node);
+      this.#effects.push({ kind: "retry", run, node, jobId, parents: "", time, ...this.#by });
+    } else this.#nodes.set(node, "v");
+  }
+
+  /** Reads the job of `node`, if that is open. */
+  checkAgain(node: number): void {
+    if (this.#isOpen(node)) this.#checkJobs([{ node, jobId: this.#jobId(node) }], []);
+  }
+
   /** Moves the flow on as far as possible: creates, ends. */
   advance(gathered: readonly GatheredParents[] = []): void {
     if (hasEnded(this.#state.state)) return;
@@ -146,7 +196,7 @@ export class FlowTransition {
       }
     }
     const only = this.#nodes.openCount === 1 && { isOnly: true } as const;
-    this.#effects.push({ kind: "look", run: this.#state.run, open, children, ...only });
+    this.#effects.push({ kind: "look", ...this.#asOf, open, children, ...only });
   }
 
   /** Reads every open job, and repeats messages that may have been lost. */
@@ -212,7 +262,13 @@ export class FlowTransition {
 
   #checkJobs(open: readonly NodeJob[], children: readonly ChildQuery[]): void {
     if (open.length + children.length === 0) return;
-    this.#effects.push({ kind: "look", run: this.#state.run, open, children });
+    this.#effects.push({ kind: "look", ...this.#asOf, open, children });
+  }
+
+  /** What the answer to a check must repeat (flow.F6). */
+  get #asOf(): Pick<FlowState, "run" | "resumes"> {
+    const { run, resumes } = this.#state;
+    return { run, ...(resumes && { resumes }) };
   }
 
   /** The user behind the messages to jobs. */
@@ -327,6 +383,10 @@ export class FlowTransition {
       if (nodes(node)) jobs.push({ node, jobId: this.#jobId(node) });
     }
     return jobs;
+  }
+
+  #nodeOf(jobId: string): number | undefined {
+    return this.#state.graph.placeOf(jobId.slice(this.#id.length + 1));
   }
 
   #jobId(node: number): NodeJob["jobId"] {
