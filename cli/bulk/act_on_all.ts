@@ -39,12 +39,13 @@ export async function actOnAll(
   plan: GlobalArguments,
   world: World,
 ): Promise<ExitCode> {
-  const { command, body } = action;
+  const { body } = action;
   const run: RunWith = (more, total = null) =>
     new Run({ ...action, body: { ...body, ...more } }, { plan, world, total }).toEnd();
   const asks = world.confirm !== null && !(plan.json || action.yes || body.dryRun) &&
     !behavesAs("0.4", world.env(COMPAT_VARIABLE) ?? "");
-  let answer = asks ? await agreedDryRun(command, { run, world }) : await run({});
+  const warn = warnerOf(world);
+  let answer = asks ? await agreedDryRun(action, { run, world, warn }) : await run({});
   if (asks && answer !== null && answer.matched > 0) {
     const { matched, spared = 0, asOf } = answer;
     const limit = isOnePage(body) && !body.ids
@@ -53,9 +54,9 @@ export async function actOnAll(
     answer = await run({ asOf, limit }, matched);
   }
   if (answer === null) return EXIT.refused;
-  const text = body.dryRun ? textOf(command, answer) : countsText(answer);
+  const text = body.dryRun ? textOf(action, answer) : countsText(answer, body);
   world.print(plan.json ? JSON.stringify(answer) : pageText(text, answer.cursor));
-  if (!asks && !plan.json) warn(answer, world);
+  if (!plan.json) warn(answer);
   return body.dryRun || isSuccess(answer, action) ? EXIT.done : EXIT.refused;
 }
 
@@ -63,49 +64,66 @@ type RunWith = (more: JobFilter, total?: number | null) => Promise<JobActionAnsw
 
 /** Null: the user has said no, or interrupted it. */
 async function agreedDryRun(
-  command: JobCommand,
-  { run, world }: { readonly run: RunWith; readonly world: World },
+  action: BulkAction,
+  { run, world, warn }: {
+    readonly run: RunWith;
+    readonly world: World;
+    readonly warn: (answer: JobActionAnswer) => void;
+  },
 ): Promise<JobActionAnswer | null> {
   let agreed: JobActionAnswer | undefined;
   while (true) {
     const answer = await run({ dryRun: true, ...(agreed && { asOf: agreed.asOf }) });
     if (answer === null) return null;
-    const question = questionOf(command, answer);
+    const question = questionOf(action, answer);
     if (question === null || agreed && answer.preview!.total <= agreed.preview!.total) {
       return answer;
     }
     if (agreed) world.complain("More jobs match now.");
-    world.complain(textOf(command, answer));
-    warn(answer, world);
+    world.complain(textOf(action, answer));
+    warn(answer);
     if (!world.confirm!(question)) {
       world.complain("Nothing was changed.");
       return null;
     }
     // `asOf` fixes the finished jobs, but unfinished ones may have come to match during the question.
-    if (command !== "cancel") return answer;
+    if (action.command !== "cancel") return answer;
     agreed = answer;
   }
 }
 
-function warn({ warnings = [] }: JobActionAnswer, world: World): void {
-  for (const text of warnings) world.complain(`warning: ${text}`);
+/** Returns the function that prints the warnings of an answer, unless an earlier one had them. */
+function warnerOf(world: World): (answer: JobActionAnswer) => void {
+  const told = new Set<string>();
+  return ({ warnings = [] }) => {
+    for (const text of warnings) {
+      if (!told.has(text)) world.complain(`warning: ${text}`);
+      told.add(text);
+    }
+  };
 }
 
 function isOnePage({ limit, cursor }: JobFilter): boolean {
   return (limit ?? cursor) !== undefined;
 }
 
-function textOf(command: JobCommand, dryRun: JobActionAnswer): string {
+function textOf({ command, body }: BulkAction, dryRun: JobActionAnswer): string {
   const verb = command === "purge" ? "permanently delete" : command === "run" ? "start" : command;
-  return `${countsText(dryRun)}\n${previewText(verb, dryRun.preview!)}`;
+  const text = `${countsText(dryRun, body)}\n${previewText(verb, dryRun.preview!)}`;
+  if (!body.resumeFlow || !dryRun.flowJobs) return text;
+  const once = body.fromStart || body.fromStep
+    ? ""
+    : " One that was already retried doesn't run again.";
+  return `${text}\nIt would resume the flows of ${many(dryRun.flowJobs, "job")}.${once}`;
 }
 
 /** Null: nothing is deleted, undone or repeated. */
-function questionOf(command: JobCommand, dryRun: JobActionAnswer): string | null {
+function questionOf({ command, body }: BulkAction, dryRun: JobActionAnswer): string | null {
   const preview = dryRun.preview!;
   const { total, states, undos, parents } = preview;
   const jobs = many(total, "job");
   if (preview.rerun?.length) return `Rerun ${jobs} from that step?`;
+  if (body.resumeFlow && dryRun.flowJobs) return `Retry ${jobs}, and resume their flows?`;
   const below = dryRun.descendants?.total;
   if (below) return `Permanently delete ${jobs} and ${many(below, "descendant")}?`;
   if (command === "purge" && total > 0) return `Permanently delete ${jobs}?`;
@@ -119,11 +137,12 @@ function questionOf(command: JobCommand, dryRun: JobActionAnswer): string | null
 }
 
 function isSuccess(answer: JobActionAnswer, { body, expectsAll }: BulkAction): boolean {
-  const { done, refused, alreadyRerun = 0, withoutStep = 0 } = answer;
+  const { done, refused, alreadyRerun = 0, withoutStep = 0, outsidePeriod = 0 } = answer;
+  const right = done + alreadyRerun + outsidePeriod;
   if (body.descendants && refused > 0) return false;
-  if (body.ids) return done + alreadyRerun === new Set(body.ids).size;
+  if (body.ids) return right === new Set(body.ids).size;
   // If no job has the step, its name is probably wrong.
-  if (body.fromStep) return refused === 0 && (done + alreadyRerun > 0 || withoutStep === 0);
+  if (body.fromStep) return refused === 0 && (right > 0 || withoutStep === 0);
   return expectsAll ? refused === 0 : !answer.refusals?.some(({ unanswered }) => unanswered);
 }
 
@@ -193,7 +212,7 @@ class Run {
   #sayHowFar({ isInDoubt }: { readonly isInDoubt: boolean }): void {
     const { complain } = this.parts.world;
     if (this.action.body.dryRun) return complain("Stopped while counting. Nothing was changed.");
-    complain(`Stopped before the end: ${countsText(this.#sum ?? NO_COUNTS)}`);
+    complain(`Stopped before the end: ${countsText(this.#sum ?? NO_COUNTS, this.action.body)}`);
     if (isInDoubt) {
       const more = this.action.body.descendants ? "more" : `up to ${PAGE_MAX} more`;
       complain(`The last request got no answer, and may have changed ${more}.`);

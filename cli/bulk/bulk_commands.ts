@@ -2,6 +2,7 @@
  * BulkCommands: the commands on all jobs of a filter, or of a failure group.
  * @module
  */
+import { parseInstant } from "../../runtime/instant.ts";
 import { RefusedError } from "../../sdk/typescript/client.ts";
 import { NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
 import type { JobCommand } from "../../sdk/typescript/client/matching.ts";
@@ -45,7 +46,9 @@ function optionsOf(command: JobCommand): OptionName[] {
     ...["dry-run", "yes", "as-of"] as const,
     ...(command === "retry" || command === "run" ? ["spread"] as const : []),
     ...(command === "purge" ? ["descendants"] as const : []),
-    ...(command === "retry" ? ["accept-change", ...RERUN] as const : []),
+    ...(command === "retry"
+      ? ["accept-change", "resume-flow", ...RERUN, "step-before", "step-after"] as const
+      : []),
   ];
 }
 
@@ -56,7 +59,20 @@ function termsOf(values: Values): JobFilter {
   return {
     ...given({ dryRun, asOf, spread, acceptChange, descendants: values.descendants }),
     ...rerunOf(values),
+    ...given({
+      resumeFlow: values["resume-flow"],
+      stepBefore: fixedTime(values, "step-before"),
+      stepAfter: fixedTime(values, "step-after"),
+    }),
   };
+}
+
+function fixedTime(values: Values, name: "step-before" | "step-after"): string | undefined {
+  const text = values[name];
+  if (text === undefined || parseInstant(text) !== undefined) return text;
+  throw new Error(
+    `--${name} needs a fixed time with a zone, such as 2027-01-31T09:00:00Z, so that a repetition means the same jobs`,
+  );
 }
 
 export function rerunOf(values: Values): Pick<JobFilter, "fromStep" | "fromTurn" | "rerunId"> {
@@ -83,7 +99,13 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
       `${own}-all --queue mail --tag batch-7`,
       `${own}-all --queue mail --where customer.id=17 --dry-run`,
       ...(own === "purge" ? ["purge-all --where customer.id=17 --descendants"] : []),
-      ...(own === "retry" ? ["retry-all --name order --from-step tax"] : []),
+      ...(own === "retry"
+        ? [
+          "retry-all --name order --from-step tax --step-before 2027-01-11T09:00:00Z",
+          "retry-all --all --from-step tax --step-after 2027-01-04T09:00:00Z --step-before 2027-01-11T09:00:00Z",
+          "retry-all --state failed --resume-flow",
+        ]
+        : []),
     ],
     request: (_, values) => {
       const { all, "from-start": fromStart, cursor, state, tag, yes } = values;

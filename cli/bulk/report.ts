@@ -4,6 +4,7 @@
  */
 import type { ActionCounts } from "../../sdk/typescript/client/action_counts.ts";
 import type { ActionPreview, RefusalGroup } from "../../sdk/typescript/client/api_types.ts";
+import type { JobFilter } from "../../sdk/typescript/client/requests.ts";
 import { paragraph, table } from "../table.ts";
 
 const UNDOS_SHOWN_MAX = 20;
@@ -22,16 +23,20 @@ export function countsLine({ matched, done, refused, descendants, preview }: Act
 }
 
 /** The counts, and below them why jobs were not changed. */
-export function countsText(counts: ActionCounts): string {
-  const { refusals = [], spared, alreadyRerun, withoutStep } = counts;
+export function countsText(counts: ActionCounts, { stepBefore }: JobFilter = {}): string {
+  const repeat = stepBefore ? "" : " (to repeat it, give a new --rerun-id)";
+  const { refusals = [], spared, alreadyRerun, withoutStep, outsidePeriod } = counts;
+  const later = refusals.reduce((sum, one) => one.permanent === false ? sum + one.count : sum, 0);
   return [
     countsLine(counts),
-    ...refusals.map(refusalText),
+    ...refusals.flatMap((group) => [refusalText(group), group.permanent && permanentText(group)]),
     unfinishedText(counts.descendants?.unfinished ?? []),
     spared && `${spared} left alone: submitted or ended since the command began`,
     alreadyRerun &&
-    `${alreadyRerun} left alone: already rerun from that step (to repeat it, give a new --rerun-id)`,
+    `${alreadyRerun} left alone: already rerun from that step${repeat}`,
     withoutStep && `${withoutStep} left alone: they have not run that step`,
+    outsidePeriod && `${outsidePeriod} left alone: they ran that step at another time`,
+    !counts.preview && later && `Run the command again later for ${many(later, "job")}.`,
   ].filter(Boolean).join("\n");
 }
 
@@ -40,6 +45,12 @@ function unfinishedText(ids: readonly string[]): string {
   const which = ids.length > IDS_SHOWN_MAX ? `first ${IDS_SHOWN_MAX} ` : "";
   return `To cancel the ${which}unfinished descendants, before you repeat the purge:\n` +
     `  orrery cancel-all --ids ${ids.slice(0, IDS_SHOWN_MAX).join(",")}`;
+}
+
+function permanentText({ ids = [] }: RefusalGroup): string {
+  const more = ids.length > IDS_SHOWN_MAX ? " and others, which --json lists" : "";
+  const which = ids.length > 0 ? `: ${ids.slice(0, IDS_SHOWN_MAX).join(",")}${more}` : ".";
+  return `  A repetition won't cure this${which}`;
 }
 
 function refusalText({ count, reason, example, unanswered }: RefusalGroup): string {

@@ -15,7 +15,7 @@ const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
   ...["id", "state", "jobId", "jobIds", "next", "cursor"],
   ...["accepted", "rejected", "jobs", "errors", "omitted", "incomplete", "outcomes", "early"],
   ...["matched", "done", "refused", "refusals", "spared", "preview", "asOf"],
-  ...["alreadyRerun", "withoutStep", "descendants"],
+  ...["alreadyRerun", "withoutStep", "outsidePeriod", "flowJobs", "descendants"],
 ]);
 
 /** `response` to a write, cut down to what may be told (auth.WR1). Refusals and streams of ids stay as they are. */
@@ -36,7 +36,7 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "preview") return namelessPreview(value as Preview);
   if (name === "descendants") return { ...value as object, unfinished: [] };
   if (name === "refusals") {
-    return (value as object[]).map((one) => ({ ...one, example: undefined }));
+    return (value as object[]).map((one) => ({ ...one, example: undefined, ids: undefined }));
   }
   if (name !== "outcomes") return value;
   // Of a batch: what `POST /job` tells in its status, its headers and its refusals.

@@ -67,10 +67,10 @@ export const MUTATIONS: RestFields = {
     orNull: true,
   },
   retryJob: {
-    request: ({ id, payload, fromStart, acceptChange, fromStep, fromTurn, rerunId }) => {
+    request: ({ id, payload, ...terms }) => {
       const edit = {
         ...(payload !== undefined && { payload }),
-        ...given({ fromStart, acceptChange, fromStep, fromTurn, rerunId }),
+        ...given(terms),
       };
       return post(`${one("job", id)}/retry`, Object.keys(edit).length === 0 ? undefined : edit);
     },

@@ -217,7 +217,7 @@ const ROOTS = /* GraphQL */ `
     "Null if no job has the unique key."
     cancelUniqueJob(key: String!, queue: String): Job
     "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code. fromStep runs that step again, and what came after it."
-    retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean, ${RERUN}): Job
+    retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, resumeFlow: Boolean): Job
     runJob(id: ID!): Job
     revokeJob(id: ID!): Job
     "Updates a waiting job."
@@ -225,7 +225,7 @@ const ROOTS = /* GraphQL */ `
     "Permanently deletes a finished job and returns its id."
     purgeJob(id: ID!): ID
     cancelJobs(${ACTION}): BulkAction
-    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, spread: Duration, keepTime: Boolean): BulkAction
+    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, spread: Duration, keepTime: Boolean, resumeFlow: Boolean, stepBefore: DateTime, stepAfter: DateTime): BulkAction
     runJobs(${ACTION}, spread: Duration): BulkAction
     purgeJobs(${ACTION}, descendants: Boolean): BulkAction
     dismissJobs(${ACTION}): BulkAction

@@ -7,6 +7,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import type { BulkRequest, JobFilter } from "../../services/jobs/requests.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
 import { forbidden } from "../auth/access_requirements.ts";
+import { invalid } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { ACTION_LIMIT_MAX } from "../limits.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";
@@ -69,6 +70,13 @@ function actionRoute(command: Command, clock: Clock): Route {
         });
       }
       const { limit = ACTION_LIMIT_MAX, ids, fromStart, acceptChange, descendants, dryRun } = body;
+      const { resumeFlow: resumesFlow, stepBefore: beforeMs, stepAfter: afterMs } = body;
+      const period = beforeMs === undefined ? undefined : { beforeMs, ...given({ afterMs }) };
+      // A repetition would take the jobs that this request has repaired.
+      if (period && period.beforeMs > clock.wallMs()) {
+        const message = `must not be in the future: the node's time is ${iso(clock.wallMs())}`;
+        return invalid([{ path: "stepBefore", message }]);
+      }
       const wish = rerunWishOf(body);
       const filter = jobFilter(command === "run" && !ids ? { state: "retrying", ...body } : body);
       const terms = JSON.stringify([
@@ -77,12 +85,17 @@ function actionRoute(command: Command, clock: Clock): Route {
         ...(fromStart ? ["from start"] : []),
         ...(acceptChange ? ["accept change"] : []),
         ...(wish ? [wish] : []),
+        ...(period ? [period] : []),
+        ...(resumesFlow ? ["resume flow"] : []),
         ...(descendants ? ["descendants", ids] : []),
       ]);
       const cursor = body.cursor && openCursor(body.cursor, terms);
       if (cursor === undefined && body.cursor !== undefined) return BAD_CURSOR;
       noteForAudit(raw, {
-        filter: withoutValues(filter),
+        filter: {
+          ...withoutValues(filter),
+          ...given({ stepBeforeMs: beforeMs, stepAfterMs: afterMs }),
+        },
         ...(wish && { fromStep: wish.step }),
         ...(dryRun && { dryRun }),
       });
@@ -93,8 +106,8 @@ function actionRoute(command: Command, clock: Clock): Route {
         filter: state === body.state ? filter : { ...inAnyState, inBackoff: true },
         command,
         limit,
-        ...given({ ids, fromStart, acceptChange, descendants, dryRun, cursor }),
-        ...(wish && { fromStep: { ...wish, isOneOfMany: true } }),
+        ...given({ ids, fromStart, acceptChange, resumesFlow, descendants, dryRun, cursor }),
+        ...(wish && { fromStep: { ...wish, ...given({ period }), isOneOfMany: true } }),
         ...given({ asOfMs: body.asOf, spreadMs: body.spread, keepsTime: body.keepTime }),
       });
       noteForAudit(raw, { matched: result.matched, done: result.done, ids: first });

@@ -9,7 +9,7 @@ import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
 import { parseCondition } from "../../services/jobs/find/where.ts";
 import { given } from "../schemas/validate.ts";
-import { acceptChange, fromStart } from "./job_request.ts";
+import { acceptChange, fromStart, resumeFlow } from "./job_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import {
   duration,
@@ -147,6 +147,22 @@ function checkAll(
   else if (filtered && action.all === true) refuse("all: true and a filter can't be used together");
 }
 
+function checkStepPeriod(
+  { fromStep, stepBefore, stepAfter }: {
+    readonly fromStep?: unknown;
+    readonly stepBefore?: number | undefined;
+    readonly stepAfter?: number | undefined;
+  },
+  context: z.RefinementCtx,
+): void {
+  const refuse = (path: string, message: string) =>
+    context.addIssue({ code: "custom", path: [path], message });
+  if (stepBefore !== undefined && fromStep === undefined) refuse("stepBefore", "needs fromStep");
+  if (stepAfter === undefined) return;
+  if (stepBefore === undefined) refuse("stepAfter", "needs stepBefore");
+  else if (stepAfter >= stepBefore) refuse("stepAfter", "must be before stepBefore");
+}
+
 /** The body of `POST /jobs/cancel|dismiss|restore`. */
 export const jobActionSchema = z.strictObject(actionShape).superRefine(checkAll)
   .meta({ id: "JobAction" });
@@ -156,13 +172,23 @@ export const jobRetryActionSchema = z.strictObject({
   ...actionShape,
   fromStart,
   acceptChange,
+  resumeFlow,
   ...rerunShape,
+  stepBefore: instant.optional().meta({
+    description:
+      "With `fromStep`: only jobs that began that step before this time, which must have passed.",
+  }),
+  stepAfter: instant.optional().meta({
+    description: "With `stepBefore`: only jobs that ended that step at or after this time.",
+  }),
   keepTime: z.boolean().optional().meta({
     description: "Jobs that were cancelled before they were due wait for their time.",
   }),
   spread,
 })
-  .superRefine(checkAll).superRefine(checkRerun).meta({ id: "JobRetryAction" });
+  .superRefine(checkAll).superRefine(checkRerun).superRefine(checkStepPeriod).meta({
+    id: "JobRetryAction",
+  });
 
 /** The body of `POST /jobs/purge`. */
 export const jobPurgeActionSchema = z.strictObject({

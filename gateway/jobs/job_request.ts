@@ -210,11 +210,18 @@ export const acceptChange = z.boolean().optional().meta({
     "Lets a held job go on with its new code, despite the change in `error.details.change`.",
 });
 
+/** The field of a retry that lets the job's flow go on. */
+export const resumeFlow = z.boolean().optional().meta({
+  description:
+    "Lets the flow of a failed job go on from it, also if the job was already retried without this.",
+});
+
 /** The body of `POST /job/{id}/retry`, which may do without one. */
 export const retryRequestSchema = z.strictObject({
   payload: jobShape.payload,
   fromStart,
   acceptChange,
+  resumeFlow,
   ...rerunShape,
 })
   .superRefine(checkRerun).meta({ id: "JobRetryRequest" });

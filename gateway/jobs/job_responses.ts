@@ -129,6 +129,11 @@ export const actionResponseSchema = z.strictObject({
       reason: z.string(),
       count: z.int(),
       unanswered: z.boolean().meta({ description: "The jobs didn't answer: try them again." }),
+      permanent: z.boolean().optional().meta({
+        description:
+          "With `fromStep`: true if repeating the request won't cure it, false if it may.",
+      }),
+      ids: z.array(z.string()).optional().meta({ description: "The jobs of a permanent refusal." }),
       example: z.strictObject({ id: z.string(), reason: z.string() }).optional(),
     }).meta({ id: "RefusalGroup" }),
   ).optional().meta({ description: "Why jobs were refused." }),
@@ -141,6 +146,14 @@ export const actionResponseSchema = z.strictObject({
   }),
   withoutStep: z.int().optional().meta({
     description: "With `fromStep`: further jobs, left alone because they have not run that step.",
+  }),
+  outsidePeriod: z.int().optional().meta({
+    description:
+      "With `stepBefore`: further jobs, left alone because they ran that step at another time.",
+  }),
+  flowJobs: z.int().optional().meta({
+    description:
+      "Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`.",
   }),
   descendants: z.strictObject({
     total: z.int().meta({ description: "How many were deleted, or in a dry run, would be." }),

@@ -157,8 +157,10 @@ function retryRoute(clock: Clock, valueBytesMax: number): Route {
       const edit = retryOptions(body, valueBytesMax);
       if (edit instanceof Problem) return edit;
       if (edit.fromStep) noteForAudit(raw, { fromStep: edit.fromStep.step });
-      const outcome = await jobs.command(id, "retry", edit);
-      return commandResult(outcome, { id, nowMs: clock.wallMs() });
+      const terms = { ...edit, ...(body.resumeFlow && { resumesFlow: true }) };
+      const outcome = await jobs.command(id, "retry", terms);
+      const warnings = outcome.kind === "done" && outcome.warnings || [];
+      return commandResult(outcome, { id, nowMs: clock.wallMs(), warnings });
     },
   });
 }

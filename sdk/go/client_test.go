@@ -208,3 +208,15 @@ func TestSignalLogsTheWarningsOfTheNode(t *testing.T) {
 	equal(t, must(job.Submit(t.Context(), client, 1, nil)).Signal(t.Context(), "approval", true, nil), nil)
 	equal(t, strings.Contains(logged.String(), "accepted, but it names no key job=j"), true)
 }
+
+func TestRetryLogsItsWarningsAndCanResumeAFlow(t *testing.T) {
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	client, api := scripted(`200 {"id":"f/a","warnings":["the flow f won't go on"]}`, `200 {"id":"f/a"}`)
+	job := JobType[any, any]{Name: "a"}.Job(client, "f/a")
+	must(job.Retry(t.Context()))
+	must(job.RetryWith(t.Context(), RetryOptions{ResumeFlow: true}))
+	equal(t, strings.Count(logged.String(), "was retried, but the flow f won't go on"), 1)
+	equal(t, strings.TrimSpace(api.bodies[1]), `{"resumeFlow":true}`)
+}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/url"
@@ -190,9 +191,9 @@ func (h *JobHandle[R]) Revoke(ctx context.Context) (*Job, error) {
 }
 
 // Retry continues a failed, cancelled or held job, with its stored steps and its checkpoint.
+// Warnings, such as that its flow won't go on, go to [slog.Default].
 func (h *JobHandle[R]) Retry(ctx context.Context) (*Job, error) {
-	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/retry"})
-	return job, err
+	return h.retry(ctx, nil)
 }
 
 // RetryOptions are the options of [JobHandle.RetryWith].
@@ -207,6 +208,9 @@ type RetryOptions struct {
 	FromTurn int `json:"fromTurn,omitempty"`
 	// RerunID lets you repeat the call: the job takes one rerun from that step with the same id.
 	RerunID string `json:"rerunId,omitempty"`
+
+	// ResumeFlow lets the flow of a failed job go on from it.
+	ResumeFlow bool `json:"resumeFlow,omitempty"`
 }
 
 // RetryWith is a [JobHandle.Retry] with options.
@@ -215,7 +219,19 @@ func (h *JobHandle[R]) RetryWith(ctx context.Context, options RetryOptions) (*Jo
 	if err != nil {
 		return nil, err
 	}
-	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/retry", body: body})
+	return h.retry(ctx, body)
+}
+
+func (h *JobHandle[R]) retry(ctx context.Context, body []byte) (*Job, error) {
+	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/retry", body: body})
+	if err != nil {
+		return nil, err
+	}
+	var accepted Accepted
+	err = h.client.read(res, &accepted)
+	for _, warning := range accepted.Warnings {
+		slog.WarnContext(ctx, "orrery: the job was retried, but "+warning, "job", h.ID)
+	}
 	return job, err
 }
 

@@ -17,6 +17,7 @@ import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { decorate } from "../decorate.ts";
 import type { FlowService } from "../flows/service.ts";
 import type { ScheduleService } from "../schedules/service.ts";
+import type { RetryOptions } from "../jobs/requests.ts";
 import type { JobService, Submission } from "../jobs/service.ts";
 import { layer } from "../jobs/submit/lists.ts";
 import type { KeyLimits } from "./permissions.ts";
@@ -59,6 +60,8 @@ function limitedJobs(
     const record = handlers === null ? undefined : await jobs.get(id);
     if (record !== undefined) assertHandler(record.job.spec.name);
   };
+  const limit = <Terms extends RetryOptions>(terms: Terms): Terms =>
+    terms.resumesFlow && handlers !== null ? { ...terms, allowedHandlers: handlers } : terms;
   return decorate(jobs, {
     submitAll: layer((submission: Submission) => {
       assertHandler(submission.spec.name);
@@ -66,7 +69,7 @@ function limitedJobs(
     }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
     command: async (id, command, terms) => {
       if (command !== "cancel" && command !== "revoke") await demandOf(id);
-      return await jobs.command(id, command, terms);
+      return await jobs.command(id, command, terms && limit(terms));
     },
     update: async (id, changes, asked) => {
       await demandOf(id);
@@ -91,7 +94,7 @@ function limitedJobs(
             "this key is restricted to certain handlers, so the filter must include a name",
           );}
       }
-      return await jobs.bulk(request);
+      return await jobs.bulk(limit(request));
     },
     handlers: () => jobs.handlers().filter(({ name }) => handlers?.includes(name) ?? true),
   });

@@ -48,6 +48,8 @@ import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
+import { flowOfId } from "./in_flow/outlook.ts";
+import { resumeFlows, retryInFlow } from "./in_flow/resume.ts";
 import { JobReader } from "./job_reader.ts";
 import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
@@ -222,21 +224,27 @@ class Jobs implements JobService {
     command: "cancel" | "revoke" | "retry" | "run-now" | "dismiss" | "restore",
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
+    if (command !== "retry") return await this.#ask(id, { kind: command, ...askedBy(terms) });
+    const { resumesFlow: _, allowedHandlers: __, ...own } = terms;
+    const retryAlone = () => this.#retryAlone(id, own);
+    if (flowOfId(id) === undefined) return await retryAlone();
+    return await retryInFlow({ ...this.#deps, read: () => this.get(id), retryAlone }, id, terms);
+  }
+
+  /** Whatever the job's flow makes of it. */
+  async #retryAlone(id: string, terms: RetryOptions): Promise<CommandOutcome> {
     const asked = askedBy(terms);
-    if (command === "retry") {
-      const refusal = await refusalOfUndoneChild(this.#system, id, asked);
-      if (refusal !== undefined) return refusal;
-      const { fromStep, atMs } = terms;
-      if (fromStep !== undefined) {
-        const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
-        return await rerunJob(deps, id, { ...asked, fromStep, atMs });
-      }
-      await this.#reserveChange(id, terms);
-      const cleared = await retakeUniqueKey(this.#deps, id, terms);
-      if ("kind" in cleared) return cleared;
-      return await this.#ask(id, { kind: command, ...terms, ...cleared });
+    const refusal = await refusalOfUndoneChild(this.#system, id, asked);
+    if (refusal !== undefined) return refusal;
+    const { fromStep, atMs } = terms;
+    if (fromStep !== undefined) {
+      const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
+      return await rerunJob(deps, id, { ...asked, fromStep, atMs });
     }
-    return await this.#ask(id, { kind: command, ...asked });
+    await this.#reserveChange(id, terms);
+    const cleared = await retakeUniqueKey(this.#deps, id, terms);
+    if ("kind" in cleared) return cleared;
+    return await this.#ask(id, { kind: "retry", ...terms, ...cleared });
   }
 
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
@@ -277,23 +285,34 @@ class Jobs implements JobService {
       const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
       return outcomes.map((one) => one.kind === "purged" ? undefined : one);
     }
-    return await mapConcurrently(jobs, async ({ id, version }): Promise<Unmet | undefined> => {
+    const timeOf = (id: string) => ({
+      ...(keepsTime && { keepsTime }),
+      ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
+    });
+    const unmet = await mapConcurrently(jobs, async ({ id, version, resumption }) => {
+      if (resumption !== undefined && resumption.retry !== "first") return undefined;
       const terms = {
         ...askedBy(request),
         ...(fromStart && { fromStart }),
         ...(acceptChange && { acceptChange }),
         ...(fromStep && { fromStep }),
-        ...(keepsTime && { keepsTime }),
-        ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
+        ...timeOf(id),
         // Its parent may have retried it, and it may have failed again.
         ...(command === "retry" && isChildId(id) && { ifVersion: version }),
       };
       const asked = command === "run"
         ? this.#ask(id, { kind: "hurry", ...terms })
+        : command === "retry"
+        ? this.#retryAlone(id, terms)
         : this.command(id, command, terms);
       const outcome = await asked.catch(unknownAfter);
       return "record" in outcome ? undefined : outcome;
     }, fromStep && RERUNS_IN_FLIGHT_MAX);
+    const inFlows = jobs.flatMap(({ id, resumption }, at) =>
+      resumption && !unmet[at] ? { id, ...resumption, time: timeOf(id) } : []
+    );
+    const unresumed = await resumeFlows(this.#system, inFlows, request);
+    return jobs.map(({ id }, at) => unmet[at] ?? unresumed.get(id));
   }
 
   async logs(

@@ -47,7 +47,7 @@ export interface JobWaitReason {
 
 /** What became of a command on one job. */
 export type CommandOutcome =
-  | { readonly kind: "done"; readonly record: JobRecord }
+  | { readonly kind: "done"; readonly record: JobRecord; readonly warnings?: readonly string[] }
   | { readonly kind: "stopping"; readonly record: JobRecord }
   | Unmet;
 
@@ -61,18 +61,22 @@ export type Unmet =
     readonly general?: string;
     /** As in the job's reply. */
     readonly isOutdated?: true;
+    /** Of a rerun: the reason passes by itself. */
+    readonly isTemporary?: true;
     readonly needless?: Needless;
   }
   | Unanswered;
 
-/** Why a job needs no rerun from a step: it has had it, or has not run that step. */
-export type Needless = "alreadyRerun" | "withoutStep";
+/** Why a job needs no rerun from a step: it has had it, has not run that step, or ran it at another time. */
+export type Needless = "alreadyRerun" | "withoutStep" | "outsidePeriod";
 
 /** The step from which a job is to run again. */
 export interface RerunWish {
   /** Without a key, it means all keys. */
   readonly step: string;
   readonly turn: number;
+  /** Only if the step ran in this period, which has ended. A rerun from before its end never counts as this one. */
+  readonly period?: { readonly afterMs?: number; readonly beforeMs: number };
   /** A job takes a rerun with this id only once. */
   readonly id?: string;
   /** Without an id, any earlier rerun from this step counts as this one. */
@@ -97,6 +101,10 @@ export interface RetryOptions extends RequestedBy {
   readonly acceptChange?: boolean;
   /** Instead of the three above; waiting and completed jobs too. */
   readonly fromStep?: RerunWish;
+  /** A flow that has taken the job's failure goes on from it. */
+  readonly resumesFlow?: boolean;
+  /** The only handlers that the caller may run by that. */
+  readonly allowedHandlers?: readonly string[];
   /** It starts at this time instead of now. */
   readonly atMs?: number;
   /** A job that never started, and is not due yet, waits for its time. */
@@ -106,8 +114,7 @@ export interface RetryOptions extends RequestedBy {
 }
 
 /** A command on all jobs of a filter. */
-export interface BulkRequest
-  extends RequestedBy, Pick<RetryOptions, "fromStart" | "acceptChange" | "fromStep" | "keepsTime"> {
+export interface BulkRequest extends Omit<RetryOptions, "payload" | "atMs" | "ifVersion"> {
   readonly filter: JobFilter;
   /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
   readonly ids?: readonly string[];

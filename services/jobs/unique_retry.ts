@@ -30,7 +30,7 @@ import {
 } from "./submit/shared_key.ts";
 import { uniqueHashOf } from "./submit/unique_ids.ts";
 
-const TAKEN = "another job holds its unique key";
+const TAKEN = { general: "another job holds its unique key", isTemporary: true } as const;
 
 export interface UniqueRetryDeps extends SharedKeyDeps {
   readonly versions?: VersionGate | undefined;
@@ -70,7 +70,7 @@ export function uniqueKeyForecast(
     const why = retried.has(hash)
       ? `its unique key would be held by job ${retried.get(hash)}`
       : whyTaken(await storedKey(system, { hash, onBehalfOf: {} }), { id, onBehalfOf, nowMs });
-    if (why !== null) return { kind: "refused", state, why, general: TAKEN };
+    if (why !== null) return { kind: "refused", state, why, ...TAKEN };
     retried.set(hash, id);
     return undefined;
   };
@@ -92,7 +92,7 @@ async function tryRetake(
   if (job === undefined || refusalOfRetry(job, wish) !== undefined) return cleared;
   if (uniqueHashOf(id, job.spec) !== hash) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
-  if (why !== null) return { kind: "refused", state: job.state, why, general: TAKEN };
+  if (why !== null) return { kind: "refused", state: job.state, why, ...TAKEN };
   if (deps.versions?.allows("unique-retry") === false) return cleared;
   return await readmit(deps, snapshot, { hash, key }) ? cleared : undefined;
 }

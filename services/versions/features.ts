@@ -256,6 +256,7 @@ const TABLE = {
       [UNIQUE_KEY_KIND]: (snapshot) => decodeUniqueKey(snapshot).holder?.stage !== undefined,
     },
   },
+  "resume-flow": { since: "0.7.0", title: "a retry with resumeFlow" },
   "keep-time": { since: "0.6.0", title: "a retry with keepTime" },
   "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
   "large-values": {

@@ -98,6 +98,7 @@ export function withVersionGate(
           await requireUsed(deps, ({ job }) => job?.({ payload }) === true);
         }
         if (command === "revoke") await requireFeature(deps, "revoke");
+        if (terms?.resumesFlow) await requireFeature(deps, "resume-flow");
         if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
         if (terms?.fromStep) await requireFeature(deps, "from-step");
         if (terms?.fromStart) await requireFeature(deps, "from-start");
@@ -113,6 +114,7 @@ export function withVersionGate(
         return await jobs.signal(id, signal);
       },
       bulk: async (request) => {
+        if (request.resumesFlow) await requireFeature(deps, "resume-flow");
         if (request.acceptChange) await requireFeature(deps, "workflows-3");
         if (request.fromStep) await requireFeature(deps, "from-step");
         if (request.keepsTime) await requireFeature(deps, "keep-time");

@@ -2,17 +2,28 @@
  * ActionCounts: adds up the answers of a command on many jobs.
  * @module
  */
-import type { ActionPreview, JobActionAnswer, PurgedDescendants } from "./api_types.ts";
+import type {
+  ActionPreview,
+  JobActionAnswer,
+  PurgedDescendants,
+  RefusalGroup,
+} from "./api_types.ts";
 
 const EXAMPLES_MAX = 5;
 /** The counts that answers have only if they aren't 0. */
-const LEFT_ALONE = ["spared", "alreadyRerun", "withoutStep"] as const;
+const OPTIONAL_COUNTS = [
+  "spared",
+  "alreadyRerun",
+  "withoutStep",
+  "outsidePeriod",
+  "flowJobs",
+] as const;
 
 /** What became of a command on many jobs. */
 export interface ActionCounts extends
   Pick<
     JobActionAnswer,
-    "refusals" | "warnings" | "preview" | "descendants" | typeof LEFT_ALONE[number]
+    "refusals" | "warnings" | "preview" | "descendants" | typeof OPTIONAL_COUNTS[number]
   > {
   readonly matched: number;
   readonly done: number;
@@ -22,19 +33,26 @@ export interface ActionCounts extends
 export const NO_COUNTS: ActionCounts = { matched: 0, done: 0, refused: 0 };
 
 export function sumOf(earlier: ActionCounts, next: ActionCounts): ActionCounts {
-  const refusals = merged(earlier.refusals, next.refusals, ({ reason }) => reason);
+  const refusals = refusalsOf([...earlier.refusals ?? [], ...next.refusals ?? []]);
   const warnings = [...new Set([...earlier.warnings ?? [], ...next.warnings ?? []])];
-  const leftAlone = LEFT_ALONE.map((name) => [name, (earlier[name] ?? 0) + (next[name] ?? 0)]);
+  const optional = OPTIONAL_COUNTS.map((name) => [name, (earlier[name] ?? 0) + (next[name] ?? 0)]);
   return {
     matched: earlier.matched + next.matched,
     done: earlier.done + next.done,
     refused: earlier.refused + next.refused,
     ...(refusals.length > 0 && { refusals }),
     ...(warnings.length > 0 && { warnings }),
-    ...Object.fromEntries(leftAlone.filter(([, count]) => count !== 0)),
+    ...Object.fromEntries(optional.filter(([, count]) => count !== 0)),
     ...(next.preview && { preview: previewOf(earlier.preview, next.preview) }),
     ...(next.descendants && { descendants: descendantsOf(earlier.descendants, next.descendants) }),
   };
+}
+
+function refusalsOf(groups: readonly RefusalGroup[]): RefusalGroup[] {
+  return merged([], groups, ({ reason }) => reason).map((sum) => {
+    const ids = groups.flatMap(({ reason, ids = [] }) => reason === sum.reason ? ids : []);
+    return ids.length === 0 ? sum : { ...sum, ids };
+  });
 }
 
 function descendantsOf(

@@ -2701,6 +2701,10 @@ export interface components {
             readonly alreadyRerun?: number;
             /** @description With `fromStep`: further jobs, left alone because they have not run that step. */
             readonly withoutStep?: number;
+            /** @description With `stepBefore`: further jobs, left alone because they ran that step at another time. */
+            readonly outsidePeriod?: number;
+            /** @description Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`. */
+            readonly flowJobs?: number;
             /** @description Of a purge with `descendants`. The numbers leave out those that have matched. */
             readonly descendants?: components["schemas"]["PurgedDescendants"];
             readonly preview?: components["schemas"]["ActionPreview"];
@@ -2717,6 +2721,10 @@ export interface components {
             readonly count: number;
             /** @description The jobs didn't answer: try them again. */
             readonly unanswered: boolean;
+            /** @description With `fromStep`: true if repeating the request won't cure it, false if it may. */
+            readonly permanent?: boolean;
+            /** @description The jobs of a permanent refusal. */
+            readonly ids?: readonly string[];
             readonly example?: {
                 readonly id: string;
                 readonly reason: string;
@@ -2810,12 +2818,18 @@ export interface components {
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
+            /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
+            readonly resumeFlow?: boolean;
             /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
             readonly fromTurn?: number;
             /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
             readonly rerunId?: string;
+            /** @description With `fromStep`: only jobs that began that step before this time, which must have passed. */
+            readonly stepBefore?: components["schemas"]["Instant"];
+            /** @description With `stepBefore`: only jobs that ended that step at or after this time. */
+            readonly stepAfter?: components["schemas"]["Instant"];
             /** @description Jobs that were cancelled before they were due wait for their time. */
             readonly keepTime?: boolean;
             /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
@@ -2950,6 +2964,8 @@ export interface components {
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
+            /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
+            readonly resumeFlow?: boolean;
             /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */

@@ -200,25 +200,33 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * `fromStep` runs that step again, and what came after it, also in a waiting or completed job.
    */
   async retry(
-    { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId, signal }: CallOptions & {
-      readonly payload?: Payload;
-      readonly fromStart?: boolean;
-      readonly acceptChange?: boolean;
-      readonly fromStep?: string;
-      /** Which use of a repeated name is meant; by default the first. */
-      readonly fromTurn?: number;
-      /** The job takes the rerun with this id only once. */
-      readonly rerunId?: string;
-    } = {},
+    { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId, resumeFlow, signal }:
+      & CallOptions
+      & {
+        readonly payload?: Payload;
+        readonly fromStart?: boolean;
+        readonly acceptChange?: boolean;
+        /** The flow of a failed job goes on from it. Otherwise it doesn't, and a warning is logged. */
+        readonly resumeFlow?: boolean;
+        readonly fromStep?: string;
+        /** Which use of a repeated name is meant; by default the first. */
+        readonly fromTurn?: number;
+        /** The job takes the rerun with this id only once. */
+        readonly rerunId?: string;
+      } = {},
   ): Promise<Job<Payload, Result>> {
-    const json = { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId };
+    const json = { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId, resumeFlow };
     const isPlain = Object.values(json).every((value) => value === undefined);
-    return await this.#ask({
+    const job = await this.#ask({
       method: "POST",
       path: `${this.#path}/retry`,
       ...(!isPlain && { json }),
       signal,
     });
+    for (const warning of job.warnings ?? []) {
+      console.warn(`orrery: job ${this.id} was retried, but ${warning}`);
+    }
+    return job;
   }
 
   /** Changes a job that waits; refused when it has started or is over. */

@@ -74,6 +74,9 @@ export class MatchingJobs {
       descendants: _descendants,
       spread: _spread,
       keepTime: _keepTime,
+      resumeFlow: _resumeFlow,
+      stepBefore: _stepBefore,
+      stepAfter: _stepAfter,
       dryRun: _dryRun,
       ...filter
     } = this.filter;

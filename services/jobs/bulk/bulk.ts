@@ -16,10 +16,12 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
+import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
 import { readEach } from "../read_each.ts";
 import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import {
+  hasNothingToResume,
   isDoneByParent,
   isPassedOver,
   isSpared,
@@ -51,6 +53,8 @@ export interface BulkResult extends Readonly<Partial<Record<Needless, number>>> 
   readonly spared?: number;
   /** Absent: none. */
   readonly warnings?: string[];
+  /** Of a retry: jobs whose flows go on only if they are resumed; absent: none. */
+  readonly flowJobs?: number;
   /** Of a dry run. */
   readonly preview?: Preview;
   /** Of a purge with descendants: those that the filter doesn't have itself. */
@@ -66,7 +70,9 @@ export interface BulkResult extends Readonly<Partial<Record<Needless, number>>> 
   readonly first: readonly string[];
 }
 
-export type ChosenJob = Pick<Snapshot, "id" | "version">;
+export interface ChosenJob extends Pick<Snapshot, "id" | "version"> {
+  readonly resumption: Resumption | undefined;
+}
 
 export interface BulkDeps {
   readonly system: Pick<
@@ -83,7 +89,7 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
   const { system, clock } = deps;
   const call = new BulkCall(deps, request);
   if (request.ids !== undefined) {
-    await call.take(named(system, request));
+    await call.take(named(system, request), request.ids);
     return call.resultUpTo(null);
   }
   const endMs = clock.wallMs() + CALL_MS;
@@ -98,7 +104,7 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
         limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
         ...(cursor !== undefined && { cursor }),
       }, clock);
-      await call.take(page.snapshots);
+      await call.take(page.snapshots, page.snapshots.map(({ id }) => id));
       const isEnough = call.used >= request.limit || pages === PAGES_MAX ||
         clock.wallMs() >= endMs;
       if (isEnough || page.cursor === null) return call.resultUpTo(page.cursor);
@@ -129,20 +135,29 @@ class BulkCall {
   used = 0;
   #matched = 0;
   #spared = 0;
+  #flowJobs = 0;
   readonly #needless: Partial<Record<Needless, number>> = {};
   readonly #first: string[] = [];
-  readonly #refusals = new Refusals();
+  readonly #refusals: Refusals;
   readonly #warnings = new Set<string>();
   readonly #dryRun: DryRun | undefined;
 
   constructor(private readonly deps: BulkDeps, private readonly request: BulkRequest) {
+    this.#refusals = new Refusals(request.fromStep !== undefined);
     this.#dryRun = request.dryRun
       ? new DryRun(deps.system, request, deps.clock.wallMs())
       : undefined;
   }
 
   /** Acts on a page. It is counted only if this resolves. */
-  async take(page: Iterable<Snapshot> | AsyncIterable<Snapshot>): Promise<void> {
+  async take(
+    page: Iterable<Snapshot> | AsyncIterable<Snapshot>,
+    pageIds: readonly string[],
+  ): Promise<void> {
+    const flows = this.request.command === "retry"
+      ? await Outlooks.read(this.deps.system, pageIds, this.request)
+      : undefined;
+    const outlooks = new Map<ActorId, Outlook | undefined>();
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const versions = new Map<ActorId, number>();
     /** Those that are acted on together: each is read for it. */
@@ -157,10 +172,13 @@ class BulkCall {
       }
       versions.set(id, snapshot.version);
       const job = ifReadable(() => decodeJob(snapshot));
+      const outlook = job && flows?.of(id, job);
+      outlooks.set(id, outlook);
       if (job === undefined) outcomes.set(id, { kind: "unreadable-record", actor: id });
       else if (job.purged || isPassedOver(job, this.request)) continue;
+      else if (hasNothingToResume(job, this.request, outlook)) continue;
       else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
-      else outcomes.set(id, await this.#refusalOf(id, job));
+      else outcomes.set(id, await this.#refusalOf(id, job, outlook));
       if (!outcomes.has(id) || outcomes.get(id) !== undefined || this.#dryRun) continue;
       groups.at(-1)!.push(id);
       if ((chars += snapshot.head.length + snapshot.body.length) < GROUP_CHARS) continue;
@@ -168,7 +186,12 @@ class BulkCall {
       chars = 0;
     }
     for (const ids of groups.filter(({ length }) => length > 0)) {
-      const results = await this.deps.act(ids.map((id) => ({ id, version: versions.get(id)! })))
+      const jobs = ids.map((id) => ({
+        id,
+        version: versions.get(id)!,
+        resumption: outlooks.get(id)?.resumption,
+      }));
+      const results = await this.deps.act(jobs)
         .catch((error) => ids.map(() => unknownAfter(error)));
       ids.forEach((id, at) => {
         const unmet = results[at];
@@ -187,12 +210,24 @@ class BulkCall {
     for (const [id, unmet] of outcomes) {
       if (this.#first.length < AUDIT_IDS_MAX) this.#first.push(id);
       if (unmet !== undefined) this.#refusals.add(id, unmet);
+      else this.#note(outlooks.get(id));
     }
   }
 
-  async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
+  #note(outlook: Outlook | undefined): void {
+    if (outlook?.isResumable) this.#flowJobs++;
+    for (const text of outlook?.warnings ?? []) this.#warnings.add(text);
+  }
+
+  async #refusalOf(
+    id: ActorId,
+    job: JobState,
+    outlook: Outlook | undefined,
+  ): Promise<Unmet | undefined> {
     const nowMs = this.deps.clock.wallMs();
-    const refusal = ownRefusalOf(job, this.request, { id, nowMs }) ??
+    const isRetried = outlook?.resumption?.retry === "done";
+    const refusal = outlook?.refusal ??
+      (isRetried ? undefined : ownRefusalOf(job, this.request, { id, nowMs })) ??
       await this.#dryRun?.take(id, job);
     if (refusal !== undefined) return refusal;
     for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
@@ -209,6 +244,7 @@ class BulkCall {
       ...(refused > 0 && { refusals }),
       ...(this.#spared > 0 && { spared: this.#spared }),
       ...this.#needless,
+      ...(this.#flowJobs > 0 && { flowJobs: this.#flowJobs }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
       ...(this.#dryRun && { preview: this.#dryRun.preview() }),
       cursor,

@@ -15,6 +15,7 @@ import { isChildId, isUndoId } from "../../../actors/job/submitting/child_ids.ts
 import { hash32 } from "../../../runtime/ring/hash.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { isOfFilter } from "../find/find_jobs.ts";
+import { isPlainRetry, type Outlook } from "../in_flow/outlook.ts";
 import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 
 /**
@@ -38,6 +39,16 @@ export function isChosen(stored: Snapshot, job: JobState, request: BulkRequest):
 /** A rerun revives cancelled jobs only if it names them, by their state or their ids. */
 export function isPassedOver({ state }: JobState, { fromStep, filter, ids }: BulkRequest): boolean {
   return fromStep !== undefined && state === "cancelled" && (filter.state ?? ids) === undefined;
+}
+
+/** A request to resume flows looks among completed jobs for those that were retried alone. The others don't count. */
+export function hasNothingToResume(
+  { state }: JobState,
+  request: BulkRequest,
+  outlook: Outlook | undefined,
+): boolean {
+  return request.resumesFlow === true && request.ids === undefined && isPlainRetry(request) &&
+    state === "completed" && (outlook?.resumption ?? outlook?.refusal) === undefined;
 }
 
 const REVIVES = "this includes cancelled jobs; to leave them out, filter by the state failed";

@@ -10,6 +10,10 @@ export interface RefusalGroup {
   readonly count: number;
   /** The jobs have not refused, but didn't answer, so the same request may succeed later. */
   readonly unanswered: boolean;
+  /** Only of a rerun: whether repeating the request is of no use. */
+  readonly permanent?: boolean;
+  /** All jobs of a permanent refusal, because somebody has to look at each. */
+  readonly ids?: string[];
   /** The first of them, and the reason in its own case. */
   readonly example: { readonly id: string; readonly reason: string };
 }
@@ -30,13 +34,22 @@ export function unknownAfter(error: unknown): Unmet {
 export class Refusals {
   readonly #groups = new Map<string, RefusalGroup>();
 
+  constructor(private readonly isOfRerun = false) {}
+
   add(id: string, unmet: Unmet): void {
     const own = unmet.kind === "refused" ? unmet.why : WITHOUT_REPLY[unmet.kind];
     const reason = unmet.kind === "refused" && unmet.general || own;
     const unanswered = unmet.kind === "busy" || unmet.kind === "unknown";
-    const group = this.#groups.get(reason) ??
+    const group: RefusalGroup = this.#groups.get(reason) ??
       { reason, count: 0, unanswered, example: { id, reason: own } };
-    this.#groups.set(reason, { ...group, count: group.count + 1 });
+    const permanent = unmet.kind === "refused"
+      ? !unmet.isTemporary
+      : unmet.kind === "unreadable-record";
+    this.#groups.set(reason, {
+      ...group,
+      count: group.count + 1,
+      ...(this.isOfRerun && { permanent, ...(permanent && { ids: [...group.ids ?? [], id] }) }),
+    });
   }
 
   /** The largest first. */

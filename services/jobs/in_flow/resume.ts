@@ -1,0 +1,126 @@
+/**
+ * Resume: retries jobs of flows, and lets their flows go on.
+ *
+ * Intuition: a plain retry is one commit of the flow, which then retries the job, so no crash leaves it half done. A
+ * retry that changes the job must reach the job first. If that breaks off, a plain one does the rest.
+ * @module
+ */
+import { decodeFlow, FLOW_KIND } from "../../../actors/flow/codec.ts";
+import { flowActorId } from "../../../actors/flow/ids.ts";
+import type { FlowMessage, FlowReply, RetryTime } from "../../../actors/flow/messages.ts";
+import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
+import { unanswered } from "../../../runtime/actor/unanswered.ts";
+import { delay } from "../../../runtime/async.ts";
+import type { Clock } from "../../../runtime/clock.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { unknownAfter } from "../bulk/refusals.ts";
+import { mapConcurrently } from "../concurrently.ts";
+import type { CommandOutcome, JobRecord, RequestedBy, RetryOptions, Unmet } from "../requests.ts";
+import { Outlooks, type Resumption } from "./outlook.ts";
+
+/** Flows that are asked at once: each is in memory for it. */
+const FLOWS_IN_FLIGHT_MAX = 32;
+/** The pauses between the reads of a job that its flow is about to retry, ms. */
+const PAUSES_MS = [0, 10, 40, 150, 400, 1_400];
+
+export interface ResumedJob extends Resumption {
+  readonly id: string;
+  readonly time?: RetryTime;
+}
+
+export interface RetryInFlowDeps {
+  readonly system: Pick<ActorSystem, "readAll" | "ref">;
+  readonly clock: Pick<Clock, "after">;
+  readonly read: () => Promise<JobRecord | undefined>;
+  readonly retryAlone: () => Promise<CommandOutcome>;
+}
+
+/** The retry of one job that may belong to a flow. Rejects with `Fault`. */
+export async function retryInFlow(
+  deps: RetryInFlowDeps,
+  id: string,
+  terms: RetryOptions,
+): Promise<CommandOutcome> {
+  const { system, retryAlone } = deps;
+  const before = await deps.read();
+  if (before?.job.spec.flowId === undefined) return await retryAlone();
+  const outlook = (await Outlooks.read(system, [id], { ...terms, isForOne: true })).of(
+    id,
+    before.job,
+  );
+  if (outlook === undefined) return await retryAlone();
+  const { refusal, resumption, warnings } = outlook;
+  if (refusal !== undefined) return refusal;
+  let record = before;
+  if (resumption === undefined || resumption.retry === "first") {
+    const outcome = await retryAlone();
+    if (outcome.kind !== "done") return outcome;
+    if (resumption === undefined) return { ...outcome, warnings };
+    record = outcome.record;
+  } else if (resumption.retry === "by-flow") {
+    const reply = refusalOfRetry(before.job, {})?.reply;
+    if (reply?.kind === "refused") return reply;
+  }
+  const resumed = await resume(system, [{ id, ...resumption }], terms);
+  if (resumed.kind !== "resumed") return resumed;
+  if (resumption.retry === "by-flow") record = await onceRetried(deps, before);
+  const others = /[fx]/.test(decodeFlow(resumed.flow).nodes)
+    ? [`the flow ${resumption.flowId} has other failed jobs, which stay as they are`]
+    : [];
+  return { kind: "done", record, warnings: [...warnings, ...others] };
+}
+
+/** Asks each flow once, so that it retries parents before their children. Returns the jobs that were not resumed. */
+export async function resumeFlows(
+  system: Pick<ActorSystem, "ref">,
+  jobs: readonly ResumedJob[],
+  asked: RequestedBy,
+): Promise<ReadonlyMap<string, Unmet>> {
+  const unmet = new Map<string, Unmet>();
+  await mapConcurrently([...new Set(jobs.map(({ flowId }) => flowId))], async (flowId) => {
+    const own = jobs.filter((job) => job.flowId === flowId);
+    const outcome = await resume(system, own, asked);
+    if (outcome.kind !== "resumed") own.forEach(({ id }) => unmet.set(id, outcome));
+  }, FLOWS_IN_FLIGHT_MAX);
+  return unmet;
+}
+
+/** `jobs` are of one flow and one request. */
+async function resume(
+  system: Pick<ActorSystem, "ref">,
+  jobs: readonly ResumedJob[],
+  { by }: RequestedBy,
+): Promise<{ readonly kind: "resumed"; readonly flow: Snapshot } | Unmet> {
+  const { flowId, retry } = jobs[0]!;
+  const outcome = await system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId(flowId)).ask({
+    kind: "resume",
+    jobs: jobs.map(({ id, retry, time = {} }) => ({
+      id,
+      ...(retry === "by-flow" && { retry: time }),
+    })),
+    ...(by !== undefined && { by }),
+  }).then((answer) => answer.kind === "replied" ? answer : unanswered(answer), unknownAfter);
+  let why = "it didn't answer, so retry the job with no option but resumeFlow (--resume-flow)";
+  if (outcome.kind === "replied") {
+    if (outcome.reply.kind !== "refused") return { kind: "resumed", flow: outcome.snapshot };
+    why = outcome.reply.why;
+  } else if (retry !== "first") return outcome;
+  return retry === "first"
+    ? { kind: "refused", state: "pending", why: `the job was retried, but not its flow: ${why}` }
+    : { kind: "refused", state: "failed", why };
+}
+
+/** Whoever waits for the job after the answer must not get its old failure. It stays failed while a parent runs. */
+async function onceRetried(
+  { read, clock }: RetryInFlowDeps,
+  before: JobRecord,
+): Promise<JobRecord> {
+  for (const pauseMs of PAUSES_MS) {
+    if (pauseMs > 0) await delay(pauseMs, { clock });
+    // The flow has been resumed, so a failed read must not fail the request.
+    const record = await read().catch(() => undefined);
+    if (record !== undefined && record.version !== before.version) return record;
+  }
+  return before;
+}
