@@ -84,6 +84,11 @@ def flaky(number: int) -> int:
     return number
 
 
+@orrery.task(retry={"attempts": 1})
+def mended(number: int) -> int:
+    return flaky(number)
+
+
 @orrery.task
 def note(*args: Any) -> None:
     calls.append(args)
@@ -445,3 +450,27 @@ def test_the_manuals_examples(capsys: pytest.CaptureFixture[str]) -> None:
         job = echo.delay(path="a")
         upload.objects.create.assert_called_once_with(job_id=job.id, task=echo.name, path="a")
         assert job.get().raw["metadata"] == {"release": "7"}
+
+
+def test_a_skipped_task_succeeds_only_when_its_chain_is_resumed(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    result = (mended.s(1) | add.s(2)).apply_async()
+    with pytest.raises(orrery.JobNotCompletedError, match="once"):
+        result.get(HANGS_AFTER_SECONDS)
+    (first := result.parent.job).retry()
+    assert result_of(first) == 1
+    assert (result.state, result.successful()) == ("FAILURE", False)
+    assert "won't go on" in caplog.text
+    with pytest.raises(orrery.JobNotCompletedError, match=f"failed.*{first.id} --resume-flow"):
+        result.get(HANGS_AFTER_SECONDS)
+    first.retry(resume_flow=True)
+    assert (result.get(HANGS_AFTER_SECONDS), result.state) == (3, "SUCCESS")
+
+
+def test_a_chord_with_an_error_callback_is_resumed_from_its_failed_task() -> None:
+    result = chord([mended.s(1), add.s(2)], total.s().on_error(report_id.s())).apply_async()
+    until(lambda: calls)
+    result.parent.results[0].job.retry(resume_flow=True)
+    until(result.successful)
+    assert (result.get(), len(calls)) == (3, 1)

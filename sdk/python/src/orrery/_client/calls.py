@@ -319,12 +319,18 @@ class Calls:
         from_start: bool,
         accept_change: bool,
         rerun: Mapping[str, object],
+        resume_flow: bool = False,
     ) -> Call[Job]:
         body = {"fromStart": from_start} | ({} if payload is ... else {"payload": payload})
         if accept_change:
             body["acceptChange"] = True
+        if resume_flow:
+            body["resumeFlow"] = True
         body |= {name: value for name, value in rerun.items() if value is not None}
-        return self.job("POST", job_id, "/retry", body)
+        job = yield from self.job("POST", job_id, "/retry", body)
+        for warning in job.raw.get("warnings", ()):
+            logger.warning("Job %s was retried, but %s", job_id, warning)
+        return job
 
     def purge(self, job_id: str, descendants: bool) -> Call[None]:
         path = job_path(job_id)

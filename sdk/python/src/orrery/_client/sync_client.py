@@ -248,6 +248,7 @@ class JobHandle(Generic[R]):
         *,
         from_start: bool = False,
         accept_change: bool = False,
+        resume_flow: bool = False,
         from_step: str | None = None,
         from_turn: int | None = None,
         rerun_id: str | None = None,
@@ -255,6 +256,7 @@ class JobHandle(Generic[R]):
         """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
 
         With `accept_change`, a held job goes on although its code no longer fits its history.
+        With `resume_flow`, the flow or chain of a failed job goes on from it.
         `from_step` runs that step and all after it again, also in a waiting or completed job.
         `from_turn` picks a use of a repeated name. A job takes each `rerun_id` only once.
         """
@@ -262,7 +264,7 @@ class JobHandle(Generic[R]):
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return self._client._run(
-            self._calls.retry(self.id, payload, from_start, accept_change, rerun)
+            self._calls.retry(self.id, payload, from_start, accept_change, rerun, resume_flow)
         )
 
     def run_now(self) -> Job:

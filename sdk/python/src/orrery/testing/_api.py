@@ -139,6 +139,8 @@ class Api:
                 fields, payload = read_body(body if request.body else "{}")
                 if "fromStep" in fields:
                     raise not_modelled("retry from a step")
+                if fields.get("resumeFlow"):
+                    raise not_modelled("resuming of flows")
                 flags = fields.get("fromStart", False), fields.get("acceptChange", False)
                 jobs.retry(job := self._find(job_id), payload, *flags)
             case ["POST", "job", job_id, "signal", name]:
