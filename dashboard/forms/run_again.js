@@ -3,6 +3,7 @@
  * @module
  */
 import { get, part, post } from "../api.js";
+import { RESUME_HINT } from "../parts/action_dialog.js";
 import { el, toast } from "../parts/dom.js";
 import { checkField, jsonField } from "./fields.js";
 import { formDialog } from "./form.js";
@@ -33,13 +34,16 @@ export async function editAndRunAgain(id) {
       }),
       !completed &&
       checkField("From the start:", "fromStart", { hint: "completed steps run again, too." }),
+      !completed && job.flowId !== null &&
+      checkField("Resume the flow.", "resumeFlow", { hint: RESUME_HINT, omitted: true }),
     ],
     value: { payload: job.payload, fromStart: completed },
     confirm: "Run it again",
     /** @param {api.JobRetryRequest} values */
-    submit: ({ payload = null, fromStart }) =>
-      post(`${path}/retry`, { fromStart, ...(payload !== job.payload && { payload }) }),
+    submit: ({ payload = null, fromStart, resumeFlow }) =>
+      post(`${path}/retry`, { fromStart, resumeFlow, ...(payload !== job.payload && { payload }) }),
   });
   if (answer !== null) toast("The job will run again");
+  for (const text of answer?.warnings ?? []) toast(`Warning: ${text}`, "bad");
   return answer !== null;
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { part } from "../api.js";
+import { rerunMany } from "../forms/rerun_many.js";
 import { button, editorLink, el, empty, link, show } from "../parts/dom.js";
 import { actOn } from "../parts/job_actions.js";
 import { conditions, filterBar } from "../parts/job_filter.js";
@@ -28,16 +29,18 @@ export function jobsPage(page) {
     none: () => none(page),
     changed: () => Promise.all([tabs.load(), waits.load()]),
   });
-  /** @param {Command} command */
-  const act = (command) => () => {
+  const matching = () => {
     const words = Object.entries(filter()).map(([key, value]) => `${key} = ${value}`).join(", ");
     const which = words === "" ? "There is no filter: this means every job." : `Filter: ${words}.`;
-    return list.after(actOn(command, { filters: [filter()], which }));
+    return { filters: [filter()], which };
   };
+  /** @param {Command} command */
+  const act = (command) => () => list.after(actOn(command, matching()));
   const actions = [
     page.query.state === "retrying"
       ? button("Start matching…", act("run"), { needs: "write" })
       : button("Retry matching…", act("retry"), { needs: "write" }),
+    button("Rerun matching…", () => list.after(rerunMany(matching())), { needs: "write" }),
     button("Cancel matching…", act("cancel"), { kind: "danger", needs: "write" }),
     button("Delete matching…", act("purge"), { kind: "danger", needs: "write" }),
   ];

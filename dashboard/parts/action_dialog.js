@@ -28,6 +28,24 @@ export function descendantsChoice(box) {
   );
 }
 
+export const RESUME_HINT =
+  "Otherwise a flow won't go on, and its later jobs stay skipped. Compensations are not taken back.";
+
+/**
+ * @param {HTMLInputElement} box
+ * @param {number} jobs how many have such a flow
+ */
+export function resumeChoice(box, jobs = 1) {
+  const label = jobs > 1 ? `Resume the flows of ${many(jobs, "job")}.` : "Resume the flow.";
+  const choice = el(
+    "label",
+    { class: "choice" },
+    box,
+    el("span", {}, el("b", {}, label), ` ${RESUME_HINT}`),
+  );
+  return el("p", {}, choice);
+}
+
 export class ActionDialog {
   #words;
   #status = el("p", { role: "status" });
@@ -35,6 +53,8 @@ export class ActionDialog {
   #spread = select(SPREADS, "");
   /** A change answers the question too, so that the jobs are counted again. */
   #descendants = el("input", { type: "checkbox", onchange: () => this.#answer(true) });
+  #resume = el("input", { type: "checkbox", onchange: () => this.#answer(true) });
+  #flows = el("div", {});
   #away = button("Close", () => this.dialog.close(), { autofocus: true });
   #go;
   /** @type {(isYes: boolean) => void} */
@@ -54,6 +74,7 @@ export class ActionDialog {
       `${verb} jobs?`,
       which && el("p", { dir: "auto" }, which),
       words.descendants !== undefined && descendantsChoice(this.#descendants),
+      this.#flows,
       this.#status,
       this.#details,
       el("div", { class: "row end" }, this.#away, this.#go),
@@ -69,6 +90,11 @@ export class ActionDialog {
   /** Tells whether the jobs' descendants are included. */
   get descendants() {
     return this.#descendants.checked;
+  }
+
+  /** The field of the request that is ticked, if any. */
+  get choice() {
+    return this.descendants ? "descendants" : this.#resume.checked ? "resumeFlow" : undefined;
   }
 
   /** @param {...Child} status */
@@ -95,10 +121,13 @@ export class ActionDialog {
     );
     const none = foreseen.matched === 0 && `None of these jobs is ${takenIn}.`;
     this.say(isAgain && el("b", {}, "More jobs match now. "), total > 0 ? means : none);
+    if (foreseen.flowJobs > 0 && !this.#resume.isConnected) {
+      show(this.#flows, resumeChoice(this.#resume, foreseen.flowJobs));
+    }
     show(this.#details, foreseen.preview(), maySpread && total > 1 && field("Start", this.#spread));
     show(this.#go, `${verb} ${total === 1 ? "it" : "them"}`);
     this.#go.disabled = total === 0;
-    if (kind !== "danger" && !foreseen.hasCancelled) this.#go.focus();
+    if (kind !== "danger" && !foreseen.hasCancelled && foreseen.flowJobs === 0) this.#go.focus();
     return new Promise((resolve) => this.#answer = resolve);
   }
 
@@ -107,7 +136,7 @@ export class ActionDialog {
    * @param {ActionReport} foreseen
    */
   progress({ matched, changed, descendants }, foreseen) {
-    this.#descendants.disabled = true;
+    this.#descendants.disabled = this.#resume.disabled = true;
     this.#go.remove();
     show(this.#details);
     this.#away.textContent = "Stop";
@@ -123,7 +152,7 @@ export class ActionDialog {
   }
 
   /**
-   * It stays open if something has happened that the dry run didn't foresee.
+   * It stays open if something has happened that the dry run didn't foresee, or a rerun has left jobs wrong.
    * @param {ActionReport} report
    * @param {{foreseen: ActionReport, trouble: string}} options
    */
@@ -136,7 +165,8 @@ export class ActionDialog {
     const said = report.spared > 0
       ? `${done}; left alone ${many(report.spared, "job")} that arrived or ended meanwhile`
       : done;
-    if (!trouble && report.matched - report.changed <= foreseen.matched - foreseen.changed) {
+    const accepted = foreseen.isRerun ? 0 : foreseen.matched - foreseen.changed;
+    if (!trouble && report.matched - report.changed <= accepted) {
       this.dialog.close();
       return toast(said);
     }

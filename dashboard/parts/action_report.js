@@ -10,6 +10,12 @@ import { count, many } from "./format.js";
 
 const EXAMPLES_MAX = 3;
 const ROWS_MAX = 10;
+const IDS_MAX = 20;
+const NEEDLESS = /** @type {const} */ ([
+  ["alreadyRerun", "already rerun from that step"],
+  ["outsidePeriod", "ran that step at another time"],
+  ["withoutStep", "have not run that step"],
+]);
 
 export class ActionReport {
   matched = 0;
@@ -18,27 +24,54 @@ export class ActionReport {
   spared = 0;
   /** The further jobs that a purge has deleted with them, or would. */
   descendants = 0;
+  /** The jobs whose flows go on only if they are resumed. */
+  flowJobs = 0;
+  /** It is the dry run of a rerun from a step. */
+  isRerun = false;
+  /** @type {Map<string, string[] | null>} for each refusal of a rerun, its jobs if it is permanent */
+  #permanent = new Map();
   #children = 0;
   /** @type {Set<string>} */
   #warnings = new Set();
   /** @type {api.ActionPreview["examples"]} */
   #examples = [];
-  /** @type {Record<"states" | "undos" | "refusals", Map<string, number>>} */
-  #sums = { states: new Map(), undos: new Map(), refusals: new Map() };
+  /** @type {Record<"states" | "undos" | "refusals" | "effects" | "needless", Map<string, number>>} */
+  #sums = {
+    states: new Map(),
+    undos: new Map(),
+    refusals: new Map(),
+    effects: new Map(),
+    needless: new Map(),
+  };
   /** @type {Map<string, string>} */
   #cases = new Map();
   /** @type {Map<string, number>} the undos of each */
   #parents = new Map();
 
   /** @param {api.JobActionAnswer} answer */
-  add({ matched, done, spared = 0, refusals = [], preview, descendants, warnings = [] }) {
-    // The page has its own words for the warnings of other commands.
-    if (descendants) warnings.forEach((text) => this.#warnings.add(text));
+  add(answer) {
+    const { matched, done, spared = 0, refusals = [], preview, descendants, warnings = [] } =
+      answer;
+    this.isRerun ||= preview?.rerun !== undefined;
+    for (const text of warnings) {
+      // Where a plain retry names an option of the command line, the page has its own words.
+      if (descendants || this.isRerun || !text.includes("(--")) this.#warnings.add(text);
+    }
+    for (const [field, text] of NEEDLESS) {
+      if (answer[field]) increase(this.#sums.needless, text, answer[field]);
+    }
+    this.flowJobs += answer.flowJobs ?? 0;
     this.descendants += descendants?.total ?? 0;
     this.matched += matched;
     this.changed += preview?.total ?? done;
     this.spared += spared;
-    for (const { reason, count, example } of refusals) {
+    for (const { reason, count, example, permanent, ids = [] } of refusals) {
+      if (permanent !== undefined) {
+        this.#permanent.set(
+          reason,
+          permanent ? [...this.#permanent.get(reason) ?? [], ...ids] : null,
+        );
+      }
       increase(this.#sums.refusals, reason, count);
       if (example && example.reason !== reason) {
         this.#cases.set(reason, ` (such as ${example.id}: ${example.reason})`);
@@ -49,6 +82,9 @@ export class ActionReport {
     this.#children += preview.children;
     this.#examples = [...this.#examples, ...preview.examples].slice(0, EXAMPLES_MAX);
     for (const { state, count } of preview.states) increase(this.#sums.states, state, count);
+    for (const { name, description, count } of preview.rerun ?? []) {
+      increase(this.#sums.effects, `${name} ${description}`, count);
+    }
     for (const { name, step, count } of preview.undos) {
       increase(this.#sums.undos, `of the step "${step}" in ${name}`, count);
     }
@@ -87,8 +123,10 @@ export class ActionReport {
         ),
       ),
       this.consequences(),
+      counted("What happens", [...this.#sums.effects], Infinity),
       [...this.#warnings].map((text) => el("p", { class: "note" }, `Warning: ${text}.`)),
       this.refusals("would be left as they are"),
+      counted("Jobs that need no rerun", [...this.#sums.needless]),
     ];
   }
 
@@ -124,8 +162,17 @@ export class ActionReport {
       `Jobs that ${what}`,
       [...this.#sums.refusals].map((
         [reason, sum],
-      ) => [reason + (this.#cases.get(reason) ?? ""), sum]),
+      ) => [reason + (this.#cases.get(reason) ?? "") + this.#adviceOn(reason), sum]),
     );
+  }
+
+  /** @param {string} reason */
+  #adviceOn(reason) {
+    const ids = this.#permanent.get(reason);
+    if (ids === undefined) return "";
+    if (ids === null) return ". Repeat the rerun later, with the same times.";
+    const more = ids.length > IDS_MAX ? " and others" : "";
+    return `. A repetition won't cure this: ${ids.slice(0, IDS_MAX).join(", ")}${more}`;
   }
 }
 
@@ -148,8 +195,8 @@ function totalOf(sums) {
  * @param {[text: string, sum: number][]} rows
  * @returns {Child}
  */
-function counted(title, rows) {
-  const largest = rows.sort((one, other) => other[1] - one[1]).slice(0, ROWS_MAX);
+function counted(title, rows, rowsMax = ROWS_MAX) {
+  const largest = rows.sort((one, other) => other[1] - one[1]).slice(0, rowsMax);
   return rows.length > 0 && [
     el("h3", {}, title),
     el(
@@ -157,6 +204,6 @@ function counted(title, rows) {
       {},
       largest.map(([text, sum]) => [el("dt", {}, count(sum)), el("dd", { dir: "auto" }, text)]),
     ),
-    rows.length > ROWS_MAX && el("p", {}, `Only the largest ${ROWS_MAX} groups are shown.`),
+    rows.length > rowsMax && el("p", {}, `Only the largest ${rowsMax} groups are shown.`),
   ];
 }

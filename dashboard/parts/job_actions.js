@@ -72,6 +72,15 @@ export const COMMANDS = {
   },
 };
 
+/** How a retry from a step differs. */
+const RERUN = {
+  verb: "Rerun",
+  done: "Reran",
+  means: "The step and what followed it run again. Their old effects are not taken back.",
+  takenIn: "in need of it",
+  kind: "danger",
+};
+
 /**
  * The commands that held jobs take, and what they mean for those.
  * @type {Partial<Record<Command, string>>}
@@ -94,13 +103,14 @@ export function heldTakes({ error }, command) {
 /**
  * Asks, and applies `command` to the jobs of `filters` that take it.
  * @param {Command} command
- * @param {{filters: Filter[], which?: string, held?: boolean, descendants?: boolean}} jobs `which` says for people
- *   what the filters mean; `held`: all are held jobs; `descendants`: a purge begins with them included
+ * @param {{filters: Filter[], which?: string, held?: boolean, descendants?: boolean, rerun?: api.JobRetryAction}} jobs
+ *   `which` says for people what the filters mean; `held`: all are held jobs; `descendants`: a purge begins with them
+ *   included; `rerun`: the step of a retry, and its period
  * @returns {Promise<boolean>} whether anything was tried
  */
 export async function actOn(
   command,
-  { filters, which, held = filters.every(isOfHeld), descendants = false },
+  { filters, which, held = filters.every(isOfHeld), descendants = false, rerun },
 ) {
   const view = new ActionDialog({
     ...COMMANDS[command],
@@ -109,6 +119,7 @@ export async function actOn(
     takenIn: held && command in FOR_HELD ? "held" : COMMANDS[command].states.join(" or "),
     maySpread: command === "retry" || command === "run",
     descendants: command === "purge" ? descendants : undefined,
+    ...(rerun && RERUN),
   });
   const { dialog } = view;
   /** @type {Pass} */
@@ -118,16 +129,16 @@ export async function actOn(
   try {
     // `asOf` fixes the finished jobs, but unfinished ones may come to match during the question.
     do {
-      const counted = view.descendants;
+      const counted = view.choice;
       pass.filters = filters.flatMap((filter) =>
-        counted ? [{ ...whole(filter), descendants: true }] : partsOf(filter, command)
-      );
+        rerun || view.descendants ? [whole(filter)] : partsOf(filter, command)
+      ).map((part) => ({ ...part, ...rerun, ...(counted && { [counted]: true }) }));
       const foreseen = await goThrough(pass, { dryRun: true }, (sum) => view.counting(sum));
       if (!dialog.open) return false;
-      if (view.descendants !== counted) continue;
+      if (view.choice !== counted) continue;
       if (agreed && foreseen.changed <= agreed.changed) break;
       if (!await view.ask(foreseen, { isAgain: agreed !== undefined })) return false;
-      if (view.descendants === counted) agreed = foreseen;
+      if (view.choice === counted) agreed = foreseen;
     } while (agreed === undefined || command === "cancel" || command === "accept");
   } catch (error) {
     view.say(`They could not be counted: ${error.message}`);

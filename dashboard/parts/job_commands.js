@@ -91,8 +91,11 @@ export function jobCommands(job, load) {
     ),
     on(
       ["failed", "cancelled"],
-      "Retry",
-      () => act(() => post(`${path}/retry`), "The job will run again", load),
+      job.flowId ? "Retry…" : "Retry",
+      () =>
+        job.flowId
+          ? actOn("retry", { filters: [{ ids: [job.id] }] }).then(load)
+          : act(() => post(`${path}/retry`), "The job will run again", load),
     ),
     on(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
     on(
