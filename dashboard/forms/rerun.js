@@ -3,6 +3,7 @@
  * @module
  */
 import { part, post } from "../api.js";
+import { resumeChoice } from "../parts/action_dialog.js";
 import { ask } from "../parts/dialogs.js";
 import { act, el, toast } from "../parts/dom.js";
 import { count } from "../parts/format.js";
@@ -28,14 +29,23 @@ export async function rerunFrom(id, { name, turn }, load) {
     const text = `${why[0].toUpperCase()}${why.slice(1)}.`;
     return void await ask(`This job can't be rerun from ${step}`, { text, cancel: null });
   }
+  const resume = el("input", { type: "checkbox" });
   const agreed = await ask(`Rerun this job from ${step}?`, {
     text: "Earlier steps keep their results. The results of the steps below are discarded.",
-    fields: [el("ul", { class: "effects" }, effects.map(effectItem))],
+    fields: [
+      el("ul", { class: "effects" }, effects.map(effectItem)),
+      ...answer.flowJobs ? [resumeChoice(resume)] : [],
+    ],
     confirm: "Rerun the job",
     kind: "danger",
   });
   if (agreed === null) return;
-  await act(() => post(`/job/${part(id)}/retry`, from), `The job runs again from ${step}`, load);
+  const rerun = async () => {
+    const body = { ...from, ...(resume.checked && { resumeFlow: true }) };
+    const { warnings = [] } = await post(`/job/${part(id)}/retry`, body);
+    for (const text of warnings) toast(`Warning: ${text}`, "bad");
+  };
+  await act(rerun, `The job runs again from ${step}`, load);
 }
 
 /** @param {api.RerunEffect} effect */

@@ -18,3 +18,10 @@ export class Obstacle extends Error {
     return { kind: "refused", state, why, general, ...(needless && { needless }) };
   }
 }
+
+/** One that passes by itself, so the same request may succeed later. Users are told that all others are permanent. */
+export class TemporaryObstacle extends Obstacle {
+  override refusal(state: JobStateName): Unmet {
+    return { kind: "refused", state, why: this.message, general: this.general, isTemporary: true };
+  }
+}

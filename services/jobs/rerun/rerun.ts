@@ -26,13 +26,14 @@ import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
+import { checkPeriod } from "../bulk/step_period.ts";
 import { readEach } from "../read_each.ts";
 import type { CommandOutcome, RequestedBy, RerunWish, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import { retakeUniqueKey, type UniqueRetryDeps } from "../unique_retry.ts";
 import { type Cut, cutOf } from "./cut.ts";
 import { type Effect, effectsOf } from "./effects.ts";
-import { Obstacle } from "./obstacle.ts";
+import { Obstacle, TemporaryObstacle } from "./obstacle.ts";
 import { readPastUndos } from "./past_undos.ts";
 import { isNeeded, KEPT_BYTES_MAX, type Plan, planOf, tooLarge } from "./plan.ts";
 
@@ -96,8 +97,10 @@ export async function readRerun(
   const { id, job } = subject;
   const { step, turn } = wish;
   try {
-    checkState(job, wish);
+    checkEarlierReruns(job, wish);
     const outline = await readLines(system, subject, () => false);
+    checkPeriod(job, outline, wish);
+    checkNotRunning(job);
     const cut = cutOf(job, outline, { name: step, turn });
     checkUndos(job);
     if (job.finishedAtMs === null) await checkChildren(system, job.waits ?? NO_WAITS, cut);
@@ -115,9 +118,13 @@ export async function readRerun(
   }
 }
 
-function checkState(job: JobState, { step, turn, id, isOneOfMany }: RerunWish): void {
+function checkEarlierReruns(
+  job: JobState,
+  { step, turn, id, isOneOfMany, period }: RerunWish,
+): void {
   const earlier = job.waits?.reruns?.findLast((one) =>
-    one.step === step && one.turn === turn && (id === undefined ? isOneOfMany : one.id === id)
+    one.step === step && one.turn === turn &&
+    (id === undefined ? isOneOfMany && one.atMs >= (period?.beforeMs ?? 0) : one.id === id)
   );
   if (earlier !== undefined) { // (rerun.R1)
     const why = `the job was already rerun from the step "${step}"`;
@@ -128,14 +135,17 @@ function checkState(job: JobState, { step, turn, id, isOneOfMany }: RerunWish): 
       "alreadyRerun",
     );
   }
+}
+
+function checkNotRunning(job: JobState): void {
   if (job.running !== null) {
-    throw new Obstacle("the job is running: repeat this when it waits or has ended");
+    throw new TemporaryObstacle("the job is running: repeat this when it waits or has ended");
   }
 }
 
 function checkUndos(job: JobState): void {
   if (isUndoing(job)) {
-    throw new Obstacle("its steps are being undone: repeat this when that has ended");
+    throw new TemporaryObstacle("its steps are being undone: repeat this when that has ended");
   }
   const doubt = whyUndoInDoubt(job.waits?.undos ?? []);
   if (doubt !== null) throw new Obstacle("an undo has failed: first retry that undo's job", doubt);
@@ -145,7 +155,7 @@ function checkUndos(job: JobState): void {
 async function checkChildren(system: Reader, waits: JobWaits, cut?: Cut): Promise<void> {
   const open = waits.open.filter((wait) => !cut?.kept.has(waitId(wait)));
   const obstacle = (child: string, why: string) =>
-    new Obstacle(
+    new TemporaryObstacle(
       `a child job would be cancelled, but ${why}`,
       `the child job ${child} would be cancelled, but ${why}`,
     );
