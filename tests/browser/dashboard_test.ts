@@ -3,6 +3,7 @@ import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
 import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
 import { placeholdersFit } from "./dashboard/placeholders.ts";
+import { PARCEL, rerunsMany, resumesFlows } from "./dashboard/repair.ts";
 import { INVOICE, rerunsFromStep } from "./dashboard/rerun.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
 import { FAMILY, TENANT_STEPS } from "./dashboard/tenants.ts";
@@ -62,5 +63,15 @@ browserTest("a workflow is repaired from the dashboard", async (test, browser) =
   const { node: { url }, client } = await workspace.serve();
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "a step's row says what a rerun does, or why there can be none": rerunsFromStep,
+  });
+});
+
+browserTest("many jobs and their flows are repaired from the dashboard", async (test, browser) => {
+  await using workspace = await Workspace.create();
+  await workspace.writeHandler("parcel", PARCEL);
+  const { node: { url }, client } = await workspace.serve();
+  await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
+    "only the jobs that ran a step before its fix are rerun": rerunsMany,
+    "every retry of a flow's job offers to resume the flow": resumesFlows,
   });
 });

@@ -56,10 +56,11 @@ Deno.test("the examples of docs/rerun.md work, and print what it shows", async (
   const [dryRun] = await run("retry order-7");
   assert.ok(dryRun!.includes(/^COUNT[^`]*(?=\n```)/m.exec(readTopic("rerun.md"))![0]), dryRun);
   assert.equal(runs("tax"), 3);
-  assert.match((await run("--to"))[1]!, /^1 matched {2}1 done {2}0 refused\n1 left alone: already/);
-  assert.match((await run("second-fix"))[0]!, /^2 matched {2}2 done/);
-  assert.match((await run("second-fix"))[0]!, /^0 matched.*\n2 left alone: already/);
-  assert.deepEqual(["charge", "tax"].map(runs), [2, 6]);
+  await pass("1d");
+  await order("order-9");
+  assert.match((await run("--step-before"))[1]!, /^2 matched {2}2 done {2}0 refused\n1 left alone/);
+  assert.match((await run("--step-before"))[1]!, /^0 matched.*\n2 left alone: already/);
+  assert.deepEqual(["charge", "tax"].map(runs), [3, 6]);
   page.assertAllUsed();
 });
 
@@ -86,6 +87,16 @@ Deno.test("a repeated command takes the jobs that were running, and no others", 
   await pass("1s");
   assert.deepEqual(["charge", "tax"].map(runs), [5, 4 + 3]);
   assert.match((await orrery(`${ALL} --state cancelled`)).out, /^1 matched {2}1 done/);
+});
+
+Deno.test("a command with a new id reruns the jobs once more", async () => {
+  const { order, orrery, pass } = shop();
+  await order("one");
+  await orrery(ALL);
+  for (const expected of [/^1 matched {2}1 done/, /^0 matched.*\n1 left alone: already/]) {
+    await pass("1s");
+    assert.match((await orrery(`${ALL} --rerun-id second-fix`)).out, expected);
+  }
 });
 
 Deno.test("a job remembers its rerun when it continues as new", async () => {

@@ -1,0 +1,144 @@
+/** The retry of a flow's failed job says that the flow won't go on, or resumes it. */
+import assert from "node:assert/strict";
+import { rerunNode } from "../support/rerun_node.ts";
+
+type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
+const CHAIN = { fetch: [], store: ["fetch"], mail: ["store"] };
+
+function pipeline() {
+  const terms = { isDown: true };
+  const done: string[] = [];
+  const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
+  const node = rerunNode({}, () => ({
+    async fetch(ctx) {
+      await ctx.step("load", () => 1);
+      return terms.isDown ? fail() : done.push(ctx.jobId);
+    },
+    total: (ctx) =>
+      Object.values(ctx.parents).some(({ state }) => state !== "completed")
+        ? fail()
+        : done.push(ctx.jobId),
+    store: (ctx) => done.push(ctx.jobId),
+    mail: (ctx) => done.push(ctx.jobId),
+    slow: (ctx) => ctx.waitFor("go"),
+  }));
+  const { client, pass } = node;
+  return {
+    ...{ ...node, terms, done },
+    /** A key is its handler's name, with any digit. Afterwards the cause of the failures is gone. */
+    async failed(id: string, shape: Record<string, Edge[]> = CHAIN) {
+      terms.isDown = true;
+      const jobs = Object.entries(shape).map(([key, dependsOn]) => {
+        const name = key.replace(/\d/, "");
+        return { key, dependsOn, job: { name, queue: name } };
+      });
+      await client.flows.submit({ id, jobs });
+      await pass("1s");
+      terms.isDown = false;
+    },
+    async orrery(...args: Parameters<typeof node.orrery>) {
+      const outcome = await node.orrery(...args);
+      await pass("1s");
+      return outcome;
+    },
+    stateOf: async (id: string) => (await client.flows.get(id)).state,
+  };
+}
+
+const RETRIES = [
+  "retry f/fetch",
+  "retry f/fetch --from-start",
+  "retry f/fetch --payload 1",
+  "retry f/fetch --from-step load",
+  "retry-all --state failed",
+  "retry-all --ids f/fetch --from-start",
+  "retry-all --name fetch --from-step load",
+  "failure retry GROUP",
+];
+
+for (const written of RETRIES) {
+  Deno.test(`${written} names the command that resumes the flow, or does so itself`, async () => {
+    for (const option of ["", " --resume-flow"]) {
+      const { failed, orrery, stateOf, client, done } = pipeline();
+      await failed("f");
+      const line = written.replace("GROUP", (await client.job("f/fetch").get()).failure!) + option;
+      const { code, err } = await orrery(line);
+      assert.equal(code, 0, err);
+      if (option === "") {
+        assert.match(err, /won't go on/);
+        assert.deepEqual([await stateOf("f"), done], ["failed", ["f/fetch"]]);
+        await client.submit("fetch", null, { id: "other" }).then((job) => job.result());
+        done.pop();
+        assert.equal((await orrery(/orrery (retry.*--resume-flow)/.exec(err)![1]!)).code, 0);
+      } else assert.equal(err, "");
+      assert.deepEqual([await stateOf("f"), done], ["completed", ["f/fetch", "f/store", "f/mail"]]);
+    }
+  });
+}
+
+Deno.test("a dry run and a terminal warn too", async () => {
+  const { failed, orrery, done } = pipeline();
+  await failed("f");
+  assert.match((await orrery("retry f/fetch --dry-run")).err, /won't go on/);
+  assert.match((await orrery("retry f/fetch --dry-run --resume-flow")).out, /resume the flow/);
+  assert.deepEqual(done, []);
+  const { err } = await orrery("retry-all --state failed", { confirm: () => true });
+  assert.equal(err.match(/won't go on/g)?.length, 1);
+});
+
+Deno.test("one branch is resumed while another waits, and a third stays failed", async () => {
+  const { failed, client, pass, orrery, stateOf, done } = pipeline();
+  await failed("f", { ...CHAIN, slow: [], fetch2: [], store2: ["fetch", "fetch2"] });
+  assert.match((await orrery("retry f/fetch --resume-flow")).err, /other failed jobs/);
+  assert.deepEqual([await stateOf("f"), done], ["running", ["f/fetch", "f/store", "f/mail"]]);
+  assert.notEqual((await client.job("f/fetch2").retry({ resumeFlow: true })).state, "failed");
+  await client.job("f/slow").signal("go");
+  await pass("1s");
+  assert.deepEqual([await stateOf("f"), done.slice(3)], ["completed", ["f/fetch2", "f/store2"]]);
+});
+
+Deno.test("a job that failed because of its parent follows it, and a compensation is pointed out", async () => {
+  for (const line of ["retry f/fetch", "retry-all --state failed"]) {
+    const { failed, orrery, stateOf, done } = pipeline();
+    await failed("f", {
+      fetch: [],
+      total: [{ key: "fetch", onFailure: "ignore" }],
+      mail: [{ key: "total", onFailure: "compensate" }],
+    });
+    for (const more of [" --dry-run", ""]) {
+      assert.match((await orrery(`${line} --resume-flow${more}`)).err, /mail has already started/);
+    }
+    assert.deepEqual([await stateOf("f"), done], ["completed", ["f/mail", "f/fetch", "f/total"]]);
+  }
+});
+
+Deno.test("a flow fails again with its job, and --spread delays its next try", async () => {
+  const { failed, orrery, stateOf, terms, pass, client } = pipeline();
+  await failed("f");
+  terms.isDown = true;
+  await orrery("retry f/fetch --resume-flow");
+  assert.deepEqual([await stateOf("f"), (await client.job("f/fetch").get()).attempt], [
+    "failed",
+    2,
+  ]);
+  terms.isDown = false;
+  await orrery("retry-all --state failed --resume-flow --spread 10m");
+  assert.equal((await client.job("f/fetch").get()).state, "scheduled");
+  await pass("10m");
+  assert.equal(await stateOf("f"), "completed");
+});
+
+Deno.test("a job stays as it is if its flow was cancelled, or lacks a deleted job", async () => {
+  const { failed, orrery, client, done } = pipeline();
+  await failed("cancelled", { ...CHAIN, slow: [] });
+  await client.flows.cancel("cancelled");
+  await failed("purged", { ...CHAIN, fetch2: [] });
+  await client.job("purged/fetch2").purge();
+  for (const [id, why] of [["cancelled", /was cancelled/], ["purged", /deleted/]] as const) {
+    const refused = client.job(`${id}/fetch`).retry({ resumeFlow: true, fromStart: true });
+    await assert.rejects(refused, why);
+  }
+  assert.match((await orrery("retry-all --state failed --resume-flow")).out, /0 done {2}2 refused/);
+  assert.deepEqual(done, []);
+  assert.match((await orrery("retry cancelled/fetch")).err, /won't go on.*orrery flow retry/);
+});
