@@ -2,6 +2,7 @@
  * RerunNode: a node on virtual time whose steps record their runs and their idempotency keys, for tests of reruns.
  * @module
  */
+import assert from "node:assert/strict";
 import { execute } from "../../cli/execute.ts";
 import { fakeWorld, type WorldParts } from "../../cli/testing/fake_world.ts";
 import type { HandlerContext, JobDefinition, StepOptions } from "../../mod.ts";
@@ -79,6 +80,20 @@ export function rerunNode(
       return preview!.rerun!.map(({ effect, name, count }) =>
         `${effect} ${name}${count > 1 ? ` ×${count}` : ""}`
       );
+    },
+    /** The data of an operation that must succeed. */
+    async graphql(query: string) {
+      const requestOf = (query: string) =>
+        new Request("http://localhost/graphql", {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify({ query }),
+        });
+      // GraphQL is loaded in real time.
+      await world.gateway.fetch(requestOf("{ __typename }"));
+      const { data, errors } = await (await send(requestOf(query))).json();
+      assert.equal(errors, undefined);
+      return data;
     },
     async orrery(line: string, parts: WorldParts = {}) {
       const { world, printed, complaints } = fakeWorld({ fetch: send, ...parts });

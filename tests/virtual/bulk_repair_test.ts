@@ -142,3 +142,17 @@ Deno.test("a time that would select other jobs at each repetition is refused", a
   assert.match((await orrery(`retry-all --all --step-before ${now()}`)).err, /needs/);
   assert.equal((await orrery(`retry-all --all --from-step taxx --step-before ${now()}`)).code, 1);
 });
+
+Deno.test("GraphQL selects jobs by the step's time", async () => {
+  const { order, now, graphql, client } = shop();
+  await order("before-fault");
+  const fault = now();
+  await order("wrong");
+  const period = `stepAfter: "${fault}", stepBefore: "${now()}"`;
+  await order("right");
+  const { retryJobs } = await graphql(
+    `mutation { retryJobs(all: true, fromStep: "tax", ${period}) { done outsidePeriod } }`,
+  );
+  assert.deepEqual(retryJobs, { done: 1, outsidePeriod: 2 });
+  assert.equal((await client.job("wrong").get()).run, 2);
+});

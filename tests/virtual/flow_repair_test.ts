@@ -6,18 +6,19 @@ type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
 const CHAIN = { fetch: [], store: ["fetch"], mail: ["store"] };
 
 function pipeline() {
-  const terms = { isDown: true };
+  const terms = { isDown: true, hasStep: true };
   const done: string[] = [];
   const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
   const node = rerunNode({}, () => ({
     async fetch(ctx) {
-      await ctx.step("load", () => 1);
+      if (terms.hasStep) await ctx.step("load", () => 1);
       return terms.isDown ? fail() : done.push(ctx.jobId);
     },
     total: (ctx) =>
       Object.values(ctx.parents).some(({ state }) => state !== "completed")
         ? fail()
         : done.push(ctx.jobId),
+    refund: (ctx) => terms.isDown ? fail() : done.push(ctx.jobId),
     store: (ctx) => done.push(ctx.jobId),
     mail: (ctx) => done.push(ctx.jobId),
     slow: (ctx) => ctx.waitFor("go"),
@@ -141,4 +142,45 @@ Deno.test("a job stays as it is if its flow was cancelled, or lacks a deleted jo
   assert.match((await orrery("retry-all --state failed --resume-flow")).out, /0 done {2}2 refused/);
   assert.deepEqual(done, []);
   assert.match((await orrery("retry cancelled/fetch")).err, /won't go on.*orrery flow retry/);
+});
+
+Deno.test("a repeated command doesn't run the failed compensation of a flow that it has completed", async () => {
+  const { failed, orrery, stateOf, done } = pipeline();
+  await failed("f", { fetch: [], refund: [{ key: "fetch", onFailure: "compensate" }] });
+  await orrery("retry-all --state failed --resume-flow");
+  for (const line of ["retry-all --state failed", "retry f/refund"]) {
+    const { out, err } = await orrery(`${line} --resume-flow`);
+    assert.deepEqual([await stateOf("f"), done], ["completed", ["f/fetch"]]);
+    assert.match(out + err, /no longer needs this job/);
+  }
+  assert.match((await orrery("retry f/refund --dry-run")).err, /no longer needs this job/);
+});
+
+Deno.test("a job that is held after a retry without its flow is tried again with it", async () => {
+  for (const line of ["retry f/fetch", "retry-all --ids f/fetch"]) {
+    const { failed, orrery, stateOf, terms, client, pass } = pipeline();
+    await failed("f");
+    terms.hasStep = false;
+    await orrery("retry f/fetch");
+    await pass("3s"); // Its next try by itself comes after 5 s at the earliest.
+    assert.ok((await client.job("f/fetch").get()).heldSince);
+    terms.hasStep = true;
+    await orrery(`${line} --resume-flow`);
+    assert.equal(await stateOf("f"), "completed");
+  }
+});
+
+Deno.test("GraphQL warns of a flow that won't go on, and resumes flows", async () => {
+  const { failed, graphql, pass, stateOf } = pipeline();
+  const ids = ["alone", "one", "many"];
+  for (const id of ids) await failed(id);
+  const { alone, retryJobs } = await graphql(`mutation {
+    alone: retryJob(id: "alone/fetch", resumeFlow: null) { warnings }
+    retryJob(id: "one/fetch", resumeFlow: true) { id }
+    retryJobs(filter: { ids: ["many/fetch"] }, resumeFlow: true) { done flowJobs }
+  }`);
+  assert.match(alone.warnings[0], /won't go on/);
+  assert.deepEqual(retryJobs, { done: 1, flowJobs: 1 });
+  await pass("1s");
+  assert.deepEqual(await Promise.all(ids.map(stateOf)), ["failed", "completed", "completed"]);
 });

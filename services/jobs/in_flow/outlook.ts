@@ -9,6 +9,7 @@ import { decodeFlow, FLOW_KIND, readFlowJob } from "../../../actors/flow/codec.t
 import { callbackId, flowActorId, flowIdOf, isFlowId } from "../../../actors/flow/ids.ts";
 import { aftermathOf, whyNoResume } from "../../../actors/flow/resume.ts";
 import type { FlowState } from "../../../actors/flow/state.ts";
+import { isHeld } from "../../../actors/job/failure/hold.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -18,11 +19,12 @@ import type { RetryOptions, Unmet } from "../requests.ts";
 
 const GONE = "the flow no longer exists, or the key may not see it";
 const SKIPPED = "the flow has skipped this job: resume it from the job that has failed before";
+const NEEDLESS = "the flow has completed, and no longer needs this job: dismiss its failure";
 
 /** How a flow goes on from one of its jobs. */
 export interface Resumption {
   readonly flowId: string;
-  /** The job is retried by its flow; or first, because the request changes it; or that has been done. */
+  /** The job is retried by its flow; or first, because the request changes it or it is held; or that has been done. */
   readonly retry: "by-flow" | "first" | "done";
 }
 
@@ -81,7 +83,8 @@ export class Outlooks {
   }
 
   /** Undefined: no flow has taken a failure of this job. */
-  of(id: string, { spec, state, createdAtMs }: JobState): Outlook | undefined {
+  of(id: string, job: JobState): Outlook | undefined {
+    const { spec, state, createdAtMs } = job;
     const { flowId } = spec;
     if (flowId === undefined || flowId !== flowOfId(id)) return undefined;
     const found = this.#standings.get(id);
@@ -93,12 +96,14 @@ export class Outlooks {
     const subject = this.isForOne ? `the flow ${flowId}` : "the flows of retried jobs";
     const why = standing === undefined ? GONE : standing.whyNoResume;
     if (why !== null) {
-      return resumesFlow && standing?.flow.state !== "completed"
+      const isIgnored = standing?.flow.state === "completed" && status !== "s";
+      return resumesFlow && !isIgnored
         ? { warnings: [], refusal: { kind: "refused", state, why, general: why } }
         : { warnings: [`${subject} won't go on${this.isForOne ? ", because" : " where"} ${why}`] };
     }
     if (resumesFlow) {
-      const retry = !isPlainRetry(this.terms) ? "first" : hasFailed ? "by-flow" : "done";
+      const isFirst = !isPlainRetry(this.terms) || isHeld(job);
+      const retry = isFirst ? "first" : hasFailed ? "by-flow" : "done";
       const warnings = standing!.started.map((name) =>
         `${name} has already started after the failure, and is neither taken back nor repeated`
       );
@@ -123,6 +128,7 @@ export class Outlooks {
     const isAllowed = jobs.every(({ name }) => allowedHandlers?.includes(name) ?? true);
     const why = whyNoResume(flow) ??
       (isAllowed ? null : "the key may not run all jobs of the flow");
+    const whySkipped = state === "completed" ? NEEDLESS : why ?? SKIPPED;
     for (const id of ids) {
       const node = flow.graph.placeOf(id.slice(id.indexOf("/") + 1));
       if (node === undefined) continue;
@@ -131,7 +137,7 @@ export class Outlooks {
       this.#standings.set(id, {
         flow: { state, createdAtMs },
         status,
-        whyNoResume: why ?? (status === "s" ? SKIPPED : null),
+        whyNoResume: status === "s" ? whySkipped : why,
         started: [...new Set(started)],
       });
     }
