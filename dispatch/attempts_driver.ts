@@ -30,8 +30,9 @@ import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, untilUpgrade } from "../actors/job/attempt/postponement.ts";
 import {
   HOLD_REVISION,
-  LATEST_REVISION,
+  ORDER_REVISION,
   REVISION,
+  STARTS_REVISION,
   type WaitAnswer,
   type WaitRequest,
 } from "../actors/job/attempt/waits.ts";
@@ -52,7 +53,13 @@ import {
   type AttemptWriterOptions,
   type SignalJob,
 } from "./attempt_writer_driver.ts";
-import { decodeLines, type History, type NumberedLine, readHistory } from "./history.ts";
+import {
+  decodeLines,
+  type History,
+  type NumberedLine,
+  readHistory,
+  restoresStatus,
+} from "./history.ts";
 import { NewsSender } from "./news_driver.ts";
 import { pacedSignals } from "./paced_signals_driver.ts";
 import { type StepFailures, withFailureOf, withFailures } from "./step_failures.ts";
@@ -120,7 +127,8 @@ export interface AttemptsOptions {
   readonly hasRevision?: (() => boolean) | undefined;
   /** The same for the later revisions. */
   readonly hasHoldRevision?: (() => boolean) | undefined;
-  readonly hasLatestRevision?: (() => boolean) | undefined;
+  readonly hasStartsRevision?: (() => boolean) | undefined;
+  readonly hasOrderRevision?: (() => boolean) | undefined;
   /** As in an attempt's order. */
   readonly valueBytesMax?: (() => number | undefined) | undefined;
   /** Bounds large payloads and results in memory; absent: nothing does. */
@@ -548,6 +556,7 @@ export class Attempts implements AttemptReports {
     let history: History;
     try {
       history = readHistory(lines, order.waitSummary);
+      if (restoresStatus(order, history)) history = { ...history, restoresStatus: true };
     } catch (error) {
       return this.#unreadable(order.key, error);
     }
@@ -559,10 +568,11 @@ export class Attempts implements AttemptReports {
   }
 
   #revision(): AttemptOrder["revision"] {
-    const { hasRevision, hasHoldRevision, hasLatestRevision } = this.#options;
+    const { hasRevision, hasHoldRevision, hasStartsRevision, hasOrderRevision } = this.#options;
     if (hasRevision?.() === false) return undefined;
     if (hasHoldRevision?.() === false) return REVISION;
-    return hasLatestRevision?.() === false ? HOLD_REVISION : LATEST_REVISION;
+    if (hasStartsRevision?.() === false) return HOLD_REVISION;
+    return hasOrderRevision?.() === false ? STARTS_REVISION : ORDER_REVISION;
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {

@@ -14,11 +14,11 @@ import {
   type WaitOutcome,
   type WaitSummary,
 } from "../actors/job/attempt/waits.ts";
-import type { KeptStep } from "../actors/job/attempt/attempt.ts";
+import type { AttemptOrder, KeptStep } from "../actors/job/attempt/attempt.ts";
 import { type EndedWait, refOf } from "../actors/job/waits/state.ts";
 import { decodeLine, type HistoryLine } from "../actors/job/attempt/step_journal.ts";
 
-export interface History {
+export interface History extends Pick<AttemptOrder, "restoresStatus"> {
   readonly steps: readonly KeptStep[];
   /** Absent: the job has had no waits and no signals. */
   readonly waits?: StoredWaits;
@@ -134,6 +134,12 @@ export function readHistory(
     ...(summary.accepted && { accepted: summary.accepted }),
   };
   return { steps: withRerun(steps, summary.rerun), waits };
+}
+
+/** Steps from before the recorded order don't tell which status they have set, so a retry could set it back. */
+export function restoresStatus({ staleStatus }: AttemptOrder, { steps }: History): boolean {
+  return staleStatus === "rerun" ||
+    staleStatus === "retry" && steps.every(([, , , effects]) => effects?.after !== undefined);
 }
 
 export function outcomeOf(wait: EndedWait): WaitOutcome {

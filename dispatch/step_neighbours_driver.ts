@@ -2,7 +2,8 @@
  * StepNeighbours: notes, for a step that an attempt reports as running, the first step whose result it can't have seen.
  *
  * Intuition: a handler gets a result only when it is stored. So a step that the node hears of before then doesn't
- * depend on it. Their times can't tell that if the stored one took a millisecond. A rerun needs to know.
+ * depend on it. Their times can't tell that if the stored one took a millisecond. A rerun needs to know,
+ * and libraries of 0.6.0 don't record it.
  * @module
  */
 import type { KeptStep } from "../actors/job/attempt/attempt.ts";

@@ -212,6 +212,7 @@ export class InlineRunner {
       steps,
       begun: attempt.order.begun,
       stepKeys: attempt.order.stepKeys,
+      restoresStatus: attempt.order.restoresStatus,
       concurrencyKey: attempt.order.concurrencyKey,
       job: jobFactsOf(attempt.order),
       waits: attempt.order.waits,

@@ -34,7 +34,8 @@ export interface ActorsOptions extends
     | "whyNoWaits"
     | "hasRevision"
     | "hasHoldRevision"
-    | "hasLatestRevision"
+    | "hasStartsRevision"
+    | "hasOrderRevision"
     | "valueBytesMax"
   >,
   Pick<RemoteWorkersOptions, "usesProbation">,

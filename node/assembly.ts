@@ -148,7 +148,8 @@ export function assemble(options: AssemblyOptions): Assembly {
     hasHoldRevision: () => versions.allows("workflows-3"),
     valueBytesMax: () =>
       versions.allows("large-values") ? config.limits.valueKiB * 1024 : undefined,
-    hasLatestRevision: () => versions.allows("workflows-4"),
+    hasStartsRevision: () => versions.allows("workflows-4"),
+    hasOrderRevision: () => versions.allows("workflows-5"),
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;

@@ -4,6 +4,7 @@
  */
 import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
 import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/job/submitting/submission.ts";
+import { likelyIdOf } from "../actors/job/submitting/pairing.ts";
 import { type ReadSubmission, SubmissionRefused } from "../actors/job/submitting/submit_call.ts";
 import { covers } from "../actors/queue/namespaces.ts";
 import type { AttemptHooks } from "../dispatch/workers/attempt_hooks.ts";
@@ -37,7 +38,8 @@ export function workerHooks(
       if ((call.step?.[2] ?? number) > SUBMITTED_ACTORS_MAX) {
         throw new SubmissionRefused(TOO_MANY_SUBMITTED);
       }
-      return withinKey(submissions.check, key)(call, { jobId, submitter, count: number }).id;
+      const read = withinKey(submissions.check, key);
+      return likelyIdOf(read(call, { jobId, submitter, count: number }), submitter.earlier);
     },
     checkWaits: (order, request, key) =>
       new Submissions(withinKey(submissions.read, key)).check(order, request),

@@ -38,7 +38,7 @@ import { forgetParent, purge, purgeIfPastRetention } from "./commands/purge.ts";
 import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
-import { rerun } from "./commands/rerun.ts";
+import { copyHistory, rerun } from "./commands/rerun.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
 import { handlerKnown, isRetry, overdue, type SandboxAnswer, start } from "./start.ts";
@@ -273,6 +273,8 @@ function receive(
       return revoke(job, context);
     case "retry":
       return outdatedRetry(job, message, context) ?? retry(job, context, message);
+    case "copy-history":
+      return copyHistory(job, message, context);
     case "rerun":
       return rerun(job, message, context);
     case "run-now":

@@ -40,6 +40,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "cancel": { kind: "cancel" },
   "revoke": { kind: "revoke" },
   "retry": { kind: "retry" },
+  "copy-history": { kind: "copy-history", ifVersion: 1, lines: ["[]"] },
   "rerun": { kind: "rerun", ifVersion: 1, waits: NO_WAITS, lines: [], begun: undefined },
   "run-now": { kind: "run-now" },
   "hurry": { kind: "hurry" },
@@ -99,6 +100,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "scheduled · done ·",
+    "copy-history": "scheduled · done ·",
     "signal": "scheduled · done ·",
   },
   pending: {
@@ -135,6 +137,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "pending · done ·",
+    "copy-history": "pending · done ·",
     "signal": "pending · done ·",
   },
   running: {
@@ -171,6 +174,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "running · done ·",
+    "copy-history": REFUSED,
     "signal": "running · done ·",
   },
   retrying: {
@@ -207,6 +211,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": "retrying · done ·",
+    "copy-history": "retrying · done ·",
     "signal": "retrying · done ·",
   },
   completed: finishedRow("completed", REFUSED),
@@ -249,6 +254,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "children-ended": IGNORED,
     "fill": IGNORED,
     "drop-journals": `${state} · done ·`,
+    "copy-history": `${state} · done ·`,
     "signal": REFUSED,
   };
 }

@@ -17,7 +17,7 @@ import type { JobSpec } from "./spec.ts";
 import type { AttemptRecord, JobState } from "./state.ts";
 import { type JobPatch, type JobStep, unchanged } from "./step.ts";
 import { mailboxWith } from "./waits/signals.ts";
-import { type JobRun, NO_WAITS, undoStream } from "./waits/state.ts";
+import { type JobRun, nextRunOf, NO_WAITS, undoStream } from "./waits/state.ts";
 
 /** Idempotency keys of signals that a run passes on to the next, the latest ones (job.J25). */
 const KEYS_PASSED_ON_MAX = 1_000;
@@ -27,16 +27,17 @@ export function nextRun(
   job: JobState,
   { last, unread }: { readonly last: AttemptRecord; readonly unread: readonly TakenSignal[] },
 ): JobPatch {
-  const { run = 1, waits = NO_WAITS } = job;
+  const { waits = NO_WAITS } = job;
+  const run = nextRunOf(job);
   const nowMs = last.finishedAtMs;
   return {
-    run: run + 1,
+    run,
     state: "pending",
     runAtMs: nowMs,
     counted: 0,
     lost: 0,
     maxAttempts: job.spec.retry.attempts,
-    attempts: [{ ...last, error: continuedReport(run + 1) }],
+    attempts: [{ ...last, error: continuedReport(run) }],
     error: null,
     progress: null,
     begun: undefined,
@@ -70,7 +71,12 @@ export function nextSpec(
 
 /** The journals that belong to one run, apart from those of its fan-outs. */
 export function journalsOfRun(job: JobRun): readonly string[] {
-  return [stepStream(job.run), undoStream(job)];
+  const copied = job.waits?.copiedRun;
+  return [
+    stepStream(job.run),
+    undoStream(job),
+    ...copied === undefined ? [] : [stepStream(copied)],
+  ];
 }
 
 /** `step`, which begins another run of the job `before`, with the deletion of the earlier run's journals (job.J25). */

@@ -29,6 +29,7 @@ import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/a
 import { briefError, type ErrorReport } from "./attempt/error.ts";
 import { refusedWaits, WAITING } from "./attempt/suspension.ts";
 import { afterAttempt } from "./attempt/step_starts.ts";
+import { submittedAfterRerun } from "./submitting/after_rerun.ts";
 import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
 import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
@@ -288,12 +289,26 @@ function submitting(ending: Ending, { submissions = [] }: End<"ok">, patch: JobP
   if (submissions.length === 0) {
     return transitionTo(job, job.submitted ? { ...patch, submitted: [] } : patch, ending);
   }
-  const submitted = submissions.map((submission) => submission.id);
-  const step = transitionTo(job, { ...patch, submitted }, ending);
-  const parent = { id, spec: job.spec };
-  const earlier = job.waits?.fromStep?.submitted;
-  const added = earlier ? submissions.filter(({ id }) => !earlier.includes(id)) : submissions; // (job.R3)
-  return withInserts(step, draftsOfSubmissions(added, { parent, nowMs })); // (continuation.SB1)
+  const fromStep = job.waits?.fromStep;
+  const rerun = fromStep && submittedAfterRerun(submissions, fromStep);
+  const hasTraits = !rerun && submissions.some(({ traits }) => traits !== undefined);
+  const step = transitionTo(job, {
+    ...(rerun && { waits: { ...job.waits!, fromStep: rerun.fromStep } }),
+    ...patch,
+    submitted: rerun?.ids ?? submissions.map(({ id }) => id),
+    ...((hasTraits || job.submittedTraits) && {
+      submittedTraits: hasTraits ? submissions.map(({ traits }) => traits ?? null) : undefined,
+    }),
+  }, ending);
+  const drafts = draftsOfSubmissions(rerun?.added ?? submissions, {
+    parent: { id, spec: job.spec },
+    nowMs,
+  });
+  const texts = rerun?.lines.map((line) => `${new Date(nowMs).toISOString()} ${line}`) ?? [];
+  const logged = texts.length === 0
+    ? step
+    : { ...step, carries: { lines: { stream: LOG_STREAM, texts } } };
+  return withInserts(logged, drafts); // (continuation.SB1)
 }
 
 function cancelled(ending: Ending, outcome: Exclude<AttemptOutcome, { kind: "ok" }>): JobStep {

@@ -172,16 +172,15 @@ type JobOrder =
     readonly atMs?: number;
   }
   /** A user runs it again from a step. The rest is what stays of the job as it was in `ifVersion`. */
-  | Signed & {
+  | Signed & HistoryPage & {
     readonly kind: "rerun";
-    readonly ifVersion: number;
     readonly waits: JobWaits;
-    /** Of the journal of steps. */
-    readonly lines: readonly string[];
     readonly begun: JobState["begun"];
     /** It starts at this time instead of now. */
     readonly atMs?: number | undefined;
   }
+  /** Goes ahead of a `rerun` whose history is too large for one commit. */
+  | HistoryPage & { readonly kind: "copy-history" }
   /** A user changes a waiting job. */
   | Signed & { readonly kind: "update"; readonly changes: JobChanges }
   /** A user purges a finished job, or wants its id: then only if its retention is over. */
@@ -260,6 +259,14 @@ export type JobReply =
   }
   /** It does not belong to those for whom the sender acts. */
   | { readonly kind: "missing" };
+
+/** Lines for the journal of steps that a job has after a rerun. */
+export interface HistoryPage {
+  readonly ifVersion: number;
+  readonly lines: readonly string[];
+  /** The page before it has made `ifVersion`. */
+  readonly isLaterPage?: true;
+}
 
 /** Why a signal is refused, other than for its job's state. */
 export type SignalRefusal = "mailbox-full" | "key-reused";

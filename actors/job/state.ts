@@ -6,6 +6,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { BegunStep } from "./attempt/step_starts.ts";
 import type { JobSpec } from "./spec.ts";
+import type { Traits } from "./submitting/submission.ts";
 import type { JobWaits } from "./waits/state.ts";
 
 /** How a recorded attempt ended. */
@@ -116,6 +117,8 @@ export interface JobState {
   readonly dismissed?: true;
   /** Ids of the jobs that it submitted with its success, or when it last continued; absent: none. */
   readonly submitted?: readonly string[];
+  /** For each of those that has some, until the first rerun. */
+  readonly submittedTraits?: readonly (Traits | null)[] | undefined;
   /** Its waits and its mailbox; absent: it has had neither waits nor signals. */
   readonly waits?: JobWaits;
   /** Who changed it last, or ran it again or at once, as in `JobSpec.submitter`; absent: unknown. */

@@ -25,7 +25,13 @@ import { actOnAll, type BulkAction } from "./act_on_all.ts";
 import { countsLine } from "./report.ts";
 
 /** The options of a rerun from a step. */
-export const RERUN = ["from-step", "from-turn", "rerun-id"] as const;
+export const RERUN = [
+  "from-step",
+  "from-turn",
+  "rerun-id",
+  "only-items",
+  "submit-changed",
+] as const;
 
 export const BULK_COMMANDS: Commands = {
   "cancel-all": onMany("cancel", "cancel all jobs that match a filter"),
@@ -75,9 +81,18 @@ function fixedTime(values: Values, name: "step-before" | "step-after"): string |
   );
 }
 
-export function rerunOf(values: Values): Pick<JobFilter, "fromStep" | "fromTurn" | "rerunId"> {
+export function rerunOf(
+  values: Values,
+): Pick<JobFilter, "fromStep" | "fromTurn" | "rerunId" | "onlyItems" | "submitChanged"> {
   const { "from-step": fromStep, "from-turn": turn, "rerun-id": rerunId } = values;
-  return given({ fromStep, fromTurn: optionalNumber("from-turn", turn), rerunId });
+  const { "only-items": onlyItems, "submit-changed": submitChanged } = values;
+  return given({
+    fromStep,
+    fromTurn: optionalNumber("from-turn", turn),
+    rerunId,
+    onlyItems,
+    submitChanged,
+  });
 }
 
 function onMany(own: JobCommand, summary: string): RequestCommand {

@@ -10,6 +10,15 @@ import { count } from "../parts/format.js";
 
 /** @import * as api from "../api_types.ts" */
 
+/** The options of a rerun, for one job or for many. */
+export const RERUN_CHOICES = /** @type {const} */ ({
+  onlyItems: ["Keep the steps of other items.", "Only if no item needs another's result."],
+  submitChanged: [
+    "Submit changed jobs.",
+    "A job with another payload is created beside the old one.",
+  ],
+});
+
 /**
  * Opens it, and says how it went.
  * @param {string} id
@@ -30,10 +39,15 @@ export async function rerunFrom(id, { name, turn }, load) {
     return void await ask(`This job can't be rerun from ${step}`, { text, cancel: null });
   }
   const resume = el("input", { type: "checkbox" });
+  const preview = new Preview({ ids: [id], ...from }, answer);
   const agreed = await ask(`Rerun this job from ${step}?`, {
-    text: "Earlier steps keep their results. The results of the steps below are discarded.",
+    text: "The results of the steps below are discarded. All others stay.",
     fields: [
-      el("ul", { class: "effects" }, effects.map(effectItem)),
+      preview.node,
+      ...name.includes(" [key ") ? [preview.choice("onlyItems")] : [],
+      ...effects.some(({ effect }) => effect === "submitted")
+        ? [preview.choice("submitChanged")]
+        : [],
       ...answer.flowJobs ? [resumeChoice(resume)] : [],
     ],
     confirm: "Rerun the job",
@@ -41,12 +55,61 @@ export async function rerunFrom(id, { name, turn }, load) {
   });
   if (agreed === null) return;
   const rerun = async () => {
-    const body = { ...from, ...(resume.checked && { resumeFlow: true }) };
+    const body = { ...from, ...preview.options, ...(resume.checked && { resumeFlow: true }) };
     const { warnings = [] } = await post(`/job/${part(id)}/retry`, body);
-    for (const text of warnings) toast(`Warning: ${text}`, "bad");
+    for (const text of warnings) {
+      if (!preview.warnings.includes(text)) toast(`Warning: ${text}`, "bad");
+    }
   };
   await act(rerun, `The job runs again from ${step}`, load);
 }
+
+/** What the dry run says, with the options that are ticked. */
+class Preview {
+  node = el("div", { "aria-live": "polite" });
+  /** @type {Pick<api.JobRetryAction, keyof typeof RERUN_CHOICES>} */
+  options = {};
+  /** @type {readonly string[]} */
+  warnings = [];
+  #request;
+
+  /**
+   * @param {api.JobRetryAction} request
+   * @param {Told} told
+   */
+  constructor(request, told) {
+    this.#request = request;
+    this.#show(told);
+  }
+
+  /** @param {keyof typeof RERUN_CHOICES} option */
+  choice(option) {
+    const onchange = async () => {
+      const options = this.options = { ...this.options, [option]: !this.options[option] };
+      const told = await post("/jobs/retry", { ...this.#request, ...options, dryRun: true })
+        .catch((error) => ({ warnings: [error.message] }));
+      if (options === this.options) this.#show(told);
+    };
+    const [label, hint] = RERUN_CHOICES[option];
+    const box = el("input", { type: "checkbox", onchange });
+    return el(
+      "p",
+      {},
+      el("label", { class: "choice" }, box, el("span", {}, el("b", {}, label), ` ${hint}`)),
+    );
+  }
+
+  /** @param {Told} told */
+  #show({ preview, warnings = [] }) {
+    this.warnings = warnings;
+    this.node.replaceChildren(
+      el("ul", { class: "effects" }, (preview?.rerun ?? []).map(effectItem)),
+      ...warnings.map((text) => el("p", {}, el("b", {}, "Warning: "), `${text}.`)),
+    );
+  }
+}
+
+/** @typedef {{preview?: {rerun?: readonly api.RerunEffect[]}, warnings?: readonly string[]}} Told */
 
 /** @param {api.RerunEffect} effect */
 function effectItem({ name, count: times, description }) {

@@ -4,8 +4,9 @@
  */
 import { post } from "../api.js";
 import { actOn } from "../parts/job_actions.js";
-import { fieldRow, momentField, textField } from "./fields.js";
+import { checkField, fieldRow, momentField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
+import { RERUN_CHOICES } from "./rerun.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -31,6 +32,8 @@ export async function rerunMany(jobs) {
         momentField("Wrong since", "stepAfter", { hint: "Leave it empty if it always was." }),
         momentField("Fixed at", "stepBefore", { required: true }),
       ),
+      choiceField("onlyItems"),
+      choiceField("submitChanged"),
     ],
     value: last,
     confirm: "Preview",
@@ -42,4 +45,10 @@ export async function rerunMany(jobs) {
     },
   });
   return rerun !== null && await actOn("retry", { ...jobs, rerun });
+}
+
+/** @param {keyof typeof RERUN_CHOICES} option */
+function choiceField(option) {
+  const [label, hint] = RERUN_CHOICES[option];
+  return checkField(label, option, { hint, omitted: true });
 }

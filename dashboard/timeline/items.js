@@ -145,9 +145,22 @@ function entryItem(entry, context) {
       times(startedAt, endedAt),
       hasResult && resultOf(entry, context),
       kind === "call" && !isFailed && !isOpen && el("p", {}, opener()),
-      kind === "step" && !isOpen && !MARKER.test(name) && rerunButton(entry, context),
+      !isOpen && isRerunStart(entry, context) && rerunButton(entry, context),
     ],
   };
+}
+
+/**
+ * A name means a child only if no step has it.
+ * @param {api.TimelineEntry} entry
+ * @param {Context} context
+ */
+function isRerunStart({ kind, name }, { entries }) {
+  if (kind === "step") return !MARKER.test(name);
+  return ["call", "each"].includes(kind) &&
+    !entries.some((one) =>
+      one.kind === "step" && (one.name === name || one.name.startsWith(`${name} [key `))
+    );
 }
 
 /**

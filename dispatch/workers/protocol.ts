@@ -83,6 +83,7 @@ export interface HandedAttempt {
   readonly concurrencyKey?: string | undefined;
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
+  readonly restoresStatus?: true | undefined;
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
   readonly hasSteps: true | undefined;
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
@@ -123,6 +124,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     concurrencyKey: order.concurrencyKey,
     begun: order.begun,
     stepKeys: order.stepKeys,
+    restoresStatus: order.restoresStatus,
     hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
     historyChars: order.historyChars || undefined,
     waitSummary: order.waitSummary,

@@ -125,6 +125,7 @@ export function wireOrderOf(
     steps: [...order.steps],
     begun: order.begun,
     stepKeys: order.stepKeys,
+    restoresStatus: order.restoresStatus,
     waits: order.waits,
     historyChars: historyChars > SMALL_BYTES ? historyChars : undefined,
     exclusive: profile.exclusive === true,

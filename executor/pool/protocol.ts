@@ -18,6 +18,7 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import {
   SIGNAL_NAME,
   type StoredWaits,
+  WAIT_ID_CHARS_MAX,
   WAIT_NAME_CHARS_MAX,
   type WaitAnswer,
   type WaitRequest,
@@ -78,6 +79,7 @@ export interface WireOrder {
   readonly historyChars?: number | undefined;
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
+  readonly restoresStatus?: true | undefined;
   readonly concurrencyKey?: string | undefined;
   readonly job?: JobFacts;
   /** It needs a sandbox of its own. */
@@ -312,10 +314,19 @@ function isNews(value: unknown): value is AttemptNews {
 
 function isBegunStep(value: unknown): boolean {
   if (!isRecord(value)) return false;
-  const { name, turn, try: tries = 1, runMs, agoMs, error, ...others } = value;
+  const { name, turn, try: tries = 1, runMs, agoMs, error, after, outer, afterError, ...others } =
+    value;
   return Object.keys(others).length === 0 && isText(name, WAIT_NAME_CHARS_MAX) && isCount(turn) &&
-    isCount(tries) && isStepTimes({ runMs, agoMs }) &&
+    isCount(tries) && isCallOrder({ after, outer, afterError }) && isStepTimes({ runMs, agoMs }) &&
     (error === undefined || isErrorReport(error));
+}
+
+function isCallOrder(
+  { after = "", outer, afterError }: Readonly<Record<string, unknown>>,
+): boolean {
+  return isText(after, WAIT_ID_CHARS_MAX) && isFlag(afterError) &&
+    (outer === undefined ||
+      isStepUse(outer, 2) && isText((outer as unknown[])[0], WAIT_NAME_CHARS_MAX));
 }
 
 function isStepTimes(value: unknown): boolean {
@@ -348,6 +359,7 @@ function isStepEffects(value: unknown): value is StepEffects {
   return [position, value.try, backoffMs].every((number) =>
     number === undefined || isCount(number)
   ) &&
+    isCallOrder(value) && (value.status === undefined || isNews({ status: value.status })) &&
     isFlag(value.retryable) && isFlag(value.nested) && value.again === undefined &&
     (error === undefined || isErrorReport(error)) && Array.isArray(submitted) &&
     submitted.length <= SUBMITTED_ACTORS_MAX &&

@@ -14,6 +14,7 @@ import {
   REPORTED_NAME_CHARS_MAX,
   REVISION,
   SIGNAL_NAME,
+  WAIT_ID_CHARS_MAX,
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
   type WaitReport,
@@ -53,13 +54,14 @@ export function isWaitReport(value: unknown): value is WaitReport {
   return revision === REVISION && isWhole(known, 0, 2 * JOURNAL_LINES_MAX) &&
     isList(begin, NEW_WAITS_MAX, isNewWait) &&
     arePayloadsBounded(begin.map((wait) => fieldsOf(wait).payload)) &&
-    isList(awaited, 2 * JOURNAL_LINES_MAX, (id) => isText(id, 2 * WAIT_NAME_CHARS_MAX));
+    isList(awaited, 2 * JOURNAL_LINES_MAX, (id) => isText(id, WAIT_ID_CHARS_MAX));
 }
 
 function isNewWait(value: unknown): boolean {
   const wait = fieldsOf(value);
   const { kind, check, delayMs, untilMs, signal } = wait;
   if (!isKey(wait) || check !== undefined && !isText(check, WAIT_NAME_CHARS_MAX)) return false;
+  if (!isText(wait.after ?? "", WAIT_ID_CHARS_MAX)) return false;
   if (!isWhole(wait.stepsSince ?? 0, 0, JOURNAL_LINES_MAX)) return false;
   if (kind === "call" || kind === "each") {
     return isChildCall(wait) && isText(wait.undo ?? "", SUBMIT_REQUEST_CHARS_MAX) &&

@@ -28,6 +28,7 @@ import {
   SUBMITTED_BYTES_MAX,
   TOO_MANY_SUBMITTED,
 } from "../../actors/job/submitting/submission.ts";
+import { likelyIdOf } from "../../actors/job/submitting/pairing.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { checkedRequest, type ReadCall, withChildren } from "./children.ts";
 import { type PublisherOf, whyMayNotSubmit } from "./submit_permissions.ts";
@@ -156,7 +157,7 @@ export class Submissions {
     try {
       const submission = this.#take(attempt, call);
       attempt.submissions.set(submission.id, submission);
-      return submission.id;
+      return likelyIdOf(submission, attempt.submitter?.earlier);
     } catch (error) {
       attempt.refusal ??= error as SubmissionRefused; // (executor.SU2)
       throw error;

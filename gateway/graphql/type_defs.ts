@@ -177,7 +177,8 @@ const LISTS = /* GraphQL */ `
 
 const ACTION =
   "filter: JobFilter, all: Boolean, limit: Int, cursor: String, dryRun: Boolean, asOf: DateTime";
-const RERUN = "fromStep: String, fromTurn: Int, rerunId: String";
+const RERUN =
+  "fromStep: String, fromTurn: Int, rerunId: String, onlyItems: Boolean, submitChanged: Boolean";
 
 const ROOTS = /* GraphQL */ `
   type Query {

@@ -17,7 +17,8 @@ function text(charsMax: number) {
 
 export const rerunShape = {
   fromStep: text(WAIT_NAME_CHARS_MAX).meta({
-    description: "Runs this step again, and what came after it, also in a waiting or completed " +
+    description:
+      "Runs this step, child or fan-out again, and what came after it, also in a waiting or completed " +
       "job. `NAME [key KEY]` means one key, and the name alone all keys.",
   }),
   fromTurn: whole(1, JOURNAL_LINES_MAX).optional().meta({
@@ -27,6 +28,14 @@ export const rerunShape = {
     description:
       "With `fromStep`: a job takes the rerun with this id only once. Without an id, a " +
       "request for many jobs leaves alone all that were ever rerun from that step.",
+  }),
+  onlyItems: z.boolean().optional().meta({
+    description:
+      "With `fromStep` of a step with a key: the steps of other keys stay, even if they began later.",
+  }),
+  submitChanged: z.boolean().optional().meta({
+    description:
+      "With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job.",
   }),
 };
 
@@ -39,7 +48,7 @@ export function checkRerun(
   const refuse = (path: string, message: string) =>
     context.addIssue({ code: "custom", path: [path], message });
   if (request.fromStep === undefined) {
-    for (const name of ["fromTurn", "rerunId"] as const) {
+    for (const name of ["fromTurn", "rerunId", "onlyItems", "submitChanged"] as const) {
       if (request[name] !== undefined) refuse(name, "needs fromStep");
     }
     return;
@@ -53,7 +62,13 @@ export function checkRerun(
 
 /** Undefined: the request names no step. */
 export function rerunWishOf(
-  { fromStep: step, fromTurn: turn = 1, rerunId: id }: RerunFields,
+  { fromStep: step, fromTurn: turn = 1, rerunId: id, onlyItems, submitChanged }: RerunFields,
 ): RerunWish | undefined {
-  return step === undefined ? undefined : { step, turn, ...(id !== undefined && { id }) };
+  return step === undefined ? undefined : {
+    step,
+    turn,
+    ...(id !== undefined && { id }),
+    ...(onlyItems && { onlyItems }),
+    ...(submitChanged && { submitsChanged: true }),
+  };
 }

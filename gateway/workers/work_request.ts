@@ -28,12 +28,14 @@ import {
   FAN_OUT_PAGES_MAX,
   HOLD_REVISION,
   ITEMS_PER_PAGE_MAX,
-  LATEST_REVISION,
   NEW_WAITS_MAX,
+  ORDER_REVISION,
   REPORTED_NAME_CHARS_MAX,
   REVISION,
   SIGNAL_NAME,
   SIGNAL_NAME_RULE,
+  STARTS_REVISION,
+  WAIT_ID_CHARS_MAX,
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
 } from "../../actors/job/attempt/waits.ts";
@@ -172,10 +174,17 @@ function isNumberedInOrder(calls: readonly Call[]): boolean {
   });
 }
 
+const waitId = z.string().max(WAIT_ID_CHARS_MAX);
+const orderShape = {
+  after: waitId.optional(),
+  outer: z.tuple([stepName, counter(1)]).optional(),
+  afterError: z.literal(true).optional(),
+};
 const waitKey = { name: z.string().min(1).max(REPORTED_NAME_CHARS_MAX), turn: counter(1) };
 const newWait = {
   ...waitKey,
   check: z.string().max(WAIT_NAME_CHARS_MAX).optional(),
+  after: orderShape.after,
   stepsSince: counter(0).optional(),
 };
 const timeShape = {
@@ -229,8 +238,8 @@ const waitsShape = {
     (waits) => arePayloadsBounded(waits.map((wait) => "payload" in wait ? wait.payload : "")),
     PAYLOADS_RULE,
   ),
-  awaited: z.array(z.string().max(2 * WAIT_NAME_CHARS_MAX)).max(2 * JOURNAL_LINES_MAX),
-  revision: z.literal([REVISION, HOLD_REVISION, LATEST_REVISION]).optional(),
+  awaited: z.array(waitId).max(2 * JOURNAL_LINES_MAX),
+  revision: z.literal([REVISION, HOLD_REVISION, STARTS_REVISION, ORDER_REVISION]).optional(),
 };
 
 const rerunSchema = z.array(z.union([z.tuple([stepName, counter(1), counter(1)]), stepName])).max(
@@ -249,6 +258,7 @@ const begunSchema = z.strictObject({
   name: stepName,
   turn: counter(1),
   try: counter(1).optional(),
+  ...orderShape,
   runMs: runMs.unwrap(),
   agoMs,
   error: z.strictObject({ name: z.string(), message: z.string() }).optional(),
@@ -277,6 +287,8 @@ const reportSchema = z.discriminatedUnion(
       result,
       submitted: z.array(callSchema).optional(),
       inner: z.array(z.tuple([stepName, counter(1)])).optional(),
+      ...orderShape,
+      status: jsonText(STATUS_CHARS_MAX).optional(),
       nested: z.boolean().optional(),
       position: counter(0).optional(),
       try: counter(1).optional(),
@@ -522,6 +534,10 @@ export function readReport(
       const marks = given({
         position,
         nested: report.nested || undefined,
+        after: report.after,
+        outer: report.outer,
+        afterError: report.afterError,
+        status: report.status && inOneLine(report.status),
         try: report.try,
         error: error && boundedError(error),
         retryable: report.retryable || undefined,

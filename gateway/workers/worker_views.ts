@@ -23,6 +23,7 @@ const stepSchema = z.object({
     restored: z.literal(true),
   })).optional(),
   inner: z.array(z.array(z.union([z.string(), z.int()]))).optional(),
+  status: jsonText.optional(),
   nested: z.literal(true).optional(),
   try: z.int().optional(),
   error: errorReport.optional(),
@@ -60,6 +61,7 @@ export const workAnswerSchema = z.object({
     steps: z.array(stepSchema).optional(),
     begun: z.array(z.object(useShape)).optional(),
     stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),
+    restoresStatus: z.literal(true).optional(),
     waits: z.object({
       ended: z.array(z.object({ ...waitShape, ...endShape, position: z.int() })),
       open: z.array(z.object(waitShape)),
@@ -126,9 +128,9 @@ function stepView([name, result, turn = 1, effects]: KeptStep) {
       number,
       restored: true as const,
     }));
-  const { inner, nested, try: tries, error, retryable, backoffMs, again } = effects ?? {};
+  const { inner, nested, status, try: tries, error, retryable, backoffMs, again } = effects ?? {};
   const failure = { error, retryable, backoffMs, again };
-  return { name, turn, result, submitted, inner, nested, try: tries, ...failure };
+  return { name, turn, result, submitted, inner, nested, status, try: tries, ...failure };
 }
 
 const workerSchema = z.object({

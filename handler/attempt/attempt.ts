@@ -14,7 +14,8 @@ import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import {
   BACKOFF,
   HOLD_REVISION,
-  LATEST_REVISION,
+  ORDER_REVISION,
+  STARTS_REVISION,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
 import { type AttemptOutcome, STATUS_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
@@ -48,6 +49,7 @@ import { boundedLog } from "./log.ts";
 import { GRACE_MS } from "./outcomes.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
 import { Date, JSON, Object, Promise } from "./primordials.ts";
+import { StatusReports } from "./status.ts";
 
 /** How soon a job looks again whether all nodes are upgraded, ms. */
 const UPGRADE_POLL_MS = 10_000;
@@ -71,7 +73,8 @@ export class Attempt implements StepHost, CheckpointHost {
   readonly steps: Steps;
   readonly hasRevision: boolean;
   readonly hasHoldRevision: boolean;
-  readonly #hasLatestRevision: boolean;
+  readonly hasOrderRevision: boolean;
+  readonly #hasStartsRevision: boolean;
   readonly after: StepHost["after"];
   readonly #begunAtMs: number;
   readonly #facts: AttemptFacts;
@@ -82,6 +85,7 @@ export class Attempt implements StepHost, CheckpointHost {
   #guard: ReplayGuard | undefined;
   #begun: BegunSteps | undefined;
   #currentSteps: CurrentSteps | undefined;
+  #status: StatusReports | undefined;
   #patches: Patches | undefined;
   /** The first call of `ctx.submit` that no earlier attempt has made. */
   #submitted: SubmitCall | undefined;
@@ -102,7 +106,8 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#write = boundedLog(sink.log);
     this.hasRevision = facts.revision !== undefined;
     this.hasHoldRevision = (facts.revision ?? 1) >= HOLD_REVISION;
-    this.#hasLatestRevision = (facts.revision ?? 1) >= LATEST_REVISION;
+    this.#hasStartsRevision = (facts.revision ?? 1) >= STARTS_REVISION;
+    this.hasOrderRevision = (facts.revision ?? 1) >= ORDER_REVISION;
     this.after = parts.after ?? afterRealTime;
     this.#begunAtMs = this.#nowMs();
     this.steps = new Steps(facts.steps, {
@@ -122,6 +127,7 @@ export class Attempt implements StepHost, CheckpointHost {
       waits: facts.waits,
     });
     this.steps.restoreSubmissions();
+    if (facts.checkpoint !== "null" || facts.waits?.cursors?.length) this.steps.noteAllReceived();
   }
 
   /** What the handler reported before it was suspended is not reported again. */
@@ -186,13 +192,23 @@ export class Attempt implements StepHost, CheckpointHost {
   /** `ctx.status`. */
   setStatus(value: unknown): void {
     const isOld = this.isRepeated || this.#hasHistory && !this.isInStep && this.guard.isRepeating;
-    if (isOld) return;
+    if (isOld && !this.#facts.restoresStatus) return;
     try {
       const status = encodeJson(value, { charsMax: STATUS_CHARS_MAX, what: "it", digits: true });
-      if (this.#hasLatestRevision) this.#parts.sink.news({ status });
+      this.steps.scope?.noteStatus(status);
+      if (isOld) this.status.repeat(status);
+      else this.status.set(status);
     } catch (error) {
-      if (this.#isFirst("status")) this.log(`the status is ignored: ${reportOf(error).message}`);
+      if (!isOld && this.#isFirst("status")) {
+        this.log(`the status is ignored: ${reportOf(error).message}`);
+      }
     }
+  }
+
+  get status(): StatusReports {
+    return this.#status ??= new StatusReports((status) => {
+      if (this.#hasStartsRevision) this.#parts.sink.news({ status });
+    }, this.#facts.restoresStatus === true);
   }
 
   get #hasHistory(): boolean {
@@ -200,7 +216,7 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   get begun(): BegunSteps | undefined {
-    if (!this.#hasLatestRevision) return undefined;
+    if (!this.#hasStartsRevision) return undefined;
     return this.#begun ??= new BegunSteps({
       nowMs: () => this.#nowMs(),
       after: this.after,
@@ -251,7 +267,7 @@ export class Attempt implements StepHost, CheckpointHost {
       guard,
       hold,
       hasRevision,
-      hasLatestRevision: this.#hasLatestRevision,
+      hasStartsRevision: this.#hasStartsRevision,
       valueBytesMax: this.valueBytesMax,
       mayUse: (feature) => this.mayUse(feature),
       signal,
@@ -372,6 +388,7 @@ export class Attempt implements StepHost, CheckpointHost {
 
   /** The attempt ends now. Its last reports are made here. */
   close(): void {
+    if (this.#facts.restoresStatus && !this.guard.isRepeating) this.status.caughtUp();
     this.#begun?.close();
     this.steps.close();
     endWatching(this.steps.deliveries);
@@ -454,6 +471,7 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   #success(value: unknown, encode: Encode): AttemptOutcome {
+    if (this.#fate === undefined) this.#status?.caughtUp();
     const unread = this.steps.deliveries.signals?.unread() ?? [];
     if (this.#next === undefined) {
       if (this.#fate !== undefined) return this.#judged(undefined, this.#fate);

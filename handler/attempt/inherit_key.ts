@@ -2,7 +2,7 @@
  * The option `inheritKey: false` of the jobs that a handler asks for, which nodes know as `concurrencyKey: null`.
  * @module
  */
-import { LATEST_REVISION } from "../../actors/job/attempt/waits.ts";
+import { STARTS_REVISION } from "../../actors/job/attempt/waits.ts";
 import type { AttemptFacts } from "./parts.ts";
 
 type Facts = Pick<AttemptFacts, "revision">;
@@ -11,7 +11,7 @@ type Facts = Pick<AttemptFacts, "revision">;
 export function forNode<Options>(options: Options, facts: Facts): Options {
   if (typeof Object(options).inheritKey !== "boolean") return withUndoForNode(options, facts);
   const { inheritKey, ...job } = Object(options);
-  if (!inheritKey && (facts.revision ?? 1) >= LATEST_REVISION) job.concurrencyKey ??= null;
+  if (!inheritKey && (facts.revision ?? 1) >= STARTS_REVISION) job.concurrencyKey ??= null;
   return withUndoForNode(job, facts);
 }
 

@@ -43,6 +43,7 @@ export interface AttemptFacts {
   readonly steps: Iterable<KeptStep>;
   readonly begun?: readonly StepUse[] | undefined;
   readonly stepKeys?: readonly StepKey[] | undefined;
+  readonly restoresStatus?: true | undefined;
   readonly waits?: StoredWaits | undefined;
   /** JSON text; absent: the job had no parents. */
   readonly parents?: string | undefined;

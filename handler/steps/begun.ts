@@ -71,7 +71,7 @@ export class BegunSteps {
       const { name, turn, tries } = scope;
       const { runMs, agoMs } = timesOf(scope, nowMs);
       const end = error && { agoMs, error };
-      return { name, turn, ...(tries > 1 && { try: tries }), runMs, ...end };
+      return { name, turn, ...(tries > 1 && { try: tries }), runMs, ...end, ...scope.order };
     });
     if (all.length > BEGUN_STEPS_MAX) all.sort((one, other) => +!!one.error - +!!other.error);
     this.#parts.news({ begun: all.slice(0, BEGUN_STEPS_MAX) });

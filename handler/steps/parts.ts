@@ -9,6 +9,7 @@ import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { RetryWithClasses, Unwind } from "../define.ts";
 import type { BigIntChoice } from "../attempt/bigint_json.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
+import type { StatusReports } from "../attempt/status.ts";
 import type { ReplayGuard } from "../replay/guard.ts";
 import type { ReplayMismatchError } from "../replay/mismatches.ts";
 import type { Visit } from "../guesses/checkpoint_loops.ts";
@@ -42,6 +43,8 @@ export interface StepHost
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
   readonly hasHoldRevision: boolean;
+  readonly hasOrderRevision: boolean;
+  readonly status: StatusReports;
   readonly guard: ReplayGuard;
   /** Undefined: a node keeps no times of steps. */
   readonly begun: BegunSteps | undefined;

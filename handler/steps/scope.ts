@@ -5,6 +5,8 @@
  * @module
  */
 import type { StepEffects } from "../../actors/job/attempt/attempt.ts";
+import type { CallOrder } from "../../actors/job/attempt/step_starts.ts";
+import { waitId } from "../../actors/job/attempt/waits.ts";
 import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { AsyncStorage } from "../attempt/async_storage.ts";
@@ -22,6 +24,8 @@ interface Place {
   readonly name: string;
   readonly turn: number;
   readonly tries: number;
+  /** Absent: a node doesn't record it. */
+  readonly order?: CallOrder | undefined;
 }
 
 /** A call of `ctx.submit`, and the node's answer. */
@@ -43,6 +47,11 @@ export class StepScope {
   readonly name: string;
   readonly turn: number;
   tries: number;
+  readonly order: CallOrder | undefined;
+  /** A step inside it has thrown. */
+  hasInnerError = false;
+  /** As in `StepEffects`. */
+  status: string | undefined;
   /** When its function was called, and when that ended or timed out, ms. Set only if the node keeps such times. */
   startedAtMs: number | undefined;
   endedAtMs: number | undefined;
@@ -63,7 +72,8 @@ export class StepScope {
   #controller: AbortController | undefined;
   #signal: AbortSignal | undefined;
 
-  constructor({ owner, outer, name, turn, tries }: Place) {
+  constructor({ owner, outer, name, turn, tries, order }: Place) {
+    this.order = order;
     this.#owner = owner;
     this.outer = outer;
     this.name = name;
@@ -76,6 +86,16 @@ export class StepScope {
     let scope = current.getStore();
     while (scope?.isOpen === false) scope = scope.outer;
     return scope !== undefined && scope.#owner === owner ? scope : undefined;
+  }
+
+  get id(): string {
+    return waitId({ kind: "step", name: this.name, turn: this.turn });
+  }
+
+  /** Notes the status for this step, and those around it. */
+  noteStatus(status: string): void {
+    if (this.order !== undefined) this.status = status;
+    this.outer?.noteStatus(status);
   }
 
   /** Its result doesn't count, whatever its function returns. */
@@ -133,6 +153,12 @@ export class StepScope {
     });
   }
 
+  /** What every try stores, if the nodes take it. */
+  get record(): Pick<StepEffects, keyof CallOrder | "status"> | undefined {
+    const { order, status } = this;
+    return status === undefined ? order : { status, ...order };
+  }
+
   /** Rejects if a submission was refused (handler.ST1). */
   async effects(): Promise<StepEffects> {
     const { tries } = this;
@@ -143,6 +169,6 @@ export class StepScope {
     }
     // A job has no more steps; only uses that failed can be beyond this.
     const inner = this.inner.slice(0, JOURNAL_LINES_MAX);
-    return { submitted, inner, ...(tries > 1 && { try: tries }) };
+    return { submitted, inner, ...this.record, ...(tries > 1 && { try: tries }) };
   }
 }

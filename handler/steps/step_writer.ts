@@ -6,6 +6,7 @@
  */
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { StepEffects } from "../../actors/job/attempt/attempt.ts";
+import { isMarker } from "../../actors/job/attempt/waits.ts";
 import { decideRetry } from "../../actors/job/backoff.ts";
 import { read } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
@@ -83,8 +84,9 @@ export class StepWriter {
     const nested = scope.outer !== undefined && host.hasHoldRevision;
     const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
     const effects = isPlain && !nested
-      ? undefined
+      ? scope.order && { submitted: [], inner: [], ...scope.record }
       : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
+    const isReceived = failure?.backoffMs === undefined && !isMarker(name);
     this.#history.length++;
     await this.#deliveries.append(async (position) => {
       const times = host.begun?.storing(scope);
@@ -96,7 +98,7 @@ export class StepWriter {
       else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
       if (failure === undefined) await host.stepCompleted(scope);
       stored();
-    });
+    }, isReceived ? scope.id : undefined);
   }
 
   /** Stores a failed try. Resolves with its backoff, ms; with undefined if no further try follows. */

@@ -20,7 +20,8 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StepOptions } from "../define.ts";
 import { type KeptStep } from "../../actors/job/attempt/attempt.ts";
-import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
+import type { CallOrder, StepUse } from "../../actors/job/attempt/step_starts.ts";
+import { waitId } from "../../actors/job/attempt/waits.ts";
 import { parseOwnJson } from "../attempt/bigint_json.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { encodeValue } from "../attempt/json.ts";
@@ -68,6 +69,7 @@ interface StepCall extends StepRules {
   readonly fn: () => unknown;
   readonly outer: StepScope | undefined;
   readonly listeners: Listeners;
+  readonly order: CallOrder | undefined;
   /** A try has failed, a part of which the next one may skip. */
   isHalfDone?: boolean;
   item?: ThrownStep["item"];
@@ -244,11 +246,36 @@ export class Steps {
     return sent.accepted;
   }
 
+  /** A checkpoint or cursor may be built on any stored result, and lets the handler skip it. */
+  noteAllReceived(): void {
+    for (const { name, turn, step: { position } } of this.tries.slice(-1)) {
+      this.deliveries.noteReceived({ position, id: waitId({ kind: "step", name, turn }) });
+    }
+    const outcome = this.#parts.waits?.ended.findLast(({ id }) => id !== "");
+    if (outcome !== undefined) this.deliveries.noteReceived(outcome);
+  }
+
+  /** For a step or wait that the handler calls now. Undefined: a node doesn't record it. */
+  orderOfCall(outer?: StepScope): CallOrder | undefined {
+    if (!this.#parts.host.hasOrderRevision) return undefined;
+    const { after } = this.deliveries;
+    if (outer === undefined) return { after };
+    const afterError = outer.withOuter.some(({ hasInnerError }) => hasInnerError);
+    return { after, outer: [outer.name, outer.turn], ...(afterError && { afterError }) };
+  }
+
   /** Stores a step of the library's own, before any later one. If that fails, so does the attempt. */
   mark(name: string, { submitted = [], result = "true", tries = 1 }: Marking): Promise<void> {
     if (this.deliveries.isHalted) return never();
     this.writer.assertRoom();
-    const scope = new StepScope({ owner: this, outer: undefined, name, turn: 1, tries });
+    const scope = new StepScope({
+      owner: this,
+      outer: undefined,
+      name,
+      turn: 1,
+      tries,
+      order: this.orderOfCall(),
+    });
     scope.submitted.push(...submitted);
     const stored = this.writer.store(scope, result, { stored() {} });
     stored.catch(this.#parts.fail);
@@ -274,7 +301,10 @@ export class Steps {
       enterSection(deliveries);
     }
     const listeners = new Listeners(outer === undefined ? deliveries : undefined);
-    const result = this.#checked({ name, fn, outer, listeners }, options);
+    const result = this.#checked(
+      { name, fn, outer, listeners, order: this.orderOfCall(outer) },
+      options,
+    );
     // A caller that doesn't wait for a step doesn't fail with it.
     return Watched.of(unwinding.unlessOver(name, result), listeners);
   }
@@ -356,6 +386,7 @@ export class Steps {
     } catch (error) {
       underWay?.ended(call.isHalfDone ? "half done" : "failed");
       if (outer === undefined) this.noteFailure(name);
+      else for (const around of outer.withOuter) around.hasInnerError = true;
       throw error;
     } finally {
       uses.busy = false;
@@ -376,11 +407,15 @@ export class Steps {
   }
 
   async #replay(
-    { uses, listeners, retry, item }: StepCall,
+    { uses, listeners, retry, item, outer }: StepCall,
     turn: number,
     kept: StoredStep,
   ): Promise<string> {
-    await this.deliveries.turnOf(kept.position);
+    await this.deliveries.turnOf(kept.position, waitId({ kind: "step", name: uses.name, turn }));
+    if (kept.status !== undefined) {
+      outer?.noteStatus(kept.status);
+      this.#parts.host.status.repeat(kept.status);
+    }
     if (kept.error === undefined) return kept.result;
     const error = copyOf(kept.error, {
       step: uses.name,
@@ -416,7 +451,14 @@ export class Steps {
       if (fits !== undefined) await this.unwinding.unlessEnded(name, fits);
       if (outer === undefined && this.writer.hasErrorsToStore) await this.#storeErrorsFirst();
       if (outer === undefined && !this.mayBegin) return await this.unwinding.unlessEnded(name);
-      const scope = new StepScope({ owner: this, outer, name, turn, tries: ++tries });
+      const scope = new StepScope({
+        owner: this,
+        outer,
+        name,
+        turn,
+        tries: ++tries,
+        order: call.order,
+      });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
       if ("result" in end) return end.result;
@@ -468,6 +510,7 @@ export class Steps {
       });
     };
     deliveries.working++;
+    host.status.caughtUp();
     host.begun?.began(scope);
     try {
       result = await (timeoutMs === undefined
@@ -495,7 +538,7 @@ export class Steps {
       }
       ended();
       this.scope?.submitted.push(...scope.submitted);
-      const position = await deliveries.afterAll();
+      const position = await deliveries.afterAll(outer === undefined ? scope.id : undefined);
       if (outer === undefined) {
         const unstored: ThrownStep = { ...thrown, stored: "no", isSpent: false };
         this.errors.add(unstored);

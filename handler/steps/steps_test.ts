@@ -20,6 +20,7 @@ function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
     spans,
     host: {
       checkpoints: { before: () => undefined },
+      status: { caughtUp() {} },
       guard: { reach() {}, thrown() {}, before() {} },
       stepCompleted() {},
       warn() {},

@@ -23,6 +23,8 @@ const LIBRARY_TURNS = 8;
 
 interface Delivery {
   readonly position: number;
+  /** Of its step or wait. Undefined: the history won't have it, or the handler doesn't get it. */
+  readonly id: string | undefined;
   /** Null while its result is being stored. */
   deliver: (() => void) | null;
 }
@@ -44,6 +46,10 @@ export class DeliveryQueue implements Watcher {
   uses = 0;
   /** `given` at the last of these calls. */
   givenAtLastUse = 0;
+  /** For `CallOrder.after`. */
+  after = "";
+  /** Its position. A new error lies half a position before the next result. */
+  #afterAt = -0.5;
   readonly isStrict: boolean;
   adopted: Set<object> | undefined;
   /** Set by the attempt's first `waitFor`. */
@@ -122,9 +128,9 @@ export class DeliveryQueue implements Watcher {
   }
 
   /** Resolves when it is the turn of `position` (handler.DQ1). */
-  turnOf(position: number): Promise<void> {
+  turnOf(position: number, id?: string): Promise<void> {
     return new Promise((deliver) => {
-      this.#enqueue({ position, deliver });
+      this.#enqueue({ position, id, deliver });
       this.schedule();
     });
   }
@@ -142,9 +148,9 @@ export class DeliveryQueue implements Watcher {
   }
 
   /** Gives a step's result the next position. Resolves when `store` has, and it is that position's turn. */
-  async append(store: (position: number) => Promise<void>): Promise<void> {
+  async append(store: (position: number) => Promise<void>, id?: string): Promise<void> {
     while (this.reporting !== undefined) await this.reporting;
-    const delivery: Delivery = { position: this.length++, deliver: null };
+    const delivery: Delivery = { position: this.length++, id, deliver: null };
     this.appended++;
     this.#enqueue(delivery);
     try {
@@ -162,14 +168,16 @@ export class DeliveryQueue implements Watcher {
     this.#reached = delivery.position;
     this.#resumeAt = undefined;
     this.given++;
+    this.noteReceived(delivery);
     this.onGiven?.(delivery.position);
   }
 
   /** Resolves when it is the turn of a step's error, after all results so far, with the position that it would have. */
-  async afterAll(): Promise<number> {
+  async afterAll(id?: string): Promise<number> {
     while (this.reporting !== undefined) await this.reporting;
     const { length } = this;
-    if (!this.#isAlone(0)) await this.turnOf(length - 0.5);
+    if (this.#isAlone(0)) this.noteReceived({ position: length - 0.5, id });
+    else await this.turnOf(length - 0.5, id);
     return length;
   }
 
@@ -234,6 +242,13 @@ export class DeliveryQueue implements Watcher {
       !this.#isScheduled && this.#whenEmpty.length === 0;
   }
 
+  /** What the handler calls from now on may be built on this. */
+  noteReceived({ position, id }: Omit<Delivery, "deliver">): void {
+    if (id === undefined || position < this.#afterAt) return;
+    this.after = id;
+    this.#afterAt = position;
+  }
+
   #enqueue(delivery: Delivery): void {
     const before = this.#queue.findLastIndex(({ position }) => position <= delivery.position);
     this.#queue.splice(before + 1, 0, delivery);
@@ -258,6 +273,7 @@ export class DeliveryQueue implements Watcher {
     }
     if (position >= (this.#resumeAt ?? 0) - 0.5) this.#resumeAt = undefined;
     this.given++;
+    this.noteReceived(next);
     this.onGiven?.(position);
     deliver();
     this.schedule();

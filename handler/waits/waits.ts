@@ -56,7 +56,7 @@ export interface WaitParts {
   readonly log: (...parts: readonly unknown[]) => void;
   /** False while a node doesn't know the worker protocol's present revision. */
   readonly hasRevision: boolean;
-  readonly hasLatestRevision: boolean;
+  readonly hasStartsRevision: boolean;
   readonly signal: () => AbortSignal;
   /** Rejects when the attempt is over. */
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
@@ -212,7 +212,9 @@ export class Waits {
         isPreparing: false,
       };
       this.#pending.set(id, wait);
-      if (isNew) this.#prepare(wait, { ...key, check }, call.terms(key));
+      if (isNew) {
+        this.#prepare(wait, { ...key, check, ...this.#parts.steps.orderOfCall() }, call.terms(key));
+      }
     }
     deliveries.schedule();
     return value;
@@ -275,7 +277,7 @@ export class Waits {
     const { deliveries } = this.#parts;
     const { result: body, position } = outcome;
     if (wait !== undefined && body !== undefined) wait.taken = { body, position };
-    void deliveries.turnOf(position).then(() => {
+    void deliveries.turnOf(position, outcome.id).then(() => {
       if (this.#finished !== undefined && wait !== undefined) return;
       if (wait?.taken !== undefined) deliveries.signals?.deliver(wait);
       resolve();
@@ -325,7 +327,7 @@ export class Waits {
 
   #prepare(
     wait: PendingWait,
-    key: WaitKey & Pick<NewWait, "check">,
+    key: WaitKey & Pick<NewWait, "check" | "after">,
     terms: ReturnType<WaitCall<unknown>["terms"]>,
   ): void {
     if (!("then" in terms)) return void (wait.unsent = { ...key, ...terms });
@@ -414,9 +416,9 @@ export class Waits {
 
   /** A rerun from one of those steps keeps the wait. */
   #withStepsSince(wait: NewWait): NewWait {
-    const { deliveries, hasLatestRevision } = this.#parts;
+    const { deliveries, hasStartsRevision } = this.#parts;
     const stepsSince = deliveries.appended - this.#pending.get(waitId(wait))!.appended;
-    return hasLatestRevision && stepsSince > 0 ? { ...wait, stepsSince } : wait;
+    return hasStartsRevision && stepsSince > 0 ? { ...wait, stepsSince } : wait;
   }
 
   async #report(report: WaitReport): Promise<void> {

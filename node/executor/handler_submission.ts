@@ -13,11 +13,13 @@
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import {
   type CallOrigin,
+  type JobRequestCall,
   type ReadSubmission,
   SubmissionRefused,
 } from "../../actors/job/submitting/submit_call.ts";
 import { companionId, submittedId } from "../../actors/job/submitting/ids.ts";
 import { type Place, submittedName } from "../../actors/job/submitting/names_driver.ts";
+import { traitsOf } from "../../actors/job/submitting/pairing.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
 import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -111,7 +113,7 @@ export function readSubmission(
         : made.template,
       runAtMs,
       delayMs,
-      ...naming(request, { origin, queue, place: call.step ?? origin.count }),
+      ...identityOf(request, { call, origin, queue }),
       ...(trace && { trace }),
     };
   };
@@ -129,6 +131,23 @@ function payloadOf(text: string): JsonPart {
     throw refuse("is not JSON");
   }
   return new JsonPart(text);
+}
+
+/** Its id, and if that is only the call's number, what a rerun knows it by. */
+function identityOf(
+  request: Request,
+  { call, origin, queue }: { call: JobRequestCall; origin: Origin; queue: string },
+): Pick<Submission, "id" | "relay" | "traits" | "place"> {
+  const place = call.step ?? origin.count;
+  const named = naming(request, { origin, queue, place });
+  if ((call.step ?? request.key ?? request.id) !== undefined) return named;
+  const { name, concurrencyKey, delay, runAt } = request;
+  const options = JSON.stringify([request.queue, concurrencyKey, delay, runAt]);
+  const traits = traitsOf({ id: named.id, name, payload: call.payload, options });
+  const { earlier, childSeries: series } = origin.submitter;
+  if (earlier === undefined || series === undefined) return { ...named, traits };
+  const anew = { ...origin, submitter: { ...origin.submitter, series } };
+  return { ...naming(request, { origin: anew, queue, place }), traits, place: named.id };
 }
 
 /** The submission's id, and how it comes to it. */

@@ -28,7 +28,13 @@ Deno.test("a submission is read as a request is, defaults included, and goes to 
   });
   const submission = ask({ name: "careful" });
   assert.match(submission.id, /^order-7\/~[0-9a-f]{20}$/);
-  assert.deepEqual(submission, { id: submission.id, job: template, runAtMs: null, delayMs: 0 });
+  assert.deepEqual(submission, {
+    id: submission.id,
+    traits: submission.traits,
+    job: template,
+    runAtMs: null,
+    delayMs: 0,
+  });
   const { job, runAtMs, delayMs } = ask({
     name: "x",
     queue: "bulk",

@@ -40,6 +40,8 @@ type attempt struct {
 	callsOwn         int    // how many submissions were made outside of steps
 	newJob           string // the name of the first submitted job that repeats no earlier attempt's
 	hasIgnoredStatus bool
+	repeatedStatus   string // see [attempt.noteStatus]
+	received         received
 	doomed           error       // fails the attempt, whatever the handler returns
 	halting          *reportBody // the end that follows when the running steps have finished
 	returned         bool        // the handler has returned
@@ -80,7 +82,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		defer cancel()
 	}
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)
-	a.isStrict = a.worker.isStrict(handler)
+	a.isStrict, a.received = a.worker.isStrict(handler), receivedAtStart(a.assignment)
 	returned := make(chan struct{})
 	defer close(returned)
 	unwatch := context.AfterFunc(ctx, func() {
@@ -149,6 +151,9 @@ func (a *attempt) settle(err error, isPostponed, continues bool) {
 	}
 	if isComplete && !isHalting && a.stopCause() == nil {
 		a.logReplacedSteps()
+	}
+	if a.repeatedStatus != "" && !isHalting && (isComplete || !a.isCatchingUp()) {
+		a.restoreStatus()
 	}
 	if a.returned = !isHalting; a.returned {
 		a.stepErrors.noteReturn(a.running)

@@ -75,7 +75,10 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 	terms := w.unsent
 	var err error
 	if terms != nil {
-		if err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) }); err == nil {
+		if !a.wasCalledBefore(w) { // otherwise stored steps may follow it
+			err = a.passGuard(func() *mismatch { return a.obstacleTo(w.use) })
+		}
+		if err == nil {
 			err = a.stopIfTrial()
 		}
 	}

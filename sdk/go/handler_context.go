@@ -96,7 +96,7 @@ func Progress(ctx context.Context, percent float64) {
 // shows in [Job].Status and the job's events. A replay doesn't set it back. Outside a handler it does nothing.
 func Status(ctx context.Context, value any) {
 	a, err := attemptIn(ctx, "Status")
-	if err != nil || a.isMuted(ctx) {
+	if err != nil || a.suspension.Load() != nil {
 		return
 	}
 	text, err := storable("it", value)
@@ -106,13 +106,33 @@ func Status(ctx context.Context, value any) {
 	inStep := callerIn(ctx).inStep
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch {
-	case !inStep && a.isCatchingUp():
-	case err != nil && !a.hasIgnoredStatus:
+	switch isRepeated := a.isRepeating(ctx) || !inStep && a.isCatchingUp(); {
+	case err == nil:
+		a.noteStatus(text, stepIn(ctx), isRepeated)
+	case !isRepeated && !a.hasIgnoredStatus:
 		a.hasIgnoredStatus = true
 		a.worker.queueLogLine(a, "the status is ignored: "+err.Error())
-	case err == nil && a.hasStartsRevision():
+	}
+}
+
+// noteStatus sends a status, unless an earlier attempt has set it at this place. After a rerun or a failure, the
+// last of those is kept for restoreStatus. The caller holds a.mu.
+func (a *attempt) noteStatus(text string, within *runningStep, isRepeated bool) {
+	for step := within; step != nil && a.hasOrderRevision(); step = step.outer {
+		step.status = text
+	}
+	if isRepeated && a.RestoresStatus {
+		a.repeatedStatus = text
+	} else if !isRepeated && a.hasStartsRevision() {
+		a.repeatedStatus = ""
 		a.worker.queueLatest(a, &a.lastStatus, reportBody{Kind: "status", Value: text})
+	}
+}
+
+// restoreStatus is called with a.mu, when the replay has caught up.
+func (a *attempt) restoreStatus() {
+	if a.repeatedStatus != "" {
+		a.noteStatus(a.repeatedStatus, nil, false)
 	}
 }
 

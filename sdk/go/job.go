@@ -208,6 +208,10 @@ type RetryOptions struct {
 	FromTurn int `json:"fromTurn,omitempty"`
 	// RerunID lets you repeat the call: the job takes one rerun from that step with the same id.
 	RerunID string `json:"rerunId,omitempty"`
+	// OnlyItems keeps the steps that have other keys than FromStep, even if they began later.
+	OnlyItems bool `json:"onlyItems,omitempty"`
+	// SubmitChanged lets the rerun submit a job again if its payload has changed.
+	SubmitChanged bool `json:"submitChanged,omitempty"`
 
 	// ResumeFlow lets the flow of a failed job go on from it.
 	ResumeFlow bool `json:"resumeFlow,omitempty"`

@@ -11,6 +11,7 @@ import (
 func (a *attempt) storeMarker(marker, key string, body reportBody) error {
 	a.openStepHistory()
 	body.Kind, body.Name, body.Turn, body.Result = "step", keyed(marker, key), 1, cmp.Or(body.Result, "true")
+	body.setOrder(a.orderOfCall(nil))
 	if err := a.storeStep(body); err != nil {
 		return a.doom(err)
 	}

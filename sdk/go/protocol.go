@@ -13,6 +13,7 @@ const (
 	revision, revisedRelease  = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
 	holdRevision, holdRelease = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
 	startsRevision            = 4          // starts of steps, and the status; likewise
+	orderRevision             = 5          // the order of steps and waits, and the status of a step; likewise
 )
 
 type workRequest struct {
@@ -81,6 +82,7 @@ type assignment struct {
 	CreatedAtMs     int64             `json:"createdAtMs"` // 0: ScheduledForMs
 	Begun           []stepUse         `json:"begun"`       // in an earlier attempt; some may be stored since
 	StepKeys        []keptKey         `json:"stepKeys"`
+	RestoresStatus  bool              `json:"restoresStatus"`
 }
 
 // isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.
@@ -89,6 +91,8 @@ func (a *assignment) isRevised() bool { return a.Revision >= revision }
 func (a *assignment) hasHoldRevision() bool { return a.Revision >= holdRevision }
 
 func (a *assignment) hasStartsRevision() bool { return a.Revision >= startsRevision }
+
+func (a *assignment) hasOrderRevision() bool { return a.Revision >= orderRevision }
 
 type stepUse struct {
 	Name string `json:"name"`
@@ -103,6 +107,7 @@ type keptKey struct {
 
 // begunStep is a try that isn't stored.
 type begunStep struct {
+	callOrder
 	Name  string      `json:"name"`
 	Turn  int         `json:"turn"`
 	Try   int         `json:"try"`
@@ -129,6 +134,7 @@ type storedStep struct {
 	Retryable bool         `json:"retryable"`
 	BackoffMs *int64       `json:"backoffMs"`
 	Again     bool         `json:"again"`
+	Status    string       `json:"status"`
 
 	position    int
 	backoffTurn int // the turn of the wait that follows it
@@ -163,6 +169,7 @@ type waitOutcome struct {
 
 // newWait has the fields of all kinds of waits.
 type newWait struct {
+	callOrder
 	Kind        string `json:"kind"`
 	Name        string `json:"name"`
 	Turn        int    `json:"turn"`
@@ -267,7 +274,7 @@ type reportBody struct {
 	Payloads     []string      `json:"payloads,omitempty"`
 	Batch        string        `json:"batch,omitempty"`
 	Page         *int          `json:"page,omitempty"`
-	After        *int          `json:"after,omitempty"`
+	After        any           `json:"after,omitempty"` // a number of outcomes, or as in callOrder
 	Revision     int           `json:"revision,omitempty"`
 	Try          int           `json:"try,omitempty"`
 	BackoffMs    *int64        `json:"backoffMs,omitempty"`
@@ -276,6 +283,9 @@ type reportBody struct {
 	Note         string        `json:"note,omitempty"`
 	Payload      string        `json:"payload,omitempty"`
 	Unread       []takenSignal `json:"unread,omitempty"`
+	Status       string        `json:"status,omitempty"`
+	Outer        *stepKey      `json:"outer,omitempty"`
+	AfterError   bool          `json:"afterError,omitempty"`
 
 	failure error   // of an end that fails the attempt
 	run     *tryRun // the one that a step's report stores

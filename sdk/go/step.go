@@ -117,10 +117,14 @@ type runningStep struct {
 	callsOwn    int
 	cursor      string // JSON text
 	resumesAt   string // "cursor" or "checkpoint", once it has read that
+	order       callOrder
+	status      string // the last one that was set inside it
+	position    int    // of its last stored try
 
 	lastRun *tryRun // of this try, once it has begun; the worker's mutex guards it
 
 	hasReadCheckpoint bool
+	hasInnerError     bool
 	hasSubmitted      bool // also if it has only repeated a kept call
 
 	isWorking   bool // it waits neither at the guard nor in a backoff
@@ -183,6 +187,7 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names or keys"))
 	}
 	step := &runningStep{stepPlan: plan, turn: uses.nextTurn(), from: from, outer: stepIn(ctx), try: 1}
+	step.order = a.orderOfCall(step.outer)
 	if step.outer != nil && step.outer.isAbandoned {
 		return nil, "", errHalting
 	}
@@ -242,6 +247,10 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, error) {
 	a.noteDelivery(stored.position)
 	a.guard.noteGiven(step.use())
+	a.received.noteResult(step.use(), stored.position)
+	if stored.Status != "" {
+		a.noteStatus(stored.Status, step.outer, true)
+	}
 	if step.from.onHandler {
 		a.openGuard().noteOwnResult(stored.position)
 	}
@@ -299,6 +308,11 @@ func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, erro
 			return "", err
 		}
 	}
+	if a.RestoresStatus {
+		a.mu.Lock()
+		a.restoreStatus()
+		a.mu.Unlock()
+	}
 	result, err := a.timeTry(step, func() (string, error) { return a.callInTime(ctx, step) })
 	continues := asError[*continuation](err) != nil
 	a.mu.Lock()
@@ -344,6 +358,8 @@ func (a *attempt) stepReport(step *runningStep, body reportBody) (_ reportBody, 
 	a.mu.Lock()
 	submissions := step.submissions
 	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, a.reportedTry(step), slices.Clone(step.inner)
+	body.setOrder(step.order)
+	body.Status = step.status
 	a.mu.Unlock()
 	body.Nested = step.from.inStep && a.hasHoldRevision()
 	body.Submitted, err = a.acceptedCalls(submissions)
@@ -368,6 +384,7 @@ func (a *attempt) storeTry(step *runningStep, body reportBody) error {
 	defer a.order.RUnlock()
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	step.position = a.length()
 	return a.storeStep(body)
 }
 
@@ -395,12 +412,14 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	a.steps.usesOf(step.name).running = false
 	if isStored {
 		a.logIfStoredLate(step)
+		a.received.noteResult(step.use(), step.position)
 		a.stepErrors.noteCompletion(step)
 		a.openKeptSubmissions().noteStored(step.submissions)
 		if step.from.onHandler && !step.from.inStep {
 			a.openGuard().noteOwnResult(positionOfOpen)
 		}
 	} else if step.outer != nil {
+		step.outermost().hasInnerError = true
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
 	}
 	a.noteDelivery(a.length())

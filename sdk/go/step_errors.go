@@ -152,6 +152,7 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 	if !isOver {
 		a.noteFailure()
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, position: a.length()})
+		a.received.noteError(step.use(), a.length())
 	}
 	a.mu.Unlock()
 	if step.retry == nil || isOver {
@@ -181,13 +182,12 @@ func (a *attempt) failedSteps() []*failedStep {
 
 // storeFailedSteps stores each error at the position at which the handler got it. The caller holds a.order.
 func (a *attempt) storeFailedSteps(failed []*failedStep) error {
-	earlier := 0
 	for _, f := range failed {
 		if f.isStored {
 			continue
 		}
 		failure := endOf(f.err)
-		body := reportBody{Result: "null", Error: withLosses(failure.Error, f.err), Position: pointer(f.position + earlier)}
+		body := reportBody{Result: "null", Error: withLosses(failure.Error, f.err), Position: pointer(f.position)}
 		if a.isRevised() && f.retry == nil && failure.allowsRetry() {
 			body.Retryable = pointer(true)
 		}
@@ -198,10 +198,12 @@ func (a *attempt) storeFailedSteps(failed []*failedStep) error {
 		if _, err := a.askForWait(body); err != nil {
 			return err
 		}
-		earlier++
 		a.mu.Lock()
 		f.isStored = true
 		a.newResults++
+		for _, later := range a.stepErrors.failed[slices.Index(a.stepErrors.failed, f)+1:] {
+			later.position++
+		}
 		a.steps.noteStored(f.key())
 		a.mu.Unlock()
 	}

@@ -17,6 +17,7 @@ const (
 // tryRun is one call of a step's function. The worker's mutex guards it.
 type tryRun struct {
 	stepTry
+	order              callOrder
 	startedAt, endedAt time.Time
 	failure            *begunError
 	change             int // the outbox's count of changes when it began or failed; 0 once it has a result
@@ -38,7 +39,7 @@ func (a *attempt) timeTry(step *runningStep, call func() (string, error)) (resul
 	if !a.hasStartsRevision() {
 		return call()
 	}
-	run := &tryRun{stepTry: stepTry{step.key(), step.try}, startedAt: time.Now()}
+	run := &tryRun{stepTry: stepTry{step.key(), step.try}, order: step.order, startedAt: time.Now()}
 	w := a.worker
 	w.mu.Lock()
 	a.changes++
@@ -116,7 +117,7 @@ func (w *Worker) begunReport(a *attempt) *report {
 	})
 	r, now := &report{attempt: a, changes: a.changes, body: reportBody{Token: a.Token, Kind: "begun"}}, time.Now()
 	for _, run := range runs[:min(len(runs), begunStepsMax)] {
-		step := begunStep{Name: run.name, Turn: run.turn, Try: run.try, RunMs: now.Sub(run.startedAt).Milliseconds()}
+		step := begunStep{callOrder: run.order, Name: run.name, Turn: run.turn, Try: run.try, RunMs: now.Sub(run.startedAt).Milliseconds()}
 		if !run.isRunning() {
 			step.RunMs, step.AgoMs = run.times(now)
 			step.Error = run.failure

@@ -60,6 +60,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	a.mu.Lock()
 	ws := a.openWaits()
 	a.takeTurn(terms)
+	terms.callOrder = a.orderOfCall(nil)
 	w, fits := ws.find(terms)
 	if terms.Kind == "each" && w.unsent != nil && a.wasEmpty(w.use) {
 		w.unsent, w.outcome = nil, noItems()
@@ -97,7 +98,7 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 	a.openGuard().noteUse(w.use)
 	a.stir(theHandler)
 	v := visit{use: w.use, position: a.waits.positionOf(w), hasOtherTerms: !fits && !a.isAccepted(w.use)}
-	if !v.isStored() && a.Waits != nil && slices.Contains(a.Waits.NotBegun, w.id) {
+	if !v.isStored() && a.wasCalledBefore(w) {
 		v.position = positionOfOpen // as it would be if the suspension hadn't been outdated
 	}
 	a.warnIfNew(v)
@@ -112,6 +113,11 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 	case w.unsent != nil && w.unsent.Undo != "" && !a.hasHoldRevision():
 		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), holdRelease))
 	}
+}
+
+// wasCalledBefore tells whether a new wait is of an outdated suspension, or a rerun begins at it.
+func (a *attempt) wasCalledBefore(w *wait) bool {
+	return a.Waits != nil && slices.Contains(a.Waits.NotBegun, w.id)
 }
 
 // hasBegun tells whether an earlier attempt has begun the next use of this name.
@@ -269,6 +275,7 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	if winner.backoff == nil {
 		a.openGuard().noteOwnResult(winner.outcome.Position)
 		a.guard.noteGiven(winner.use)
+		a.received.noteResult(winner.use, winner.outcome.Position)
 		a.stepErrors.noteWait(winner.use, "")
 	}
 	if winner.outcome.Error != nil {

@@ -273,13 +273,18 @@ class Jobs implements JobService {
   bulk(request: BulkRequest): Promise<BulkResult> {
     const { system, clock } = this.#deps;
     if (request.descendants) return purgeWithDescendants({ system, clock }, request);
-    return applyToAll({ system, clock, act: (jobs) => this.#commandEach(jobs, request) }, request);
+    return applyToAll({
+      system,
+      clock,
+      act: (jobs, warn) => this.#commandEach(jobs, request, warn),
+    }, request);
   }
 
   /** Returns only why commands were not done: the other outcomes hold their jobs. */
   async #commandEach(
     jobs: readonly ChosenJob[],
     { command, fromStart, acceptChange, fromStep, keepsTime, spreadMs, ...request }: BulkRequest,
+    warn: (text: string) => void,
   ): Promise<readonly (Unmet | undefined)[]> {
     if (command === "purge") {
       const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
@@ -306,6 +311,7 @@ class Jobs implements JobService {
         ? this.#retryAlone(id, terms)
         : this.command(id, command, terms);
       const outcome = await asked.catch(unknownAfter);
+      if (outcome.kind === "done") outcome.warnings?.forEach(warn);
       return "record" in outcome ? undefined : outcome;
     }, fromStep && RERUNS_IN_FLIGHT_MAX);
     const inFlows = jobs.flatMap(({ id, resumption }, at) =>

@@ -77,6 +77,12 @@ export interface RerunWish {
   readonly turn: number;
   /** Only if the step ran in this period, which has ended. A rerun from before its end never counts as this one. */
   readonly period?: { readonly afterMs?: number; readonly beforeMs: number };
+  /** Steps and waits with other keys stay, even if they began later. */
+  readonly onlyItems?: true | undefined;
+  /** A call of `ctx.submit` with another payload than before makes a job. */
+  readonly submitsChanged?: true | undefined;
+  /** From the version gate: a node is older than 0.7.0, and may own the job. */
+  readonly hasOlderNodes?: true | undefined;
   /** A job takes a rerun with this id only once. */
   readonly id?: string;
   /** Without an id, any earlier rerun from this step counts as this one. */

@@ -4,7 +4,7 @@
  */
 import {
   type ItemOutcome,
-  LATEST_REVISION,
+  ORDER_REVISION,
   OUTCOMES_PER_PAGE,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
@@ -144,7 +144,7 @@ export class ReplayService {
     return {
       ...attempt,
       ...read.history,
-      revision: LATEST_REVISION,
+      revision: ORDER_REVISION,
       traceparent: undefined,
       traceContext: undefined,
       hasSteps: undefined,

@@ -224,10 +224,16 @@ const TABLE = {
     stored: { [JOB_KIND]: usesThirdRevision },
   },
   "workflows-4": { since: "0.6.0", title: "a job's status, and the starts of its steps" },
+  "workflows-5": { since: "0.7.0", title: "recording the order of steps and waits" },
   "from-step": {
     since: "0.6.0",
     title: "rerunning a job from a step",
     stored: { [JOB_KIND]: goesOnFromStep },
+  },
+  "from-step-2": {
+    since: "0.7.0",
+    title: "a rerun that compares submitted jobs, renews a deadline or copies large results",
+    stored: { [JOB_KIND]: usesSecondRerun },
   },
   "signal-keys": {
     since: "0.6.0",
@@ -344,6 +350,13 @@ function usesThirdRevision({ head, index }: Snapshot): boolean {
 function goesOnFromStep({ head, index }: Snapshot): boolean {
   const waits: Partial<JobWaits> = JSON.parse(head).y ?? {};
   return waits.fromStep !== undefined && !index.labels.includes(label.state("completed"));
+}
+
+/** Version 0.6.0 would repeat jobs, sleep twice, or begin another run with a part of a history. */
+function usesSecondRerun(snapshot: Snapshot): boolean {
+  const { fromStep, copiedRun, open = [] }: Partial<JobWaits> = JSON.parse(snapshot.head).y ?? {};
+  return copiedRun !== undefined || goesOnFromStep(snapshot) &&
+      (Boolean(fromStep?.earlier?.jobs.length) || open.some(({ renewal }) => renewal?.dueMs));
 }
 
 function hasKeyedSignal({ head, index }: Snapshot): boolean {

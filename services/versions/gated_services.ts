@@ -18,6 +18,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import { invariant } from "../../runtime/fault.ts";
 import type { CallerServices } from "../access/caller.ts";
 import { decorate } from "../decorate.ts";
+import type { RetryOptions } from "../jobs/requests.ts";
 import type { Submission } from "../jobs/service.ts";
 import { layer, submitOne } from "../jobs/submit/lists.ts";
 import { Refused } from "../refused.ts";
@@ -47,6 +48,19 @@ async function requireUsed(
     if (waitedMs >= SETTLE_MS) throw new Refused("busy", refusal.message);
     await delay(LOOK_EVERY_MS, { clock });
   }
+}
+
+/** Beside a node of 0.6.0, a rerun does only what that can go on with. */
+async function withRerunGated<Terms extends Pick<RetryOptions, "fromStep">>(
+  deps: GateDeps,
+  terms: Terms,
+): Promise<Terms> {
+  const { fromStep } = terms;
+  if (fromStep === undefined) return terms;
+  await requireFeature(deps, fromStep.submitsChanged ? "from-step-2" : "from-step");
+  return deps.versions.allows("from-step-2")
+    ? terms
+    : { ...terms, fromStep: { ...fromStep, hasOlderNodes: true } };
 }
 
 type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
@@ -100,9 +114,8 @@ export function withVersionGate(
         if (command === "revoke") await requireFeature(deps, "revoke");
         if (terms?.resumesFlow) await requireFeature(deps, "resume-flow");
         if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
-        if (terms?.fromStep) await requireFeature(deps, "from-step");
         if (terms?.fromStart) await requireFeature(deps, "from-start");
-        return await jobs.command(id, command, terms);
+        return await jobs.command(id, command, terms && await withRerunGated(deps, terms));
       },
       purge: async (id, asked) => {
         await requireFeature(deps, "purge");
@@ -116,12 +129,11 @@ export function withVersionGate(
       bulk: async (request) => {
         if (request.resumesFlow) await requireFeature(deps, "resume-flow");
         if (request.acceptChange) await requireFeature(deps, "workflows-3");
-        if (request.fromStep) await requireFeature(deps, "from-step");
         if (request.keepsTime) await requireFeature(deps, "keep-time");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
         if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");
-        return await jobs.bulk(request);
+        return await jobs.bulk(await withRerunGated(deps, request));
       },
       update: async (id, changes, asked) => {
         const { expiry, retry, ...rest } = changes;

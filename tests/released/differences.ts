@@ -39,6 +39,19 @@ export const DIFFERENCES: readonly Difference[] = [
     reason:
       "wrong: the job's log was silent about a step that was stored after its caller had ended",
   },
+  {
+    releases: ["0.6.0"],
+    test: "a job waits for a worker, says so, blocks nobody",
+    failure: /\+ +revision: 5,\n- +revision: 4/,
+    reason:
+      "lifted: nodes take the order of steps and waits, and say so by the protocol's revision",
+  },
+  {
+    releases: ["0.6.0"],
+    test: "the examples of docs/rerun.md work",
+    failure: /\+ +'warning: if the rerun fails or is cancelled, the undos/,
+    reason: "wrong: a rerun didn't warn that its failure would refund a completed order",
+  },
   largeValue("refuses what is too large, of another type", /202 !== 413/, BOTH),
   largeValue(
     "a result that is too large fails the job at once",
@@ -73,7 +86,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.4.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 4,\n\+ +valueBytesMax: 2097152\n- +revision: 2/,
+    failure: /\+ +revision: 5,\n\+ +valueBytesMax: 2097152\n- +revision: 2/,
     reason:
       "lifted: nodes take cursors and the undo of calls, and say so by the protocol's revision",
   },
@@ -130,7 +143,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.5.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 4,\n\+ +valueBytesMax: 2097152\n- +revision: 3/,
+    failure: /\+ +revision: 5,\n\+ +valueBytesMax: 2097152\n- +revision: 3/,
     reason:
       "lifted: nodes take the starts of steps and a status, and say so by the protocol's revision",
   },

@@ -26,6 +26,8 @@ export function commandsOf(script: string): string[][] {
 export interface ShellTarget {
   readonly url: string;
   readonly fetch: typeof fetch;
+  /** What the page says that its commands may warn of. */
+  readonly warning?: RegExp;
 }
 
 /** Runs the commands, and returns the output of each. Each must succeed without a warning. */
@@ -58,7 +60,7 @@ async function curl(args: string[], { url, fetch }: ShellTarget): Promise<string
   return text;
 }
 
-async function orrery(args: string[], { url, fetch }: ShellTarget): Promise<string> {
+async function orrery(args: string[], { url, fetch, warning }: ShellTarget): Promise<string> {
   const printed: string[] = [];
   const complaints: string[] = [];
   const code = await execute(args, {
@@ -67,7 +69,7 @@ async function orrery(args: string[], { url, fetch }: ShellTarget): Promise<stri
     env: (name) => name === "ORRERY_URL" ? url : undefined,
     fetch,
     print: (line) => void printed.push(line),
-    complain: (line) => void complaints.push(line),
+    complain: (line) => void (warning?.test(line) ? printed : complaints).push(line),
   }, { version: "1" });
   assert.deepEqual({ args, code, complaints }, { args, code: 0, complaints: [] });
   return printed.join("\n");

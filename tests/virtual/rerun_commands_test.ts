@@ -46,8 +46,9 @@ const ALL = "retry-all --name order --from-step tax";
 Deno.test("the examples of docs/rerun.md work, and print what it shows", async () => {
   const { order, send, pass, runs } = shop();
   const page = new ManualExamples("rerun.md");
+  const warning = /if the rerun fails.*"charge"$/m;
   const run = async (part: string) => {
-    const outputs = await runScript(page.block(part), { url: MANUAL_URL, fetch: send });
+    const outputs = await runScript(page.block(part), { url: MANUAL_URL, fetch: send, warning });
     await pass("1s");
     return outputs;
   };
@@ -55,10 +56,14 @@ Deno.test("the examples of docs/rerun.md work, and print what it shows", async (
   await order("order-8");
   const [dryRun] = await run("retry order-7");
   assert.ok(dryRun!.includes(/^COUNT[^`]*(?=\n```)/m.exec(readTopic("rerun.md"))![0]), dryRun);
+  assert.match(dryRun!, warning);
   assert.equal(runs("tax"), 3);
   await pass("1d");
   await order("order-9");
-  assert.match((await run("--step-before"))[1]!, /^2 matched {2}2 done {2}0 refused\n1 left alone/);
+  assert.match(
+    (await run("--step-before"))[1]!,
+    /^2 matched {2}2 done {2}0 refused\n1 left alone/m,
+  );
   assert.match((await run("--step-before"))[1]!, /^0 matched.*\n2 left alone: already/);
   assert.deepEqual(["charge", "tax"].map(runs), [3, 6]);
   page.assertAllUsed();

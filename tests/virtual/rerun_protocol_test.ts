@@ -64,3 +64,41 @@ Deno.test("a step that has failed without being stored keeps its key after an un
     idempotencyKey: attempt.idempotencyKey,
   }]);
 });
+
+for (const isRecorded of [false, true]) {
+  Deno.test(`a rerun ${isRecorded ? "goes by the recorded order, not by times" : "says that an unrecorded order is uncertain"}`, async () => {
+    const { worker, ask, id, attempt } = await setup();
+    await worker.report(attempt, step("tax", { runMs: 1, ...(isRecorded && { after: "" }) }));
+    await worker.report(
+      attempt,
+      step("ship", { runMs: 9_000, ...(isRecorded && { after: "step:1:tax" }) }),
+    );
+    await worker.report(attempt, { kind: "completed" });
+    const answer = await ask("POST /jobs/retry", { ids: [id], fromStep: "tax", dryRun: true });
+    const has = (text: string) => JSON.stringify(answer).includes(text);
+    assert.deepEqual([has('"ship"'), has("is uncertain")], [isRecorded, !isRecorded]);
+  });
+}
+
+Deno.test("an older library's inner step without an owner goes with the step that has resumed", async () => {
+  const { worker, ask, id, attempt } = await setup();
+  await worker.report(attempt, step("page", { nested: true }));
+  await worker.report(attempt, step("import"));
+  await worker.report(attempt, { kind: "completed" });
+  const answer = await ask("POST /jobs/retry", { ids: [id], fromStep: "page" });
+  assert.match(JSON.stringify(answer), /perhaps \\"import\\": rerun from that step/);
+  await ask(`POST /job/${id}/retry`, { fromStep: "import" });
+  assert.deepEqual(only(await worker.poll()).steps ?? [], []);
+});
+
+Deno.test("a failed inner step, which has no line, counts as run when its outer step was", async () => {
+  const { worker, ask, id, attempt } = await setup();
+  await worker.report(attempt, step("price", { runMs: 1, inner: [["tax", 1]] }));
+  await worker.report(attempt, { kind: "completed" });
+  const answer = await ask("POST /jobs/retry", {
+    ids: [id],
+    fromStep: "tax",
+    stepBefore: "2001-01-01T00:00:00Z",
+  });
+  assert.match(JSON.stringify(answer), /"outsidePeriod":1/);
+});

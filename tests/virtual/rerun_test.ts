@@ -296,7 +296,7 @@ Deno.test("a step that has resumed begins without its cursor and its inner steps
   source.failsAt = -1;
   await job.retry();
   await pass("1s");
-  await assert.rejects(rerun(job, "page [key 0]"), /perhaps "import": rerun from that step/);
+  assert.deepEqual(await rerun(job, "page [key 1]"), ["import", "page 1", "page 2"]);
   assert.deepEqual(await rerun(job, "import"), ["import", "page 0", "page 1", "page 2"]);
 });
 
@@ -339,7 +339,7 @@ Deno.test("discarded steps no longer count towards the limit of a history", asyn
   assert.equal((await job.timeline()).entries.length, 600);
 });
 
-Deno.test("a rerun is refused while the job runs, and if too much would have to stay", async () => {
+Deno.test("a rerun is refused while the job runs, but not for the size of what stays", async () => {
   const { start, rerun } = rerunNode({}, ({ step, after }) => ({
     async main(ctx) {
       const work = () => "x".repeat(250_000);
@@ -350,7 +350,7 @@ Deno.test("a rerun is refused while the job runs, and if too much would have to 
   const job = await start();
   await assert.rejects(rerun(job, "embed"), /the job is running: repeat this/);
   await job.result();
-  await assert.rejects(rerun(job, "slow"), /2.5 MiB at most: rerun from an earlier step/);
+  assert.deepEqual(await rerun(job, "slow", { within: "6s" }), ["slow"]);
   assert.deepEqual(await rerun(job, "embed [key 10]"), ["embed 10", "embed 11", "slow"]);
 });
 

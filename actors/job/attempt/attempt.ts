@@ -7,7 +7,7 @@ import { type NamedTexts, QUEUE_DEFAULT } from "../spec.ts";
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
-import type { BegunReport, StepTimes, StepUse } from "./step_starts.ts";
+import type { BegunReport, CallOrder, StepTimes, StepUse } from "./step_starts.ts";
 import type {
   StepTry,
   StoredWaits,
@@ -52,13 +52,15 @@ export interface AttemptNews {
 }
 
 /** What a step did through `ctx`: later attempts skip its code, and must still account for this. */
-export interface StepEffects {
+export interface StepEffects extends CallOrder {
   /** Its calls of `ctx.submit`, except those that its completed inner steps have stored. */
   readonly submitted: readonly JobRequestCall[];
   /** The steps that were used inside it, at any depth. */
   readonly inner: readonly (readonly [name: string, turn: number])[];
   /** It was used inside another step, which may not be stored yet. */
   readonly nested?: true;
+  /** The last status that was set inside it, JSON text. */
+  readonly status?: string | undefined;
   /** Its place among the job's steps and outcomes of waits, from 0; absent: the next one. */
   readonly position?: number;
   /** 2 for its second try, and so on; only the last one counts. Absent: the first. */
@@ -117,6 +119,10 @@ export interface AttemptOrder {
   /** The steps of which an earlier attempt has last reported a try that it hadn't stored. Some may be stored since. */
   readonly begun?: readonly StepUse[] | undefined;
   readonly stepKeys?: readonly StepKey[] | undefined;
+  /** From the job: a rerun has cleared its status, or an attempt that broke off has left it. `retry`: it was never rerun. */
+  readonly staleStatus?: "rerun" | "retry";
+  /** From the dispatcher: so the replay sets the status again when it has caught up. */
+  readonly restoresStatus?: true | undefined;
   /** From the job; absent: it has had no waits and no signals. */
   readonly waitSummary?: WaitSummary;
   /** What the dispatcher makes of that and of the job's journal. */

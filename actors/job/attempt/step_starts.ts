@@ -24,8 +24,22 @@ export interface StepTimes {
   readonly agoMs?: number | undefined;
 }
 
+/** What the handler had received when it called a step. A rerun decides by that what stays. */
+export interface CallOrder {
+  /**
+   * Of the steps and waits whose result or error it had got, the id of the one that is latest in the history. Empty: it
+   * had got none. A checkpoint or cursor stands for all that earlier attempts have stored.
+   * Absent: an older library or node has recorded no order.
+   */
+  readonly after?: string | undefined;
+  /** The step directly around it. */
+  readonly outer?: readonly [name: string, turn: number] | undefined;
+  /** Another step inside its outermost one had thrown. Such errors are not in the history. */
+  readonly afterError?: true | undefined;
+}
+
 /** A try as its library reports it. */
-export interface BegunReport extends StepUse, StepTimes {
+export interface BegunReport extends StepUse, StepTimes, CallOrder {
   /** Absent: the first. */
   readonly try?: number | undefined;
   readonly error?: Pick<ErrorReport, "name" | "message"> | undefined;

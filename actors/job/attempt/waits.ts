@@ -15,7 +15,9 @@ export const REVISION = 2;
 /** The one that holds jobs, and has cursors and undos of calls. Only attempts name it: reports need not. */
 export const HOLD_REVISION = 3;
 /** The one in which steps have starts and durations, and jobs a status. Likewise. */
-export const LATEST_REVISION = 4;
+export const STARTS_REVISION = 4;
+/** The one in which steps and waits record their order (`CallOrder`), and steps their status. Likewise. */
+export const ORDER_REVISION = 5;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
@@ -41,6 +43,8 @@ export const FAN_OUT_CONCURRENCY = { standard: 100, max: 1_000 } as const;
 export const WAIT_NAME_CHARS_MAX = 200;
 /** The same in reports: a step's backoff is a sleep that is named after the step. */
 export const REPORTED_NAME_CHARS_MAX = 220;
+/** Longest {@link waitId}. */
+export const WAIT_ID_CHARS_MAX = 2 * WAIT_NAME_CHARS_MAX;
 /** Names of signals are part of a URL's path. */
 export const SIGNAL_NAME = /^[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}$/;
 export const SIGNAL_NAME_RULE =
@@ -111,6 +115,8 @@ export type NewWait = WaitKey & WaitTerms & {
   readonly check?: string | undefined;
   /** How many tries of steps were stored between the handler's call and this report. */
   readonly stepsSince?: number | undefined;
+  /** As in `CallOrder`. */
+  readonly after?: string | undefined;
 };
 
 /** The waits of an attempt. A report with an outdated `known` changes nothing, so it is safe to repeat. */
@@ -237,7 +243,7 @@ export interface StoredWaits {
   readonly resumeAt?: number | undefined;
   /** A fan-out before the delivery of this position that is not stored had no items. */
   readonly emptyBelow?: number | undefined;
-  /** The ids of the new waits of the last suspension, if that was outdated: the handler has called them before. */
+  /** The ids of new waits that the handler has called before: those of an outdated suspension, or where a rerun begins. */
   readonly notBegun?: readonly string[] | undefined;
   readonly cursors?: readonly StepCursor[] | undefined;
   /** `kind:name` of the steps and waits that a replay need not fit. */

@@ -26,7 +26,7 @@ import {
 } from "../step.ts";
 import type { JobState } from "../state.ts";
 import { unsuspected } from "../suspicion.ts";
-import { isUndoing, NO_WAITS } from "../waits/state.ts";
+import { isUndoing, nextRunOf, NO_WAITS } from "../waits/state.ts";
 import { afterUndo, whyNoRetry } from "../waits/undo.ts";
 
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
@@ -87,7 +87,7 @@ export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep
 
 /** The state of a new run from scratch. */
 function freshRun(job: JobState): JobPatch {
-  const { startedAtMs, run = 1, submitted, waits, checkpointNote, status, begun } = job;
+  const { startedAtMs, submitted, waits, checkpointNote, status, begun } = job;
   return {
     ...((status ?? begun) !== undefined && { status: undefined, begun: undefined }),
     result: "null",
@@ -96,7 +96,7 @@ function freshRun(job: JobState): JobPatch {
     breached: [],
     ...(submitted !== undefined && { submitted: [] }),
     // A run that never began left nothing.
-    ...(startedAtMs !== null && { run: run + 1 }),
+    ...(startedAtMs !== null && { run: nextRunOf(job) }),
     ...(startedAtMs !== null && waits !== undefined && { waits: NO_WAITS }),
   };
 }

@@ -21,6 +21,7 @@ import type {
   RunningAttempt,
   ServiceLevel,
 } from "../state.ts";
+import type { Traits } from "../submitting/submission.ts";
 import { readWaits } from "../waits/state.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { decodeError, encodeDetails, encodeError } from "./error.ts";
@@ -51,7 +52,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
- * children escape its key · r returns in a row · o until when its ordered key watches it.
+ * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -98,6 +99,7 @@ export function encodeHead(job: JobState): string {
     b: job.begun,
     c: job.keyWarning,
     r: job.returns,
+    u: job.submitted?.length ? job.submittedTraits : undefined,
     o: watchedToMs === undefined ? undefined : watchedToMs - birthMs,
   });
 }
@@ -164,7 +166,16 @@ export function decodeHead(
   if (returns !== null) job.returns = returns;
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
+  if (annotations.raw("u") !== undefined) {
+    job.submittedTraits = annotations.list("u").map(decodeTraits);
+  }
   return job;
+}
+
+function decodeTraits(value: unknown): Traits | null {
+  const isTraits = Array.isArray(value) && value.every((trait) => typeof trait === "string");
+  if (value === null || isTraits) return value as Traits | null;
+  throw corrupt(WHAT, 'annotation "u" is not a list of traits');
 }
 
 function decodeBegun(value: unknown): BegunStep {

@@ -18,6 +18,9 @@ export interface Submission extends FlowJobPlan {
   readonly id: ActorId;
   /** Its id lies in another shard: it is made by a relay, a job of our own (relay.ts). Absent: with the end itself. */
   readonly relay?: Relay;
+  /** As in `KnownJob`. Only a call outside of steps, without a key or an id, has them. */
+  readonly traits?: Traits;
+  readonly place?: string;
   /** The span that it is submitted in; absent: it is that of the submitting job. */
   readonly trace?: JobTrace;
 }
@@ -30,6 +33,30 @@ export interface Relay {
   readonly gate: DedupRule | null;
 }
 
+/** Hashes of what was submitted. They outlast the job, which may be deleted long before a rerun. */
+export type Traits = readonly [
+  handler: string,
+  timelessPayload: string,
+  payload: string,
+  options?: string,
+];
+
+/** A submitted job as a rerun knows it (pairing.ts). */
+export interface KnownJob {
+  readonly id: string;
+  /** Absent: a version before 0.7.0 has created it, and it is gone. Only its place tells which call it was. */
+  readonly traits?: Traits | undefined;
+  /** The id that its call's number had in the first run; absent: `id`. */
+  readonly place?: string | undefined;
+}
+
+/** What a job that is rerun has submitted before. */
+export interface EarlierJobs {
+  readonly jobs: readonly KnownJob[];
+  /** A call with another payload is another job. */
+  readonly submitsChanged?: true | undefined;
+}
+
 /** What an attempt's submissions are made under. */
 export interface SubmissionScope {
   /** Differs between the jobs that had an id one after another, and between a job's runs: each submits jobs of its own. */
@@ -38,6 +65,8 @@ export interface SubmissionScope {
   readonly childSeries?: string;
   /** The same for the steps that submit new jobs after a rerun. */
   readonly stepSeries?: readonly (StepUse & { readonly series: string })[];
+  /** After a rerun. Calls that have traits then get ids from `childSeries`, which no earlier job has. */
+  readonly earlier?: EarlierJobs;
   readonly queue: string;
   /** Where its submissions may go; absent: anywhere. */
   readonly namespaces?: readonly string[];

@@ -11,7 +11,7 @@ import type { ErrorReport } from "../attempt/error.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import { itemsStream, outcomesStream } from "../submitting/child_ids.ts";
-import type { Submission } from "../submitting/submission.ts";
+import type { EarlierJobs, Submission } from "../submitting/submission.ts";
 import {
   type ItemOutcome,
   ITEMS_PER_PAGE_MAX,
@@ -33,12 +33,17 @@ export interface OpenWait extends WaitKey {
   /** It is the backoff of a step that has thrown this. */
   readonly failure?: ErrorReport | undefined;
   readonly sinceMs: number;
+  /** As in `CallOrder`. */
+  readonly after?: string | undefined;
   /** The job had reported so many tries of steps by then, so it is built on no later one. Absent: that isn't known. */
   readonly afterSteps?: number | undefined;
   /** The number of waits that had begun before the report with this one. */
   readonly round: number;
   /** The end of a sleep, or the time-out of a signal. */
   readonly untilMs?: number | undefined;
+  /** The handler has given that as a date, not as a delay. */
+  readonly isDate?: true | undefined;
+  readonly renewal?: Renewal | undefined;
   readonly signal?: string | undefined;
   /** The child of a call; for a fan-out, what its children are named after. */
   readonly child?: ActorId | undefined;
@@ -54,6 +59,15 @@ export interface OpenWait extends WaitKey {
   readonly fanOut?: FanOut | undefined;
   /** The handler doesn't await it at present: it has lost a race, or its code was removed. */
   readonly dormant?: true | undefined;
+}
+
+/** A rerun has given a sleep or time-out its time again (renewal.ts). */
+interface Renewal {
+  readonly spanMs: number;
+  /** When it was to end before. Absent: the handler had gone on without it. */
+  readonly dueMs?: number | undefined;
+  /** The handler hasn't come to it since. */
+  readonly isPending?: true;
 }
 
 /** The progress of a `ctx.callEach`. */
@@ -145,6 +159,10 @@ export interface FromStep {
   readonly firstRun: number;
   /** The ids of the jobs that it had submitted when it completed. */
   readonly submitted: readonly string[];
+  /** Those from outside of steps that have no key or id. Absent: an older node has rerun it, and only their ids count. */
+  readonly earlier?: EarlierJobs | undefined;
+  /** The ids of waits that it awaited at the rerun. When it is back at these, it has caught up. */
+  readonly awaited?: readonly string[] | undefined;
   /** The steps that had submitted some of those, each with the run since which it submits others. */
   readonly resubmitting: readonly (StepUse & { readonly run: number })[];
 }
@@ -179,6 +197,8 @@ export interface JobWaits {
   readonly sparedChildren?: readonly ActorId[] | undefined;
   readonly stepKeys?: readonly KeySuffix[] | undefined;
   readonly fromStep?: FromStep | undefined;
+  /** The run to whose journal a rerun has begun to copy the history. */
+  readonly copiedRun?: number | undefined;
   /** Its latest reruns from a step, oldest first, also from before it continued as new. */
   readonly reruns?: readonly RerunRecord[] | undefined;
   /** The ids of the waits whose outcomes a retry has discarded, until they begin again. */
@@ -265,6 +285,10 @@ export interface JobRun {
 /** The number of the job's run, not counting its reruns from a step. */
 export function firstRunOf({ run = 1, waits }: JobRun): number {
   return waits?.fromStep?.firstRun ?? run;
+}
+
+export function nextRunOf({ run = 1, waits }: JobRun): number {
+  return (waits?.copiedRun ?? run) + 1;
 }
 
 /** The journal with the jobs that undo the job's steps. */

@@ -29,6 +29,7 @@ import type { JobState } from "../state.ts";
 import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { beginChildren } from "./children.ts";
+import { endRenewal, withRenewalBegun } from "./renewal.ts";
 import { awaitedOf, type JobWaits, nextTimeMs, NO_WAITS, type OpenWait } from "./state.ts";
 
 interface Moment extends Pick<ReducerContext, "id" | "nowMs"> {
@@ -132,6 +133,7 @@ export function suspend(
 ): { readonly patch: JobPatch } & Pick<JobStep, "carries"> {
   const change = new WaitsChange(job, moment.nowMs);
   const isOutdated = !apply(change, report, moment);
+  if (!isOutdated) endRenewal(change);
   const isDue = isOutdated || change.hasNews;
   const { seen = -1, seenBeforeRevision = seen } = change.waits;
   const waits = {
@@ -194,7 +196,7 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
   const awaited = new Set(report.awaited);
   const marked = [...open, ...added].map((wait): OpenWait => {
     const dormant = !awaited.has(waitId(wait)) || undefined;
-    return dormant === wait.dormant ? wait : { ...wait, dormant };
+    return dormant === wait.dormant ? wait : withRenewalBegun({ ...wait, dormant }, moment.nowMs);
   });
   if (marked.some((wait, at) => wait !== open[at])) change.set({ open: marked });
   if (added.length > 0) {
@@ -220,16 +222,26 @@ function newWaitsOf({ waits = NO_WAITS }: JobState, { begin }: WaitReport): read
 }
 
 function opened(wait: NewWait, change: WaitsChange, moment: Moment): OpenWait {
-  const { kind, name, turn, check, stepsSince = 0 } = wait;
+  const { kind, name, turn, check, after, stepsSince = 0 } = wait;
   const { nowMs, steps } = moment;
   const afterSteps = steps && Math.max(0, steps - stepsSince);
-  const open = { kind, name, turn, check, sinceMs: nowMs, afterSteps, round: change.waits.begun };
+  const open = {
+    kind,
+    name,
+    turn,
+    check,
+    sinceMs: nowMs,
+    afterSteps,
+    round: change.waits.begun,
+    ...(after !== undefined && { after }),
+  };
   if (wait.kind === "each" && wait.total === 0) return open;
   if (wait.kind === "call" || wait.kind === "each") {
     const compared = wait.kind === "call" && { payloadCheck: checkOf(wait.payload) };
     return { ...open, ...compared, ...beginChildren(change, wait, moment.id) };
   }
   const untilMs = wait.delayMs === undefined ? wait.untilMs : nowMs + wait.delayMs;
-  if (wait.kind === "signal") return { ...open, untilMs, signal: wait.signal };
-  return { ...open, untilMs, ...(wait.failure && { failure: wait.failure }) };
+  const time = { untilMs, ...(wait.untilMs !== undefined && { isDate: true } as const) };
+  if (wait.kind === "signal") return { ...open, ...time, signal: wait.signal };
+  return { ...open, ...time, ...(wait.failure && { failure: wait.failure }) };
 }

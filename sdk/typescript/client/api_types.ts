@@ -2769,7 +2769,7 @@ export interface components {
         };
         readonly RerunEffect: {
             /** @enum {string} */
-            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "checkpoint" | "outcome";
+            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "renewed-wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "submitted-changed" | "checkpoint" | "outcome";
             /** @description Of a step or wait without its key, or of a handler. */
             readonly name: string;
             readonly count: number;
@@ -2820,12 +2820,16 @@ export interface components {
             readonly acceptChange?: boolean;
             /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
             readonly resumeFlow?: boolean;
-            /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
+            /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
             readonly fromTurn?: number;
             /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
             readonly rerunId?: string;
+            /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
+            readonly onlyItems?: boolean;
+            /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
+            readonly submitChanged?: boolean;
             /** @description With `fromStep`: only jobs that began that step before this time, which must have passed. */
             readonly stepBefore?: components["schemas"]["Instant"];
             /** @description With `stepBefore`: only jobs that ended that step at or after this time. */
@@ -2966,12 +2970,16 @@ export interface components {
             readonly acceptChange?: boolean;
             /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
             readonly resumeFlow?: boolean;
-            /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
+            /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
             readonly fromTurn?: number;
             /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
             readonly rerunId?: string;
+            /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
+            readonly onlyItems?: boolean;
+            /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
+            readonly submitChanged?: boolean;
         };
         readonly JobLog: {
             readonly lines: readonly {
@@ -4510,6 +4518,8 @@ export interface components {
                         readonly restored: true;
                     }[];
                     readonly inner?: readonly (readonly (string | number)[])[];
+                    /** @description JSON text. */
+                    readonly status?: string;
                     /** @constant */
                     readonly nested?: true;
                     readonly try?: number;
@@ -4529,6 +4539,8 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                /** @constant */
+                readonly restoresStatus?: true;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
@@ -4743,6 +4755,14 @@ export interface components {
                 string,
                 number
             ])[];
+            readonly after?: string;
+            readonly outer?: readonly [
+                string,
+                number
+            ];
+            /** @constant */
+            readonly afterError?: true;
+            readonly status?: string;
             readonly nested?: boolean;
             readonly position?: number;
             readonly try?: number;
@@ -4778,7 +4798,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4;
+            readonly revision?: 2 | 3 | 4 | 5;
         } | {
             readonly token: string;
             /** @constant */
@@ -4806,7 +4826,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4;
+            readonly revision?: 2 | 3 | 4 | 5;
         } | {
             readonly token: string;
             /** @constant */
@@ -4879,6 +4899,13 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly try?: number;
+            readonly after?: string;
+            readonly outer?: readonly [
+                string,
+                number
+            ];
+            /** @constant */
+            readonly afterError?: true;
             readonly runMs: number;
             readonly agoMs?: number;
             readonly error?: {
@@ -4915,6 +4942,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
@@ -4924,6 +4952,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
@@ -4934,6 +4963,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly request: string;
             readonly payload: string;
@@ -4945,6 +4975,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly request: string;
             readonly payload: string;
@@ -5096,6 +5127,8 @@ export interface components {
                         readonly restored: true;
                     }[];
                     readonly inner?: readonly (readonly (string | number)[])[];
+                    /** @description JSON text. */
+                    readonly status?: string;
                     /** @constant */
                     readonly nested?: true;
                     readonly try?: number;
@@ -5115,6 +5148,8 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                /** @constant */
+                readonly restoresStatus?: true;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;

@@ -200,7 +200,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * `fromStep` runs that step again, and what came after it, also in a waiting or completed job.
    */
   async retry(
-    { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId, resumeFlow, signal }:
+    options:
       & CallOptions
       & {
         readonly payload?: Payload;
@@ -213,9 +213,16 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly fromTurn?: number;
         /** The job takes the rerun with this id only once. */
         readonly rerunId?: string;
+        /** Keeps the steps that have other keys than `fromStep`, even if they began later. */
+        readonly onlyItems?: boolean;
+        /** The rerun submits a job again if its payload has changed. */
+        readonly submitChanged?: boolean;
       } = {},
   ): Promise<Job<Payload, Result>> {
-    const json = { payload, fromStart, acceptChange, fromStep, fromTurn, rerunId, resumeFlow };
+    const { payload, fromStart, acceptChange, resumeFlow, signal } = options;
+    const { fromStep, fromTurn, rerunId, onlyItems, submitChanged } = options;
+    const rerun = { fromStep, fromTurn, rerunId, onlyItems, submitChanged };
+    const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow };
     const isPlain = Object.values(json).every((value) => value === undefined);
     const job = await this.#ask({
       method: "POST",

@@ -71,6 +71,8 @@ export class MatchingJobs {
       fromStep: _fromStep,
       fromTurn: _fromTurn,
       rerunId: _rerunId,
+      onlyItems: _onlyItems,
+      submitChanged: _submitChanged,
       descendants: _descendants,
       spread: _spread,
       keepTime: _keepTime,

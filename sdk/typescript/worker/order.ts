@@ -27,6 +27,7 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     steps: attempt.steps?.map(keptStepOf) ?? [],
     begun: attempt.begun,
     stepKeys: attempt.stepKeys,
+    restoresStatus: attempt.restoresStatus,
     waits: attempt.waits,
     exclusive: false,
     // Also without a parent: the application may trace a job that the node doesn't.

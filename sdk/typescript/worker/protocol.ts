@@ -72,6 +72,7 @@ export interface Attempt {
   readonly steps?: readonly Step[];
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];
+  readonly restoresStatus?: true | undefined;
   readonly concurrencyKey?: string;
   readonly tags?: readonly string[];
   readonly metadata?: Readonly<Record<string, string>>;

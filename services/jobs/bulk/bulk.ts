@@ -38,6 +38,8 @@ const PAGES_MAX = 10;
 export const CALL_MS = 2_000;
 /** Jobs of one page of a dry run, which also reads their children, parents or flows. */
 const DRY_PAGE = 100;
+/** Those of reruns name steps, and steps may be named after items. */
+const WARNINGS_MAX = 20;
 
 /**
  * What a bulk request came to; `refused` counts every job that was not, or not surely, changed. Jobs that need no rerun
@@ -81,7 +83,10 @@ export interface BulkDeps {
   >;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   /** Does the command. Returns for each job why it was not done, if so. */
-  readonly act: (jobs: readonly ChosenJob[]) => Promise<readonly (Unmet | undefined)[]>;
+  readonly act: (
+    jobs: readonly ChosenJob[],
+    warn: (text: string) => void,
+  ) => Promise<readonly (Unmet | undefined)[]>;
 }
 
 /** Applies the command to up to `limit` jobs. Rejects with `Fault` when the first page fails. */
@@ -140,6 +145,12 @@ class BulkCall {
   readonly #first: string[] = [];
   readonly #refusals: Refusals;
   readonly #warnings = new Set<string>();
+  readonly #warnOfRerun = (text: string) => {
+    if (this.#warnings.size < WARNINGS_MAX) this.#warnings.add(text);
+    else if (!this.#warnings.has(text)) {
+      this.#warnings.add("there are further warnings: narrow the filter to see them");
+    }
+  };
   readonly #dryRun: DryRun | undefined;
 
   constructor(private readonly deps: BulkDeps, private readonly request: BulkRequest) {
@@ -191,7 +202,7 @@ class BulkCall {
         version: versions.get(id)!,
         resumption: outlooks.get(id)?.resumption,
       }));
-      const results = await this.deps.act(jobs)
+      const results = await this.deps.act(jobs, this.#warnOfRerun)
         .catch((error) => ids.map(() => unknownAfter(error)));
       ids.forEach((id, at) => {
         const unmet = results[at];
@@ -228,7 +239,7 @@ class BulkCall {
     const isRetried = outlook?.resumption?.retry === "done";
     const refusal = outlook?.refusal ??
       (isRetried ? undefined : ownRefusalOf(job, this.request, { id, nowMs })) ??
-      await this.#dryRun?.take(id, job);
+      await this.#dryRun?.take(id, job, this.#warnOfRerun);
     if (refusal !== undefined) return refusal;
     for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
   }

@@ -25,6 +25,8 @@ export interface Preview extends CancelPreview {
   readonly rerun?: CountedEffect[];
 }
 
+type Warn = (text: string) => void;
+
 export class DryRun {
   readonly #states = new Map<JobStateName, number>();
   readonly #examples: Preview["examples"] = [];
@@ -43,8 +45,8 @@ export class DryRun {
   }
 
   /** Counts the job, or returns why another actor would keep it from the command. Rejects with `Fault`. */
-  async take(id: ActorId, job: JobState): Promise<Unmet | undefined> {
-    const refusal = await this.#refusalOf(id, job);
+  async take(id: ActorId, job: JobState, warn: Warn): Promise<Unmet | undefined> {
+    const refusal = await this.#refusalOf(id, job, warn);
     if (refusal !== undefined) return refusal;
     this.count(id, job);
     if (this.request.command === "cancel") await this.#consequences.add(id, job);
@@ -71,10 +73,10 @@ export class DryRun {
     };
   }
 
-  async #refusalOf(id: ActorId, job: JobState): Promise<Unmet | undefined> {
+  async #refusalOf(id: ActorId, job: JobState, warn: Warn): Promise<Unmet | undefined> {
     const { system, request } = this;
     if (request.command === "retry") {
-      return await refusalOfUndoneChild(system, id, request) ?? await this.#tryRetry(id, job);
+      return await refusalOfUndoneChild(system, id, request) ?? await this.#tryRetry(id, job, warn);
     }
     const { flowId } = job.spec;
     if (request.command !== "purge" || flowId === undefined) return undefined;
@@ -83,12 +85,13 @@ export class DryRun {
   }
 
   /** Counts the effects of a rerun that nothing refuses. */
-  async #tryRetry(id: ActorId, job: JobState): Promise<Unmet | undefined> {
+  async #tryRetry(id: ActorId, job: JobState, warn: Warn): Promise<Unmet | undefined> {
     const { system, nowMs, request: { fromStep: wish } } = this;
     const rerun = wish && await readRerun(system, { id, job }, { wish, nowMs });
     if (rerun !== undefined && "kind" in rerun) return rerun;
     const refusal = await this.#keyRefusalOf(id, job);
-    if (rerun !== undefined && refusal === undefined) this.#effects.add(rerun.effects);
-    return refusal;
+    if (rerun === undefined || refusal !== undefined) return refusal;
+    this.#effects.add(rerun.effects);
+    rerun.warnings.forEach(warn);
   }
 }

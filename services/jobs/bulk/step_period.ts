@@ -10,12 +10,13 @@ import type { HistoryLine } from "../../../actors/job/attempt/step_journal.ts";
 import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import type { RerunWish } from "../requests.ts";
+import { idOfLine, stepId } from "../rerun/entries.ts";
 import { Obstacle } from "../rerun/obstacle.ts";
 
 interface Try extends StepUse {
   readonly startMs: number;
   readonly endMs: number;
-  /** It has no times of its own, so these are its job's. */
+  /** It has no times of its own, so these are those of its outer step, or its job's. */
   readonly isUntimed?: true;
 }
 
@@ -64,12 +65,20 @@ function triesOf(job: JobState, lines: readonly HistoryLine[]): Try[] {
     endMs: finishedAtMs ?? Infinity,
     isUntimed: true,
   } as const;
-  const stored = lines.flatMap((line): Try | [] => {
+  const timed = new Set([...lines.map(idOfLine), ...begun.map(stepId)]);
+  const stored = lines.flatMap((line): Try | Try[] => {
     if ("wait" in line) return [];
-    const { step: [name, , turn = 1], atMs, times } = line;
+    const { step: [name, , turn = 1, effects], atMs, times } = line;
     if (atMs === undefined) return { name, turn, ...untimed };
     const endMs = atMs - (times?.agoMs ?? 0);
-    return { name, turn, startMs: endMs - (times?.runMs ?? 0), endMs };
+    const startMs = endMs - (times?.runMs ?? 0);
+    // An inner step that has failed has no line.
+    const failed = effects?.inner.filter(([name, turn]) => !timed.has(stepId({ name, turn }))) ??
+      [];
+    return [
+      { name, turn, startMs, endMs },
+      ...failed.map(([name, turn]): Try => ({ name, turn, startMs, endMs, isUntimed: true })),
+    ];
   });
   return [
     ...waits?.cursors?.map(({ name, turn }) => ({ name, turn, ...untimed })) ?? [],

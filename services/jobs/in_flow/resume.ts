@@ -50,12 +50,14 @@ export async function retryInFlow(
     before.job,
   );
   if (outlook === undefined) return await retryAlone();
-  const { refusal, resumption, warnings } = outlook;
+  const { refusal, resumption } = outlook;
+  const warnings = [...outlook.warnings];
   if (refusal !== undefined) return refusal;
   let record = before;
   if (resumption === undefined || resumption.retry === "first") {
     const outcome = await retryAlone();
     if (outcome.kind !== "done") return outcome;
+    warnings.push(...outcome.warnings ?? []);
     if (resumption === undefined) return { ...outcome, warnings };
     record = outcome.record;
   } else if (resumption.retry === "by-flow") {

@@ -6,6 +6,8 @@ import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import { BACKOFF, waitId } from "../../../actors/job/attempt/waits.ts";
 import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
 import type { EndedWait, OpenWait } from "../../../actors/job/waits/state.ts";
+import { submittedIdsOf } from "./earlier_jobs.ts";
+import { type Entry, withOuter } from "./entries.ts";
 import { type CutHistory, hasTakenEffect, isDiscarded, outcomesOf, submittersOf } from "./plan.ts";
 
 /** Different effects that are listed. Steps may be named after items, so there can be any number. */
@@ -16,6 +18,7 @@ const DESCRIPTIONS = {
   "unfinished-step": "has not completed: it begins again, with the same idempotency key",
   "signal": "is given to the job again",
   "wait": "begins again, with its whole time",
+  "renewed-wait": "gets its whole time again, so that it doesn't end before the work beside it",
   "ended-child": "is called again; the old child job stays as it is",
   "cancelled-child": "is called again; the old child job is cancelled",
   "detached-child": "is called again; the old child job is detached, and goes on",
@@ -23,7 +26,11 @@ const DESCRIPTIONS = {
   "undo":
     "is undone only if the job fails, and once for both runs if their undos' payloads are equal",
   "resubmitted": "submits its jobs again, unless they have a key or an id",
-  "submitted": "has submitted jobs, which stay; outside of those steps it doesn't repeat them",
+  "submitted":
+    "has submitted jobs, which stay. Outside of steps it creates only new ones: none that " +
+    "differs from a left-over old one only in its payload, unless with submitChanged",
+  "submitted-changed":
+    "has submitted jobs, which stay. It creates new ones, and those with another payload",
   "checkpoint": "loses its checkpoint, so its code outside of steps runs from the beginning",
   "outcome": "has a parent or a flow, which may have gone on with its old outcome",
 } as const;
@@ -42,14 +49,17 @@ export interface CountedEffect extends Effect {
 }
 
 export function effectsOf(id: string, history: CutHistory): Effect[] {
-  const { job, lines, undos, cut } = history;
-  const { spec, state, finishedAtMs } = job;
+  const { job, lines, undos, cut, renewed, wish } = history;
+  const { spec, finishedAtMs } = job;
   const effects: Effect[] = [];
   const add = (effect: Effect["effect"], { name }: { readonly name: string }) =>
     effects.push({ effect, name: withoutKey(name) });
   for (const step of cut.discardedSteps) {
     add(hasTakenEffect(step, history) ? "step" : "unfinished-step", step);
   }
+  const runs = ({ id, delivered }: Entry) => delivered === undefined || !cut.kept.has(id);
+  for (const step of cut.keptSteps) if (withOuter(step).every(runs)) add("unfinished-step", step);
+  for (const wait of renewed.values()) add("renewed-wait", wait);
   for (const wait of [...outcomesOf(lines), ...job.waits?.open ?? []]) {
     if (cut.kept.has(waitId(wait)) || wait.name.endsWith(BACKOFF)) continue;
     add(effectOn(wait, { isFinished: finishedAtMs !== null }), wait);
@@ -58,9 +68,9 @@ export function effectsOf(id: string, history: CutHistory): Effect[] {
     if (wait.child && !wait.detached && cut.kept.has(waitId(wait))) add("retried-child", wait);
   }
   for (const undo of undos) if (undo.state === "ready" && isDiscarded(undo, cut)) add("undo", undo);
-  if (state === "completed") {
+  if (submittedIdsOf(job).length > 0) {
     for (const step of submittersOf(cut)) add("resubmitted", step);
-    if (job.submitted?.length) add("submitted", spec);
+    add(wish.submitsChanged ? "submitted-changed" : "submitted", spec);
   }
   if (job.checkpoint !== "null") add("checkpoint", spec);
   if (finishedAtMs !== null && (isChildId(id) || spec.flowId !== undefined)) add("outcome", spec);

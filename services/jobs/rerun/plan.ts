@@ -7,22 +7,21 @@
  * @module
  */
 import { keyOf } from "../../../actors/job/attempt/keys.ts";
-import {
-  encodeEndedWait,
-  encodeStep,
-  type HistoryLine,
-} from "../../../actors/job/attempt/step_journal.ts";
+import type { HistoryLine } from "../../../actors/job/attempt/step_journal.ts";
 import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import { waitId, type WaitKey } from "../../../actors/job/attempt/waits.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import type { KnownJob } from "../../../actors/job/submitting/submission.ts";
 import { undoOfCall } from "../../../actors/job/waits/change.ts";
 import {
+  awaitedOf,
   type EndedWait,
   firstRunOf,
   type FromStep,
   type JobWaits,
   type KeySuffix,
+  nextRunOf,
   NO_WAITS,
   type OpenWait,
   type RerunRecord,
@@ -33,58 +32,66 @@ import { presentKeysOf, useKeyOf } from "../../../actors/job/waits/step_keys.ts"
 import { isReplacedChild, titleOf } from "../../../actors/job/waits/undo.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
-import { type Cut, idOfLine, keptInside, stepId, type UsedStep } from "./cut.ts";
+import type { RerunWish } from "../requests.ts";
+import { type Cut, keptInside } from "./cut.ts";
+import { submittedIdsOf } from "./earlier_jobs.ts";
+import { type Entry, idOfLine, lineOfAfter, stepId } from "./entries.ts";
+import type { Outline } from "./journal.ts";
 import { Obstacle } from "./obstacle.ts";
 
-/** The results that stay: they go to the job in one message, and to the store in one commit. */
-export const KEPT_BYTES_MAX = 2.5 * 1024 * 1024;
 /** The job's waits, which are in its head. */
-const WAITS_BYTES_MAX = 1024 * 1024;
+export const WAITS_BYTES_MAX = 1024 * 1024;
 /** The reruns that a job remembers. */
 const RERUNS_KEPT_MAX = 20;
 
-export type Plan = Pick<Extract<JobMessage, { kind: "rerun" }>, "waits" | "lines" | "begun">;
+export interface Plan extends Pick<Extract<JobMessage, { kind: "rerun" }>, "waits" | "begun"> {
+  readonly lines: readonly Outline[];
+}
 
 /** A job's history, and where it is cut. */
 export interface CutHistory {
   readonly job: JobState;
-  /** In the order of their delivery. Those that are discarded have only the values that {@link isNeeded} asks for. */
-  readonly lines: readonly HistoryLine[];
+  readonly wish: RerunWish;
+  /** In the order of their delivery, with only the results that {@link isNeeded} asks for. */
+  readonly lines: readonly Outline[];
+  readonly entries: readonly Entry[];
   /** Also those that it had when it completed. */
   readonly undos: readonly StepUndo[];
+  readonly earlierJobs: readonly KnownJob[];
   readonly cut: Cut;
+  /** The timers that get their time again, by their ids. */
+  readonly renewed: ReadonlyMap<string, OpenWait>;
 }
 
-/** Tells whether a plan needs the result in this line. */
+/** Tells whether a plan needs the result in this line: it goes into the job's head. */
 export function isNeeded(line: HistoryLine, { kept }: Cut): boolean {
-  if (kept.has(idOfLine(line))) return true;
+  if (kept.has(idOfLine(line))) return false;
   return "wait" in line && (line.wait.kind === "signal" || line.wait.undo !== undefined);
 }
 
 export function tooLarge(): Obstacle {
   return new Obstacle(
-    `the results and signals that a rerun keeps can have ${
-      KEPT_BYTES_MAX / 2 ** 20
-    } MiB at most: ` +
-      "rerun from an earlier step",
+    "the signals and the undos of calls that a rerun keeps for later can have 1 MiB at most: " +
+      "rerun from a later step",
   );
 }
 
 /** Throws an {@link Obstacle}. */
 export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
-  const { job, cut: { kept } } = history;
-  const recounted = recounterOf(history);
-  const lines = history.lines.filter((line) => kept.has(idOfLine(line)))
-    .map((line) => "wait" in line ? { wait: recounted(line.wait) } : line);
+  const { job, renewed, cut: { kept, targets } } = history;
+  const isCopied = (line: HistoryLine) => kept.has(idOfLine(line)) && !renewed.has(idOfLine(line));
+  const reordered = reordererOf(history.lines, isCopied);
   const before = job.waits ?? NO_WAITS;
-  const stays = (wait: WaitKey) => kept.has(waitId(wait));
+  const stays = (wait: WaitKey) => kept.has(waitId(wait)) && !renewed.has(waitId(wait));
   const staying = (waits: readonly OpenWait[] | undefined) =>
-    orAbsent(waits?.filter(stays).map(recounted));
-  const outcomes = outcomesOf(lines);
+    orAbsent(waits?.filter(stays).map((wait) => reordered(wait)));
+  const outcomes = outcomesOf(history.lines).filter(stays);
   const numbers = new Map(outcomes.map(({ number }, at) => [number, at + 1]));
   const keptUpTo = (seen: number | undefined) =>
     seen === undefined || seen < 0 ? seen : outcomes.filter(({ number }) => number <= seen).length;
-  const open = before.open.filter(stays).map(({ cancelled: _, ...wait }) => recounted(wait));
+  const open = [...before.open.filter(stays), ...renewed.values()].map((
+    { cancelled: _, ...wait },
+  ) => reordered(wait));
   const wasUndone = history.undos.some(({ state }) => state === "completed");
   const waits: JobWaits = {
     ...before,
@@ -97,7 +104,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     ended: outcomes.length,
     seen: keptUpTo(before.seen),
     seenBeforeRevision: keptUpTo(before.seenBeforeRevision),
-    notBegun: undefined,
+    notBegun: orAbsent(targets.flatMap(({ kind, id }) => kind === "step" ? [] : id)),
     suspended: undefined,
     mailbox: [...takenSignalsOf(history), ...before.mailbox],
     rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),
@@ -127,21 +134,18 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     fromStep: fromStepOf(history),
     reruns: [...before.reruns ?? [], rerun].slice(-RERUNS_KEPT_MAX),
   };
-  if (utf8Bytes(JSON.stringify(waits)) > WAITS_BYTES_MAX) {
-    throw new Obstacle(
-      "the signals and the undos of calls that a rerun keeps for later can have 1 MiB at most: " +
-        "rerun from a later step",
-    );
-  }
+  if (utf8Bytes(JSON.stringify(waits)) > WAITS_BYTES_MAX) throw tooLarge();
   return {
     waits,
-    lines: lines.map((line) => textOf(line, numbers)),
-    begun: orAbsent(job.begun?.filter((use) => kept.has(stepId(use)))),
+    lines: history.lines.flatMap((line, at) =>
+      isCopied(line) ? copyOf(line, { at, numbers, reordered }) : []
+    ),
+    begun: orAbsent(job.begun?.filter((use) => kept.has(stepId(use))).map((use) => reordered(use))),
   };
 }
 
 /** Tells whether the step has a result that is still in force, or was undone. */
-export function hasTakenEffect(step: UsedStep, { job, undos }: CutHistory): boolean {
+export function hasTakenEffect(step: Entry, { job, undos }: CutHistory): boolean {
   const { name, turn, last } = step;
   const isUndone = undos.some((undo) =>
     undo.state === "completed" && isOfStep(undo) && useKeyOf(undo) === useKeyOf(step)
@@ -171,26 +175,46 @@ function orAbsent<Item>(items: readonly Item[] | undefined): readonly Item[] | u
   return items?.length ? items : undefined;
 }
 
-/** Returns the function that makes a wait's `afterSteps` count only the steps that stay. */
-function recounterOf(
-  { lines, cut: { kept } }: CutHistory,
-): <Wait extends OpenWait | EndedWait>(wait: Wait) => Wait {
-  const stay = lines.flatMap((line) => "step" in line ? kept.has(idOfLine(line)) : []);
-  return (wait) =>
-    wait.afterSteps === undefined
-      ? wait
-      : { ...wait, afterSteps: stay.slice(0, wait.afterSteps).filter(Boolean).length };
+/** Makes the order of a step or wait refer only to lines that are copied. `at`: its own line, if it has one. */
+type Reorder = <Use extends Pick<OpenWait, "after" | "afterSteps">>(use: Use, at?: number) => Use;
+
+function reordererOf(
+  lines: readonly HistoryLine[],
+  isCopied: (line: HistoryLine) => boolean,
+): Reorder {
+  const [ids, copied] = [lines.map(idOfLine), lines.map(isCopied)];
+  const steps = lines.flatMap((line) => "step" in line ? isCopied(line) : []);
+  const lastCopied = (upTo: number) => upTo < 0 ? "" : ids[copied.lastIndexOf(true, upTo)] ?? "";
+  return (use, at = lines.length) => {
+    const { after, afterSteps } = use;
+    return {
+      ...use,
+      ...(after !== undefined && { after: lastCopied(lineOfAfter(ids, { after, at })) }),
+      ...(afterSteps !== undefined &&
+        { afterSteps: steps.slice(0, afterSteps).filter(Boolean).length }),
+    };
+  };
 }
 
 /** The new journal is in the order of delivery, so its steps need no positions. */
-function textOf(line: HistoryLine, numbers: ReadonlyMap<number, number>): string {
+function copyOf(
+  line: Outline,
+  { at, numbers, reordered }: {
+    at: number;
+    numbers: ReadonlyMap<number, number>;
+    reordered: Reorder;
+  },
+): Outline {
   if ("wait" in line) {
-    return encodeEndedWait({ ...line.wait, number: numbers.get(line.wait.number)! });
+    return {
+      ...line,
+      wait: { ...reordered(line.wait, at), number: numbers.get(line.wait.number)! },
+    };
   }
-  const { step: [name, result, turn, placed], atMs, times, beside } = line;
-  const { position: _, ...effects } = placed ?? { submitted: [], inner: [] };
-  const time = atMs !== undefined && { atMs, times, beside };
-  return encodeStep({ name, result, turn, effects: placed && effects, ...time });
+  const [name, result, turn, placed] = line.step;
+  if (placed === undefined) return line;
+  const { position: _, ...effects } = placed;
+  return { ...line, step: [name, result, turn, reordered(effects, at)] };
 }
 
 /** (rerun.P1) A signal has come before its wait's time-out, however late the job looked at it. */
@@ -235,11 +259,11 @@ function readyUndosOf(history: CutHistory, numbers: ReadonlyMap<number, number>)
 /** (waits.K1) The keys that stay are listed too, because the job's own may change, now or after later undos. */
 function stepKeysOf(history: CutHistory): KeySuffix[] {
   const { job, cut: { keptSteps, discardedSteps } } = history;
-  const isDone = (step: UsedStep) => hasTakenEffect(step, history);
+  const isDone = (step: Entry) => hasTakenEffect(step, history);
   const known = new Set([...keptSteps, ...discardedSteps].map(useKeyOf));
   const unreached = job.waits?.stepKeys?.filter((use) => !known.has(useKeyOf(use))) ?? [];
   const unfinished = [...keptSteps, ...discardedSteps].filter((step) => !isDone(step));
-  const suffix = `#${(job.run ?? 1) + 1}`;
+  const suffix = `#${nextRunOf(job)}`;
   return [
     ...presentKeysOf(job, [...unreached, ...unfinished]),
     ...discardedSteps.filter(isDone).map(({ name, turn }) => ({ name, turn, suffix })),
@@ -247,14 +271,22 @@ function stepKeysOf(history: CutHistory): KeySuffix[] {
 }
 
 /** (job.R3) */
-function fromStepOf({ job, cut }: CutHistory): FromStep {
-  const { submitted = [], resubmitting = [] } = job.waits?.fromStep ?? {};
-  const hasSubmitted = job.state === "completed";
-  const run = (job.run ?? 1) + 1;
-  const again = hasSubmitted ? submittersOf(cut).map((use) => ({ ...use, run })) : [];
+function fromStepOf({ job, cut, wish, earlierJobs: jobs }: CutHistory): FromStep {
+  const { resubmitting = [], earlier, awaited = [] } = job.waits?.fromStep ?? {};
+  const submitted = submittedIdsOf(job);
+  const run = nextRunOf(job);
+  const again = submitted.length > 0 ? submittersOf(cut).map((use) => ({ ...use, run })) : [];
+  const lasting = awaitedOf(job.waits ?? NO_WAITS).filter((wait) =>
+    wait.kind === "signal" || cut.kept.has(waitId(wait))
+  );
   return {
     firstRun: firstRunOf(job),
-    submitted: hasSubmitted ? [...new Set([...submitted, ...job.submitted ?? []])] : submitted,
+    submitted,
+    earlier: wish.hasOlderNodes ? earlier : { jobs, submitsChanged: wish.submitsChanged },
+    // A rerun that hasn't begun has yet to come to those of the one before.
+    awaited: job.finishedAtMs === null
+      ? orAbsent(job.waits?.suspended ? lasting.map(waitId) : awaited)
+      : undefined,
     resubmitting: [
       ...new Map([...resubmitting, ...again].map((one) => [useKeyOf(one), one])).values(),
     ],

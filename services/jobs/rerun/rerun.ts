@@ -6,13 +6,6 @@
  * Not here: the job's own part (actors/job/commands/rerun.ts).
  * @module
  */
-import { readJournal } from "../../../actors/job/attempt/journal_driver.ts";
-import {
-  decodeLine,
-  type HistoryLine,
-  stepStream,
-  withoutValues,
-} from "../../../actors/job/attempt/step_journal.ts";
 import { waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
@@ -21,9 +14,7 @@ import { type JobState, LOG_STREAM } from "../../../actors/job/state.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { isUndoing, type JobWaits, NO_WAITS } from "../../../actors/job/waits/state.ts";
 import { whyUndoInDoubt } from "../../../actors/job/waits/undo.ts";
-import { inOrder } from "../../../dispatch/history.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
-import { utf8Bytes } from "../../../runtime/json/text.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { checkPeriod } from "../bulk/step_period.ts";
@@ -32,10 +23,15 @@ import type { CommandOutcome, RequestedBy, RerunWish, Unmet } from "../requests.
 import { isJobId } from "../submit/job_ids.ts";
 import { retakeUniqueKey, type UniqueRetryDeps } from "../unique_retry.ts";
 import { type Cut, cutOf } from "./cut.ts";
+import { readEarlierJobs } from "./earlier_jobs.ts";
 import { type Effect, effectsOf } from "./effects.ts";
+import { entriesOf } from "./entries.ts";
+import { Journal, type Outline, pagesOf } from "./journal.ts";
 import { Obstacle, TemporaryObstacle } from "./obstacle.ts";
 import { readPastUndos } from "./past_undos.ts";
-import { isNeeded, KEPT_BYTES_MAX, type Plan, planOf, tooLarge } from "./plan.ts";
+import { isNeeded, type Plan, planOf, tooLarge, WAITS_BYTES_MAX } from "./plan.ts";
+import { renewedTimersOf } from "./timers.ts";
+import { warningsOf } from "./warnings.ts";
 
 /** How often a job is read that keeps changing, as the parent of a busy fan-out does. */
 const TRIES_MAX = 5;
@@ -48,6 +44,12 @@ type Reader = Pick<ActorSystem, "journal" | "readAll">;
 interface Subject {
   readonly id: ActorId;
   readonly job: JobState;
+}
+
+interface Forecast {
+  readonly plan: Plan;
+  readonly effects: readonly Effect[];
+  readonly warnings: readonly string[];
 }
 
 export interface RerunDeps extends UniqueRetryDeps {
@@ -78,14 +80,58 @@ export async function rerunJob(
       if ((await system.read(snapshot.id))?.version === ifVersion) return read;
       continue;
     }
-    // A completed job takes its key back too, as for a retry from the start.
-    const cleared = await retakeUniqueKey(deps, id, { ...asked, fromStart: true });
-    if ("kind" in cleared) return cleared;
-    const outcome = await deps.ask({ kind: "rerun", ifVersion, atMs, ...read.plan, ...asked });
-    if (outcome.kind === "done") await logRerun(deps, id, wish);
+    const outcome = await apply(deps, { id: snapshot.id, job }, {
+      ...read.plan,
+      ifVersion,
+      atMs,
+      asked,
+    });
+    if (outcome.kind === "done") {
+      await logRerun(deps, id, wish);
+      return read.warnings.length === 0 ? outcome : { ...outcome, warnings: read.warnings };
+    }
     if (outcome.kind !== "refused" || !outcome.isOutdated) return outcome;
   }
   return { kind: "busy" };
+}
+
+/** Sends the job its new history. Only the last page changes what it does (job.R1). */
+async function apply(
+  deps: RerunDeps,
+  subject: Subject,
+  { lines, ifVersion, asked, ...change }: Plan & {
+    ifVersion: number;
+    atMs: number | undefined;
+    asked: RequestedBy;
+  },
+): Promise<CommandOutcome> {
+  const journal = new Journal(deps.system, subject);
+  const pages = pagesOf(lines);
+  for (let at = 0;; at++) {
+    const isLast = at === pages.length - 1;
+    let texts: string[];
+    try {
+      texts = await journal.texts(pages[at]!);
+    } catch (error) {
+      if (!(error instanceof Obstacle)) throw error;
+      // Its lines could be read a moment ago, so another run has replaced the journal.
+      return { kind: "refused", state: subject.job.state, why: error.message, isOutdated: true };
+    }
+    if (at === 0 || isLast) {
+      // A completed job takes its key back too, as for a retry from the start.
+      const cleared = await retakeUniqueKey(deps, subject.id, { ...asked, fromStart: true });
+      if ("kind" in cleared) return cleared;
+    }
+    const page = {
+      ifVersion: ifVersion + at,
+      lines: texts,
+      ...(at > 0 && { isLaterPage: true } as const),
+    };
+    const outcome = await deps.ask(
+      isLast ? { kind: "rerun", ...page, ...change, ...asked } : { kind: "copy-history", ...page },
+    );
+    if (isLast || outcome.kind !== "done") return outcome;
+  }
 }
 
 /** What a rerun would make of the job, or why it can't have one. Rejects with `Fault`. */
@@ -93,25 +139,34 @@ export async function readRerun(
   system: Reader,
   subject: Subject,
   { wish, nowMs }: { readonly wish: RerunWish; readonly nowMs: number },
-): Promise<{ readonly plan: Plan; readonly effects: readonly Effect[] } | Unmet> {
+): Promise<Forecast | Unmet> {
   const { id, job } = subject;
   const { step, turn } = wish;
   try {
     checkEarlierReruns(job, wish);
-    const outline = await readLines(system, subject, () => false);
+    const journal = new Journal(system, subject);
+    const outline = await journal.outlines();
     checkPeriod(job, outline, wish);
     checkNotRunning(job);
-    const cut = cutOf(job, outline, { name: step, turn });
+    const entries = entriesOf(job, outline);
+    const cut = cutOf(entries, wish);
     checkUndos(job);
     if (job.finishedAtMs === null) await checkChildren(system, job.waits ?? NO_WAITS, cut);
-    const lines = await readLines(system, subject, (line) => isNeeded(line, cut));
+    const lines = await withNeeded(journal, outline, cut);
     const hasDroppedUndos = job.state === "completed" && job.waits?.fromStep === undefined;
     const undos = hasDroppedUndos
       ? await readPastUndos(system, { id, job, lines })
       : job.waits?.undos ?? [];
-    const history = { job, lines, undos, cut };
+    const earlierJobs = await readEarlierJobs(system, subject);
+    const renewed = renewedTimersOf({ job, lines, cut }, { ...wish, nowMs });
+    const history = { job, wish, lines, entries, undos, earlierJobs, cut, renewed };
     const plan = planOf(history, { step, turn, id: wish.id, atMs: nowMs });
-    return { plan, effects: effectsOf(id, history) };
+    if (wish.hasOlderNodes && pagesOf(plan.lines).length > 1) {
+      throw new TemporaryObstacle(
+        "the results that stay have more than 2.5 MiB: repeat this when all nodes have version 0.7.0",
+      );
+    }
+    return { plan, effects: effectsOf(id, history), warnings: warningsOf(history) };
   } catch (error) {
     if (error instanceof Obstacle) return error.refusal(job.state);
     throw error;
@@ -173,32 +228,22 @@ async function checkChildren(system: Reader, waits: JobWaits, cut?: Cut): Promis
   }
 }
 
-/** The history in the order of its delivery, with the results that are wanted, and with all calls of `ctx.submit`. */
-async function readLines(
-  system: Reader,
-  { id, job }: Subject,
-  isWanted: (line: HistoryLine) => boolean,
-): Promise<readonly HistoryLine[]> {
-  const lines: HistoryLine[] = [];
-  let bytes = 0;
-  for await (const { n, text } of readJournal(system, { id, stream: stepStream(job.run) })) {
-    const line = ifReadable(() => decodeLine(text));
-    if (line === undefined || n !== lines.length + 1) {
-      throw new Obstacle(
-        "a part of the job's history is lost or unreadable: retry it from the start",
-      );
+/** The lines with the results that a plan needs. */
+async function withNeeded(
+  journal: Journal,
+  outline: readonly Outline[],
+  cut: Cut,
+): Promise<Outline[]> {
+  const lines: Outline[] = [];
+  let chars = 0;
+  for (const empty of outline) {
+    const line = isNeeded(empty, cut) ? await journal.filled(empty) : empty;
+    if ("wait" in line && (chars += line.wait.result?.length ?? 0) > WAITS_BYTES_MAX) {
+      throw tooLarge();
     }
-    if (!isWanted(line)) lines.push(outlineOf(line));
-    else if ((bytes += utf8Bytes(text)) > KEPT_BYTES_MAX) throw tooLarge();
-    else lines.push(line);
+    lines.push(line);
   }
-  return inOrder(lines);
-}
-
-function outlineOf(line: HistoryLine): HistoryLine {
-  if ("wait" in line) return withoutValues(line);
-  const [name, , turn, effects] = line.step;
-  return { ...line, step: [name, "", turn, effects] };
+  return lines;
 }
 
 /** A commit has lines for one journal only, so this line follows it. The timeline shows the rerun even if it is lost. */

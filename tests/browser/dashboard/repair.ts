@@ -44,7 +44,7 @@ export async function rerunsMany(visit: Visit): Promise<void> {
 
   await page.goto(`${url}/#/jobs?name=parcel`);
   await click("Rerun matching…");
-  await page.getByRole("dialog").getByLabel("Step").fill("tax");
+  await page.getByRole("dialog").getByRole("textbox", { name: "Step" }).fill("tax");
   const local = await page.evaluate((ms) => new Date(ms).toLocaleString("sv"), fixMs);
   await page.getByLabel("Fixed at").fill(local.replace(" ", "T").replace(/:00$/, ""));
   await shows("Rerun jobs from a step", "repair-form");

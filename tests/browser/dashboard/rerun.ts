@@ -7,7 +7,8 @@ import { send } from "../../support/dashboard_node.ts";
 export const INVOICE = `export default {
   name: "invoice",
   strict: true,
-  async run(ctx) {
+  async run(ctx, items) {
+    for (const key of items ?? []) await ctx.call("echo", key, { name: "pack", key });
     await ctx.step("charge", () => "paid", { undo: "echo" });
     const tax = await ctx.step("tax", () => "tax of attempt " + ctx.attempt);
     await ctx.step("print", () => "printed", { undo: "echo" });
@@ -44,6 +45,25 @@ export async function rerunsFromStep({ page, complaints, url, client }: Visit): 
   await page.getByText('The job was rerun from the step "tax"').waitFor();
   await page.getByLabel("Result", { exact: true }).getByText("tax of attempt 2").waitFor();
   await picture(page, "rerun-done");
+
+  await send(client, "POST /job", { name: "invoice", id: "parcels", payload: ["a", "b"] });
+  for (const name of ["approval", "payment"]) {
+    await send(client, `POST /job/parcels/signal/${name}`, 1);
+  }
+  await client.reach("parcels", "completed");
+  await page.goto(`${url}/#/jobs/parcels`);
+  await page.getByRole("button", { name: /^Child pack \[key a/ }).click();
+  await page.getByRole("button", { name: "Rerun from this step…" }).click();
+  await page.getByText(/the undos of these steps run.*"charge", "print"/).waitFor();
+  const warning = page.getByText(/other items run again too.*"pack"/);
+  await warning.waitFor();
+  await picture(page, "rerun-warnings");
+  await page.getByLabel("Keep the steps of other items.").check();
+  await warning.waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Rerun the job" }).click();
+  await page.getByLabel("Result", { exact: true }).getByText("tax of attempt 2").waitFor();
+  const packed = (await client.list("name=echo")).filter(({ id }) => id.startsWith("parcels/"));
+  assert.deepEqual(packed.map(({ payload }) => payload).sort(), ["a", "a", "b"]);
 
   await client.reach("refunded", "scheduled");
   await client.cancel("refunded");

@@ -133,6 +133,36 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(ran.sort(), ["charge", "check", "ship", "ship", "tax", "tax"]);
   },
 
+  async "attempt: a rerun discards what followed its step, although a checkpoint has skipped that"(
+    scene,
+  ) {
+    const worker = await scene.worker();
+    const skipped = [work("tax"), { op: "checkpoint", value: 1 }].map((one) => ({
+      ...one,
+      fresh: true,
+    }));
+    const id = await scene.script([...skipped, FAIL_FIRST, work("ship")]);
+    await scene.ends(id);
+    await scene.api("POST", `/job/${id}/retry`, { fromStep: "tax" });
+    await scene.ends(id);
+    await worker.says(await scene.script([say("last")]), "last");
+    assert.deepEqual(worker.said(id).map(({ text }) => text), ["tax", "ship", "tax", "ship"]);
+  },
+
+  async "attempt: a node of 0.6.0 gets no order, and no status of a step"(scene) {
+    const balancer = await watchedWorker(scene, { revision: 4 });
+    const id = await scene.script([
+      step("a", status(1), caught(step("b", FAIL)), step("c")),
+      sleep(1),
+    ]);
+    await scene.ends(id);
+    assert.doesNotMatch(
+      JSON.stringify(requestsOf(balancer, id)),
+      /"(after|outer|afterError|status)":/,
+    );
+    assert.equal(reportsOf(balancer, id, "step").length, 2);
+  },
+
   async "attempt: only a heartbeat has the starts of steps that succeed one after another"(scene) {
     const balancer = await watchedWorker(scene);
     const id = await scene.script(["a", "b", "c", "d"].map((name) => work(name)));

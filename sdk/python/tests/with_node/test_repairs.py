@@ -20,6 +20,20 @@ def test_a_retry_from_a_step_keeps_the_earlier_ones(rig: Rig, effects: Effects) 
     assert effects == ["charge", "tax", "tax"]
 
 
+def test_a_rerun_can_keep_other_items_and_submit_what_has_changed(
+    rig: Rig, effects: Effects
+) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> str:
+        for key in "ab":
+            await ctx.step("tax", effects.do, key, key=key)
+        return await ctx.submit("echo", len(effects))
+
+    submitted = result_of(job := rig.start_strict(run))
+    job.retry(from_step="tax [key a]", only_items=True, submit_changed=True)
+    assert result_of(job) != submitted
+    assert effects == ["a", "b", "a"]
+
+
 def test_a_purge_can_include_descendants(rig: Rig) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> str:
         return await ctx.submit("act", "wait")

@@ -30,6 +30,20 @@ def test_a_retry_does_not_set_the_status_back(rig: Rig, effects: Effects) -> Non
     assert (job.get().status, log_of(job).count("the status is ignored: it")) == ("acme", 1)
 
 
+def test_a_status_from_except_does_not_outlast_the_retry(rig: Rig, effects: Effects) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        ctx.status("processing")
+        try:
+            await ctx.step("charge", effects.do, "charge")
+            await ctx.step("ship", effects.do, "ship", 1)
+        except Exception:
+            ctx.status("error")
+            raise
+
+    result_of(job := rig.start(run))
+    assert job.get().status == "processing"
+
+
 def test_a_step_in_backoff_is_the_jobs_error(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await ctx.step("push", effects.do, "push", 1, retry={"base": "1h"})

@@ -260,6 +260,8 @@ class AsyncJobHandle(Generic[R]):
         from_step: str | None = None,
         from_turn: int | None = None,
         rerun_id: str | None = None,
+        only_items: bool = False,
+        submit_changed: bool = False,
     ) -> Job:
         """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
 
@@ -267,8 +269,11 @@ class AsyncJobHandle(Generic[R]):
         With `resume_flow`, the flow or chain of a failed job goes on from it.
         `from_step` runs that step and all after it again, also in a waiting or completed job.
         `from_turn` picks a use of a repeated name. A job takes each `rerun_id` only once.
+        `only_items` keeps the steps of other keys. `submit_changed` submits a job again if its
+        payload has changed.
         """
         rerun = {"fromStep": from_step, "fromTurn": from_turn, "rerunId": rerun_id}
+        rerun |= {"onlyItems": only_items or None, "submitChanged": submit_changed or None}
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return await self._client._run(

@@ -157,6 +157,7 @@ class Attempt:
         self._next_payload: str | None = None
         """The job continues as new with it."""
         self._calls: SubmitCalls | None = None
+        self._repeated_status: str | None = None
         self._explained: set[str] = set()
         self._refusal: Exception | None = None
         """It fails the attempt even if the handler catches it."""
@@ -301,6 +302,7 @@ class Attempt:
 
     def note_waiting(self, only_for_backoffs: bool) -> None:
         """The job is about to be suspended for its waits."""
+        self.restore_status()
         if self.handler.is_async:  # Otherwise a thread may not have come to its step yet.
             self.warn_of_unreached(is_complete=False)
         if self._calls is not None and not only_for_backoffs:
@@ -545,6 +547,23 @@ class Attempt:
             if not (self._ended or self.is_suspended or self.is_repeating):
                 self._session.report(Report(self.token, fields))
 
+    def note_status(self, text: str, is_repeated: bool) -> None:
+        """`is_repeated`: an earlier attempt has set it here, perhaps in a step that is skipped."""
+        with self.lock:
+            for step in () if (within := current_step.get()) is None else within.outwards():
+                step.status = text
+            if not is_repeated:
+                self._repeated_status = None
+                self.notify({"kind": "status", "value": text})
+            elif self.data.get("restoresStatus") and self.has_revision_4:
+                self._repeated_status = text
+
+    def restore_status(self) -> None:
+        """The replay has caught up after a rerun or a failure. The caller holds the lock."""
+        text, self._repeated_status = self._repeated_status, None
+        if text is not None and not self._ended:
+            self._session.report(Report(self.token, {"kind": "status", "value": text}))
+
     def explain(self, line: str) -> None:
         """Writes a line of the library's own to the job's log, also during a replay."""
         with self.lock:
@@ -671,6 +690,12 @@ class Attempt:
         with self.lock:
             if not self._ended:
                 report = self.with_rerun(self.stop_report or self.leaving or report)
+                if (
+                    self._repeated_status
+                    and not self.is_suspended
+                    and (report["kind"] == "completed" or not self.guard.is_catching_up)
+                ):
+                    self.restore_status()
                 if self.is_trial and not self.checkpoints.may_skip:
                     report = report | {"isBehind": self.guard.has_unreached}
                 self.end_with(report)

@@ -31,7 +31,7 @@ class Wait:
 
     id: str
     identity: dict[str, Any]
-    """Its kind, name, turn and check."""
+    """Its kind, name, turn, check and order."""
     is_new: bool
     outcome: Mapping[str, Any] | None
     unsent: dict[str, Any] | None = None
@@ -106,6 +106,11 @@ class Step:
     """Its function has, in this attempt."""
     has_ended_try: bool = False
     """Its latest try has returned or raised."""
+    order: dict[str, Any] = field(default_factory=dict)
+    """What the handler had received when it called this, if the nodes record that."""
+    has_inner_error: bool = False
+    status: str | None = None
+    """The last one that was set inside it."""
     own_calls: int = 0
     calls: list[dict[str, Any]] = field(default_factory=list)
     verdicts: list[Future[Verdict]] = field(default_factory=list)
@@ -147,7 +152,9 @@ class Step:
         return {"kind": "cursor", "name": self.name, "turn": self.turn, "value": value}
 
     def report(self, result: str) -> dict[str, Any]:
-        fields = {"kind": "step", **self.identity, "result": result}
+        fields = {"kind": "step", **self.identity, "result": result, **self.order}
+        if self.order and self.status is not None:
+            fields["status"] = self.status
         lists: dict[str, list[Any]] = {"submitted": self.calls, "inner": self.inner}
         return fields | {name: list(items) for name, items in lists.items() if items}
 

@@ -22,6 +22,7 @@ class StepTry(NamedTuple):
     began_at: float
     ended_at: float | None = None
     error: dict[str, str] | None = None
+    order: dict[str, Any] | None = None
 
     def failed_with(self, name: str, message: str) -> StepTry:
         error = {"name": name[:_ERROR_CHARS_MAX], "message": message[:_ERROR_CHARS_MAX]}
@@ -79,6 +80,7 @@ def begun_report(tries: Iterable[StepTry]) -> dict[str, Any]:
     steps = [
         {"name": one.name, "turn": one.turn, "try": one.number, **one.times()}
         | ({"error": one.error} if one.error else {})
+        | (one.order or {})
         for one in tries
     ]
     return {"kind": "begun", "steps": steps}

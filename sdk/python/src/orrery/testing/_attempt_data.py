@@ -10,7 +10,7 @@ from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
 from ._stored_job import StoredJob
 
-_REVISION = 4
+_REVISION = 5
 _OUTCOMES_PER_PAGE = 250
 
 
@@ -44,6 +44,8 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         },
         **job.history.for_attempt(),
     }
+    if job.counted > 0 and job.status != "null" and not job.history.checkpoint:
+        data["restoresStatus"] = True
     if job.parents is not None:
         data["parents"] = job.parents
     if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):

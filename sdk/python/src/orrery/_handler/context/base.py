@@ -171,18 +171,17 @@ class BaseContext:
         One that isn't JSON, or has more than 1,024 characters, is logged and doesn't fail the job.
         """
         attempt = self._attempt
-        if attempt.is_catching_up:
-            return
+        is_repeated = attempt.is_catching_up
         try:
             if (size := chars(text := to_text(value, "it"))) > _STATUS_CHARS_MAX:
                 raise ValueError(f"it has {size} characters, but {_STATUS_CHARS_MAX} fit")
         except ValueError as error:
-            if not self._has_invalid_status:
+            if not (is_repeated or self._has_invalid_status):
                 self._has_invalid_status = True
                 self.log(f"the status is ignored: {error}")
             return
         if attempt.has_revision_4 and not attempt.must_halt:
-            attempt.notify({"kind": "status", "value": text})
+            attempt.note_status(text, is_repeated)
 
     def postpone(self, when: Duration | datetime) -> NoReturn:
         """Ends the attempt without using it up, and runs the job later."""

@@ -405,7 +405,8 @@ class Context(BaseContext):
             ),
         )
         if pending._wait.is_new:
-            self._pass_guard(Work.of("each", pending._call.name, pending._wait.given_before))
+            if not self._attempt.waits.was_called_before(pending._wait):
+                self._pass_guard(Work.of("each", pending._call.name, pending._wait.given_before))
             self._attempt.note_work()
             if self._attempt.leaving is not None:
                 self._block([])

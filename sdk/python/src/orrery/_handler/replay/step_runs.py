@@ -96,7 +96,8 @@ class StepRuns:
         with attempt.lock:
             self.has_begun = True
             self._patience.note_call(step)
-            step.run = StepTry(step.name, step.turn, step.try_number, now)
+            step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)
+            attempt.restore_status()
             if attempt.has_revision_4:
                 attempt.starts.note(step.run)
             if step.timeout_seconds < math.inf:
@@ -112,7 +113,7 @@ class StepRuns:
             self._patience.note_end_of_call(step)
             self.has_run_in_parts |= step.resumes or step.has_read_checkpoint or bool(step.inner)
             attempt.starts.forget(step.run)
-            step.run = StepTry(*step.run[:4], ended_at=time.monotonic())
+            step.run = StepTry(*step.run[:4], ended_at=time.monotonic(), order=step.order)
             if step.timeout_seconds < math.inf:
                 step.deadline = math.inf
                 self.timed.remove(step)

@@ -310,6 +310,7 @@ class Steps:
             )
         step = self.history.use(name, outer)
         step.retry, step.undo, step.timeout_seconds = retry, undo, seconds
+        step.order = self._waits.order.of_call(outer)
         step.cursor = self._cursors.get((name, step.turn), "null")
         self.guard.reach_step(step)
         step.given_before = len(self.guard.given)
@@ -340,6 +341,9 @@ class Steps:
             if step.line is not None and step.run is None:
                 self.guard.note_given(entry_of(step))
         self._attempt.note_delivery(step.position)
+        self._waits.order.note_step(step)
+        if step.line is not None and step.run is None and "status" in step.line:
+            self._attempt.note_status(step.line["status"], is_repeated=True)
 
     def _note_failure(self, step: Step, error: BaseException) -> None:
         attempt, waits = self._attempt, self._waits
@@ -348,6 +352,7 @@ class Steps:
         if step.is_abandoned or (is_cancelled and step.has_returned):
             return
         step.position = waits.length - 0.5
+        waits.order.note_error(step)
         if step.outer is not None:
             step.outer.calls += step.calls
             step.outer.verdicts += step.verdicts

@@ -26,6 +26,7 @@ from .attempt_state import AttemptState
 from .call_turns import CallTurns
 from .guard import Entry, ReplayGuard, Work
 from .lost_signals import LostSignals
+from .order import Order
 from .rules import broken_by_use
 from .step_errors import StepErrors
 
@@ -74,6 +75,7 @@ class Waits:
         self.on_change: Callable[[], object] = lambda: None
         """Called, in any thread, when `advance` may have more to do."""
         self.lost_signals = LostSignals(attempt)
+        self.order = Order(attempt.data)
         self._attempt = attempt
         self._ended: dict[str, Mapping[str, Any]] = {one["id"]: one for one in ended}
         self._open = {one["id"]: one for one in stored.get("open", ())}
@@ -151,6 +153,10 @@ class Waits:
             attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
         return wait
 
+    def was_called_before(self, wait: Wait) -> bool:
+        """It is new, but stored steps may follow it: a rerun begins there."""
+        return wait.id in self._not_begun
+
     def begin_backoff(self, step: Step, turn: int, delay_ms: int) -> Wait:
         """The sleep before a step's next try. The handler's own waits don't count it."""
         wait = self._find("sleep", f"{step.name}{BACKOFF_SUFFIX}", turn)
@@ -168,6 +174,7 @@ class Waits:
     def note_delivery(self, wait: Wait) -> None:
         """The handler gets its outcome."""
         self._delivered.add(wait.id)
+        self.order.note(wait.id, wait.position)
         self.lost_signals.note_result(wait)
         self._attempt.note_delivery(wait.position)
         self._attempt.guard.note_given(Entry(*(wait.identity[key] for key in Entry._fields)))
@@ -198,7 +205,8 @@ class Waits:
 
     def store_step(self, step: Step, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a step's report, and gives the step the next position."""
-        return self._hold(_StepReport(step, fields, step.run))
+        of_marker = {} if step.order else self.order.of_call()
+        return self._hold(_StepReport(step, fields | of_marker, step.run))
 
     def store_try(self, step: Step, fields: dict[str, Any]) -> None:
         """Likewise for the error of a step with `retry`."""
@@ -334,6 +342,7 @@ class Waits:
         outcome = self._ended.get(wait_id)
         is_new = outcome is None and wait_id not in self._open
         wait = Wait(wait_id, {"kind": kind, "name": name, "turn": turn}, is_new, outcome)
+        wait.identity |= self.order.of_call()
         wait.tries_before = self._tries
         if outcome is None:
             self._pending[wait_id] = wait

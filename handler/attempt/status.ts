@@ -1,0 +1,31 @@
+/**
+ * StatusReports: sends what a handler gives `ctx.status`, except while it repeats code of an earlier attempt.
+ *
+ * A rerun has cleared the job's status, and a failed attempt may have left one that no longer holds. Then the last
+ * repeated one is sent, when the replay has caught up.
+ * @module
+ */
+
+export class StatusReports {
+  #repeated: string | undefined;
+
+  /** Statuses are JSON text. */
+  constructor(
+    private readonly send: (status: string) => void,
+    private readonly restores: boolean,
+  ) {}
+
+  set(status: string): void {
+    this.#repeated = undefined;
+    this.send(status);
+  }
+
+  /** An earlier attempt has set it at this place, perhaps inside a step that is now skipped. */
+  repeat(status: string): void {
+    if (this.restores) this.#repeated = status;
+  }
+
+  caughtUp(): void {
+    if (this.#repeated !== undefined) this.set(this.#repeated);
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Warnings: what may hurt in a rerun. A dry run and the real one have the same.
+ *
+ * They have no ids, keys or counts, so that those of many jobs come to a few.
+ * @module
+ */
+import { withoutKey } from "../../../actors/job/attempt/keys.ts";
+import { BACKOFF } from "../../../actors/job/attempt/waits.ts";
+import { cutOf } from "./cut.ts";
+import type { Entry } from "./entries.ts";
+import { type CutHistory, hasTakenEffect } from "./plan.ts";
+
+const NAMES_MAX = 20;
+
+export function warningsOf(history: CutHistory): string[] {
+  const { undos, earlierJobs, wish } = history;
+  const ofOtherItems = namesOf(repeatedOfOtherItems(history));
+  const ready = namesOf(undos.filter(({ state }) => state === "ready"));
+  const undone = namesOf(undos.filter(({ state }) => state === "completed"));
+  return [
+    ofOtherItems &&
+    `these steps of other items run again too, because they began later: ${ofOtherItems}. ` +
+      "If no item needs another's result, keep them with onlyItems (--only-items)",
+    ready &&
+    `if the rerun fails or is cancelled, the undos of these steps run, also in a job that had completed: ${ready}`,
+    undone && `these steps were undone, and now run again: ${undone}`,
+    isOrderUncertain(history) &&
+    "the order of the steps is uncertain, because a version before 0.7.0 has run them: check that " +
+      "the dry run lists every step that needs the new result, and none that must not run again",
+    earlierJobs.some(({ traits }) => traits === undefined) &&
+    "jobs that a version before 0.7.0 has submitted are gone, so they are known only by the order " +
+      "of the calls. If the rerun changes that order, one job may be repeated and another left out",
+    wish.hasOlderNodes &&
+    "until all nodes have version 0.7.0, submitted jobs are known only by the order of the calls, " +
+      "and a deadline that has passed may win its race: if you can, finish the upgrade first",
+  ].flatMap((text) => text || []);
+}
+
+function repeatedOfOtherItems(history: CutHistory): Entry[] {
+  const { entries, cut, wish } = history;
+  if (cut.targets.every(({ key }) => key === undefined)) return [];
+  const { kept } = cutOf(entries, { ...wish, onlyItems: true });
+  return entries.filter((one) =>
+    one.key !== undefined && kept.has(one.id) && !cut.kept.has(one.id) &&
+    (one.kind === "step"
+      ? hasTakenEffect(one, history)
+      : one.kind === "call" || one.kind === "each")
+  );
+}
+
+/** What has ended before the rerun's start is certainly not built on it. */
+function isOrderUncertain({ entries, cut: { targets } }: CutHistory): boolean {
+  const startAt = Math.min(
+    ...targets.map(({ delivered, isInner }) => delivered?.at ?? (isInner ? 0 : Infinity)),
+  );
+  return entries.some((one) => {
+    const { kind, name, called, last, delivered, isInner, outer } = one;
+    if (called.isRecorded || kind === "step" && last === undefined || name.endsWith(BACKOFF)) {
+      return false;
+    }
+    return isInner && outer === undefined ||
+      !targets.includes(one) && (delivered?.at ?? Infinity) > startAt;
+  });
+}
+
+function namesOf(uses: readonly { readonly name: string }[]): string {
+  const names = [...new Set(uses.map(({ name }) => `"${withoutKey(name)}"`))].sort();
+  return names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? " and others" : "");
+}
