@@ -23,6 +23,8 @@ export interface Dialect extends Pick<Abilities, "isAsync" | "keepsLosers" | "ke
   print(program: Program): string;
   /** Builds in the empty `folder`, with the library of the source at `root`. */
   build(programs: readonly Program[], folder: string, root: string): Promise<Built>;
+  /** Likewise, the worker for the programs of rerun/. */
+  buildInterpreter(folder: string, root: string): Promise<Command>;
 }
 
 const HERE = fileURLToPath(new URL("./", import.meta.url));
@@ -49,14 +51,29 @@ await main({ ${namesOf(programs).join(", ")} }, createWorker, { hasStrict: ${
       }, mayUnwind: ${root === ROOT} });
 `,
     );
-    const code =
-      `import { bundleForNode } from "./tools/sdk/bundle.ts"; await bundleForNode(...Deno.args);`;
-    const files = [`${folder}/programs.ts`, `${folder}/programs.mjs`];
-    await run([Deno.execPath(), "eval", code, ...files], { cwd: root });
-    const command = { words: ["node", `${folder}/programs.mjs`] };
+    const command = await bundle(folder, root);
     return { worker: command, reference: command };
   },
+  async buildInterpreter(folder, root) {
+    await Deno.writeTextFile(
+      `${folder}/programs.ts`,
+      `import { createWorker } from "${root}sdk/typescript/worker.ts";
+import { work } from "${HERE}typescript/interpreter.ts";
+
+await work(createWorker);
+`,
+    );
+    return await bundle(folder, root);
+  },
 };
+
+async function bundle(folder: string, root: string): Promise<Command> {
+  const code =
+    `import { bundleForNode } from "./tools/sdk/bundle.ts"; await bundleForNode(...Deno.args);`;
+  const files = [`${folder}/programs.ts`, `${folder}/programs.mjs`];
+  await run([Deno.execPath(), "eval", code, ...files], { cwd: root });
+  return { words: ["node", `${folder}/programs.mjs`] };
+}
 
 function python(isAsync: boolean): Dialect {
   const print = (program: Program) => printPython(program, { isAsync });
@@ -87,6 +104,11 @@ ${programs.map(print).join("\n")}`,
         reference: { words, env: { PYTHONPATH: `${folder}/plain` } },
       };
     },
+    async buildInterpreter(folder, root) {
+      await cp(`${HERE}python`, folder, { recursive: true });
+      const words = ["python3", `${folder}/interpreter.py`, isAsync ? "async" : "def"];
+      return { words, env: { PYTHONPATH: `${root}sdk/python/src` } };
+    },
   };
 }
 
@@ -113,20 +135,29 @@ ${namesOf(programs).map((name) => `\tfunctions["${name}"] = ${name}`).join("\n")
 
 ${programs.map(printGo).join("\n")}`,
     );
-    const build = async (name: string, library: string, ...flags: string[]): Promise<Command> => {
-      await run(["go", "mod", "edit", `-replace=orrery=${library}`], { cwd: folder });
-      // Optimising the programs would take longer than running them.
-      await run(["go", "build", "-gcflags=-N -l", "-ldflags=-w", ...flags, "-o", name], {
-        cwd: folder,
-      });
-      return { words: [`${folder}/${name}`] };
-    };
     return {
-      worker: await build("worker", `${root}sdk/go`),
-      reference: await build("reference", "./plain", "-tags=plain"),
+      worker: await buildGo(folder, { tag: "worker", library: `${root}sdk/go` }),
+      reference: await buildGo(folder, { tag: "plain", library: "./plain" }),
     };
   },
+  async buildInterpreter(folder, root) {
+    await cp(`${HERE}go`, folder, { recursive: true });
+    return await buildGo(folder, { tag: "interpreter", library: `${root}sdk/go` });
+  },
 };
+
+async function buildGo(
+  cwd: string,
+  { tag, library }: { tag: string; library: string },
+): Promise<Command> {
+  const program = `${cwd}/run-${tag}`;
+  await run(["go", "mod", "edit", `-replace=orrery=${library}`], { cwd });
+  // Optimising the programs would take longer than running them.
+  await run(["go", "build", "-gcflags=-N -l", "-ldflags=-w", `-tags=${tag}`, "-o", program], {
+    cwd,
+  });
+  return { words: [program] };
+}
 
 /** By the names of the conformance suite's languages. */
 export const DIALECTS: Readonly<Record<string, Dialect>> = {

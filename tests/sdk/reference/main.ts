@@ -8,6 +8,8 @@
  *     deno task reference --compare                                  also lists what the last release did better
  *     ORRERY_COMPAT=0.4 deno task reference --compare                the same for that setting and its release
  *     deno task reference --seed 7 --language go --show p12,p40      runs only these, and prints their traces
+ *     deno task reference --rerun                                    mends a step of each job and reruns it, twice
+ *     deno task reference --rerun --release 0.6.0 --upgrade-after 1  this source takes over after 1 or 2 runs
  *
  * Without `--show`, it prints the smallest program of each kind of violation.
  * Exit code 1 for a violation or a regression, 2 when the command line is wrong.
@@ -22,6 +24,7 @@ import { hasGroundForDoubt } from "./flaws.ts";
 import type { Program } from "./program.ts";
 import { regressionsIn } from "./regressions.ts";
 import { examplesOf, summaryOf, textOf, textOfRegressions } from "./report.ts";
+import { reportOf, runRerunTrial } from "./rerun/trial.ts";
 import { drawPrograms, runTrial, type TrialOptions } from "./trial.ts";
 
 /** Throws a `TypeError` that names the mistake. */
@@ -37,6 +40,8 @@ function parseArguments(args: string[]) {
       unnoticeable: { type: "boolean" },
       calm: { type: "boolean" },
       compare: { type: "boolean" },
+      rerun: { type: "boolean" },
+      "upgrade-after": { type: "string" },
       show: { type: "string" },
     },
   });
@@ -58,8 +63,15 @@ function parseArguments(args: string[]) {
   if (compare && (strict || release !== undefined)) {
     throw new TypeError("--compare can't be combined with --strict or --release");
   }
+  const { rerun, "upgrade-after": upgrade } = values;
+  if (rerun && (strict || calm || compare || release !== undefined && isOlder(release, "0.6.0"))) {
+    throw new TypeError("--rerun excludes --strict, --calm, --compare and releases before 0.6.0");
+  }
+  if (upgrade && !(rerun && release)) {
+    throw new TypeError("--upgrade-after needs --rerun and --release");
+  }
   const shown = show?.split(",");
-  const [letter, last] = [strict ? "s" : "p", count("programs")];
+  const [letter, last] = [rerun ? "r" : strict ? "s" : "p", count("programs")];
   const unknown = shown?.find((name) =>
     !new RegExp(`^${letter}[1-9]\\d*$`).test(name) || Number(name.slice(1)) > last
   );
@@ -77,6 +89,8 @@ function parseArguments(args: string[]) {
     release: release === undefined ? undefined : oneOf("release", release, RELEASES) as Release,
     isCalm: calm,
     compares: compare,
+    reruns: rerun,
+    upgradeAfter: upgrade ? Number(oneOf("upgrade-after", upgrade, ["1", "2"])) : undefined,
     shown,
   };
 }
@@ -109,6 +123,12 @@ async function runAndReport(
 
 for (const language of asked.languages) {
   const options = { ...asked, language, dialect: DIALECTS[language]! };
+  if (asked.reruns) {
+    const repairs = await runRerunTrial(options);
+    console.log(`${language}, seed ${asked.seed}:\n${reportOf(repairs)}\n`);
+    if (repairs.some(({ violations }) => violations.length > 0)) Deno.exitCode = 1;
+    continue;
+  }
   const programs = drawPrograms(options).filter(({ name }) => asked.shown?.includes(name) ?? true);
   const all = await runAndReport(programs, options);
   if (!asked.compares) continue;
