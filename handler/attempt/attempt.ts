@@ -192,17 +192,24 @@ export class Attempt implements StepHost, CheckpointHost {
   /** `ctx.status`. */
   setStatus(value: unknown): void {
     const isOld = this.isRepeated || this.#hasHistory && !this.isInStep && this.guard.isRepeating;
-    if (isOld && !this.#facts.restoresStatus) return;
     try {
       const status = encodeJson(value, { charsMax: STATUS_CHARS_MAX, what: "it", digits: true });
       this.steps.scope?.noteStatus(status);
-      if (isOld) this.status.repeat(status);
-      else this.status.set(status);
+      if (!isOld) this.status.set(status);
+      else if (this.#hasJustResumed) this.status.defer(status);
+      else this.status.repeat(status);
     } catch (error) {
       if (!isOld && this.#isFirst("status")) {
         this.log(`the status is ignored: ${reportOf(error).message}`);
       }
     }
+  }
+
+  /** The handler is beyond where its job was suspended, and no attempt has stored a step since. */
+  get #hasJustResumed(): boolean {
+    const { tries, deliveries } = this.steps;
+    return !deliveries.isReplaying &&
+      (tries.at(-1)?.step.position ?? -1) < (this.#facts.waits?.resumeAt ?? -1);
   }
 
   get status(): StatusReports {
@@ -388,7 +395,7 @@ export class Attempt implements StepHost, CheckpointHost {
 
   /** The attempt ends now. Its last reports are made here. */
   close(): void {
-    if (this.#facts.restoresStatus && !this.guard.isRepeating) this.status.caughtUp();
+    if (this.#status?.isDue && !this.guard.isRepeating) this.status.caughtUp();
     this.#begun?.close();
     this.steps.close();
     endWatching(this.steps.deliveries);

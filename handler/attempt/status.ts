@@ -7,7 +7,7 @@
  */
 
 export class StatusReports {
-  #repeated: string | undefined;
+  #unsent: string | undefined;
 
   /** Statuses are JSON text. */
   constructor(
@@ -16,16 +16,25 @@ export class StatusReports {
   ) {}
 
   set(status: string): void {
-    this.#repeated = undefined;
+    this.#unsent = undefined;
     this.send(status);
   }
 
   /** An earlier attempt has set it at this place, perhaps inside a step that is now skipped. */
   repeat(status: string): void {
-    if (this.restores) this.#repeated = status;
+    if (this.restores) this.#unsent = status;
+  }
+
+  /** It is new, but further outcomes of waits are stored already. */
+  defer(status: string): void {
+    this.#unsent = status;
+  }
+
+  get isDue(): boolean {
+    return this.#unsent !== undefined;
   }
 
   caughtUp(): void {
-    if (this.#repeated !== undefined) this.set(this.#repeated);
+    if (this.#unsent !== undefined) this.set(this.#unsent);
   }
 }

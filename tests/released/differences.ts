@@ -52,6 +52,12 @@ export const DIFFERENCES: readonly Difference[] = [
     failure: /\+ +'warning: if the rerun fails or is cancelled, the undos/,
     reason: "wrong: a rerun didn't warn that its failure would refund a completed order",
   },
+  {
+    releases: ["0.6.0"],
+    test: "TestStatusOutlastsReplaysAndTheEnd",
+    failure: /got \{"awaits":"approval"\}, want "declined"/,
+    reason: 'wrong: a job whose retry had paid completed with the status "declined"',
+  },
   largeValue("refuses what is too large, of another type", /202 !== 413/, BOTH),
   largeValue(
     "a result that is too large fails the job at once",

@@ -163,6 +163,8 @@ export interface FromStep {
   readonly earlier?: EarlierJobs | undefined;
   /** The ids of waits that it awaited at the rerun. When it is back at these, it has caught up. */
   readonly awaited?: readonly string[] | undefined;
+  /** The ids of the calls and fan-outs at which they began. Steps that stay may come after these. */
+  readonly children?: readonly string[] | undefined;
   /** The steps that had submitted some of those, each with the run since which it submits others. */
   readonly resubmitting: readonly (StepUse & { readonly run: number })[];
 }
@@ -261,6 +263,7 @@ export function refOf(wait: WaitKey & Omit<OpenWaitRef, "id">): OpenWaitRef {
 export function summaryOf(waits: JobWaits): WaitSummary {
   const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun, dropped } = waits;
   const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
+  const notBegun = waits.fromStep?.children?.concat(waits.notBegun ?? []) ?? waits.notBegun;
   return {
     open: open.map(refOf),
     begun,
@@ -270,7 +273,7 @@ export function summaryOf(waits: JobWaits): WaitSummary {
     signals: mailbox.length,
     rerun,
     dropped,
-    ...(waits.notBegun && { notBegun: waits.notBegun }),
+    ...(notBegun && { notBegun }),
     ...(waits.cursors && { cursors: waits.cursors }),
     ...(waits.accepted && { accepted: waits.accepted }),
   };

@@ -78,7 +78,7 @@ export function tooLarge(): Obstacle {
 
 /** Throws an {@link Obstacle}. */
 export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
-  const { job, renewed, cut: { kept, targets } } = history;
+  const { job, renewed, cut: { kept } } = history;
   const isCopied = (line: HistoryLine) => kept.has(idOfLine(line)) && !renewed.has(idOfLine(line));
   const reordered = reordererOf(history.lines, isCopied);
   const before = job.waits ?? NO_WAITS;
@@ -104,7 +104,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     ended: outcomes.length,
     seen: keptUpTo(before.seen),
     seenBeforeRevision: keptUpTo(before.seenBeforeRevision),
-    notBegun: orAbsent(targets.flatMap(({ kind, id }) => kind === "step" ? [] : id)),
+    notBegun: undefined,
     suspended: undefined,
     mailbox: [...takenSignalsOf(history), ...before.mailbox],
     rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),
@@ -272,7 +272,7 @@ function stepKeysOf(history: CutHistory): KeySuffix[] {
 
 /** (job.R3) */
 function fromStepOf({ job, cut, wish, earlierJobs: jobs }: CutHistory): FromStep {
-  const { resubmitting = [], earlier, awaited = [] } = job.waits?.fromStep ?? {};
+  const { resubmitting = [], earlier, awaited = [], children = [] } = job.waits?.fromStep ?? {};
   const submitted = submittedIdsOf(job);
   const run = nextRunOf(job);
   const again = submitted.length > 0 ? submittersOf(cut).map((use) => ({ ...use, run })) : [];
@@ -282,6 +282,12 @@ function fromStepOf({ job, cut, wish, earlierJobs: jobs }: CutHistory): FromStep
   return {
     firstRun: firstRunOf(job),
     submitted,
+    children: orAbsent([
+      ...new Set([
+        ...children,
+        ...cut.targets.flatMap(({ kind, id }) => kind === "step" ? [] : id),
+      ]),
+    ]),
     earlier: wish.hasOlderNodes ? earlier : { jobs, submitsChanged: wish.submitsChanged },
     // A rerun that hasn't begun has yet to come to those of the one before.
     awaited: job.finishedAtMs === null

@@ -235,6 +235,16 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     }));
   },
 
+  async "attempt: a status between two waits that have ended together is set"(scene) {
+    await scene.worker();
+    const id = await scene.script([status(1), {
+      op: "beside",
+      of: [sleep(2)],
+      do: [sleep(1), status(2)],
+    }]);
+    assert.equal(statusOf(await scene.ends(id)), 2);
+  },
+
   async "attempt: a job that fails keeps its last status, and one that is too long is ignored"(
     scene,
   ) {

@@ -69,7 +69,7 @@ func TestStatusOutlastsReplaysAndTheEnd(t *testing.T) {
 	equal(t, status(), `{"awaits":"approval"}`)
 	s.signal("approval", "")
 	s.completes("book, pay, pay")
-	equal(t, status(), `"declined"`)
+	equal(t, status(), `{"awaits":"approval"}`)
 }
 
 func TestSignalWithAKeyGoesToThatWait(t *testing.T) {

@@ -555,11 +555,19 @@ class Attempt:
             if not is_repeated:
                 self._repeated_status = None
                 self.notify({"kind": "status", "value": text})
-            elif self.data.get("restoresStatus") and self.has_revision_4:
+            elif (
+                self.data.get("restoresStatus") or self._has_just_resumed()
+            ) and self.has_revision_4:
                 self._repeated_status = text
 
+    def _has_just_resumed(self) -> bool:
+        """It is beyond where its job was suspended, and no attempt has stored a step since."""
+        resume_at: int = self.data.get("waits", {}).get("resumeAt", -1)
+        last: int = tries[-1]["position"] if (tries := self.steps.history.tries) else -1
+        return not self.is_replaying and last < resume_at
+
     def restore_status(self) -> None:
-        """The replay has caught up after a rerun or a failure. The caller holds the lock."""
+        """The replay has caught up. The caller holds the lock."""
         text, self._repeated_status = self._repeated_status, None
         if text is not None and not self._ended:
             self._session.report(Report(self.token, {"kind": "status", "value": text}))
