@@ -2701,6 +2701,10 @@ export interface components {
             readonly alreadyRerun?: number;
             /** @description With `fromStep`: further jobs, left alone because they have not run that step. */
             readonly withoutStep?: number;
+            /** @description With `stepBefore`: further jobs, left alone because they ran that step at another time. */
+            readonly outsidePeriod?: number;
+            /** @description Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`. */
+            readonly flowJobs?: number;
             /** @description Of a purge with `descendants`. The numbers leave out those that have matched. */
             readonly descendants?: components["schemas"]["PurgedDescendants"];
             readonly preview?: components["schemas"]["ActionPreview"];
@@ -2717,6 +2721,10 @@ export interface components {
             readonly count: number;
             /** @description The jobs didn't answer: try them again. */
             readonly unanswered: boolean;
+            /** @description With `fromStep`: true if repeating the request won't cure it, false if it may. */
+            readonly permanent?: boolean;
+            /** @description The jobs of a permanent refusal. */
+            readonly ids?: readonly string[];
             readonly example?: {
                 readonly id: string;
                 readonly reason: string;
@@ -2761,7 +2769,7 @@ export interface components {
         };
         readonly RerunEffect: {
             /** @enum {string} */
-            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "checkpoint" | "outcome";
+            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "renewed-wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "submitted-changed" | "checkpoint" | "outcome";
             /** @description Of a step or wait without its key, or of a handler. */
             readonly name: string;
             readonly count: number;
@@ -2810,12 +2818,22 @@ export interface components {
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
-            /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
+            /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
+            readonly resumeFlow?: boolean;
+            /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
             readonly fromTurn?: number;
             /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
             readonly rerunId?: string;
+            /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
+            readonly onlyItems?: boolean;
+            /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
+            readonly submitChanged?: boolean;
+            /** @description With `fromStep`: only jobs that began that step before this time, which must have passed. */
+            readonly stepBefore?: components["schemas"]["Instant"];
+            /** @description With `stepBefore`: only jobs that ended that step at or after this time. */
+            readonly stepAfter?: components["schemas"]["Instant"];
             /** @description Jobs that were cancelled before they were due wait for their time. */
             readonly keepTime?: boolean;
             /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
@@ -2950,12 +2968,18 @@ export interface components {
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
-            /** @description Runs this step again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
+            /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
+            readonly resumeFlow?: boolean;
+            /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */
             readonly fromTurn?: number;
             /** @description With `fromStep`: a job takes the rerun with this id only once. Without an id, a request for many jobs leaves alone all that were ever rerun from that step. */
             readonly rerunId?: string;
+            /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
+            readonly onlyItems?: boolean;
+            /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
+            readonly submitChanged?: boolean;
         };
         readonly JobLog: {
             readonly lines: readonly {
@@ -4494,6 +4518,8 @@ export interface components {
                         readonly restored: true;
                     }[];
                     readonly inner?: readonly (readonly (string | number)[])[];
+                    /** @description JSON text. */
+                    readonly status?: string;
                     /** @constant */
                     readonly nested?: true;
                     readonly try?: number;
@@ -4513,6 +4539,8 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                /** @constant */
+                readonly restoresStatus?: true;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
@@ -4727,6 +4755,14 @@ export interface components {
                 string,
                 number
             ])[];
+            readonly after?: string;
+            readonly outer?: readonly [
+                string,
+                number
+            ];
+            /** @constant */
+            readonly afterError?: true;
+            readonly status?: string;
             readonly nested?: boolean;
             readonly position?: number;
             readonly try?: number;
@@ -4762,7 +4798,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4;
+            readonly revision?: 2 | 3 | 4 | 5;
         } | {
             readonly token: string;
             /** @constant */
@@ -4790,7 +4826,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4;
+            readonly revision?: 2 | 3 | 4 | 5;
         } | {
             readonly token: string;
             /** @constant */
@@ -4863,6 +4899,13 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly try?: number;
+            readonly after?: string;
+            readonly outer?: readonly [
+                string,
+                number
+            ];
+            /** @constant */
+            readonly afterError?: true;
             readonly runMs: number;
             readonly agoMs?: number;
             readonly error?: {
@@ -4899,6 +4942,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
@@ -4908,6 +4952,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly delayMs?: number;
             readonly untilMs?: number;
@@ -4918,6 +4963,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly request: string;
             readonly payload: string;
@@ -4929,6 +4975,7 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly check?: string;
+            readonly after?: string;
             readonly stepsSince?: number;
             readonly request: string;
             readonly payload: string;
@@ -5080,6 +5127,8 @@ export interface components {
                         readonly restored: true;
                     }[];
                     readonly inner?: readonly (readonly (string | number)[])[];
+                    /** @description JSON text. */
+                    readonly status?: string;
                     /** @constant */
                     readonly nested?: true;
                     readonly try?: number;
@@ -5099,6 +5148,8 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                /** @constant */
+                readonly restoresStatus?: true;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;

@@ -71,9 +71,14 @@ export class MatchingJobs {
       fromStep: _fromStep,
       fromTurn: _fromTurn,
       rerunId: _rerunId,
+      onlyItems: _onlyItems,
+      submitChanged: _submitChanged,
       descendants: _descendants,
       spread: _spread,
       keepTime: _keepTime,
+      resumeFlow: _resumeFlow,
+      stepBefore: _stepBefore,
+      stepAfter: _stepAfter,
       dryRun: _dryRun,
       ...filter
     } = this.filter;
