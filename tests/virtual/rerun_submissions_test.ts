@@ -38,18 +38,25 @@ async function mailing(
   };
 }
 
-Deno.test("a rerun creates only the new jobs, even if the old ones are gone, and gives each call its own id", async () => {
+Deno.test("a rerun creates only the new jobs, even if the old ones are gone", async () => {
   const { mend, ids, client, job, log } = await mailing(["b", "c"]);
   const old = await ids();
   await client.matching({ name: "mail" }).apply("purge");
   assert.deepEqual(await mend(["a", "b", "c"]), ["a"]);
-  const [added, ...others] = await ids();
+  const [added, ...others] = (await job.get()).submitted!;
   assert.deepEqual([(await client.job(added!).get()).payload, others], [{ to: "a" }, old]);
-  assert.deepEqual((await job.get()).submitted, await ids());
+  assert.deepEqual((await ids()).slice(1), old);
   assert.deepEqual(await mend([]), []);
   assert.deepEqual(await mend(["c", "d", "a", "b"]), ["d"]);
-  assert.doesNotMatch(await log(), /no job|has returned/);
+  assert.doesNotMatch(await log(), /no job/);
   assert.deepEqual(await mend(["a", "b", "c", "d", "d"]), ["d"]);
+});
+
+Deno.test("with submitChanged, a new call before the old ones gets its own id", async () => {
+  const { mend, ids, job, log } = await mailing(["b", "c"]);
+  assert.deepEqual(await mend(["a", "b", "c"], { submitChanged: true }), ["a"]);
+  assert.deepEqual((await job.get()).submitted, await ids());
+  assert.doesNotMatch(await log(), /no job|has returned/);
 });
 
 Deno.test("a time in the payload, a unique key or a tenant doesn't confuse the recipients", async () => {
@@ -94,4 +101,12 @@ Deno.test("the doctor finds a rerun whose jobs 0.6.0 would repeat, until it has 
   assert.match(await findings(), /does not support a rerun that compares submitted jobs/);
   await job.result();
   assert.doesNotMatch(await findings(), /does not support/);
+});
+
+Deno.test("calls whose payloads have all changed get the ids of the old jobs", async () => {
+  const { mend, ids, log } = await mailing(["b", "c"]);
+  const old = await ids();
+  assert.deepEqual([await mend(["x", "y"]), await ids()], [[], old]);
+  assert.deepEqual([await mend(["x", "y", "z"]), (await ids()).slice(0, 2)], [["z"], old]);
+  assert.doesNotMatch(await log(), /has returned/);
 });

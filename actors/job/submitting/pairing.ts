@@ -44,15 +44,16 @@ export function pairsOf<Call extends KnownJob>(
   return pairs;
 }
 
-/** The id that the handler gets for a call, before its later calls are known. */
+/**
+ * The id that the handler gets for a call, before its later calls are known. Only they tell a changed call from a new one
+ * in its place. Both get the old job's id, as in 0.6.0.
+ */
 export function likelyIdOf(call: KnownJob, earlier: EarlierJobs | undefined): string {
   const job = earlier && pairsOf([call], earlier).get(call);
   if (earlier === undefined || job === undefined) return call.id;
-  if (job.traits === undefined || likenessOf(call, job, earlier) > LIKENESS.handler) return job.id;
-  const isOnlyOne = earlier.jobs.every((other) =>
-    other === job || likenessOf(call, other, earlier) === 0
-  );
-  return isOnlyOne && isInPlace(call, job) ? job.id : call.id;
+  return isInPlace(call, job) || likenessOf(call, job, earlier) > LIKENESS.handler
+    ? job.id
+    : call.id;
 }
 
 /** Undefined: they are equal, as far as that is known. */
