@@ -107,7 +107,10 @@ function discardedAmong(peers: readonly Entry[], start: Start & Pick<Cut, "targe
 }
 
 /** With `onlyItems`, the user says that no item is built on another. */
-function areRelated([{ key }, other]: readonly [Entry, Entry], { onlyItems }: Start): boolean {
+export function areRelated(
+  [{ key }, other]: readonly [Entry, Entry],
+  { onlyItems }: Start,
+): boolean {
   return !onlyItems || key === undefined || other.key === undefined || key === other.key;
 }
 

@@ -166,7 +166,7 @@ export async function readRerun(
         "the results that stay have more than 2.5 MiB: repeat this when all nodes have version 0.7.0",
       );
     }
-    return { plan, effects: effectsOf(id, history), warnings: warningsOf(history) };
+    return { plan, effects: effectsOf(id, history), warnings: warningsOf(history, plan) };
   } catch (error) {
     if (error instanceof Obstacle) return error.refusal(job.state);
     throw error;

@@ -8,19 +8,24 @@ import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import { BACKOFF } from "../../../actors/job/attempt/waits.ts";
 import { cutOf } from "./cut.ts";
 import type { Entry } from "./entries.ts";
-import { type CutHistory, hasTakenEffect } from "./plan.ts";
+import { possibleLosersOf } from "./neighbours.ts";
+import { type CutHistory, hasTakenEffect, type Plan } from "./plan.ts";
 
 const NAMES_MAX = 20;
 
-export function warningsOf(history: CutHistory): string[] {
+export function warningsOf(history: CutHistory, plan: Plan): string[] {
   const { undos, earlierJobs, wish } = history;
   const ofOtherItems = namesOf(repeatedOfOtherItems(history));
+  const losers = namesOf(possibleLosersOf(history, plan.waits));
   const ready = namesOf(undos.filter(({ state }) => state === "ready"));
   const undone = namesOf(undos.filter(({ state }) => state === "completed"));
   return [
     ofOtherItems &&
     `these steps of other items run again too, because they began later: ${ofOtherItems}. ` +
       "If no item needs another's result, keep them with onlyItems (--only-items)",
+    losers &&
+    `these steps, children or signals came after work that runs again, and now come first: ${losers}. ` +
+      "If one has lost a race against that work, it now wins. To run both sides again, rerun from an earlier step",
     ready &&
     `if the rerun fails or is cancelled, the undos of these steps run, also in a job that had completed: ${ready}`,
     undone && `these steps were undone, and now run again: ${undone}`,

@@ -1,0 +1,49 @@
+/**
+ * Neighbours: the steps and waits that stay, although they ended after one that is discarded.
+ *
+ * A history doesn't tell a race from work that the handler awaits later, which is rerun rightly. So these are named in
+ * warnings, and nothing is refused.
+ * @module
+ */
+import { keyOf } from "../../../actors/job/attempt/keys.ts";
+import { BACKOFF, isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
+import type { JobWaits } from "../../../actors/job/waits/state.ts";
+import { areRelated } from "./cut.ts";
+import { type Entry, follows } from "./entries.ts";
+import { type CutHistory, outcomesOf } from "./plan.ts";
+
+/** Those that may have lost a race, and are ready when it is run again. `waits`: those of the plan. */
+export function possibleLosersOf(history: CutHistory, waits: JobWaits): Entry[] {
+  const own = ownOf(history);
+  const signalled = new Set([
+    ...outcomesOf(history.lines).filter(({ result }) => result !== undefined),
+    ...waits.open.filter(({ signal, name }) =>
+      waits.mailbox.some((one) => one.name === signal && [undefined, keyOf(name)].includes(one.key))
+    ),
+  ].map(waitId));
+  return own.filter((one) => {
+    const isReady = one.kind === "signal"
+      ? signalled.has(one.id)
+      : one.kind !== "sleep" && one.delivered;
+    if (!isReady || !history.cut.kept.has(one.id)) return false;
+    const peers = own.filter(({ outer }) => outer === one.outer);
+    const winner = peers.find((peer) => isDiscardedBefore([peer, one], history));
+    if (winner === undefined) return false;
+    // If the handler went on only when it had both, it was no race.
+    const later = peers.filter((peer) => follows(peer, winner));
+    return later.length === 0 || later.some((peer) => !follows(peer, one));
+  });
+}
+
+/** Without those of the library. */
+function ownOf({ entries }: CutHistory): Entry[] {
+  return entries.filter(({ name }) => !isMarker(name) && !name.endsWith(BACKOFF));
+}
+
+function isDiscardedBefore(
+  [one, other]: readonly [Entry, Entry],
+  { cut, wish }: CutHistory,
+): boolean {
+  return (one.delivered?.at ?? Infinity) < (other.delivered?.at ?? Infinity) &&
+    !cut.kept.has(one.id) && areRelated([one, other], wish);
+}
