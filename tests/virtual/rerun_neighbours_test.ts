@@ -59,3 +59,11 @@ Deno.test("a rerun doesn't warn of a race's winner, or of a signal that hasn't c
   );
   assert.equal(warnings, "");
 });
+
+Deno.test("a rerun names a step that may have awaited a discarded one inside its function", async () => {
+  const warnings = await warningsOf((ctx, timed) => {
+    const tax = timed("tax", 500);
+    return Promise.all([timed("charge", 100), ctx.step("total", async () => [await tax])]);
+  });
+  assert.match(warnings, /keep their results.*: "total"\. If one awaits/);
+});

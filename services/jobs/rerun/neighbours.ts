@@ -1,7 +1,7 @@
 /**
  * Neighbours: the steps and waits that stay, although they ended after one that is discarded.
  *
- * A history doesn't tell a race from work that the handler awaits later, which is rerun rightly. So these are named in
+ * A history doesn't tell a race from work that the handler awaits later, nor what a step's function has awaited. So these are named in
  * warnings, and nothing is refused.
  * @module
  */
@@ -33,6 +33,15 @@ export function possibleLosersOf(history: CutHistory, waits: JobWaits): Entry[] 
     const later = peers.filter((peer) => follows(peer, winner));
     return later.length === 0 || later.some((peer) => !follows(peer, one));
   });
+}
+
+/** The steps whose functions may have awaited a discarded result. */
+export function overlappingStepsOf(history: CutHistory): Entry[] {
+  const own = ownOf(history);
+  return own.filter((step) =>
+    step.kind === "step" && step.delivered && history.cut.kept.has(step.id) &&
+    own.some((one) => isDiscardedBefore([one, step], history))
+  );
 }
 
 /** Without those of the library. */

@@ -8,7 +8,7 @@ import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import { BACKOFF } from "../../../actors/job/attempt/waits.ts";
 import { cutOf } from "./cut.ts";
 import type { Entry } from "./entries.ts";
-import { possibleLosersOf } from "./neighbours.ts";
+import { overlappingStepsOf, possibleLosersOf } from "./neighbours.ts";
 import { type CutHistory, hasTakenEffect, type Plan } from "./plan.ts";
 
 const NAMES_MAX = 20;
@@ -17,6 +17,7 @@ export function warningsOf(history: CutHistory, plan: Plan): string[] {
   const { undos, earlierJobs, wish } = history;
   const ofOtherItems = namesOf(repeatedOfOtherItems(history));
   const losers = namesOf(possibleLosersOf(history, plan.waits));
+  const overlapping = namesOf(overlappingStepsOf(history));
   const ready = namesOf(undos.filter(({ state }) => state === "ready"));
   const undone = namesOf(undos.filter(({ state }) => state === "completed"));
   return [
@@ -26,6 +27,9 @@ export function warningsOf(history: CutHistory, plan: Plan): string[] {
     losers &&
     `these steps, children or signals came after work that runs again, and now come first: ${losers}. ` +
       "If one has lost a race against that work, it now wins. To run both sides again, rerun from an earlier step",
+    overlapping &&
+    `these steps keep their results, although they ended after work that runs again: ${overlapping}. ` +
+      "If one awaits that work inside its function, rerun from a step before both",
     ready &&
     `if the rerun fails or is cancelled, the undos of these steps run, also in a job that had completed: ${ready}`,
     undone && `these steps were undone, and now run again: ${undone}`,
