@@ -174,12 +174,13 @@ export function orderOf(
   return order;
 }
 
-/** A checkpoint may skip the code that has set the status. */
+/** A checkpoint or cursor may skip the code that has set the status. */
 function staleStatusOf(
   { status, waits, attempts, checkpoint }: JobState,
 ): AttemptOrder["staleStatus"] {
   if (status === undefined) return waits?.fromStep && "rerun";
-  if (checkpoint !== "null" || attempts.at(-1)?.error?.name === WAITING.name) return undefined;
+  if (checkpoint !== "null" || waits?.cursors?.length) return undefined;
+  if (attempts.at(-1)?.error?.name === WAITING.name) return undefined;
   return waits?.fromStep ? "rerun" : "retry";
 }
 

@@ -44,7 +44,8 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
         },
         **job.history.for_attempt(),
     }
-    if job.counted > 0 and job.status != "null" and not job.history.checkpoint:
+    may_skip = job.history.checkpoint or job.history.cursors
+    if job.counted > 0 and job.status != "null" and not may_skip:
         data["restoresStatus"] = True
     if job.parents is not None:
         data["parents"] = job.parents
