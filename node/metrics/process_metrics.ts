@@ -4,8 +4,8 @@
  * Handlers run in other processes, which are not included.
  * @module
  */
-import { builtinModule } from "../../runtime/builtin_module_driver.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import { processorMs } from "../../runtime/system/system_clock.ts";
 import { HistogramMetric, type Metric, numberMetric } from "../../runtime/telemetry/meters.ts";
 import { LAG_BOUNDS, LOOP_LOOK_MS } from "./limits.ts";
 
@@ -51,10 +51,7 @@ export class ProcessMetrics {
       numberMetric("counter", {
         name: "process_cpu_seconds_total",
         help: "CPU time of the process.",
-        read: () => {
-          const { user, system } = builtinModule("node:process").cpuUsage();
-          return (user + system) / 1e6;
-        },
+        read: () => processorMs() / 1_000,
       }),
       numberMetric("gauge", {
         name: "process_start_time_seconds",

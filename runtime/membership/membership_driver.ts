@@ -24,10 +24,10 @@ import {
 import type { SwimIdentity } from "./local_member.ts";
 import { isLive } from "./record.ts";
 import { SEQ_ASKED, Swim } from "./swim.ts";
+import type { MemberView, SwimCounts, SwimEffect, SwimEvent } from "./swim_events.ts";
 
 /** Sequence numbers from this one on carry their ping's time, which every version sends back. No probe gets so far. */
 const SEQ_TIMED = 2 ** 48;
-import type { MemberView, SwimCounts, SwimEffect, SwimEvent } from "./swim_events.ts";
 
 /** How membership messages travel: they may be lost, late, duplicated, or come from strangers. */
 export interface GossipWire {

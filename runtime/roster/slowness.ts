@@ -58,8 +58,7 @@ export class Slowness {
         ? PROBATION_MS_MAX
         : nextProbationMs(this.#probationMs, nowMs - this.#untilMs);
     } else if (!remains(this.#slow, own, peers)) {
-      this.#slow = found ?? this.#slow;
-      if (nowMs >= this.#untilMs) this.#slow = found;
+      if (found !== undefined || nowMs >= this.#untilMs) this.#slow = found;
       return;
     }
     this.#untilMs = nowMs + this.#probationMs;
