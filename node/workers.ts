@@ -4,7 +4,7 @@
  */
 import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
 import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/job/submitting/submission.ts";
-import { likelyIdOf } from "../actors/job/submitting/pairing.ts";
+import { LikelyIds } from "../actors/job/submitting/pairing.ts";
 import { type ReadSubmission, SubmissionRefused } from "../actors/job/submitting/submit_call.ts";
 import { covers } from "../actors/queue/namespaces.ts";
 import type { AttemptHooks } from "../dispatch/workers/attempt_hooks.ts";
@@ -22,6 +22,7 @@ export function workerHooks(
   },
 ): AttemptHooks {
   const spans = traces && new AttemptTraces(traces);
+  const idsOfReruns = new WeakMap<object, LikelyIds>();
   return {
     began: (order) => {
       submissions.began(order);
@@ -32,14 +33,19 @@ export function workerHooks(
       const measured = metrics?.attempts.before(reports) ?? reports;
       return spans?.reports(measured) ?? measured;
     },
-    check: ({ key: { jobId }, submitter }, { call, number, key }) => {
+    check: (order, { call, number, key }) => {
+      const { key: { jobId }, submitter } = order;
       if (submitter === undefined) throw new SubmissionRefused("this job can submit no others");
       // The attempt's end counts them all, but this stops the handler at the line that submits too many.
       if ((call.step?.[2] ?? number) > SUBMITTED_ACTORS_MAX) {
         throw new SubmissionRefused(TOO_MANY_SUBMITTED);
       }
       const read = withinKey(submissions.check, key);
-      return likelyIdOf(read(call, { jobId, submitter, count: number }), submitter.earlier);
+      const submission = read(call, { jobId, submitter, count: number });
+      if (submitter.earlier === undefined) return submission.id;
+      const ids = idsOfReruns.get(order) ?? new LikelyIds(submitter.earlier);
+      idsOfReruns.set(order, ids);
+      return ids.of(submission);
     },
     checkWaits: (order, request, key) =>
       new Submissions(withinKey(submissions.read, key)).check(order, request),

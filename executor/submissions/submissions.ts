@@ -28,7 +28,7 @@ import {
   SUBMITTED_BYTES_MAX,
   TOO_MANY_SUBMITTED,
 } from "../../actors/job/submitting/submission.ts";
-import { likelyIdOf } from "../../actors/job/submitting/pairing.ts";
+import { LikelyIds } from "../../actors/job/submitting/pairing.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { checkedRequest, type ReadCall, withChildren } from "./children.ts";
 import { type PublisherOf, whyMayNotSubmit } from "./submit_permissions.ts";
@@ -54,6 +54,8 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   /** Ids of the submissions that steps of earlier attempts made; null: none. */
   restored: Set<string> | null;
   refusal: SubmissionRefused | undefined;
+  /** Only in a rerun. */
+  ids?: LikelyIds;
 }
 
 /** An attempt that has begun. */
@@ -157,7 +159,8 @@ export class Submissions {
     try {
       const submission = this.#take(attempt, call);
       attempt.submissions.set(submission.id, submission);
-      return likelyIdOf(submission, attempt.submitter?.earlier);
+      const earlier = attempt.submitter?.earlier;
+      return earlier ? (attempt.ids ??= new LikelyIds(earlier)).of(submission) : submission.id;
     } catch (error) {
       attempt.refusal ??= error as SubmissionRefused; // (executor.SU2)
       throw error;

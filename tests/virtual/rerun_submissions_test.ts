@@ -110,3 +110,10 @@ Deno.test("calls whose payloads have all changed get the ids of the old jobs", a
   assert.deepEqual([await mend(["x", "y", "z"]), (await ids()).slice(0, 2)], [["z"], old]);
   assert.doesNotMatch(await log(), /has returned/);
 });
+
+Deno.test("an added call that equals an earlier one gets the id of its own job", async () => {
+  const { mend, ids, job, log } = await mailing(["d"]);
+  assert.deepEqual(await mend(["d", "d", "d"]), ["d", "d"]);
+  assert.deepEqual(await ids(), (await job.get()).submitted);
+  assert.doesNotMatch(await log(), /has returned/);
+});

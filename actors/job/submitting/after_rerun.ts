@@ -3,7 +3,7 @@
  * @module
  */
 import type { FromStep } from "../waits/state.ts";
-import { differenceOf, likelyIdOf, pairsOf } from "./pairing.ts";
+import { differenceOf, LikelyIds, pairsOf } from "./pairing.ts";
 import type { KnownJob, Submission } from "./submission.ts";
 
 interface Submitted {
@@ -23,8 +23,9 @@ export function submittedAfterRerun(
   const pairs = pairsOf(submissions, earlier ?? { jobs: [] });
   const added = submissions.filter((one) => !pairs.has(one) && !submitted.includes(one.id));
   const ids = submissions.map((one) => (pairs.get(one) ?? one).id);
+  const likely = earlier && new LikelyIds(earlier);
   const lines = submissions.flatMap((one, at) => {
-    const given = likelyIdOf(one, earlier);
+    const given = likely?.of(one) ?? one.id;
     const correction =
       `ctx.submit has returned the id ${given} for "${one.job.name}", but that job ` +
       `is ${ids[at]}. If you use the id, give the call a key`;

@@ -45,15 +45,30 @@ export function pairsOf<Call extends KnownJob>(
 }
 
 /**
- * The id that the handler gets for a call, before its later calls are known. Only they tell a changed call from a new one
- * in its place. Both get the old job's id, as in 0.6.0.
+ * The ids that the handler gets for the calls of one attempt, each before the later calls are known. Only they tell a
+ * changed call from a new one in its place. Both get the old job's id, as in 0.6.0.
  */
-export function likelyIdOf(call: KnownJob, earlier: EarlierJobs | undefined): string {
-  const job = earlier && pairsOf([call], earlier).get(call);
-  if (earlier === undefined || job === undefined) return call.id;
-  return isInPlace(call, job) || likenessOf(call, job, earlier) > LIKENESS.handler
-    ? job.id
-    : call.id;
+export class LikelyIds {
+  /** The call that fits each old job best so far. */
+  readonly #takers = new Map<KnownJob, KnownJob>();
+
+  constructor(private readonly earlier: EarlierJobs) {}
+
+  of({ id, traits, place }: KnownJob): string {
+    const [call, { earlier }] = [{ id, traits, place }, this];
+    const jobs = earlier.jobs.filter((job) => {
+      const taker = this.#takers.get(job) ?? call;
+      return taker.id === id || this.#fitOf(call, job) > this.#fitOf(taker, job);
+    });
+    const job = pairsOf([call], { ...earlier, jobs }).get(call);
+    if (job === undefined || this.#fitOf(call, job) === LIKENESS.handler) return id;
+    this.#takers.set(job, call);
+    return job.id;
+  }
+
+  #fitOf(call: KnownJob, job: KnownJob): number {
+    return likenessOf(call, job, this.earlier) + (isInPlace(call, job) ? 0.5 : 0);
+  }
 }
 
 /** Undefined: they are equal, as far as that is known. */
