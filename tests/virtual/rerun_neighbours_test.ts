@@ -32,7 +32,8 @@ Deno.test("a rerun warns of a step, a child or a signal that has lost a race, an
   const rivals: Parameters<typeof warningsOf>[0][] = [
     (_, timed) => timed("quote", 500),
     (ctx) => ctx.call("quote"),
-    (ctx) => ctx.waitFor("quote"),
+    // The library can't see that this wait has lost, so it has taken its signal.
+    async (ctx) => await ctx.waitFor("quote"),
   ];
   for (const rival of rivals) {
     assert.match(

@@ -155,7 +155,10 @@ function firstMatchOf(
       if (wait.round > (takers.get(address)?.round ?? -1)) takers.set(address, wait);
     }
   }
-  const signal = mailbox.find((one) => takers.has(addressOf(one)));
+  const signal = mailbox.find((one) => {
+    const taker = takers.get(addressOf(one));
+    return taker !== undefined && one.atMs > (taker.lateUpToMs ?? -Infinity);
+  });
   return signal && { signal, wait: takers.get(addressOf(signal))! };
 }
 

@@ -3,7 +3,7 @@
  *
  * Intuition: it may be that work's deadline, and with its old time it would win at once. Or the handler needs both, and
  * must not sleep twice. A history doesn't tell which. So the wait gets its old time back as soon as the job has nothing
- * else to wait for.
+ * else to wait for. Likewise, a signal that came after its wait had lost the race is held back until then.
  * Not here: which waits are renewed (services/jobs/rerun/timers.ts).
  * @module
  */
@@ -22,11 +22,22 @@ export function withRenewalBegun(wait: OpenWait, nowMs: number): OpenWait {
 export function endRenewal(change: WaitsChange): void {
   const { fromStep } = change.waits;
   if (fromStep === undefined || change.hasNews) return;
+  const isOld = (wait: OpenWait) => wait.renewal || fromStep.awaited?.includes(waitId(wait));
+  // Another signal may never come without the one that is held back.
+  if (awaitedOf(change.waits).every((wait) => isOld(wait) || wait.kind === "signal")) {
+    releaseLateSignals(change);
+  }
   const awaited = awaitedOf(change.waits);
-  if (!awaited.every((wait) => wait.renewal || fromStep.awaited?.includes(waitId(wait)))) return;
+  if (change.hasNews || !awaited.every(isOld)) return;
   const [first] = awaited.filter(({ renewal }) => renewal?.dueMs !== undefined)
     .sort((one, other) => one.renewal!.dueMs! - other.renewal!.dueMs!);
   if (first === undefined) return;
   change.replace(first, { ...first, untilMs: first.renewal!.dueMs });
   change.settle(true);
+}
+
+function releaseLateSignals(change: WaitsChange): void {
+  const held = awaitedOf(change.waits).filter(({ lateUpToMs }) => lateUpToMs !== undefined);
+  for (const wait of held) change.replace(wait, { ...wait, lateUpToMs: undefined });
+  if (held.length > 0) change.settle(true);
 }

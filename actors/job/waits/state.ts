@@ -45,6 +45,8 @@ export interface OpenWait extends WaitKey {
   readonly isDate?: true | undefined;
   readonly renewal?: Renewal | undefined;
   readonly signal?: string | undefined;
+  /** It had lost its race before a rerun, and for now takes no signal that came up to this time (renewal.ts). */
+  readonly lateUpToMs?: number | undefined;
   /** The child of a call; for a fan-out, what its children are named after. */
   readonly child?: ActorId | undefined;
   readonly detached?: true | undefined;

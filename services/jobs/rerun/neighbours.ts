@@ -5,11 +5,11 @@
  * warnings, and nothing is refused.
  * @module
  */
-import { keyOf } from "../../../actors/job/attempt/keys.ts";
 import { BACKOFF, isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
 import type { JobWaits } from "../../../actors/job/waits/state.ts";
 import { areRelated } from "./cut.ts";
 import { type Entry, follows } from "./entries.ts";
+import { isFor } from "./late_signals.ts";
 import { type CutHistory, outcomesOf } from "./plan.ts";
 
 /** Those that may have lost a race, and are ready when it is run again. `waits`: those of the plan. */
@@ -17,8 +17,8 @@ export function possibleLosersOf(history: CutHistory, waits: JobWaits): Entry[] 
   const own = ownOf(history);
   const signalled = new Set([
     ...outcomesOf(history.lines).filter(({ result }) => result !== undefined),
-    ...waits.open.filter(({ signal, name }) =>
-      waits.mailbox.some((one) => one.name === signal && [undefined, keyOf(name)].includes(one.key))
+    ...waits.open.filter((wait) =>
+      wait.lateUpToMs === undefined && waits.mailbox.some((signal) => isFor(signal, wait))
     ),
   ].map(waitId));
   return own.filter((one) => {

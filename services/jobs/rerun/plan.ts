@@ -37,6 +37,7 @@ import { type Cut, keptInside } from "./cut.ts";
 import { submittedIdsOf } from "./earlier_jobs.ts";
 import { type Entry, idOfLine, lineOfAfter, stepId } from "./entries.ts";
 import type { Outline } from "./journal.ts";
+import { withoutLateSignals } from "./late_signals.ts";
 import { Obstacle } from "./obstacle.ts";
 
 /** The job's waits, which are in its head. */
@@ -92,12 +93,13 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
   const open = [...before.open.filter(stays), ...renewed.values()].map((
     { cancelled: _, ...wait },
   ) => reordered(wait));
+  const mailbox = [...takenSignalsOf(history), ...before.mailbox];
   const wasUndone = history.undos.some(({ state }) => state === "completed");
   const waits: JobWaits = {
     ...before,
     // Of several waits for a signal, the one with the highest round takes it.
     open: open.map((wait) => ({
-      ...wait,
+      ...withoutLateSignals(wait, history, mailbox),
       round: open.filter(({ round }) => round < wait.round).length,
     })),
     begun: outcomes.length + open.length,
@@ -106,7 +108,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     seenBeforeRevision: keptUpTo(before.seenBeforeRevision),
     notBegun: undefined,
     suspended: undefined,
-    mailbox: [...takenSignalsOf(history), ...before.mailbox],
+    mailbox,
     rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),
     dropped: orAbsent(before.dropped?.filter((id) => kept.has(id))),
     cursors: orAbsent(before.cursors?.filter((use) => kept.has(stepId(use)))),

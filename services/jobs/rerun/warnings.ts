@@ -8,6 +8,7 @@ import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import { BACKOFF } from "../../../actors/job/attempt/waits.ts";
 import { cutOf } from "./cut.ts";
 import type { Entry } from "./entries.ts";
+import { signalsNowInTime } from "./late_signals.ts";
 import { overlappingStepsOf, possibleLosersOf } from "./neighbours.ts";
 import { type CutHistory, hasTakenEffect, type Plan } from "./plan.ts";
 
@@ -17,6 +18,7 @@ export function warningsOf(history: CutHistory, plan: Plan): string[] {
   const { undos, earlierJobs, wish } = history;
   const ofOtherItems = namesOf(repeatedOfOtherItems(history));
   const losers = namesOf(possibleLosersOf(history, plan.waits));
+  const late = namesOf(signalsNowInTime(history));
   const overlapping = namesOf(overlappingStepsOf(history));
   const ready = namesOf(undos.filter(({ state }) => state === "ready"));
   const undone = namesOf(undos.filter(({ state }) => state === "completed"));
@@ -27,6 +29,7 @@ export function warningsOf(history: CutHistory, plan: Plan): string[] {
     losers &&
     `these steps, children or signals came after work that runs again, and now come first: ${losers}. ` +
       "If one has lost a race against that work, it now wins. To run both sides again, rerun from an earlier step",
+    late && `these signals came too late for waits that begin again, and are now in time: ${late}`,
     overlapping &&
     `these steps keep their results, although they ended after work that runs again: ${overlapping}. ` +
       "If one awaits that work inside its function, rerun from a step before both",
