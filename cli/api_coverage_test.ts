@@ -34,6 +34,8 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [
     ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
+    ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),
+    ...["GET /jobs queued", "POST /jobs/purge queued"],
     ...["GET /limits", "POST /schedule job metadata", "POST /schedule job traceContext"],
   ],
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],

@@ -66,3 +66,10 @@ invariant(LIST_STEP <= FIND_LIMIT_MAX, "a step is at most a page");
 
 /** Nesting of a job's JSON: deeper than anything real, far from any stack's end. */
 export const JSON_DEPTH_MAX = 64;
+
+/** Characters of jobs' outcomes that a feed holds, or that wait for one reader: eight of the largest results. */
+export const OUTCOME_CHARS_MAX = 16 * 1024 * 1024;
+/** An answer to another node ends with the outcome that brings it to so many characters. */
+export const POLL_OUTCOME_CHARS = 1024 * 1024;
+/** How long after a job's end its outcome is shown, ms. */
+export const OUTCOME_SHOWN_MS = 60_000;

@@ -25,7 +25,7 @@ import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { StartingJob } from "./attempt/attempt.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
-import { cancel, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
+import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { type RunsAtMostOnce, withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
@@ -268,7 +268,9 @@ function receive(
     case "handler-known":
       return handlerKnown(job);
     case "cancel":
-      return cancel(job, context);
+      return message.ifQueuedBeforeMs === undefined
+        ? cancel(job, context)
+        : cancelQueued(job, context, message.ifQueuedBeforeMs);
     case "revoke":
       return revoke(job, context);
     case "retry":

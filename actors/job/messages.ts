@@ -149,8 +149,8 @@ type JobOrder =
   | { readonly kind: "handler-known" }
   /** A user takes a failed job out of the inbox, or puts it back. */
   | Signed & { readonly kind: "dismiss" | "restore" }
-  /** A user cancels it. */
-  | Signed & { readonly kind: "cancel" }
+  /** A user cancels it; with `ifQueuedBeforeMs`, only if it has been waiting since before then. */
+  | Signed & { readonly kind: "cancel"; readonly ifQueuedBeforeMs?: number }
   /** A user cancels it, unless it has started. */
   | Signed & { readonly kind: "revoke" }
   /**

@@ -7,6 +7,7 @@
  *   unique    the holder holds while its job is not over; with a window for that long from its acceptance at
  *             most, and then also while it is completed. Held: refused, kept, replaced before it has started, or, by
  *             `queue-one`, made into the one job that follows: it waits, and all that come meanwhile take its place.
+ *             With `ifDelayed`, a new job displaces one that isn't due; with `ifRunning`, it follows one that runs.
  *   debounce  before its job has started, every submission takes its place and puts it off by `wait` again.
  *   throttle  the first runs at once, and its start begins a period of `every`; the next one is for the period's end.
  *             Until a job has started, however late that is, later submissions take its place.
@@ -25,6 +26,9 @@ import type { DedupRule } from "./spec.ts";
 
 /** How long the first job of a throttle is given to start before a later submission replaces it, ms. */
 export const THROTTLE_START_WAIT_MS = 500;
+
+/** A delay is counted from up to so long before the window of the same submission, ms. */
+const ACCEPTANCE_MS_MAX = 1_000;
 
 /** The latest job of a key. */
 export interface KeyHolder {
@@ -49,10 +53,12 @@ export interface KeyHolder {
 }
 
 /** The relevant fields of the holder's job. */
-export type HolderJob = Pick<
-  JobState,
-  "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs" | "attempts"
->;
+export type HolderJob =
+  & Pick<
+    JobState,
+    "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs" | "attempts"
+  >
+  & Partial<Pick<JobState, "runAtMs" | "waiting">>;
 
 /** A key as read. `job` is null when it is missing, and so had ended; both are null for a new key. */
 export interface KeyLookup {
@@ -62,14 +68,14 @@ export interface KeyLookup {
 
 /** The decision on a submission. */
 export type DedupDecision =
-  /** It gets a job of its own, which holds the key from then on. */
-  | { readonly kind: "admit"; readonly holder: Omit<KeyHolder, "jobId"> }
+  /** It gets a job of its own, which holds the key from then on. `displaces`: the holder's job is then deleted. */
+  | { readonly kind: "admit"; readonly holder: Omit<KeyHolder, "jobId">; readonly displaces?: true }
   /** The holder's job, which has not started, gets its spec. */
   | { readonly kind: "merge"; readonly dueAtMs: number }
   /** The holder's job is about to start, with its own spec: decide again in a moment. */
   | { readonly kind: "wait" }
-  /** Nothing: the holder's job covers it. */
-  | { readonly kind: "keep" }
+  /** Nothing: the holder's job covers it. `extended`: the holder from now on. */
+  | { readonly kind: "keep"; readonly extended?: KeyHolder }
   | { readonly kind: "refuse"; readonly why: string };
 
 /** `runAtMs`: when the submission itself should run. */
@@ -96,15 +102,24 @@ type Time = Parameters<typeof decide>[2];
 function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time): DedupDecision {
   const { job } = found;
   const { holder } = found;
-  if (holder === null || job === null || !holds(found, nowMs)) {
-    const untilMs = gate.windowMs === null ? null : nowMs + gate.windowMs;
-    return { kind: "admit", holder: { dueAtMs: runAtMs, untilMs, keptToMs: untilMs ?? nowMs } };
+  const windowTo = (untilMs: number | null) => ({ untilMs, keptToMs: untilMs ?? nowMs });
+  const newWindow = windowTo(windowEndMs(gate, { nowMs, runAtMs }));
+  const holdsFailed = gate.ifFailed && job?.state === "failed" && nowMs < (holder?.untilMs ?? 0);
+  if (holder === null || job === null || !(holds(found, nowMs) || holdsFailed)) {
+    return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow } };
   }
-  switch (gate.onConflict) {
+  const isFollower = job.waiting === "key" && holder.after !== undefined;
+  if (gate.ifDelayed && !isFollower && isDelayed(job, holder, nowMs)) {
+    const window = gate.extend || gate.windowMs === null ? newWindow : windowTo(holder.untilMs);
+    return { kind: "admit", holder: { dueAtMs: runAtMs, ...window }, displaces: true };
+  }
+  switch ((job.state === "running" || isFollower) && gate.ifRunning || gate.onConflict) {
     case "reject":
       return { kind: "refuse", why: "another job has this key" };
     case "keep":
-      return { kind: "keep" };
+      // With `ifDelayed`, only a new job extends the window: otherwise steady submissions would all be dropped.
+      if (!gate.extend || gate.ifDelayed) return { kind: "keep" };
+      return { kind: "keep", extended: { ...holder, ...newWindow } };
     case "replace":
       if (isUntouched(job)) return { kind: "merge", dueAtMs: runAtMs };
       return { kind: "refuse", why: "the job that has this key has started" };
@@ -121,6 +136,21 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
         holder: { dueAtMs: runAtMs, untilMs: null, keptToMs: nowMs, after: holder.jobId },
       };
   }
+}
+
+/** With `ifDelayed`, a window as long as the delay ends with it: a submission in between would be dropped. */
+function windowEndMs({ windowMs, ifDelayed }: Of<"unique">, { nowMs, runAtMs }: Time) {
+  if (windowMs === null) return null;
+  const endMs = nowMs + windowMs;
+  const isAsLong = endMs - runAtMs < Math.min(ACCEPTANCE_MS_MAX, windowMs / 2);
+  return ifDelayed && isAsLong ? Math.min(endMs, runAtMs) : endMs;
+}
+
+/** It isn't due, although its start may be committed ahead; or its own delay is over, but nobody has taken it. */
+function isDelayed(job: HolderJob, { dueAtMs }: KeyHolder, nowMs: number): boolean {
+  const { state, runAtMs = 0, createdAtMs, finishedAtMs } = job;
+  return finishedAtMs === null && state !== "pending" && runAtMs > nowMs ||
+    isUntouched(job) && runAtMs === dueAtMs && runAtMs > createdAtMs;
 }
 
 /** A job that failed or was cancelled releases its key at once (unique.Q1). */

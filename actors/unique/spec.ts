@@ -11,6 +11,13 @@ export type DedupRule =
     /** From the acceptance of the job that holds the key, ms; null: until that job has ended. */
     readonly windowMs: number | null;
     readonly onConflict: "reject" | "keep" | "replace" | "queue-one";
+    /** Exceptions from `keep`, by the state of the job that holds the key. */
+    readonly ifDelayed?: "replace";
+    readonly ifRunning?: "queue-one";
+    /** A job that has failed holds the key until the end of the window. */
+    readonly ifFailed?: "keep";
+    /** Each submission begins the window again. */
+    readonly extend?: boolean;
   }
   | {
     readonly mode: "debounce";

@@ -29,7 +29,7 @@ import { INVALID_EVENT_ID, LAST_EVENT_ID } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobStateName, simpleName } from "../schemas/fields.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
-import { eventView } from "../jobs/job_view.ts";
+import { eventView, outcomeView } from "../jobs/job_view.ts";
 import { jobParams } from "../jobs/job_routes.ts";
 
 /** What the routes need. */
@@ -54,6 +54,9 @@ const eventsQuery = z.object({
   queue: simpleName.optional(),
   name: simpleName.optional(),
   state: jobStateName.optional(),
+  outcomes: z.string().optional().describe(
+    "`true`: the end of a job whose retention is 0 comes with its result or error.",
+  ),
 });
 type EventFilter = z.output<typeof eventsQuery>;
 
@@ -123,20 +126,25 @@ async function followAll(
   const stream = openFor(
     caller,
     deps,
-    (event) => message("job", eventView(event), idOf(event.sequence)),
+    (event) => {
+      const view = { ...eventView(event), ...outcomeView(event, deps.clock.wallMs()) };
+      return message("job", view, idOf(event.sequence));
+    },
   );
   if (stream === undefined) return TOO_MANY_STREAMS;
   const remoteSubscription = feed.attend();
   stream.onEnd(() => remoteSubscription.stop());
   await remoteSubscription.heard;
   const wanted = (event: StreamedEvent) => isWanted(event, filter);
+  const shown = (event: StreamedEvent) =>
+    filter.outcomes === "true" || !event.outcome ? event : { ...event, outcome: undefined };
   const after = seen?.boot === feed.boot ? deps.places.read(seen.place) : undefined;
   const restarted = seen !== null && after === undefined;
   const missed = (detail: string) => stream.push(message("reset", { detail }));
   const subscription = feed.subscribe(
     { missed, ...(seen !== null && { after: after ?? 0 }) },
     (event) => {
-      if (wanted(event)) stream.push(event);
+      if (wanted(event)) stream.push(shown(event));
     },
   );
   stream.onEnd(() => subscription.stop());
@@ -149,7 +157,7 @@ async function followAll(
   if (restarted || subscription.gap) {
     stream.write(message("reset", { detail: restarted ? OTHER_BOOT : GAP }));
   }
-  stream.replay(subscription.backlog.filter(wanted));
+  stream.replay(subscription.backlog.filter(wanted).map(shown));
   return eventResponse(stream.body);
 }
 

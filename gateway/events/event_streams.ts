@@ -22,6 +22,7 @@ import {
   WAIT_IDS_PER_STREAM,
 } from "../limits.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
+import { OUTCOME_CHARS_MAX } from "../../services/limits.ts";
 
 const ENCODER = new TextEncoder();
 
@@ -57,6 +58,8 @@ export class EventStream {
   #held: readonly (StreamedEvent | string)[] = [];
   #heldAt = 0;
   readonly #waiting: (StreamedEvent | string)[] = [];
+  /** Of the outcomes of the events that wait. */
+  #waitingChars = 0;
   #onEnd: (() => void)[] = [];
   #ended = false;
 
@@ -92,11 +95,12 @@ export class EventStream {
   /** Sends an event or a message as soon as the reader has room; a full list cuts the stream (events.V2). */
   push(item: StreamedEvent | string): void {
     if (this.#ended) return;
-    if (this.#waiting.length >= this.waitingMax) {
+    if (this.#waiting.length >= this.waitingMax || this.#waitingChars > OUTCOME_CHARS_MAX) {
       this.end("cut", { detail: "the client read too slowly: reconnect with Last-Event-ID" });
       return;
     }
     this.#waiting.push(item);
+    this.#waitingChars += outcomeCharsOf(item);
     this.#fill();
   }
 
@@ -118,6 +122,7 @@ export class EventStream {
       const item = this.#held[this.#heldAt] ?? this.#waiting.shift();
       if (item === undefined) return;
       if (this.#heldAt < this.#held.length) this.#heldAt++;
+      else this.#waitingChars -= outcomeCharsOf(item);
       this.write(typeof item === "string" ? item : this.encode(item));
     }
   }
@@ -132,6 +137,10 @@ export class EventStream {
     this.#waiting.length = 0;
     for (const tell of this.#onEnd.splice(0)) tell();
   }
+}
+
+function outcomeCharsOf(item: StreamedEvent | string): number {
+  return typeof item === "string" ? 0 : item.outcome?.length ?? 0;
 }
 
 /** All readers of a gateway. */

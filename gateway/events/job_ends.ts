@@ -12,11 +12,11 @@
  */
 import type { JobStateName } from "../../actors/job/state.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
-import type { JobFeed } from "../../services/jobs/service.ts";
+import type { JobFeed, StreamedEvent } from "../../services/jobs/service.ts";
 import type { Caller } from "../auth/access_requirements.ts";
 import type { Problem } from "../http/problem.ts";
 import { failureProblem, missing, type Unexpected } from "../http/refusals.ts";
-import { jobText } from "../jobs/job_view.ts";
+import { jobText, outcomeView } from "../jobs/job_view.ts";
 import { EVENT_GAP_MS, EVENT_REREAD_MS, WAIT_EVENTS_PER_ID, WAIT_READS_MAX } from "../limits.ts";
 import { ReadPace } from "../../runtime/memory/read_pace.ts";
 import { largeInputChars } from "../../actors/job/value_limit.ts";
@@ -39,6 +39,8 @@ export class JobEnds {
   readonly #toRead = new Set<string>();
   /** Reads that have begun and that `next` has not taken yet. */
   readonly #reads = new Map<string, Promise<string>>();
+  /** The ends that other nodes knew of when the wait began. */
+  readonly #elsewhere = new Map<string, StreamedEvent>();
   readonly #pace = new ReadPace(WAIT_READS_MAX);
   #putOff: string[] | undefined = [];
   readonly #deadline: Timer;
@@ -79,8 +81,9 @@ export class JobEnds {
       );
       this.#waiting.set(jobId, () => (local.stop(), remote.stop()));
       void remote.heard.then((elsewhere) => {
-        const mayHaveEnded = !unfinished.has(jobId) ||
-          elsewhere.some(({ state }) => isFinal(state));
+        const end = lastEndIn(elsewhere);
+        if (end !== undefined) this.#elsewhere.set(jobId, end);
+        const mayHaveEnded = !unfinished.has(jobId) || end !== undefined;
         if (mayHaveEnded || this.#putOff === undefined) this.#readNext(jobId);
         else this.#putOff.push(jobId);
       });
@@ -171,7 +174,7 @@ export class JobEnds {
       this.#hasLarge ||= record !== undefined && largeInputChars(record.job.spec) > 0;
       if (record !== undefined && !isFinal(record.job.state)) return "";
       event = record === undefined
-        ? problemEvent(id, missing("job", id))
+        ? problemEvent(id, missing("job", id), this.#outcomeOf(id))
         : `id: ${id}\nevent: job\ndata: ${jobText(record, clock.wallMs())}\n\n`;
     } catch (error) {
       event = problemEvent(id, failureProblem(error, { where: "POST /jobs/wait", unexpected }));
@@ -179,6 +182,15 @@ export class JobEnds {
     this.#waiting.get(id)?.();
     this.#waiting.delete(id);
     return event;
+  }
+
+  /** How a job that is gone has ended, if its last event says so. */
+  #outcomeOf(jobId: string): ReturnType<typeof outcomeView> {
+    const { caller: { jobs: { feed } }, clock } = this.#options;
+    const held = feed.subscribe({ jobId, after: 0 }, () => {});
+    held.stop();
+    const last = lastEndIn([this.#elsewhere.get(jobId) ?? [], held.backlog].flat());
+    return last && outcomeView(last, clock.wallMs());
   }
 
   /** False once the caller's key has expired or was revoked. */
@@ -202,10 +214,15 @@ function recentlyUnfinished(feed: JobFeed, count: number): ReadonlySet<string> {
   return ids;
 }
 
+/** Events of several nodes come in any order, and an id may have had several jobs. */
+function lastEndIn(events: readonly StreamedEvent[]): StreamedEvent | undefined {
+  return events.filter(({ state }) => isFinal(state)).sort((a, b) => a.atMs - b.atMs).at(-1);
+}
+
 function isFinal(state: JobStateName): boolean {
   return state === "completed" || state === "failed" || state === "cancelled";
 }
 
-function problemEvent(id: string, problem: Problem): string {
-  return message("problem", problem.document(`/job/${id}`), id);
+function problemEvent(id: string, problem: Problem, more?: object): string {
+  return message("problem", { ...problem.document(`/job/${id}`), ...more }, id);
 }

@@ -57,7 +57,8 @@ export function waitRoute({ clock, streams, audit, unexpected }: WaitDeps): Rout
       "Sends a `job` event with the whole job as soon as it has completed, failed or been " +
       "cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is " +
       `the job's. The response ends when all are reported, or after ${EVENT_REREAD_MS / 1_000} ` +
-      "s with an `again` event: then ask again for the rest.",
+      "s with an `again` event: then ask again for the rest. The problem of a job whose retention " +
+      "is 0 has the `outcome` of its last event, while the node holds that.",
     body: { schema: waitRequestSchema },
     responses: { 200: { description: "Server-sent events", type: EVENT_STREAM_TYPE } },
     handle: async (request, caller) => {

@@ -77,6 +77,10 @@ const filterShape = {
   to: instant.optional().meta({ description: "Created before." }),
 };
 
+const queuedText = z.literal("true", "must be true").optional().meta({
+  description: "Only jobs that are scheduled, pending or retrying.",
+});
+
 /** Where a list goes on. */
 export const cursor = z.string().min(1).max(2_000).optional()
   .meta({ description: "The cursor from the previous page. The last page has a null cursor." });
@@ -86,6 +90,7 @@ const ALL_RULE = "an empty filter matches every job: confirm with all: true";
 /** The query of `GET /jobs`. */
 export const jobListQuery = z.strictObject({
   ...filterShape,
+  queued: queuedText,
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,
@@ -99,9 +104,14 @@ export const jobListQuery = z.strictObject({
 export const matchesQuery = z.strictObject({
   ...filterShape,
   id: jobId.optional(),
-  by: z.enum(["concurrencyKey", "waitingFor"], "must be concurrencyKey or waitingFor").optional()
+  queued: queuedText,
+  by: z.enum(
+    ["concurrencyKey", "priority", "waitingFor"],
+    "must be concurrencyKey, priority or waitingFor",
+  ).optional()
     .meta({
-      description: "Also count the jobs of each concurrency key; or count only jobs that wait, " +
+      description:
+        "Also count the jobs of each concurrency key or priority; or count only jobs that wait, " +
         "and also by what they wait for.",
     }),
   cursor,
@@ -134,7 +144,8 @@ function checkAll(
   },
   context: z.RefinementCtx,
 ): void {
-  const filtered = Object.keys(jobFilter(action)).length > 0 || action.ids !== undefined;
+  const filtered = Object.keys(jobFilter({ ...action, queued: undefined })).length > 0 ||
+    action.ids !== undefined;
   if (action.ids !== undefined && action.limit !== undefined) {
     context.addIssue({
       code: "custom",
@@ -193,6 +204,10 @@ export const jobRetryActionSchema = z.strictObject({
 /** The body of `POST /jobs/purge`. */
 export const jobPurgeActionSchema = z.strictObject({
   ...actionShape,
+  queued: z.literal(true, "must be true").optional().meta({
+    description: "Cancel and delete the jobs that are scheduled, pending or retrying, instead of " +
+      "finished ones. A job stays if it runs, or an attempt of it has ended since `asOf`.",
+  }),
   descendants: z.boolean().optional().meta({
     description: "Also delete their children, their undos and the jobs that they have submitted, " +
       "at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`.",
@@ -200,6 +215,9 @@ export const jobPurgeActionSchema = z.strictObject({
 }).superRefine(checkAll).refine(({ descendants, limit }) => !descendants || limit === undefined, {
   path: ["limit"],
   message: "descendants and limit can't be used together",
+}).refine(({ descendants, queued }) => !(descendants && queued), {
+  path: ["queued"],
+  message: "descendants and queued can't be used together",
 }).meta({ id: "JobPurgeAction" });
 
 /** The body of `POST /jobs/run`. */
@@ -227,7 +245,9 @@ export const countsQuery = z.object({
   ),
 });
 
-type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape>;
+type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape> & {
+  readonly queued?: true | "true" | undefined;
+};
 
 /** The service's terms for the filter in a validated request. */
 export function jobFilter(fields: FilterFields): JobFilter {
@@ -250,5 +270,6 @@ export function jobFilter(fields: FilterFields): JobFilter {
     worker: fields.worker,
     finishedFromMs: fields.finishedFrom,
     finishedToMs: fields.finishedTo,
+    queued: fields.queued && true as const,
   });
 }

@@ -104,6 +104,7 @@ function matchesRoute(clock: Clock): Route {
         filter,
         id: query.id,
         byKey: query.by === "concurrencyKey",
+        ...(query.by === "priority" && { byPriority: true }),
         byWait: query.by === "waitingFor",
         ...(cursor !== null && { cursor }),
       });
@@ -122,6 +123,10 @@ function matchesRoute(clock: Clock): Route {
             ...key,
             states: { ...zeros(), ...Object.fromEntries(states) },
           })),
+        }),
+        ...(found.priorities && {
+          priorities: Array.from(found.priorities, ([priority, count]) => ({ priority, count }))
+            .sort((one, other) => other.priority - one.priority),
         }),
         at,
         cursor: found.cursor === null ? null : sealCursor(found.cursor, terms),

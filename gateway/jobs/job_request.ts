@@ -17,7 +17,7 @@ import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
-import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
+import { check, type Checked, type FieldError, given, refused } from "../schemas/validate.ts";
 import { sizeRule, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
@@ -61,6 +61,19 @@ export const dedupShape = {
           "The action to take when the key is in use. queue-one: while a job with the key " +
           "runs, the latest new submission waits and runs next.",
       }),
+    ifDelayed: z.literal("replace", "must be replace").optional().meta({
+      description: "With keep: a job with a delay, or in a backoff, is deleted for the new one.",
+    }),
+    ifRunning: z.literal("queue-one", "must be queue-one").optional().meta({
+      description: "With keep: while the job runs, the latest new submission waits and runs next.",
+    }),
+    ifFailed: z.literal("keep", "must be keep").optional().meta({
+      description: "With keep and a window: a job that has failed holds the key too.",
+    }),
+    extend: z.boolean().optional().meta({
+      description:
+        "With keep: each submission begins the window again; with ifDelayed, each new job.",
+    }),
   }).optional().meta({ description: "Allows only one unfinished job with this key." }),
   debounce: z.strictObject({
     key: sharedKey,
@@ -141,7 +154,14 @@ function checkDedup(
     exclude("runAt");
     exclude("delay");
   }
-  if (request.unique?.onConflict === "queue-one" && request.unique.window !== undefined) {
+  const { onConflict, window, ifDelayed, ifRunning, ifFailed, extend } = request.unique ?? {};
+  if ((ifDelayed ?? ifRunning ?? ifFailed ?? extend) && onConflict !== "keep") {
+    refuse("unique", "ifDelayed, ifRunning, ifFailed and extend need onConflict: keep");
+  }
+  if ((ifFailed ?? extend) && window === undefined) {
+    refuse("unique", "ifFailed and extend need a window");
+  }
+  if ((ifRunning ?? onConflict) === "queue-one" && window !== undefined) {
     refuse("unique", "window and queue-one can't be used together");
   }
   const { wait = 0, maxWait = wait } = request.debounce ?? {};
@@ -151,8 +171,8 @@ function checkDedup(
 /** The gate that a validated request asks for; null: none. */
 export function dedupRuleOf({ unique, debounce, throttle }: DedupRequest): DedupRule | null {
   if (unique !== undefined) {
-    const { key, window: windowMs = null, onConflict = "reject" } = unique;
-    return { mode: "unique", key, windowMs, onConflict };
+    const { key, window: windowMs = null, onConflict = "reject", ...exceptions } = unique;
+    return { mode: "unique", key, windowMs, onConflict, ...given(exceptions) };
   }
   if (debounce !== undefined) {
     const { key, wait, maxWait } = debounce;

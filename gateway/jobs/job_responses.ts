@@ -103,6 +103,9 @@ export const matchesResponseSchema = z.strictObject({
       `A job counts for up to ${NAMED_LABELS_MAX} names. Without a filter, the first ` +
       `${NAMES_COUNTED_MAX} names of each kind in alphabetical order are counted.`,
   }),
+  priorities: z.array(z.strictObject({ priority: z.int(), count: z.int() })).optional().meta({
+    description: "With `by=priority`: job counts per priority, highest first.",
+  }),
   keys: z.array(
     z.strictObject({ queue: z.string(), concurrencyKey: z.string(), states: stateCounts }),
   )

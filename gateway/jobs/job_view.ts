@@ -17,6 +17,7 @@ import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/sta
 import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
+import { OUTCOME_SHOWN_MS } from "../../services/limits.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
 import { shownUniqueKey } from "../../services/jobs/submit/unique_ids.ts";
 import { isUntimed, undosOf, waitingFor } from "../../services/jobs/timeline.ts";
@@ -236,6 +237,13 @@ export const jobEventSchema = z.strictObject({
   stepRetries: z.int().optional().meta({
     description: "How many of its steps have failed with this change, and will be tried again.",
   }),
+  outcome: z.strictObject({
+    state: jobStateName,
+    result: z.unknown(),
+    error: z.strictObject({ name: z.string(), message: z.string() }).nullable(),
+  }).optional().meta({
+    description: "With `outcomes=true`, at the end of a job whose retention is 0.",
+  }),
   lag: ms.nullable().meta({ description: "How late the current attempt started, in ms." }),
   at: moment,
 }).meta({ id: "JobEvent" });
@@ -357,6 +365,19 @@ export function eventView(event: StreamedEvent): JobEventView {
     ...(event.stepRetries && { stepRetries: event.stepRetries }),
     lag: event.lagMs,
     at: iso(event.atMs),
+  };
+}
+
+/** The field that tells how a job without retention has ended; undefined: the event has none, or it is too old. */
+export function outcomeView(
+  { state, outcome, atMs }: StreamedEvent,
+  nowMs: number,
+): Pick<JobEventView, "outcome"> | undefined {
+  if (outcome === undefined || nowMs - atMs > OUTCOME_SHOWN_MS) return undefined;
+  return {
+    outcome: state === "completed"
+      ? { state, result: new JsonPart(outcome), error: null }
+      : { state, result: null, error: JSON.parse(outcome) },
   };
 }
 

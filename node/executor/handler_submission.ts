@@ -55,7 +55,7 @@ const submissionSchema = z.strictObject({
   delay: duration().optional(),
   id: jobId.optional(),
   key: z.string().min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE).optional(),
-  unique: dedupShape.unique.unwrap().omit({ onConflict: true }).optional(),
+  unique: dedupShape.unique.unwrap().pick({ key: true, window: true }).optional(),
   debounce: notByHandlers,
   throttle: notByHandlers,
   schedule: notByHandlers,

@@ -20,7 +20,8 @@ export {
 export { NotSupportedError } from "./bullmq/differences.ts";
 export { Job, type Job as MinimalJob } from "./bullmq/job.ts";
 export { Queue } from "./bullmq/queue.ts";
-export { QueueEvents, QueueEventsProducer } from "./bullmq/queue_events.ts";
+export { QueueEventsProducer } from "./bullmq/custom_events.ts";
+export { QueueEvents } from "./bullmq/queue_events.ts";
 export { QueueGetters } from "./bullmq/queue_getters.ts";
 export { Worker } from "./bullmq/worker.ts";
 export type * from "./bullmq/options.ts";

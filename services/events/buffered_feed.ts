@@ -7,7 +7,8 @@
  *
  * Invariants: events.F1. Sequences grow by one per event, from 1. events.F2. Between a subscriber's backlog and its
  * first pushed event nothing is missing and nothing is repeated: both are settled in one turn.
- * events.F3. Memory is bounded: beyond the ring's size the oldest event goes. Subscribers are the caller's to bound.
+ * events.F3. Memory is bounded: beyond the ring's size the oldest event goes, and beyond `OUTCOME_CHARS_MAX` the oldest
+ * outcome. Subscribers are the caller's to bound.
  * events.F4. Where events are missing there is a gap with a number of its own: whoever listens is told, whoever saw
  * less learns it when he comes back.
  * @module
@@ -16,6 +17,7 @@ import { stepRetriesIn } from "../../actors/job/waits/step_backoff.ts";
 import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
 import { type JobState, lateFromMs } from "../../actors/job/state.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
+import { OUTCOME_CHARS_MAX } from "../limits.ts";
 import type {
   EventSubscription,
   EventSubscriptionOptions,
@@ -78,8 +80,19 @@ export function jobChangeOf(
   const stepRetries = before && stepRetriesIn({ before, after: job });
   if (stepRetries) change.stepRetries = stepRetries;
   if (job.status !== undefined) change.status = job.status;
-  if (job.finishedAtMs !== null && !job.purged) change.ended = job;
+  if (job.finishedAtMs !== null && !job.purged) {
+    change.ended = job;
+    const outcome = outcomeOf(job);
+    if (outcome !== undefined) change.outcome = outcome;
+  }
   return skippedVersions === undefined ? change : { ...change, skippedVersions };
+}
+
+/** Undefined: the job is kept, so it can be read. */
+function outcomeOf({ state, result, error, spec: { retention } }: JobState): string | undefined {
+  if (state === "completed") return retention.completedMs === 0 ? result : undefined;
+  if (retention.failedMs > 0) return undefined;
+  return JSON.stringify(error && { name: error.name, message: error.message });
 }
 
 /** The subscriber that publishes the changes of a node's jobs in its feed. */
@@ -100,6 +113,9 @@ export class BufferedFeed implements WritableJobFeed {
   /** Its entries are overwritten, because new ones would outlive the young generation. So only copies leave it. */
   readonly #ring: (Mutable<StreamedEvent> | null)[] = [];
   #published = 0;
+  #outcomeChars = 0;
+  /** No event up to this sequence has its outcome any more. */
+  #strippedTo = 0;
   /** Where the last gap is (events.F4). */
   #gapAt = 0;
   readonly #everything = new Set<LocalSubscriber>();
@@ -141,6 +157,11 @@ export class BufferedFeed implements WritableJobFeed {
     }
     if (held.status !== change.status) held.status = change.status;
     if (held.stepRetries !== change.stepRetries) held.stepRetries = change.stepRetries;
+    if (held.outcome !== change.outcome) this.#setOutcome(held, change.outcome);
+    while (this.#outcomeChars > OUTCOME_CHARS_MAX) { // (events.F3)
+      this.#strippedTo = Math.max(this.#strippedTo, sequence - this.#heldMax) + 1;
+      this.#dropOutcome(this.#strippedTo);
+    }
     if (this.#everything.size === 0 && this.#byJob.size === 0) return;
     const event = { ...held };
     this.publishing = change;
@@ -153,6 +174,7 @@ export class BufferedFeed implements WritableJobFeed {
   /** Events are missing here, or may be (events.F4). Cost: O(all listeners). */
   markGap(why: string): void {
     this.#gapAt = ++this.#published;
+    this.#dropOutcome(this.#gapAt);
     this.#ring[(this.#gapAt - 1) % this.#heldMax] = null;
     for (const { missed: onGap } of this.#everything) onGap(why);
     for (const listeners of this.#byJob.values()) {
@@ -182,9 +204,11 @@ export class BufferedFeed implements WritableJobFeed {
   /** The first `max` held events after sequence `after` that are wanted. Cost: O(held after it). */
   since(
     after: number,
-    { wants, max = Infinity }: {
+    { wants, max = Infinity, outcomeChars = Infinity }: {
       readonly wants: (event: StreamedEvent) => boolean;
       readonly max?: number;
+      /** They end with the one whose outcome uses these up. */
+      readonly outcomeChars?: number;
     },
   ): BufferedEvents {
     const to = this.#published;
@@ -196,9 +220,20 @@ export class BufferedFeed implements WritableJobFeed {
       const event = this.#ring[at % this.#heldMax];
       if (event === undefined || event === null || !wants(event)) continue;
       events.push({ ...event });
-      if (events.length >= max) return { events, to: event.sequence, gap };
+      outcomeChars -= event.outcome?.length ?? 0;
+      if (events.length >= max || outcomeChars <= 0) return { events, to: event.sequence, gap };
     }
     return { events, to, gap };
+  }
+
+  #dropOutcome(sequence: number): void {
+    const held = this.#ring[(sequence - 1) % this.#heldMax];
+    if (held?.outcome !== undefined) this.#setOutcome(held, undefined);
+  }
+
+  #setOutcome(held: Mutable<StreamedEvent>, outcome: string | undefined): void {
+    this.#outcomeChars += (outcome?.length ?? 0) - (held.outcome?.length ?? 0);
+    held.outcome = outcome;
   }
 
   #listenersOf(jobId: string): Set<LocalSubscriber> {

@@ -13,7 +13,12 @@
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
-import { POLL_EVENTS_MAX, REPLAY_FROM_START_MS, SUBSCRIBER_LEASE_MS } from "../limits.ts";
+import {
+  POLL_EVENTS_MAX,
+  POLL_OUTCOME_CHARS,
+  REPLAY_FROM_START_MS,
+  SUBSCRIBER_LEASE_MS,
+} from "../limits.ts";
 import type { BufferedFeed } from "./buffered_feed.ts";
 import type { StreamedEvent } from "../jobs/service.ts";
 import type { PollReply, PollRequest, SubscriptionChange, SubscriptionReply } from "./messages.ts";
@@ -63,7 +68,7 @@ export class Subscribers {
       ? []
       : this.#feed.since(0, { wants: ({ jobId }) => added.has(jobId) }).events
         .slice(-POLL_EVENTS_MAX); // (events.A3) Who misses the oldest reads the job.
-    return { kind: "noted", ...this.#startOf(newcomer, nowMs), past };
+    return { kind: "noted", ...this.#startOf(newcomer, nowMs), past: withFirstOutcomes(past) };
   }
 
   /** Who has just found this node hears of it from its birth on, if that is not long ago and all is held. */
@@ -83,7 +88,8 @@ export class Subscribers {
     if (listener === undefined) return { kind: "unknown" }; // (events.A2)
     listener.leaseUntilMs = nowMs + SUBSCRIBER_LEASE_MS;
     const wants = (event: StreamedEvent) => isWanted(listener, event);
-    return { kind: "events", ...this.#feed.since(request.after, { wants, max: POLL_EVENTS_MAX }) };
+    const bounds = { max: POLL_EVENTS_MAX, outcomeChars: POLL_OUTCOME_CHARS };
+    return { kind: "events", ...this.#feed.since(request.after, { wants, ...bounds }) };
   }
 
   /** True when that node wants to hear of this event. */
@@ -98,6 +104,16 @@ export class Subscribers {
       if (leaseUntilMs <= nowMs) this.#listeners.delete(boot);
     }
   }
+}
+
+/** Later ones lose theirs, so that the answer stays small. */
+function withFirstOutcomes(events: readonly StreamedEvent[]): StreamedEvent[] {
+  let chars = 0;
+  return events.map((event) => {
+    if (chars >= POLL_OUTCOME_CHARS) return { ...event, outcome: undefined };
+    chars += event.outcome?.length ?? 0;
+    return event;
+  });
 }
 
 function isWanted({ all, jobs }: Subscriber, { jobId }: StreamedEvent): boolean {

@@ -286,10 +286,7 @@ class Jobs implements JobService {
     { command, fromStart, acceptChange, fromStep, keepsTime, spreadMs, ...request }: BulkRequest,
     warn: (text: string) => void,
   ): Promise<readonly (Unmet | undefined)[]> {
-    if (command === "purge") {
-      const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
-      return outcomes.map((one) => one.kind === "purged" ? undefined : one);
-    }
+    if (command === "purge") return await this.#purgeEach(jobs, request);
     const timeOf = (id: string) => ({
       ...(keepsTime && { keepsTime }),
       ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
@@ -319,6 +316,27 @@ class Jobs implements JobService {
     );
     const unresumed = await resumeFlows(this.#system, inFlows, request);
     return jobs.map(({ id }, at) => unmet[at] ?? unresumed.get(id));
+  }
+
+  async #purgeEach(
+    jobs: readonly ChosenJob[],
+    { filter, asOfMs = Number.MAX_SAFE_INTEGER, ...asked }: Omit<BulkRequest, "command">,
+  ): Promise<readonly (Unmet | undefined)[]> {
+    const cancel = { kind: "cancel", ifQueuedBeforeMs: asOfMs, ...askedBy(asked) } as const;
+    const uncancelled = await mapConcurrently(filter.queued ? jobs : [], async ({ id }) => {
+      const outcome = await this.#ask(id, cancel).catch(unknownAfter);
+      return "record" in outcome ? undefined : outcome;
+    });
+    const ids = jobs.flatMap(({ id }, at) => uncancelled[at] ? [] : id);
+    const outcomes = await purgeJobs(this.#system, ids, asked.onBehalfOf);
+    const byId = new Map(ids.map((id, at) => [id, outcomes[at]!]));
+    return jobs.map(({ id }, at) => {
+      const outcome = byId.get(id);
+      if (outcome === undefined) return uncancelled[at];
+      // A job without retention may be swept as soon as it is cancelled.
+      if (filter.queued && outcome.kind === "missing") return undefined;
+      return outcome.kind === "purged" ? undefined : outcome;
+    });
   }
 
   async logs(

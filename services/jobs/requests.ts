@@ -142,6 +142,8 @@ export interface JobFilter {
   readonly state?: JobStateName;
   /** It is retrying, or a step of it waits for its next try. */
   readonly inBackoff?: true;
+  /** It is scheduled, pending or retrying. A purge cancels such jobs first. */
+  readonly queued?: true;
   readonly name?: string;
   readonly queue?: string;
   readonly tag?: string;

@@ -163,6 +163,8 @@ export interface StreamedEvent {
   readonly progress: number | null;
   /** JSON text; absent: the job has none. */
   readonly status?: string | undefined;
+  /** At the end of a job without retention: its result, or else its error, as JSON text. */
+  readonly outcome?: string | undefined;
   /** How many of its steps have begun to wait for their next try; absent: none. */
   readonly stepRetries?: number | undefined;
   /** How long after it was due the attempt under way was started, ms; null: none is under way. */

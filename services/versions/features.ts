@@ -263,6 +263,7 @@ const TABLE = {
     },
   },
   "resume-flow": { since: "0.7.0", title: "a retry with resumeFlow" },
+  "purge-queued": { since: "0.7.0", title: "purging queued jobs" },
   "keep-time": { since: "0.6.0", title: "a retry with keepTime" },
   "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
   "large-values": {

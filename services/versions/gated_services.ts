@@ -132,6 +132,7 @@ export function withVersionGate(
         if (request.keepsTime) await requireFeature(deps, "keep-time");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
+        if (request.filter.queued) await requireFeature(deps, "purge-queued");
         if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");
         return await jobs.bulk(await withRerunGated(deps, request));
       },

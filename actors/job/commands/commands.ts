@@ -45,6 +45,18 @@ export function cancel(job: JobState, context: CommandContext): JobStep {
   });
 }
 
+/** `cancel` with `ifQueuedBeforeMs`: it spares a job that has run since, or has only got its id since. */
+export function cancelQueued(job: JobState, context: CommandContext, beforeMs: number): JobStep {
+  return isWaiting(job.state) && lastActiveMs(job) < beforeMs
+    ? cancel(job, context)
+    : refused(job, "it has started or ended in the meantime");
+}
+
+/** When it was submitted, or its latest attempt ended. */
+export function lastActiveMs({ createdAtMs, attempts }: JobState): number {
+  return Math.max(createdAtMs, attempts.at(-1)?.finishedAtMs ?? 0);
+}
+
 /** `revoke`: cancels a job that has never started, and leaves any other as it is. */
 export function revoke(job: JobState, context: CommandContext): JobStep {
   return isUntouched(job) ? cancel(job, context) : unchanged(job);

@@ -159,7 +159,7 @@ export function indexingOf(job: JobState): Indexing {
     labels: more.length === 0 ? labels : [...labels, ...more],
     tally: exponent === SMALL_EXPONENT && !waits
       ? tally
-      : tallyOf(spec.queue, job.state) + markOf(job.state, exponent, waits),
+      : tallyOf(spec.queue, job.state) + markOf(job, exponent, waits),
   };
 }
 
@@ -168,6 +168,7 @@ interface CommonTexts extends Pick<Indexing, "lane" | "labels" | "tally"> {
   readonly queue: string;
   readonly waiting: JobState["waiting"];
   readonly isHeld: boolean;
+  readonly priority: number | undefined;
 }
 
 /**
@@ -176,19 +177,22 @@ interface CommonTexts extends Pick<Indexing, "lane" | "labels" | "tally"> {
 const lastTexts = new Map<string, Map<JobStateName, CommonTexts>>();
 const HANDLERS_REMEMBERED_MAX = 1_000;
 
-function commonTextsOf({ spec: { name, queue }, state, waiting, turn }: JobState): CommonTexts {
+function commonTextsOf(job: JobState): CommonTexts {
+  const { spec: { name, queue }, state, waiting, turn } = job;
+  const priority = talliedPriorityOf(job);
   const byState = lastTexts.get(name) ?? new Map<JobStateName, CommonTexts>();
   const last = byState.get(state);
   const isHeld = turn?.isHeld === true;
-  if (last?.queue === queue && last.waiting === waiting && last.isHeld === isHeld) return last;
+  const isAlike = last?.queue === queue && last.waiting === waiting && last.isHeld === isHeld;
+  if (isAlike && last.priority === priority) return last;
   const labels = [label.state(state), label.name(name), label.queue(queue)];
   if (waiting === "handler" && !isHeld) {
     labels.push(LABEL_WAITS_FOR_HANDLER);
     if (state === "pending") labels.push(label.handlerLane(name, queue));
   }
   const lane = waiting === "handler" ? subLane(laneOf(queue), escaped(name)) : laneOf(queue);
-  const tally = tallyOf(queue, state) + markOf(state, SMALL_EXPONENT, false);
-  const texts = { queue, waiting, isHeld, lane, labels, tally };
+  const tally = tallyOf(queue, state) + markOf(job, SMALL_EXPONENT, false);
+  const texts = { queue, waiting, isHeld, priority, lane, labels, tally };
   if (lastTexts.size >= HANDLERS_REMEMBERED_MAX) lastTexts.clear();
   lastTexts.set(name, byState.set(state, texts));
   return texts;
@@ -233,14 +237,23 @@ function exponentOf(bytes: number): number {
 
 const SCHEDULED_MARK = "0";
 const WAITING_MARK = "00";
+/** So many zeros stand for the priority 0. */
+const PRIORITY_ZEROS = 3;
+
+/** Undefined for pending jobs with neither a priority nor tags, which are most: their tally stays short. */
+function talliedPriorityOf({ state, spec: { priority, tags } }: JobState): number | undefined {
+  return state === "pending" && (priority > 0 || tags.length > 0) ? priority : undefined;
+}
 
 /**
  * The suffix of a job's tally. That of a large job has its size, so that the store's counts also give the jobs' total
- * size. That of a scheduled job also says whether it waits, by zeros before the size: versions up to 0.3.0 write none,
- * and read them as part of the number.
+ * size. That of a scheduled job also says whether it waits, and that of a pending one its priority, by zeros before the
+ * size: earlier versions write none, and read them as part of the number.
  */
-function markOf(state: JobStateName, exponent: number, waits: boolean): string {
-  if (state === "scheduled") return `/${waits ? WAITING_MARK : SCHEDULED_MARK}${exponent}`;
+function markOf(job: JobState, exponent: number, waits: boolean): string {
+  const priority = talliedPriorityOf(job);
+  if (priority !== undefined) return `/${"0".repeat(PRIORITY_ZEROS + priority)}${exponent}`;
+  if (job.state === "scheduled") return `/${waits ? WAITING_MARK : SCHEDULED_MARK}${exponent}`;
   return exponent === SMALL_EXPONENT ? "" : `/${exponent}`;
 }
 
@@ -269,6 +282,12 @@ export function parseTally(tally: string): JobTally | undefined {
   const [, queue, state, zeros, exponent = SMALL_EXPONENT] = TALLY.exec(tally) ?? [];
   if (queue === undefined || state === undefined || !isJobState(state)) return undefined;
   return { queue, state, bytesEach: 0.75 * 2 ** Number(exponent), waits: zeros === WAITING_MARK };
+}
+
+/** The priority of a tally's jobs; undefined: it doesn't say. */
+export function priorityOfTally(tally: string): number | undefined {
+  const [, , , zeros = ""] = TALLY.exec(tally) ?? [];
+  return zeros.length < PRIORITY_ZEROS ? undefined : zeros.length - PRIORITY_ZEROS;
 }
 
 /** Tells whether a tally is of scheduled jobs that a version up to 0.3.0 has written: those that wait lack their labels. */

@@ -96,9 +96,9 @@ export const APPROXIMATED = {
     "the event `progress` of `QueueEvents`",
     "Progress is stored shortly after `updateProgress` resolves, and values in quick succession are skipped",
   ],
-  "removed-result": [
-    "`QueueEvents` for a job that is removed at its end",
-    "The event lacks `returnvalue` or `failedReason` or has those of a later job with its id, has a very long `jobId` cut, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
+  "older-node": [
+    "x",
+    "y",
   ],
   "logs": [
     "`getJobLogs`, `keepLogs`",

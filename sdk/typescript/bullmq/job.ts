@@ -2,7 +2,7 @@
  * Job: a job as BullMQ's programs see it. Its fields are a snapshot, and its methods ask the node.
  * @module
  */
-import { type Job as StoredJob, RefusedError } from "../client.ts";
+import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import type { HandlerContext } from "../worker.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
@@ -14,8 +14,8 @@ import {
   priorityFieldsOf,
   priorityIn,
 } from "./job_fields.ts";
-import { unless } from "./link.ts";
-import { shownIdOf, storedIdOf } from "./names.ts";
+import { type Outcome, unless } from "./link.ts";
+import { generatedIdOf, shownIdOf, storedIdOf } from "./names.ts";
 import type {
   FinishedStatus,
   JobProgress,
@@ -254,13 +254,12 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   /** Resolves with the job's result, or rejects with its `failedReason`. It needs no events. */
   async waitUntilFinished(_events?: unknown, ttl?: number): Promise<Result> {
-    const { client, queue } = this.#queue.link;
+    const { link, link: { queue } } = this.#queue;
     const isOwn = this.opts.jobId === this.id;
     const found = isOwn ? undefined : await this.#queue.link.find(this.id);
-    const id = found?.id ?? storedIdOf(queue, String(this.id));
+    const id = found?.id ?? (isOwn ? storedIdOf(queue, this.id!) : generatedIdOf(queue, this.id!));
     const signal = ttl ? AbortSignal.timeout(ttl) : undefined;
-    const stored = await client.job(id).ended(signal && { signal }).catch((error) => {
-      if (error instanceof RefusedError && error.status === 404) warnOnce("removed-result");
+    const stored = await link.outcome(id, signal).catch((error) => {
       if (!signal?.aborted) throw error;
       throw new Error(`the wait for the job ${this.id} (${this.name}) timed out after ${ttl} ms`);
     });
@@ -431,6 +430,6 @@ export function stateOf(stored: StoredJob | undefined): JobState | "unknown" {
   return !isDue ? "delayed" : priorityIn(tags) > 0 ? "prioritized" : "waiting";
 }
 
-export function reasonOf({ error }: StoredJob): string {
+export function reasonOf({ error }: Pick<Outcome, "error">): string {
   return error?.message ?? "the job was cancelled";
 }

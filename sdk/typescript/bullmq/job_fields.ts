@@ -20,8 +20,8 @@ import type {
 /** The tag of the jobs that have a priority, which are counted apart. */
 export const PRIORITIZED = "prioritized";
 const PRIORITY_TAG = "priority:";
-const PRIORITY_FIRST = 9;
-const BULLMQ_PRIORITY_MAX = 2 ** 21 - 1;
+export const PRIORITY_FIRST = 9;
+const BULLMQ_PRIORITY_MAX = 2 ** 21;
 const ATTEMPTS_MAX = 100;
 const KEY_CHARS_MAX = 255;
 /** The longest duration of the API. BullMQ keeps jobs, and lets delays grow, without a limit. */
@@ -55,9 +55,12 @@ type Template = OrreryOptions & Pick<SubmitOptions, "priority" | "retry" | "rete
 
 export type JobFields = Template & Pick<SubmitOptions, "id" | "delay" | "runAt" | "unique">;
 
+type Unique = NonNullable<JobFields["unique"]>;
+
 /** Throws if BullMQ would, or the options are refused; warns of those that are approximated. */
 export function checkOptions(opts: JobsOptions): void {
-  const { jobId, priority, backoff, deduplication = opts.debounce } = opts;
+  const { jobId, priority, backoff } = opts;
+  const deduplication = deduplicationOf(opts);
   if (opts.lifo) throw new NotSupportedError("lifo", "`lifo`");
   if (opts.parent) throw new NotSupportedError("flows", "`parent`");
   if (PARENT_RULES.filter((rule) => Reflect.get(opts, rule)).length > 1) {
@@ -74,7 +77,6 @@ export function checkOptions(opts: JobsOptions): void {
   if (keepOf(opts.removeOnComplete).count || keepOf(opts.removeOnFail).count) {
     warnOnce("keep-by-worker");
   }
-  if (deduplication) warnOnce("deduplication");
   warnOfOptions(opts, "logs", ["keepLogs"]);
   warnOfOptions(opts, "tuning", ["telemetry"]);
 }
@@ -119,11 +121,12 @@ export function templateOf(queue: string, origin: Origin): Template {
 
 /** The fields of one job, without its payload. */
 export function fieldsOf(queue: string, origin: Origin): JobFields {
-  const { jobId, delay = 0, timestamp, deduplication = origin.opts.debounce } = origin.opts;
+  const { jobId, timestamp } = origin.opts;
+  const [delay, deduplication] = [durationOf(origin.opts.delay), deduplicationOf(origin.opts)];
   return Object.assign(
     templateOf(queue, origin),
     jobId && { id: storedIdOf(queue, jobId) },
-    delay > 0 && (timestamp ? { runAt: new Date(timestamp + delay) } : { delay }),
+    delay > 0 && (timestamp ? { runAt: new Date(Number(timestamp) + delay) } : { delay }),
     deduplication && { unique: uniqueOf(queue, deduplication) },
   );
 }
@@ -159,6 +162,10 @@ export function priorityIn(tags: readonly string[]): number {
   return tag !== undefined && tags.includes(PRIORITIZED) ? +tag.slice(PRIORITY_TAG.length) : 0;
 }
 
+export function deduplicationOf(opts: JobsOptions): DeduplicationOptions | undefined {
+  return opts.deduplication || opts.debounce || undefined;
+}
+
 export function backoffOf(backoff: JobsOptions["backoff"]): BackoffOptions | undefined {
   return typeof backoff === "number" ? { type: "fixed", delay: backoff } : backoff || undefined;
 }
@@ -178,7 +185,16 @@ export function keepOf(remove: JobsOptions["removeOnComplete"]): KeepJobs {
     : remove === true
     ? { count: 0 }
     : remove;
-  return keep ? { age: keep.age, count: keep.count! >= 0 ? keep.count : undefined } : {};
+  return keep ? { age: numberOf(keep.age), count: numberOf(keep.count) } : {};
+}
+
+/** Programs pass null, and numbers as text. Undefined also for a negative one. */
+function numberOf(given: unknown): number | undefined {
+  return given != null && Number(given) >= 0 ? Number(given) : undefined;
+}
+
+function durationOf(ms: unknown): number {
+  return Math.min(Math.ceil(numberOf(ms) ?? 0), FOR_EVER_MS);
 }
 
 export function uniqueKeyOf(queue: string, id: string): string {
@@ -209,7 +225,8 @@ export function retryOf(
   const attempts = Math.min(Math.max(left, 1), ATTEMPTS_MAX);
   if (attempts === 1) return { attempts };
   const backoff = backoffOf(opts.backoff);
-  const { type = "fixed", delay = 0, jitter = 0 } = backoff && !isCustom(backoff) ? backoff : {};
+  const own = backoff && !isCustom(backoff) ? backoff : undefined;
+  const [type, delay, jitter] = [own?.type ?? "fixed", durationOf(own?.delay), own?.jitter || 0];
   // BullMQ's jitter only shortens a delay; ours spreads it around the middle.
   const middleMs = delay * (type === "fixed" ? 1 : 2 ** attemptsMade) * (1 - jitter / 2);
   return {
@@ -223,11 +240,22 @@ export function retryOf(
 
 function uniqueOf(
   queue: string,
-  { id, ttl = 0, extend, replace, keepLastIfActive }: DeduplicationOptions,
-): NonNullable<JobFields["unique"]> {
-  const key = uniqueKeyOf(queue, id);
-  if (keepLastIfActive) return { key, onConflict: "queue-one" };
-  const hasWindow = ttl > 0 && !(extend && replace);
-  const onConflict = replace ? "replace" : "keep";
-  return { key, onConflict, ...(hasWindow && { window: `${Math.ceil(ttl)}ms` }) };
+  { id, ttl, extend, replace, keepLastIfActive }: DeduplicationOptions,
+): Unique {
+  const windowMs = keepLastIfActive ? 0 : durationOf(ttl);
+  return {
+    key: uniqueKeyOf(queue, id),
+    onConflict: "keep",
+    ...(replace && { ifDelayed: "replace" }),
+    ...(keepLastIfActive && { ifRunning: "queue-one" }),
+    ...(windowMs > 0 && { window: `${windowMs}ms`, ifFailed: "keep", extend: !!extend }),
+  };
+}
+
+/** The nearest rule that nodes before 0.7.0 know, under which the latest data runs; undefined: they know this one. */
+export function olderUniqueOf(
+  { key, window, ifDelayed, ifRunning, ifFailed }: Unique,
+): Unique | undefined {
+  if (ifDelayed ?? ifRunning) return { key, onConflict: "queue-one" };
+  return ifFailed && { key, onConflict: "keep", window: window! };
 }

@@ -3,16 +3,19 @@
  * @module
  */
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AnyHandlers,
   type Client,
   createClient,
   type Job as StoredJob,
+  type JobEvent,
   type QueryOf,
   RefusedError,
   type Schedule,
   UnreachableError,
 } from "../client.ts";
+import { CallOrder } from "./call_order.ts";
 import { warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
 import {
@@ -24,9 +27,16 @@ import {
 } from "./names.ts";
 import type { QueueBaseOptions, RateLimiterOptions, RedisOptions } from "./options.ts";
 
-const PAGE_JOBS = 200;
+export const PAGE_JOBS = 200;
 /** Of a call whose outcome is unknown. Each has the client's own retries. */
 export const TRIES_MAX = 3;
+
+/** About as long as BullMQ's connection keeps a command while Redis is away. */
+const OUTAGE_MS = 300_000;
+/** The event of a job's end may still be on its way between nodes when the job is gone. */
+const OUTCOME_PAUSE_MS = 200;
+
+export type Outcome = NonNullable<JobEvent["outcome"]>;
 
 export type Filter = Omit<QueryOf<"listJobs">, "queue" | "limit" | "cursor">;
 
@@ -37,6 +47,7 @@ interface Address {
 
 /** Queues of one address share a client, so that their calls share requests. */
 const clients = new Map<string, Client<AnyHandlers>>();
+const orders = new Map<string, CallOrder>();
 /** BullMQ's prefix and name of each queue that this process has used. */
 const claimed = new Map<string, string>();
 /** Until when `rateLimit` holds each queue back. */
@@ -46,15 +57,17 @@ export class Link {
   /** Its name in Orrery. */
   readonly queue: string;
   readonly client: Client<AnyHandlers>;
+  /** It waits for the end of an outage, as far as the connection's options say so. */
+  readonly patientClient: Client<AnyHandlers>;
+  readonly order: CallOrder;
   readonly #address: Address;
   readonly #place: string;
 
   /** Throws if there is no address, or another queue has the same name in Orrery. */
   constructor(name: string, { connection, prefix = PREFIX_DEFAULT }: QueueBaseOptions) {
     const address = this.#address = addressOf(connection);
-    const id = JSON.stringify(address);
-    if (!clients.has(id)) clients.set(id, createClient(address));
-    this.client = clients.get(id)!;
+    this.client = clientOf(address);
+    this.patientClient = clientOf({ ...address, outage: outageMsOf(connection) });
     this.queue = queueNameOf(name, prefix);
     this.#place = `${address.url} ${this.queue}`;
     const own = `${prefix}:${name}`;
@@ -65,6 +78,8 @@ export class Link {
       );
     }
     claimed.set(this.#place, own);
+    if (!orders.has(this.#place)) orders.set(this.#place, new CallOrder());
+    this.order = orders.get(this.#place)!;
     if (isAmbiguous(name, prefix)) warnOnce("queue-name");
     if (hasDatabase(connection)) warnOnce("database");
   }
@@ -96,19 +111,42 @@ export class Link {
     return job && isKept(job) ? job : undefined;
   }
 
-  /** The queue's jobs, a page at a time. */
-  async *pages(filter: Filter): AsyncGenerator<readonly StoredJob[], void> {
+  /** Waits for the job's end, which the node tells even if it has deleted the job since. */
+  async outcome(storedId: string, signal: AbortSignal | undefined): Promise<Outcome> {
+    for (let tries = 1;; tries++) {
+      try {
+        return await this.patientClient.job(storedId).ended(signal && { signal });
+      } catch (error) {
+        if (!(error instanceof RefusedError && error.status === 404)) throw error;
+        if (error.problem["outcome"]) return error.problem["outcome"] as Outcome;
+        if (tries === TRIES_MAX) throw error;
+        await sleep(OUTCOME_PAUSE_MS);
+      }
+    }
+  }
+
+  /** The queue's jobs, a page at a time. Pages grow from `limit` to the usual size. */
+  async *pages(
+    filter: Filter,
+    limit: number = PAGE_JOBS,
+  ): AsyncGenerator<readonly StoredJob[], void> {
     let cursor: string | undefined;
     do {
       const page = await this.client.jobs({
         ...filter,
         queue: this.queue,
-        limit: PAGE_JOBS,
+        limit,
         cursor,
       });
       yield page.jobs;
+      limit = Math.max(limit, PAGE_JOBS);
       cursor = page.cursor ?? undefined;
     } while (cursor !== undefined);
+  }
+
+  async isPaused(): Promise<boolean> {
+    const { paused, pausedBy } = await this.client.queues.get(this.queue);
+    return paused || pausedBy !== undefined;
   }
 
   /** The schedules that stand for its schedulers and repeatable jobs. */
@@ -179,6 +217,17 @@ export function unless<Answer>(
   });
 }
 
+/** The answer; that of `fallback` if the node, or one in its cluster, is too old for the request. */
+export function orOnOlderNode<Answer>(
+  request: Promise<Answer>,
+  fallback: () => Promise<Answer>,
+): Promise<Answer> {
+  return request.catch((error) => {
+    if (error instanceof RefusedError && /^(invalid|conflict)$/.test(error.kind)) return fallback();
+    throw error;
+  });
+}
+
 /** The request may or may not have taken effect. */
 export function isUnanswered(error: unknown): boolean {
   if (!(error instanceof RefusedError)) return error instanceof UnreachableError;
@@ -188,6 +237,20 @@ export function isUnanswered(error: unknown): boolean {
 export function isKept({ finishedAt, state, retention }: StoredJob): boolean {
   const keptMs = retention?.[state === "completed" ? state : "failed"] ?? Infinity;
   return finishedAt === null || keptMs > 0 && Date.parse(finishedAt) + keptMs > Date.now();
+}
+
+function clientOf(options: Address & { readonly outage?: number }): Client<AnyHandlers> {
+  const id = JSON.stringify(options);
+  if (!clients.has(id)) clients.set(id, createClient(options));
+  return clients.get(id)!;
+}
+
+/** Programs that would rather fail than wait turn off ioredis's offline queue, or give it few retries. */
+function outageMsOf(connection: RedisOptions | undefined): number {
+  const { enableOfflineQueue, maxRetriesPerRequest: retries = 20 }: RedisOptions =
+    connection?.["options"] ?? connection ?? {};
+  if (enableOfflineQueue === false) return 0;
+  return retries === null ? Infinity : retries < 20 ? retries * 1_000 : OUTAGE_MS;
 }
 
 /** A connection may be a client of ioredis, which has its `options`. */

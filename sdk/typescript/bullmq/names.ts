@@ -71,6 +71,11 @@ export function candidatesOf(queue: string, id: string): string[] {
   return /^\w[\w.:@~+=-]{0,199}$/.test(id) && shownIdOf(queue, id) === id ? [own, id] : [own];
 }
 
+/** The stored id of a job that is gone, and that may have had no `jobId`. Those of deduplicated jobs have an `@`. */
+export function generatedIdOf(queue: string, id: string): string {
+  return candidatesOf(queue, id).at(id.includes("@") ? -1 : 0)!;
+}
+
 /** Undefined: the job that programs see as `id` is no run of a scheduler. */
 export function runOf(queue: string, id: string): { scheduleId: string; atMs: number } | undefined {
   const [, key, ms] = /^repeat:(.+):(\d{1,13})$/.exec(id) ?? [];

@@ -2,12 +2,19 @@
  * Queue: adds jobs and schedulers, changes the queue's settings, and acts on many jobs at once.
  * @module
  */
-import type { Job as StoredJob, JobCommand, JobFilter, QueueUpdate } from "../client.ts";
+import type { JobCommand, JobFilter, QueueUpdate } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
+import {
+  type Reach,
+  REACH_OF_CLEANING,
+  reachOfAdding,
+  reachOfJob,
+  reachOfScheduler,
+} from "./call_order.ts";
+import * as clearing from "./clearing.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
-import { Job, jobOf, stateOf } from "./job.ts";
-import { originOf } from "./job_fields.ts";
-import { unless } from "./link.ts";
+import { Job } from "./job.ts";
+import { deduplicationOf } from "./job_fields.ts";
 import type {
   BulkJobOptions,
   FinishedStatus,
@@ -22,7 +29,7 @@ import type {
   RepeatOptions,
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
-import { QueueGetters, rangeOf } from "./queue_getters.ts";
+import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
 import * as schedulers from "./schedulers.ts";
 
 /** The events of this object's own calls. */
@@ -51,7 +58,6 @@ export class Queue<
   Name extends string = Parts<DataOrJob, DefaultResult, DefaultName>[2] & string,
 > extends QueueGetters<Job<Data, Result, Name>, QueueListener<Job<Data, Result, Name>>> {
   jobsOpts: JobsOptions;
-  readonly #adding = new Set<Promise<unknown>>();
 
   constructor(name: string, opts: QueueOptions = {}) {
     super(name, opts);
@@ -70,12 +76,11 @@ export class Queue<
       const rule = { ...rest, pattern: repeat.pattern ?? cron, jobId: opts.jobId ?? repeat.jobId };
       const key = schedulers.repeatKeyOf(name, rule);
       const template = { ...opts, jobId: undefined };
-      return await this.#track(
-        this.#upsert({ key, name, data, opts: template, repeat: rule, isAligned: true }),
-      );
+      return await this.#upsert({ key, name, data, opts: template, repeat: rule, isAligned: true });
     }
-    const job = await this.#track(
-      Job.create<Data, Result, Name>(this as QueueBase, name, data, opts),
+    const job = await this.link.order.run(
+      reachOf([{ opts }]),
+      () => Job.create<Data, Result, Name>(this as QueueBase, name, data, opts),
     );
     this.emit("waiting", job);
     return job;
@@ -89,7 +94,10 @@ export class Queue<
       data,
       opts: this.#withDefaults(opts),
     }));
-    return this.#track(Job.createBulk<Data, Result, Name>(this as QueueBase, list));
+    return this.link.order.run(
+      reachOf(list),
+      () => Job.createBulk<Data, Result, Name>(this as QueueBase, list),
+    );
   }
 
   upsertJobScheduler(
@@ -99,10 +107,11 @@ export class Queue<
   ): Promise<Job<Data, Result, Name>> {
     const [name, data] = [template?.name ?? id, template?.data ?? {}];
     const opts = this.#withDefaults(template?.opts);
-    return this.#track(this.#upsert({ key: id, name, data, opts, repeat, isAligned: false }));
+    return this.#upsert({ key: id, name, data, opts, repeat, isAligned: false });
   }
 
   async getJobScheduler(id: string): Promise<JobSchedulerJson<Data> | undefined> {
+    await this.link.order.settled(reachOfScheduler(id));
     const schedule = await schedulers.find(this.link, id);
     return schedule && schedulers.schedulerJsonOf(this.link.queue, schedule);
   }
@@ -113,6 +122,7 @@ export class Queue<
     end: number = -1,
     asc: boolean = false,
   ): Promise<JobSchedulerJson<Data>[]> {
+    await this.link.order.settled();
     const all = (await this.link.schedules())
       .map((schedule) => schedulers.schedulerJsonOf(this.link.queue, schedule))
       .sort((one, other) => (one.next ?? 0) - (other.next ?? 0) || (one.key < other.key ? -1 : 1));
@@ -120,7 +130,7 @@ export class Queue<
   }
 
   async getJobSchedulersCount(): Promise<number> {
-    return (await this.link.schedules()).length;
+    return (await this.getJobSchedulers()).length;
   }
 
   async getRepeatableJobs(start?: number, end?: number, asc?: boolean): Promise<RepeatableJob[]> {
@@ -130,20 +140,20 @@ export class Queue<
   }
 
   removeJobScheduler(id: string): Promise<boolean> {
-    return schedulers.remove(this.link, id);
+    return this.link.order.run(reachOfScheduler(id), () => schedulers.remove(this.link, id));
   }
 
   removeRepeatableByKey(key: string): Promise<boolean> {
-    return schedulers.remove(this.link, key);
+    return this.removeJobScheduler(key);
   }
 
   removeRepeatable(name: Name, repeat: RepeatOptions, jobId?: string): Promise<boolean> {
-    return schedulers.remove(this.link, schedulers.repeatKeyOf(name, { ...repeat, jobId }));
+    return this.removeJobScheduler(schedulers.repeatKeyOf(name, { ...repeat, jobId }));
   }
 
-  /** Waits for the jobs that are being added, because programs exit after it. */
+  /** Waits for the calls that are under way, because programs exit after it. */
   override close(): Promise<void> {
-    return this.closing ??= Promise.allSettled(this.#adding).then(() => {});
+    return this.closing ??= this.link.order.settled();
   }
 
   async pause(): Promise<void> {
@@ -190,23 +200,19 @@ export class Queue<
 
   /** Resolves with 0 if the job runs, and so stays. */
   async remove(jobId: string, _options?: { removeChildren?: boolean }): Promise<number> {
-    const stored = await this.link.find(jobId);
-    await schedulers.checkRemovable(this.link, jobId, stored);
-    if (stored !== undefined && !await this.link.remove(stored)) return 0;
+    const isGone = await this.link.order.run(reachOfJob(jobId), async () => {
+      const stored = await this.link.find(jobId);
+      await schedulers.checkRemovable(this.link, jobId, stored);
+      return stored === undefined || await this.link.remove(stored);
+    });
+    if (!isGone) return 0;
     this.emit("removed", jobId);
     return 1;
   }
 
   /** Removes the jobs that wait, except those of schedulers. */
-  async drain(delayed: boolean = false): Promise<void> {
-    const states = ["pending", "retrying", ...delayed ? ["scheduled"] as const : []] as const;
-    const isMeant = (job: StoredJob) =>
-      !isScheduled(job) && (delayed || stateOf(job) !== "delayed");
-    for (const state of states) {
-      for await (const jobs of this.link.pages({ state, order: "oldest" })) {
-        await this.#removeAll(jobs.filter(isMeant));
-      }
-    }
+  drain(delayed: boolean = false): Promise<void> {
+    return this.link.order.runAlone(() => clearing.drain(this.link, delayed));
   }
 
   /** Removes up to `limit` jobs (0: all) that are older than `grace` ms; resolves with their ids. */
@@ -216,44 +222,30 @@ export class Queue<
     type: Exclude<JobType, "repeat" | "waiting-children"> = "completed",
   ): Promise<string[]> {
     if (type === "active") throw new NotSupportedError("active", "`clean` of active jobs");
-    const untilMs = Date.now() - grace;
-    const ids: string[] = [];
-    const most = limit || Infinity;
-    const isOld = ({ finishedOn, processedOn, timestamp }: Job) =>
-      grace <= 0 || (finishedOn ?? processedOn ?? timestamp) <= untilMs;
-    const finishedTo = grace > 0 && (type === "completed" || type === "failed")
-      ? new Date(untilMs + 1).toISOString()
-      : undefined;
-    for await (const page of this.pagesOf(type, { order: "oldest", finishedTo })) {
-      const shown = new Map(page.map((stored) => [stored, jobOf(this as QueueBase, stored)]));
-      const old = page.filter((stored) => !isScheduled(stored) && isOld(shown.get(stored)!)).slice(
-        0,
-        most - ids.length,
-      );
-      for (const stored of await this.#removeAll(old)) ids.push(shown.get(stored)!.id!);
-      if (ids.length >= most) break;
-    }
+    const terms = { graceMs: grace, most: limit > 0 ? Number(limit) : Infinity };
+    const run = async () => {
+      if (!isPlain(type)) return await clearing.clean(this.link, type, terms);
+      const isThere = await this.link.isPaused() === (type === "paused");
+      return isThere ? await clearing.clean(this.link, "wait", terms) : [];
+    };
+    const ids = type === "completed" || type === "failed"
+      ? await this.link.order.run(REACH_OF_CLEANING, run)
+      : await this.link.order.runAlone(run);
     this.emit("cleaned", ids, type === "waiting" ? "wait" : type);
     return ids;
   }
 
   /** Deletes the queue's jobs, schedulers and settings. While jobs run, it only pauses the queue, unless forced. */
-  async obliterate({ force }: ObliterateOpts = {}): Promise<void> {
-    const { client } = this.link;
-    await this.pause();
-    if (await this.getActiveCount() > 0) {
-      if (!force) throw new Error(`the queue ${this.name} has active jobs: wait, or use \`force\``);
-      warnOnce("force");
-    }
-    for (const { id } of await this.link.schedules()) {
-      await unless(404, client.schedules.delete(id));
-    }
-    await this.#apply("cancel", {});
-    for await (const jobs of this.link.pages({ state: "running" })) {
-      await Promise.all(jobs.map(({ id }) => unless(404, client.job(id).ended())));
-    }
-    await this.#apply("purge", {});
-    await this.#set({ paused: false, concurrency: null, rate: null });
+  obliterate(opts?: ObliterateOpts): Promise<void> {
+    const { client, order, queue } = this.link;
+    return order.runAlone(async () => {
+      const isEmpty = await clearing.obliterate(this.link, !!opts?.force);
+      this.emit("paused");
+      if (!isEmpty) {
+        throw new Error(`the queue ${this.name} has active jobs: wait, or use \`force\``);
+      }
+      await client.queues.put(queue, { paused: false, concurrency: null });
+    });
   }
 
   /** Runs the jobs again that had ended by `timestamp`. */
@@ -269,13 +261,11 @@ export class Queue<
     if (state === "completed") {
       return await this.#apply("retry", { state, finishedTo, fromStart: true });
     }
-    await this.#apply("retry", { state, finishedTo });
-    await this.#apply("retry", { state: "cancelled", finishedTo });
+    await this.#apply("retry", { state, finishedTo }, { state: "cancelled", finishedTo });
   }
 
   async promoteJobs(_options?: { count?: number }): Promise<void> {
-    await this.#apply("run", { state: "scheduled", waitingFor: "nothing" });
-    await this.#apply("run", { state: "retrying" });
+    await this.#apply("run", { state: "scheduled", waitingFor: "nothing" }, { state: "retrying" });
   }
 
   trimEvents(_maxLength: number): Promise<number> {
@@ -317,18 +307,12 @@ export class Queue<
     return { ...defaults, ...opts, ...(orrery && { orrery: { ...orrery, ...opts?.orrery } }) };
   }
 
-  async #track<Added>(adding: Promise<Added>): Promise<Added> {
-    this.#adding.add(adding);
-    try {
-      return await adding;
-    } finally {
-      this.#adding.delete(adding);
-    }
-  }
-
   async #upsert(scheduler: schedulers.Scheduler): Promise<Job<Data, Result, Name>> {
     const { key, name, data, opts, repeat } = scheduler;
-    const next = await schedulers.upsert(this.link, scheduler);
+    const next = await this.link.order.run(
+      reachOfScheduler(key),
+      () => schedulers.upsert(this.link, scheduler),
+    );
     // BullMQ's types hide this case too.
     if (next === undefined) return undefined as never;
     const delay = Math.max(0, next.atMs - Date.now());
@@ -337,22 +321,19 @@ export class Queue<
   }
 
   async #set(settings: QueueUpdate): Promise<void> {
-    await this.link.client.queues.put(this.link.queue, settings);
+    await this.link.order.runAlone(() => this.link.client.queues.put(this.link.queue, settings));
   }
 
-  async #apply(command: JobCommand, filter: JobFilter): Promise<void> {
-    await this.link.client.matching({ ...filter, queue: this.link.queue }).apply(command);
-  }
-
-  /** Resolves with those that are gone. One that has started meanwhile stays. */
-  async #removeAll(jobs: readonly StoredJob[]): Promise<StoredJob[]> {
-    const isGone = await Promise.all(jobs.map((job) => this.link.remove(job)));
-    return jobs.filter((_, at) => isGone[at]);
+  #apply(command: JobCommand, ...filters: JobFilter[]): Promise<void> {
+    const { client, order, queue } = this.link;
+    return order.runAlone(async () => {
+      for (const filter of filters) await client.matching({ ...filter, queue }).apply(command);
+    });
   }
 }
 
-/** It is a scheduler's run that has yet to start. A first run belongs to no schedule. */
-function isScheduled({ scheduleId, name, metadata, startedAt, finishedAt }: StoredJob): boolean {
-  if (startedAt !== null || finishedAt !== null) return false;
-  return scheduleId !== null || originOf(name, metadata)?.opts.repeatJobKey !== undefined;
+function reachOf(jobs: readonly { readonly opts: JobsOptions }[]): Reach {
+  return reachOfAdding(
+    jobs.map(({ opts }) => ({ jobId: opts.jobId, deduplicationId: deduplicationOf(opts)?.id })),
+  );
 }

@@ -2,18 +2,20 @@
  * QueueEvents: the changes of a queue's jobs, from the node's event stream.
  *
  * Intuition: the stream tells states, and BullMQ's events tell transitions. So the last state of each job that runs is
- * remembered. Results and errors aren't in the stream: they are read, side by side, and emitted in order.
+ * remembered. The stream has results and errors only of jobs that aren't kept: others are read,
+ * side by side, and emitted in order.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { createClient, type JobEvent, RefusedError } from "../client.ts";
+import { createClient, type Job as StoredJob, type JobEvent, RefusedError } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
-import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
+import { type CustomEvent, eventQueueOf } from "./custom_events.ts";
+import { warnOfOptions, warnOnce } from "./differences.ts";
 import { jobOf, reasonOf } from "./job.ts";
 import { originOf, retriesAtOnce } from "./job_fields.ts";
-import { isKept, unless } from "./link.ts";
+import { PAGE_JOBS, unless } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
-import type { JobProgress, QueueBaseOptions, QueueEventsOptions, RedisClient } from "./options.ts";
+import type { JobProgress, QueueEventsOptions, RedisClient } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 
 const RECONNECT_MS = 1_000;
@@ -21,6 +23,14 @@ const RECONNECT_MS = 1_000;
 const READS_MAX = 50;
 const NEVER_EMITTED =
   /^(cleaned|debounced|deduplicated|drained|duplicated|paused|resumed|stalled|waiting-children)$/;
+const EMITTED =
+  /^(active|added|completed|delayed|error|failed|progress|removed|retries-exhausted|waiting|ioredis|(new|remove)Listener)(:|$)/;
+
+/** A stream: `ready` resolves when it is open. */
+interface Life {
+  readonly ready: Promise<unknown>;
+  readonly ended: Promise<void>;
+}
 
 type OfJob<Fields = unknown> = (
   event: { jobId: string; prev?: string } & Fields,
@@ -50,20 +60,14 @@ export interface QueueEventsListener {
   "ioredis:close": () => void;
 }
 
-/** Events of a program's own need Redis. */
-export class QueueEventsProducer {
-  constructor(_name: string, _opts?: QueueBaseOptions) {
-    throw new NotSupportedError("redis", "`QueueEventsProducer`");
-  }
-}
-
 type Emission = readonly [event: keyof QueueEventsListener, fields: object];
 
 export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptions> {
   readonly #stop = new AbortController();
   /** The progress of each job that runs, as JSON. */
   readonly #active = new Map<string, string>();
-  #life: { readonly ready: Promise<unknown>; readonly ended: Promise<void> } | undefined;
+  #life: Life | undefined;
+  #custom: Life | undefined;
 
   constructor(name: string, opts: QueueEventsOptions = {}) {
     super(name, opts);
@@ -72,6 +76,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     this.on("newListener", (event: string) => {
       if (event === "progress" || event === "waiting") warnOnce(event);
       if (NEVER_EMITTED.test(event)) warnOnce("silent-events");
+      if (isCustom(event)) this.#listenToCustom();
     });
     if (opts.autorun !== false) this.run().catch((error) => this.emit("error", error));
   }
@@ -79,33 +84,73 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
   /** Resolves when it is closed. Rejects if the node refuses the stream. */
   async run(): Promise<void> {
     if (this.#life !== undefined) throw new Error("these QueueEvents are already running");
-    let opened!: () => void;
-    const isOpen = new Promise<void>((resolve) => opened = resolve);
-    const ended = this.#follow(opened);
-    this.#life = { ready: Promise.race([isOpen, ended]), ended };
-    this.#life.ready.catch(() => {});
-    await ended;
+    this.#life = lifeOf((opened) => this.#followJobs(opened));
+    if (this.eventNames().some(isCustom)) this.#listenToCustom();
+    await this.#life.ended;
   }
 
   /** Resolves when no later change is missed. */
   override async waitUntilReady(): Promise<RedisClient> {
     await (this.#life?.ready ?? super.waitUntilReady());
+    await this.#custom?.ready;
   }
 
   override close(): Promise<void> {
     this.#stop.abort();
-    return this.closing ??= Promise.resolve(this.#life?.ended).catch(() => {});
+    return this.closing ??= Promise.allSettled([this.#life?.ended, this.#custom?.ended]).then(
+      () => {},
+    );
   }
 
-  async #follow(opened: () => void): Promise<void> {
+  async #followJobs(opened: () => void): Promise<void> {
+    const waiting: Promise<void>[] = [];
+    const after = this.opts.lastEventId === "$" ? undefined : this.opts.lastEventId;
+    for await (const { job, id } of this.#changes(this.link.queue, { after, opened })) {
+      waiting.push(this.#emitAfter(waiting.at(-1), job, id));
+      if (waiting.length > READS_MAX) await waiting.shift();
+    }
+    await waiting.at(-1);
+  }
+
+  /** Most programs have no events of their own, so their stream is opened only for a listener. */
+  #listenToCustom(): void {
+    if (this.#life === undefined || this.#custom !== undefined) return;
+    this.#custom = lifeOf((opened) => this.#followCustom(opened));
+    this.#custom.ended.catch((error) => this.emit("error", error));
+  }
+
+  async #followCustom(opened: () => void): Promise<void> {
+    const { client } = this.link;
+    const queue = eventQueueOf(this.link);
+    const from = new Date().toISOString();
+    const emit = ({ id, payload }: StoredJob) => {
+      const { eventName, ...fields } = payload as CustomEvent;
+      if (!this.#stop.signal.aborted) this.emit(eventName, fields, id);
+    };
+    const fail = (error: unknown) => void this.emit("error", error);
+    // Those that were published while the stream was being opened.
+    let early: Promise<string[] | undefined> | undefined;
+    const catchUp = () => {
+      early ??= client.jobs({ queue, from, order: "oldest", limit: PAGE_JOBS })
+        .then(({ jobs }) => jobs.map((job) => (emit(job), job.id)), fail).finally(opened);
+    };
+    for await (const { job: { jobId, version } } of this.#changes(queue, { opened: catchUp })) {
+      if (version > 1 || (await early)?.includes(jobId)) continue;
+      await client.job(jobId).get().then(emit, fail);
+    }
+  }
+
+  /** Until it is closed. Throws if the node refuses the stream. */
+  async *#changes(
+    queue: string,
+    { after, opened }: { after?: string | undefined; readonly opened: () => void },
+  ): AsyncGenerator<{ job: JobEvent; id: string }> {
     const { signal } = this.#stop;
     const client = createClient({
       ...this.link.address,
       fetch: (...request) => fetch(...request).then((answer) => (answer.ok && opened(), answer)),
     });
-    const filter = { queue: this.link.queue };
-    const waiting: Promise<void>[] = [];
-    let after = this.opts.lastEventId === "$" ? undefined : this.opts.lastEventId;
+    const filter = { queue, outcomes: "true" };
     while (!signal.aborted) {
       try {
         for await (const event of client.events({ after, filter, signal })) {
@@ -116,8 +161,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
             continue;
           }
           after = event.id;
-          waiting.push(this.#emitAfter(waiting.at(-1), event.job, event.id));
-          if (waiting.length > READS_MAX) await waiting.shift();
+          yield event;
         }
       } catch (error) {
         if (signal.aborted) break;
@@ -128,7 +172,6 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
         await sleep(RECONNECT_MS, undefined, { signal }).catch(() => {});
       }
     }
-    await waiting.at(-1);
   }
 
   /** Never rejects. */
@@ -143,7 +186,9 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     await earlier;
     const jobId = await shownId;
     for (const [event, fields] of emissions) {
-      if (!this.#stop.signal.aborted) this.emit(event, { jobId, ...fields }, id);
+      if (this.#stop.signal.aborted) return;
+      this.emit(event, { jobId, ...fields }, id);
+      this.emit(`${event}:${jobId}`, { jobId, ...fields }, id);
     }
   }
 
@@ -151,14 +196,14 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
   async #shownIdOf(storedId: string): Promise<string> {
     if (!isCut(storedId)) return shownIdOf(this.link.queue, storedId);
     const stored = await this.link.client.job(storedId).get().catch(() =>
-      warnOnce("removed-result")
+      warnOnce("missed-events")
     );
     const own = stored && originOf(stored.name, stored.metadata)?.opts.jobId;
     return own ?? shownIdOf(this.link.queue, storedId);
   }
 
   async #emissionsOf(change: JobEvent): Promise<Emission[]> {
-    const { jobId, state, version } = change;
+    const { jobId, state, version, outcome } = change;
     const before = this.#active.get(jobId);
     const data = change.status ?? change.progress;
     const progress = JSON.stringify(data);
@@ -167,8 +212,10 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
 
     const isNew = version === 1;
     const isLater = state === "scheduled" || state === "retrying";
-    const wants = (event: string) => this.listenerCount(event) > 0;
-    const mustRead = isNew && wants("added") || wants(isLater ? "delayed" : state) ||
+    const wants = (event: string) =>
+      this.listenerCount(event) +
+          this.listenerCount(`${event}:${shownIdOf(this.link.queue, jobId)}`) > 0;
+    const mustRead = isNew && wants("added") || !outcome && wants(isLater ? "delayed" : state) ||
       state === "retrying" && wants("waiting");
     const stored = mustRead ? await unless(404, this.link.client.job(jobId).get()) : undefined;
     const job = stored && jobOf(this as QueueBase, stored);
@@ -177,9 +224,9 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
       emissions.push(["progress", { data }]);
     }
     // Another job may have the id by now.
-    const ended = stored?.state === state ? stored : undefined;
+    const ended = outcome ?? (stored?.state === state ? stored : undefined);
     if (state === "completed" || state === "failed") {
-      if (mustRead && !(ended && isKept(ended))) warnOnce("removed-result");
+      if (mustRead && !ended) warnOnce("missed-events");
     }
     const prev = "active";
     switch (state) {
@@ -207,4 +254,17 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
         return [...emissions, ["removed", {}]];
     }
   }
+}
+
+function lifeOf(follow: (opened: () => void) => Promise<void>): Life {
+  let opened!: () => void;
+  const isOpen = new Promise<void>((resolve) => opened = resolve);
+  const ended = follow(opened);
+  const ready = Promise.race([isOpen, ended]);
+  ready.catch(() => {});
+  return { ready, ended };
+}
+
+function isCustom(event: string | symbol): boolean {
+  return typeof event === "string" && !EMITTED.test(event) && !NEVER_EMITTED.test(event);
 }

@@ -7,15 +7,22 @@
  */
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
+import { reachOfJob } from "./call_order.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { Job, jobOf, stateOf } from "./job.ts";
-import { PRIORITIZED, priorityIn, priorityTagOf, uniqueKeyOf } from "./job_fields.ts";
-import { type Filter, isKept } from "./link.ts";
+import {
+  PRIORITIZED,
+  PRIORITY_FIRST,
+  priorityIn,
+  priorityTagOf,
+  uniqueKeyOf,
+} from "./job_fields.ts";
+import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobState, JobType, QueueOptions, RateLimiterOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 
-/** So many jobs of one state are read to sort them, even for a short range. */
+/** Up to so many jobs of one type are all read, to sort them. Of more, only the range is. */
 const SORTED_JOBS_MAX = 1_000;
 const ALL_TYPES: readonly JobType[] = [
   "active",
@@ -40,13 +47,21 @@ const FILTERS = {
   "repeat": [],
 } as const satisfies Record<JobType, readonly Filter[]>;
 
+interface Range {
+  readonly start: number;
+  readonly end: number;
+  readonly asc: boolean;
+}
+
 export class QueueGetters<Found extends Job = Job, Events = unknown>
   extends QueueBase<Events, QueueOptions> {
   async getJob(jobId: string): Promise<Found | undefined> {
+    await this.link.order.settled(reachOfJob(jobId));
     return await Job.fromId(this as QueueBase, jobId) as Found | undefined;
   }
 
   async getJobState(jobId: string): Promise<JobState | "unknown"> {
+    await this.link.order.settled(reachOfJob(jobId));
     return stateOf(await this.link.find(jobId));
   }
 
@@ -61,8 +76,8 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   async isPaused(): Promise<boolean> {
-    const { paused, pausedBy } = await this.link.client.queues.get(this.link.queue);
-    return paused || pausedBy !== undefined;
+    await this.link.order.settled();
+    return await this.link.isPaused();
   }
 
   async isMaxed(): Promise<boolean> {
@@ -91,20 +106,25 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   async getJobCounts(...types: JobType[]): Promise<Record<string, number>> {
-    const { client, queue } = this.link;
-    const asked = completed(types);
+    const { counts, isRough } = await this.#count(completed(types));
+    if (isRough) warnOnce("counts");
+    return counts;
+  }
+
+  async #count(asked: readonly JobType[]) {
+    const { client, order, queue } = this.link;
+    await order.settled();
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
     const { states } = await client.counts({ queue });
     const asksWaiting = asks("wait", "waiting", "paused", "prioritized");
     const [prioritized, isPaused] = await Promise.all([
-      asksWaiting && states.pending > 0 ? this.#countTagged(PRIORITIZED) : 0,
-      asksWaiting && states.pending + states.scheduled > 0 && this.isPaused(),
+      asksWaiting && states.pending > 0 ? this.#countPrioritized() : 0,
+      asksWaiting && states.pending + states.scheduled > 0 && this.link.isPaused(),
     ]);
     const plain = Math.max(0, states.pending - prioritized);
     const isRough = isPaused && states.scheduled > 0 ||
       states.retrying > 0 && (asksWaiting || asks("delayed")) ||
       states.completed + states.failed > 0 && asks("completed", "failed");
-    if (isRough) warnOnce("counts");
     const counts: Record<JobType, number> = {
       "active": states.running,
       "completed": states.completed,
@@ -117,7 +137,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       "waiting-children": 0,
       "repeat": asks("repeat") ? (await this.link.schedules()).length : 0,
     };
-    return Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0]));
+    return { counts: Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0])), isRough };
   }
 
   async getJobCountByTypes(...types: JobType[]): Promise<number> {
@@ -172,9 +192,23 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     end: number = -1,
     asc: boolean = false,
   ): Promise<Found[]> {
-    const lists = await Promise.all(
-      completed([types ?? []].flat()).map((type) => this.#range(type, { start, end, asc })),
-    );
+    return await this.#list(completed([types ?? []].flat()), { start, end, asc });
+  }
+
+  /** The ids of such a list. */
+  async getRanges(
+    types: JobType[],
+    start: number = 0,
+    end: number = 1,
+    asc: boolean = false,
+  ): Promise<string[]> {
+    return (await this.#list(types, { start, end, asc })).map(({ id }) => id!);
+  }
+
+  async #list(types: readonly JobType[], { start, end, asc }: Range): Promise<Found[]> {
+    const { counts } = await this.#count(types);
+    const range = { start: Number(start), end: Number(end), asc };
+    const lists = await Promise.all(types.map((type) => this.#range(type, range, counts[type]!)));
     const jobs = new Map(lists.flat().map((stored) => [stored.id, stored]));
     return Array.from(jobs.values(), (stored) => jobOf(this as QueueBase, stored) as Found);
   }
@@ -255,43 +289,59 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   /** The stored jobs of a type, a page at a time, in the order of their creation within each of Orrery's states. */
-  protected async *pagesOf(type: JobType, more: Filter): AsyncGenerator<StoredJob[], void> {
-    const isPlain = type === "wait" || type === "waiting" || type === "paused";
-    if (isPlain && await this.isPaused() !== (type === "paused")) return;
+  async *#pagesOf(type: JobType, more: Filter, limit?: number): AsyncGenerator<StoredJob[], void> {
     for (const filter of FILTERS[type] ?? []) {
-      for await (const jobs of this.link.pages({ ...filter, ...more })) {
+      for await (const jobs of this.link.pages({ ...filter, ...more }, limit)) {
         if (jobs.some(({ state }) => state === "retrying")) warnOnce("counts");
-        yield jobs.filter((job) => isKept(job) && !(isPlain && priorityIn(job.tags) > 0));
+        yield jobs.filter((job) => isKept(job) && !(isPlain(type) && priorityIn(job.tags) > 0));
       }
     }
   }
 
   async #range(
     type: JobType,
-    { start, end, asc }: { start: number; end: number; asc: boolean },
+    { start, end, asc }: Range,
+    count: number,
   ): Promise<StoredJob[]> {
+    if (count === 0) return [];
     const needed = start < 0 || end < 0 ? Infinity : Math.floor(end) + 1;
     const timeOf = ({ finishedAt, startedAt, runAt }: StoredJob) =>
       Date.parse(finishedAt ?? (type === "active" ? startedAt! : runAt));
     const rankOf = ({ tags }: StoredJob) => type === "prioritized" ? priorityIn(tags) : 0;
     const compare = (one: StoredJob, other: StoredJob) =>
       (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other));
-    // Jobs may be large, so only those stay that can be in the range, in one order or the other.
-    const [listed, sorted]: [StoredJob[], StoredJob[]] = [[], []];
-    let read = 0;
-    for await (const page of this.pagesOf(type, { order: asc ? "oldest" : "newest" })) {
-      listed.push(...page.slice(0, needed - listed.length));
-      if (sorted.push(...page) > needed) sorted.sort(compare).length = needed;
-      if ((read += page.length) <= Math.max(needed, SORTED_JOBS_MAX)) continue;
-      warnOnce("long-list");
-      return rangeOf(listed, start, end);
+    const isLong = count > Math.max(needed, SORTED_JOBS_MAX);
+    if (isLong && !isPlain(type)) warnOnce("long-list");
+    const limit = isLong ? Math.min(needed, PAGE_JOBS) : undefined;
+    const jobs: StoredJob[] = [];
+    for await (const page of this.#pagesOf(type, { order: asc ? "oldest" : "newest" }, limit)) {
+      if (jobs.push(...page) < needed) continue;
+      if (isLong) break;
+      // Jobs may be large, so only those stay that can be in the range.
+      jobs.sort(compare).length = needed;
     }
-    return rangeOf(sorted.sort(compare), start, end);
+    return rangeOf(isLong ? jobs : jobs.sort(compare), start, end);
+  }
+
+  /** The store counts by priority. Jobs of Orrery's own clients have low ones too, but not the tag. */
+  async #countPrioritized(): Promise<number> {
+    const { client, queue } = this.link;
+    const { jobs, cursor } = await client.jobs({ queue, ...FILTERS.prioritized[0], limit: 1 });
+    if (cursor === null) return jobs.length;
+    const counted = client.matching({ queue, state: "pending" }).priorities().then((all) =>
+      all.reduce((sum, { priority, count }) => priority < PRIORITY_FIRST ? sum + count : sum, 0)
+    );
+    return await orOnOlderNode(counted, () => this.#countTagged(PRIORITIZED));
   }
 
   #countTagged(tag: string): Promise<number> {
     return this.link.client.matching({ queue: this.link.queue, state: "pending", tag }).count();
   }
+}
+
+/** Its jobs are due, and have no priority. */
+export function isPlain(type: JobType): boolean {
+  return type === "wait" || type === "waiting" || type === "paused";
 }
 
 export function rangeOf<Item>(items: readonly Item[], start: number, end: number): Item[] {

@@ -5,8 +5,16 @@
 import { Buffer } from "node:buffer";
 import { type ItemProblem, RefusedError } from "../client.ts";
 import { warnOnce } from "./differences.ts";
-import { checkOptions, fieldsOf, type JobFields, type Origin } from "./job_fields.ts";
-import { isUnanswered, type Link, TRIES_MAX } from "./link.ts";
+import {
+  checkOptions,
+  fieldsOf,
+  type JobFields,
+  keepOf,
+  olderUniqueOf,
+  type Origin,
+  originOf,
+} from "./job_fields.ts";
+import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
 import type { JobsOptions } from "./options.ts";
 
@@ -29,17 +37,15 @@ export async function submit(
 /** Adds them in their order. If one is refused, it rejects; the others are added. */
 export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<string[]> {
   const requests = jobs.map((job) => requestOf(link, job));
-  const outcomes = await link.client.submitMany(requests);
+  const outcomes = await link.patientClient.submitMany(requests);
   const ids = await Promise.all(outcomes.map((outcome, at) => {
-    const request = requests[at]!;
     if (outcome.kind === "accepted") return outcome.job.id;
-    const holder = outcome.kind === "exists" ? request.id : holderOf(outcome.problem, request);
-    if (holder !== undefined) return holder;
     const detail = `jobs[${at}] (${jobs[at]!.name}): ${outcome.problem.detail}`;
     const error = new RefusedError({ type: "about:blank", ...outcome.problem, detail });
-    if (mayResend(request, error)) return send(link, request, 2);
-    warnOnce("bulk");
-    return Promise.reject(error);
+    return recover(link, requests[at]!, { error, tries: 1 }).catch((error) => {
+      warnOnce("bulk");
+      throw error;
+    });
   }));
   return ids.map((id, at) => idOf(link, jobs[at]!, id));
 }
@@ -47,15 +53,44 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
 /** Resolves with the stored id. */
 async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
   const { name, payload, ...options } = request;
-  if (tries > 1) warnOnce("lost-answer");
   try {
-    return (await link.client.submit(name, payload, options)).id;
+    return (await link.patientClient.submit(name, payload, options)).id;
   } catch (error) {
-    const holder = error instanceof RefusedError ? holderOf(error.problem, options) : undefined;
-    if (holder !== undefined) return holder;
-    if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
-    return await send(link, request, tries + 1);
+    return await recover(link, request, { error, tries });
   }
+}
+
+/** The same after a try that has failed. */
+async function recover(
+  link: Link,
+  request: JobRequest,
+  { error, tries }: { readonly error: unknown; readonly tries: number },
+): Promise<string> {
+  if (error instanceof RefusedError) {
+    const holder = holderOf(error.problem, request);
+    if (holder !== undefined) {
+      const isFreed = tries < TRIES_MAX && request.unique && await removeLeftover(link, holder);
+      return isFreed ? await send(link, request, tries + 1) : holder;
+    }
+    const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
+      request.unique && olderUniqueOf(request.unique);
+    if (unique) {
+      warnOnce("older-node");
+      return await send(link, { ...request, unique }, tries);
+    }
+  }
+  if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
+  warnOnce("lost-answer");
+  return await send(link, request, tries + 1);
+}
+
+/** The node keeps a job for its deduplication's `ttl` that was to be removed at its end. It must not keep its id. */
+async function removeLeftover(link: Link, id: string): Promise<boolean> {
+  const job = await unless(403, link.read(id));
+  if (!job?.finishedAt) return false;
+  const { removeOnComplete, removeOnFail } = originOf(job.name, job.metadata)?.opts ?? {};
+  const { count } = keepOf(job.state === "completed" ? removeOnComplete : removeOnFail);
+  return count === 0 && await link.remove(job);
 }
 
 /**

@@ -78,7 +78,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Wait until jobs have ended
-         * @description Sends a `job` event with the whole job as soon as it has completed, failed or been cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is the job's. The response ends when all are reported, or after 10 s with an `again` event: then ask again for the rest.
+         * @description Sends a `job` event with the whole job as soon as it has completed, failed or been cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is the job's. The response ends when all are reported, or after 10 s with an `again` event: then ask again for the rest. The problem of a job whose retention is 0 has the `outcome` of its last event, while the node holds that.
          */
         readonly post: operations["waitForJobs"];
         readonly delete?: never;
@@ -1949,6 +1949,15 @@ export interface components {
             readonly status?: unknown;
             /** @description How many of its steps have failed with this change, and will be tried again. */
             readonly stepRetries?: number;
+            /** @description With `outcomes=true`, at the end of a job whose retention is 0. */
+            readonly outcome?: {
+                readonly state: components["schemas"]["JobStateName"];
+                readonly result: unknown;
+                readonly error: {
+                    readonly name: string;
+                    readonly message: string;
+                } | null;
+            };
             /** @description How late the current attempt started, in ms. */
             readonly lag: number | null;
             /** Format: date-time */
@@ -2408,6 +2417,23 @@ export interface components {
                  * @enum {string}
                  */
                 readonly onConflict?: "reject" | "keep" | "replace" | "queue-one";
+                /**
+                 * @description With keep: a job that isn't due, also in a backoff, is deleted for the new one.
+                 * @constant
+                 */
+                readonly ifDelayed?: "replace";
+                /**
+                 * @description With keep: while the job runs, the latest new submission waits and runs next.
+                 * @constant
+                 */
+                readonly ifRunning?: "queue-one";
+                /**
+                 * @description With keep and a window: a job that has failed holds the key too.
+                 * @constant
+                 */
+                readonly ifFailed?: "keep";
+                /** @description With keep: each submission begins the window again; with ifDelayed, each new job. */
+                readonly extend?: boolean;
             };
             /** @description Runs only the last submission with this key, after `wait` without a new one. */
             readonly debounce?: {
@@ -2660,6 +2686,11 @@ export interface components {
             readonly waiting: number;
             /** @description With `by=waitingFor`: job counts per kind of wait and per name, largest first. A job counts for up to 8 names. Without a filter, the first 1000 names of each kind in alphabetical order are counted. */
             readonly waits?: readonly components["schemas"]["WaitCount"][];
+            /** @description With `by=priority`: job counts per priority, highest first. */
+            readonly priorities?: readonly {
+                readonly priority: number;
+                readonly count: number;
+            }[];
             /** @description With `by=concurrencyKey`: job counts per concurrency key and queue. */
             readonly keys?: readonly {
                 readonly queue: string;
@@ -2958,6 +2989,11 @@ export interface components {
             readonly dryRun?: boolean;
             /** @description Leave jobs alone that were submitted or have ended since this time. */
             readonly asOf?: components["schemas"]["Instant"];
+            /**
+             * @description Cancel and delete the jobs that are scheduled, pending or retrying, instead of finished ones. A job stays if it runs, or an attempt of it has ended since `asOf`.
+             * @constant
+             */
+            readonly queued?: true;
             /** @description Also delete their children, their undos and the jobs that they have submitted, at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`. */
             readonly descendants?: boolean;
         };
@@ -5660,6 +5696,7 @@ export interface operations {
                 readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
+                readonly queued?: "true";
                 readonly order?: "newest" | "oldest";
                 readonly limit?: number;
                 readonly cursor?: string;
@@ -5867,7 +5904,8 @@ export interface operations {
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
-                readonly by?: "concurrencyKey" | "waitingFor";
+                readonly queued?: "true";
+                readonly by?: "concurrencyKey" | "priority" | "waitingFor";
                 readonly cursor?: string;
             };
             readonly header?: never;
@@ -6645,6 +6683,7 @@ export interface operations {
                 readonly queue?: string;
                 readonly name?: string;
                 readonly state?: components["schemas"]["JobStateName"];
+                readonly outcomes?: string;
             };
             readonly header?: {
                 /** @description the id of the last event that the client received */

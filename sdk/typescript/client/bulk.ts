@@ -106,6 +106,7 @@ async function submitChunk(
     fate: undefined,
   }));
   let open = all;
+  const sinceMs = Date.now();
   for (let attempt = 1; open.length > 0; attempt++) {
     const beganMs = Date.now();
     let answer: ApiAnswer<BulkAnswer>;
@@ -132,7 +133,9 @@ async function submitChunk(
     for (const { index, ...problem } of body.errors) {
       const item = open[index]!;
       const isFinal = !isTransient(problem.status) || problem.repeatable === false;
-      if (isFinal || attempt >= requester.attempts) {
+      if (
+        isFinal || attempt >= requester.attempts && !requester.outlasts(problem.status, sinceMs)
+      ) {
         item.fate = itemOutcomeOf(problem, item.isInDoubt);
       } else again.push(item);
       if (!isOutcomeUnknown(problem.status)) continue;

@@ -63,7 +63,14 @@ export class MatchingJobs {
     return merged([], counts, ({ queue, concurrencyKey }) => `${queue} ${concurrencyKey}`);
   }
 
-  async *#matches(by?: "waitingFor" | "concurrencyKey"): AsyncGenerator<JobMatches> {
+  /** How many of them have each priority, most first. */
+  async priorities(): Promise<{ priority: number; count: number }[]> {
+    const counts = [];
+    for await (const { priorities = [] } of this.#matches("priority")) counts.push(...priorities);
+    return merged([], counts, ({ priority }) => String(priority));
+  }
+
+  async *#matches(by?: "waitingFor" | "priority" | "concurrencyKey"): AsyncGenerator<JobMatches> {
     const {
       all: _all,
       fromStart: _fromStart,

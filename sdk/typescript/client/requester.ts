@@ -63,6 +63,8 @@ export interface RequesterOptions {
   readonly batch?: boolean;
   /** Attempts of one call, from 1 (no repetition) on. */
   readonly attempts?: number;
+  /** While no node takes a call, it is tried for so many ms, even beyond its `attempts`. Default: 0. */
+  readonly outage?: number;
   /**
    * Whole numbers beyond ±(2^53 - 1) come as BigInt instead of rounded. Jobs that were submitted with a BigInt are
    * always read so.
@@ -158,6 +160,12 @@ export class Requester {
     return this.#attempts;
   }
 
+  /** Tells whether a call that began at `sinceMs` goes on beyond its attempts, after this status or no answer. */
+  outlasts(status: number | undefined, sinceMs: number): boolean {
+    const { outage = 0 } = this.#options;
+    return outage > 0 && status !== 429 && Date.now() - sinceMs < outage;
+  }
+
   /** The body of the answer to a plain request. Rejects as {@link send} does. */
   async call<Body>(
     method: NonNullable<ApiRequest["method"]>,
@@ -185,6 +193,7 @@ export class Requester {
     first?: EarlierAttempt<Body>,
   ): Promise<ApiAnswer<Body>> {
     let doubtful = false;
+    const sinceMs = Date.now();
     for (let count = 1, earlier = first;; count++, earlier = undefined) {
       const beganMs = earlier?.beganMs ?? Date.now();
       const attempt = earlier?.attempt ?? await once();
@@ -194,13 +203,16 @@ export class Requester {
       const [status, afterMs] = attempt.kind === "refused"
         ? [attempt.problem.status, attempt.afterMs]
         : [undefined, 0];
+      const isPatient = this.outlasts(status, sinceMs);
       const untouched = status === 429 || status === 503;
+      const isUnsent = attempt.kind === "unreachable" && wasNotSent(attempt.cause);
       const isUnknown = status === undefined || isOutcomeUnknown(status);
       const isFinal = attempt.kind === "refused" && attempt.problem.repeatable === false;
       if (isUnknown && earlier?.isFollower) count = 0;
       if (status === 409 && !isRepeatable(request)) doubtful = false; // The node has found out.
-      const last = isFinal || count >= this.#attempts || afterMs > RETRY_AFTER_MAX_MS;
-      if (last || !(untouched || count === 0 || (isUnknown && isRepeatable(request)))) { // (client.R1)
+      const last = isFinal || count >= this.#attempts && !isPatient || afterMs > RETRY_AFTER_MAX_MS;
+      const isHarmless = untouched || count === 0 || isPatient && isUnsent;
+      if (last || !(isHarmless || (isUnknown && isRepeatable(request)))) { // (client.R1)
         const error = attempt.kind === "unreachable"
           ? new UnreachableError(this.#options.url, attempt.cause)
           : doubtful && untouched
@@ -211,7 +223,7 @@ export class Requester {
       }
       // A read changes nothing, so nothing about it is in doubt.
       doubtful ||= isUnknown && (request.method ?? "GET") !== "GET";
-      if (isUnknown && !(attempt.kind === "unreachable" && wasNotSent(attempt.cause))) {
+      if (isUnknown && !isUnsent) {
         for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
       }
       const pauseMs = Math.max(afterMs, this.backoffMs(count, attempt.jitter)); // (client.R3)

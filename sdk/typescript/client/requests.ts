@@ -63,4 +63,6 @@ export type KeyChange = Input<api.KeyChange>;
  * Selects jobs for counting or for a command. `fromStart`, `fromStep` and `acceptChange` apply to `retry` only,
  * and `descendants` to `purge`.
  */
-export type JobFilter = Input<api.JobRetryAction & Pick<api.JobPurgeAction, "descendants">>;
+export type JobFilter = Input<
+  api.JobRetryAction & Pick<api.JobPurgeAction, "descendants" | "queued">
+>;

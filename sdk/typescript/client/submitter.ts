@@ -156,6 +156,6 @@ export function sharesKey({ unique, debounce, throttle }: SubmitOptions): boolea
 
 /** A repetition counts as a new submission for `debounce`, `throttle`, `replace` and `queue-one`, and may run too. */
 function isSafeToRepeat({ unique, debounce, throttle }: SubmitOptions): boolean {
-  const onConflict = unique?.onConflict ?? "reject";
+  const onConflict = unique?.ifDelayed ?? unique?.ifRunning ?? unique?.onConflict ?? "reject";
   return (debounce ?? throttle) === undefined && (onConflict === "reject" || onConflict === "keep");
 }

@@ -5,7 +5,7 @@
  * that would refuse is never woken.
  * @module
  */
-import { cancel, hurry } from "../../../actors/job/commands/commands.ts";
+import { cancel, hurry, lastActiveMs } from "../../../actors/job/commands/commands.ts";
 import { purge } from "../../../actors/job/commands/purge.ts";
 import { isBeforeItsTime, retry } from "../../../actors/job/commands/retry.ts";
 import { setDismissed } from "../../../actors/job/failure/dismiss.ts";
@@ -19,15 +19,15 @@ import { isPlainRetry, type Outlook } from "../in_flow/outlook.ts";
 import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 
 /**
- * Tells whether the job was submitted, or has ended, since the request's moment. For `run`, an attempt's end counts.
- * For a rerun no end does: a job that has completed meanwhile needs it all the more.
+ * Tells whether the job was submitted, or has ended, since the request's moment. For `run` and for queued jobs,
+ * an attempt's end counts. For a rerun no end does: a job that has completed meanwhile needs it all the more.
  */
 export function isSpared(
   job: JobState,
-  { command, fromStep, asOfMs = Infinity }: BulkRequest,
+  { command, filter, fromStep, asOfMs = Infinity }: BulkRequest,
 ): boolean {
-  const ended = command === "run" ? job.attempts.at(-1) : fromStep ? undefined : job;
-  return Math.max(job.createdAtMs, ended?.finishedAtMs ?? 0) >= asOfMs;
+  if (command === "run" || filter.queued) return lastActiveMs(job) >= asOfMs;
+  return Math.max(job.createdAtMs, fromStep ? 0 : job.finishedAtMs ?? 0) >= asOfMs;
 }
 
 /** Tells whether the request means this job itself, which was found by way of another. */
@@ -102,7 +102,9 @@ function stepOf(job: JobState, request: BulkRequest, at: CommandContext): JobSte
     case "run":
       return hurry(job, at);
     case "purge":
-      return purge(job);
+      return request.filter.queued
+        ? stepOf(job, { ...request, command: "cancel" }, at)
+        : purge(job);
     case "dismiss":
     case "restore":
       return setDismissed(job, request.command === "dismiss");

@@ -18,7 +18,13 @@ import { meetsAll, storedPartOfValue } from "./where.ts";
 const SHORT_WORKER_ID = /^[0-9a-f]{8,16}$/;
 
 /** A job that is in a backoff has one of these. */
-export const BACKOFF_LABELS = [label.state("retrying"), LABEL_STEP_BACKOFF];
+const BACKOFF_LABELS = [label.state("retrying"), LABEL_STEP_BACKOFF];
+const QUEUED_LABELS = (["scheduled", "pending", "retrying"] as const).map(label.state);
+
+/** Each job of `filter` has one of these labels; undefined: it has no such condition. */
+export function alternativesOf({ inBackoff, queued }: JobFilter): readonly string[] | undefined {
+  return inBackoff ? BACKOFF_LABELS : queued && QUEUED_LABELS;
+}
 
 type JobTest = (id: string, job: JobState) => boolean;
 
@@ -40,8 +46,7 @@ export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean
   const tests = testsOf(filter);
   return (snapshot) => {
     let job: JobState | undefined;
-    return (!filter.inBackoff ||
-      BACKOFF_LABELS.some((one) => snapshot.index.labels.includes(one))) &&
+    return (alternativesOf(filter)?.some((one) => snapshot.index.labels.includes(one)) ?? true) &&
       (concurrencyKey === undefined || keyOfLane(snapshot.index.lane) === concurrencyKey) &&
       (waitingFor === undefined || waitsFor(snapshot, waitingFor)) &&
       (where === undefined ||

@@ -15,7 +15,7 @@ import type { FoundPage, ReadOptions } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobFilter, JobListQuery } from "../requests.ts";
 import { queuesWithin, searchOf } from "../search.ts";
-import { BACKOFF_LABELS, comparisonOf, needsComparing, storedPartOfFilter } from "./compare.ts";
+import { alternativesOf, comparisonOf, needsComparing, storedPartOfFilter } from "./compare.ts";
 import { labelsFor, NOTHING } from "./waiting_for.ts";
 
 /** Pages of the store for one call; those of a search for a text are shorter. */
@@ -45,7 +45,7 @@ export async function findJobs(
   const search = searchOf(filter);
   const text = storedPartOfFilter(filter);
   const isAlike = comparisonOf(filter);
-  const anyOf = awaited.length > 1 ? awaited : filter.inBackoff && BACKOFF_LABELS;
+  const anyOf = awaited.length > 1 ? awaited : alternativesOf(filter);
   const query = {
     kind: JOB_KIND,
     order,

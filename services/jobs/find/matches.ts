@@ -8,7 +8,7 @@
 import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
 import { isHeldGroup, isRetryingGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/state.ts";
-import { type JobTally, keyOfLane } from "../../../actors/job/stored/indexing.ts";
+import { type JobTally, keyOfLane, priorityOfTally } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Indexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -28,6 +28,7 @@ export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within"> & {
   readonly id?: string | undefined;
   /** Also counts the jobs of each concurrency key. */
   readonly byKey?: boolean;
+  readonly byPriority?: boolean;
   /** Counts only jobs that wait, and also by what they wait for. */
   readonly byWait?: boolean;
 };
@@ -46,6 +47,8 @@ export interface MatchCounts {
   readonly waiting: number;
   /** Empty without `byKey`. */
   readonly keys: readonly KeyCounts[];
+  /** Only with `byPriority`. */
+  readonly priorities?: ReadonlyMap<number, number>;
   /** Empty without `byWait`. */
   readonly waits: ReadonlyMap<string, number>;
   readonly cursor: string | null;
@@ -67,9 +70,10 @@ export async function countMatches(
     const [one] = isJobId(query.id) ? await system.readAll([query.id], { indexOnly }) : [];
     if (one !== undefined && isOfFilter(one, query.filter)) sums.addJob(one.index);
   } else if (!isCountedByStore(query)) {
-    return sums.upTo(await addPages(system, query, { sums, clock }));
+    return await countPages(system, query, clock);
   } else if (failure === undefined) {
     for (const [tally, count] of await system.tallies(JOB_KIND)) sums.add(tally, count);
+    if (sums.lacksPriorities) return await countPages(system, query, clock);
     if (query.byWait) sums.waits = await countTerms(system);
   } else {
     const prefix = label.failure(failure);
@@ -79,9 +83,12 @@ export async function countMatches(
   return sums.upTo(null);
 }
 
-function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolean {
+function isCountedByStore(
+  { filter, byKey, byPriority, byWait, within, cursor }: MatchQuery,
+): boolean {
   const { state = "scheduled", queue, failure, waitingFor = NOTHING, ...others } = filter;
   if (Object.keys(others).length > 0 || byKey) return false;
+  if (byPriority && (failure ?? cursor) !== undefined) return false;
   // Held jobs, and those that wait for a retry, are in several states.
   if (failure !== undefined && (isHeldGroup(failure) || isRetryingGroup(failure))) return false;
   if (!byWait) return waitingFor === "any" || waitingFor === NOTHING;
@@ -90,12 +97,12 @@ function isCountedByStore({ filter, byKey, byWait, within }: MatchQuery): boolea
     (queue ?? failure ?? within) === undefined;
 }
 
-/** Returns where to go on. */
-async function addPages(
+async function countPages(
   system: System,
   query: MatchQuery,
-  { sums, clock }: { sums: Sums; clock: Pick<Clock, "after"> | undefined },
-): Promise<string | null> {
+  clock: Pick<Clock, "after"> | undefined,
+): Promise<MatchCounts> {
+  const sums = new Sums(query);
   for (let steps = 1, next = query;; steps++) {
     const { snapshots, cursor } = await findJobs(system, {
       ...next,
@@ -104,7 +111,7 @@ async function addPages(
       indexOnly: true,
     }, clock);
     for (const { index } of snapshots) sums.addJob(index);
-    if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) return cursor;
+    if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) return sums.upTo(cursor);
     next = { ...query, cursor };
   }
 }
@@ -112,6 +119,9 @@ async function addPages(
 /** The counts of one call. What the query excludes by a tally is left out. */
 class Sums {
   waits = new Map<string, number>();
+  /** They are asked for, and a tally doesn't have its jobs'. */
+  lacksPriorities = false;
+  readonly #priorities = new Map<number, number>();
   readonly #states = new Map<JobStateName, number>();
   readonly #keys = new Map<string, KeyCounts>();
   #waiting = 0;
@@ -119,7 +129,7 @@ class Sums {
   constructor(private readonly query: MatchQuery) {}
 
   /** Returns the tally's meaning if it counts. */
-  add(tally: string, count: number): JobTally | undefined {
+  add(tally: string, count: number, rank?: number): JobTally | undefined {
     const { filter: { state, queue, waitingFor }, within = null } = this.query;
     const of = parseTally(tally);
     if (of === undefined || !covers(within, of.queue)) return;
@@ -127,12 +137,16 @@ class Sums {
     if (waitingFor !== undefined && of.waits === (waitingFor === NOTHING)) return;
     increase(this.#states, of.state, count);
     if (of.waits) this.#waiting += count;
+    if (!this.query.byPriority) return of;
+    const priority = rank ?? priorityOfTally(tally);
+    if (priority === undefined) this.lacksPriorities = true;
+    else increase(this.#priorities, priority, count);
     return of;
   }
 
   addJob(index: Indexing): void {
     const { byKey, byWait } = this.query;
-    const of = this.add(index.tally, 1);
+    const of = this.add(index.tally, 1, index.rank);
     if (of === undefined) return;
     if (byWait) { for (const term of termsIn(index)) increase(this.waits, term, 1); }
     const concurrencyKey = byKey ? keyOfLane(index.lane) : null;
@@ -145,7 +159,14 @@ class Sums {
 
   upTo(cursor: string | null): MatchCounts {
     const keys = [...this.#keys.values()];
-    return { states: this.#states, waiting: this.#waiting, keys, waits: this.waits, cursor };
+    return {
+      states: this.#states,
+      waiting: this.#waiting,
+      keys,
+      waits: this.waits,
+      ...(this.query.byPriority && { priorities: this.#priorities }),
+      cursor,
+    };
   }
 }
 

@@ -36,6 +36,7 @@ import {
   MERGED,
   outcomeOfOtherTry,
 } from "./earlier_try.ts";
+import { deleteDisplaced } from "./displaced_job.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
   askForKey,
@@ -120,7 +121,8 @@ export function withKeyRetention(spec: JobSpec, gate: DedupRule): JobSpec {
   if (gate.mode === "debounce") return spec;
   const keptMs = gate.mode === "throttle" ? gate.everyMs : gate.windowMs ?? 0;
   const completedMs = Math.max(spec.retention.completedMs, keptMs);
-  return { ...spec, retention: { ...spec.retention, completedMs } };
+  const failedMs = Math.max(spec.retention.failedMs, "ifFailed" in gate ? keptMs : 0);
+  return { ...spec, retention: { ...spec.retention, completedMs, failedMs } };
 }
 
 /**
@@ -135,21 +137,26 @@ async function trySubmit(
   gated: DedupSubmission,
   found: SharedKeyState,
 ): Promise<SubmitAttempt> {
-  const { gate, spec, own, tried } = gated;
+  const { gate, spec, hash, onBehalfOf, own, tried } = gated;
   const job = found.job === null ? null : decodeJob(found.job);
   const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job });
   if (known) return known;
   const nowMs = deps.clock.wallMs();
   const verdict = decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
   switch (verdict.kind) {
-    case "admit":
-      return await createWithinQuota(deps.quotas, {
+    case "admit": {
+      const outcome = await createWithinQuota(deps.quotas, {
         jobs: [spec],
         create: () =>
           own === undefined
             ? admit(deps, gated, { found, verdict })
             : admitNamed(deps, { ...gated, own }, { found, holder: verdict.holder }),
       });
+      if (verdict.displaces && typeof outcome !== "string" && outcome.kind === "accepted") {
+        await deleteDisplaced(deps, { id: found.job!.id, job: job!, onBehalfOf }); // (submit.DJ1)
+      }
+      return outcome;
+    }
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
       return await merge(deps, gated, { found, job, dueAtMs: verdict.dueAtMs });
@@ -163,6 +170,12 @@ async function trySubmit(
       }
       return "starting";
     case "keep": {
+      if (verdict.extended) {
+        const message = { kind: "readmit", ...found.read, holder: verdict.extended } as const;
+        const outcome = await askForKey(deps, { hash, found }, message);
+        if (outcome.kind !== "replied") return unreplied(outcome.kind);
+        if (outcome.reply.kind !== "admitted") return "outrun";
+      }
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
       return record
         ? { kind: "kept", record, ...otherHandler(record.job.spec, spec, "kept") }

@@ -47,7 +47,9 @@ export interface DedupSubmission {
 
 /** Tells whether such a submission can replace the spec of a job. */
 export function mayMerge(gate: DedupRule): boolean {
-  return gate.mode !== "unique" || gate.onConflict === "replace" || gate.onConflict === "queue-one";
+  return gate.mode !== "unique" || gate.onConflict === "replace" ||
+    gate.onConflict === "queue-one" ||
+    (gate.ifDelayed ?? gate.ifRunning) !== undefined;
 }
 
 /** It has the form of a generated id. */
