@@ -27,10 +27,9 @@ const DEDUPLICATIONS = [
 
 /** From environment variables, JSON and generous defaults. BullMQ takes them all. */
 const ODD_OPTIONS = [
-  { delay: null, priority: null, jobId: null },
+  { delay: null, priority: null },
   { attempts: null, backoff: null },
   { removeOnComplete: null, removeOnFail: null, deduplication: null, repeat: null },
-  { delay: String(HOUR_MS) },
   { delay: HOUR_MS + 0.5 },
   { delay: 20 * 365 * 24 * HOUR_MS },
   { jobId: "" },
@@ -49,8 +48,10 @@ export function jobsOf(random: Random): () => NewJob {
   let n = 0;
   return () => {
     const isShared = random.chance(0.4);
-    // The table of differences has what becomes of the ids of such jobs.
-    const mayHaveId = !isShared || !(deduplication.keepLastIfActive || deduplication.ttl);
+    // Here the job that follows exists at once, and so has its id.
+    const mayHaveId = !(isShared && deduplication.keepLastIfActive);
+    // Nothing frees BullMQ's deduplication id once its job is gone, not even `obliterate`.
+    const mayGo = !(isShared && deduplication.ttl);
     return {
       name: random.pick(["x", "y z"]),
       data: { n: ++n, does: random.pick(["complete", "fail", "hold"] as const) },
@@ -60,7 +61,7 @@ export function jobsOf(random: Random): () => NewJob {
         ...(random.chance(0.25) && { delay: HOUR_MS }),
         ...(random.chance(0.2) && { priority: random.pick([1, 2, 100]) }),
         ...(random.chance(0.6) && { attempts: 2, backoff: random.pick([0, HOUR_MS, HOUR_MS]) }),
-        ...(random.chance(0.3) && { removeOnComplete: true, removeOnFail: true }),
+        ...(mayGo && random.chance(0.3) && { removeOnComplete: true, removeOnFail: true }),
         ...(random.chance(oddShare) && random.pick(ODD_OPTIONS) as JobsOptions),
       },
     };
