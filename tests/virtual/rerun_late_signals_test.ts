@@ -31,9 +31,10 @@ async function stoppedLate(run: Work) {
 
 for (const [title, work] of Object.entries(WORKS)) {
   Deno.test(`a signal that came too late for its race with ${title} loses it again`, async () => {
-    for (const options of [{}, { timeout: "30m" }]) {
+    for (const timeout of [undefined, "30m"]) {
       const rerun = await stoppedLate(async (ctx, after) => {
-        const winner = await Promise.race([work(ctx, after), ctx.waitFor("stop", options)]);
+        const stop = timeout ? ctx.waitFor("stop", { timeout }) : ctx.waitFor("stop");
+        const winner = await Promise.race([work(ctx, after), stop]);
         await ctx.sleep("1h");
         return winner;
       });
