@@ -146,7 +146,7 @@ export const OPTIONS = {
   "alert-after-failures": text("N", "raise schedule.failing after this many consecutive failures"),
   "daily": text("09:30-12:00", "run only in this daily window; --every restarts with each window"),
   "overlap": text(
-    "skip|queue-one|queue-all|allow|cancel-previous",
+    "skip|queue-one|queue-all|allow|cancel-previous|skip-unstarted",
     "action to take when a run is due and the previous one has not finished",
   ),
   "misfire": text("fire-once|skip|catch-up", "how to handle missed runs"),

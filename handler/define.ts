@@ -122,7 +122,13 @@ export interface HandlerSchedule<Payload = unknown> extends Omit<JobOptions, "qu
   readonly count?: number;
   readonly jitter?: DurationLike;
   readonly daily?: { readonly from: string; readonly to: string };
-  readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+  readonly overlap?:
+    | "skip"
+    | "skip-unstarted"
+    | "queue-one"
+    | "queue-all"
+    | "allow"
+    | "cancel-previous";
   readonly misfire?: {
     readonly policy?: "fire-once" | "skip" | "catch-up";
     readonly window?: DurationLike;

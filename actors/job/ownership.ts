@@ -52,6 +52,12 @@ export function isOverFor(snapshot: Snapshot | undefined, whose: OnBehalfOf): bo
   return job === undefined || job.finishedAtMs !== null;
 }
 
+/** Tells whether it is a job of theirs that has had an attempt. */
+export function hasStartedFor(snapshot: Snapshot | undefined, whose: OnBehalfOf): boolean {
+  const job = ownJob(snapshot, whose);
+  return job !== undefined && (job.startedAtMs !== null || job.attempts.length > 0);
+}
+
 /** How a run ended for its creator; undefined: it has not, was cancelled, or is unknown. */
 export function endFor(
   snapshot: Snapshot | undefined,

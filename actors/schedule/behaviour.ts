@@ -89,6 +89,7 @@ function receive(
       return decided(turn, { looked: false });
     case "looked": {
       turn.over(message.over);
+      if (state.spec.overlap === "skip-unstarted") turn.over(message.started ?? []);
       turn.count(message);
       // A late answer to an earlier look says nothing of the jobs that were made since.
       const { unsettled } = turn;
@@ -220,13 +221,26 @@ function commanded(
       else if (turn.state.blockage?.cause === "clock") turn.set(backTo(nowMs, turn.state));
       return turn.step();
     case "trigger":
-      return turn.step({ kind: "fired", jobIds: [turn.trigger()] });
+      return triggered(turn, command, nowMs);
     case "backfill":
       settleWhatIsDue(turn); // (schedule.H5)
       return turn.step({ kind: "fired", ...turn.backfill(command.nominalAtMs) });
     default:
       return unreachable(command);
   }
+}
+
+function triggered(
+  turn: ScheduleTransition,
+  { unlessRunSinceMs }: ScheduleCommand & { kind: "trigger" },
+  nowMs: number,
+): ScheduleStep {
+  const isOnlyOne = unlessRunSinceMs !== undefined;
+  const { last } = turn.state;
+  if (isOnlyOne && last !== null && last.nominalAtMs >= Math.min(unlessRunSinceMs, nowMs)) {
+    return refused(turn, "it has had a run since that time");
+  }
+  return turn.step({ kind: "fired", jobIds: [turn.trigger({ isOnlyOne })] });
 }
 
 /** A user's pause takes the place of a declared one, so that it outlasts the declaration. */

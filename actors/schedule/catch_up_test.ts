@@ -103,3 +103,11 @@ Deno.test("fire-once makes up for the latest also when an earlier run has not en
   assert.deepEqual(fired, [1, 8, 11, 12]);
   assert.equal(left.filter((text) => text.endsWith("misfired")).length, 6);
 });
+
+Deno.test("with skip-unstarted, a run that has yet to start stands for the missed times", () => {
+  const { fired } = live(
+    { misfire: { policy: "fire-once" }, overlap: "skip-unstarted", jobMs: 1_000, longMs: 47_000 },
+    { fromS: 12, toS: 55, untilS: 61 },
+  );
+  assert.deepEqual(fired, [1, 6]);
+});

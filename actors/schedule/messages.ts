@@ -13,7 +13,12 @@ export type ScheduleMessage =
   /** Its time has come; it may be slightly early. */
   | { readonly kind: "wake" }
   /** These of its jobs have ended, or are missing: the answer to a `look` at `asked`, by default all. */
-  | ({ readonly kind: "looked"; readonly asked?: readonly string[] } & RunEnds)
+  | ({
+    readonly kind: "looked";
+    readonly asked?: readonly string[];
+    /** Those that have started, and not ended. */
+    readonly started?: readonly string[];
+  } & RunEnds)
   /** One of its jobs has ended. */
   | { readonly kind: "job-over"; readonly jobId: string }
   /** An earlier version has indexed it in another way. */
@@ -29,7 +34,7 @@ export type ScheduleMessage =
 /** A user's command. */
 export type ScheduleCommand =
   & {
-    /** The jobs named by a `look-first` that have ended; absent: they were not checked. */
+    /** The jobs named by a `look-first` that are no longer open; absent: they were not checked. */
     readonly over?: readonly string[];
   }
   & (
@@ -44,7 +49,7 @@ export type ScheduleCommand =
     | { readonly kind: "resume" }
     | { readonly kind: "delete" }
     /** Fires now, whatever its rule and its overlap policy. */
-    | { readonly kind: "trigger" }
+    | { readonly kind: "trigger"; readonly unlessRunSinceMs?: number }
     /**
      * Creates the missing jobs of these nominal times: at most `ATOMIC_INSERTS_MAX`; times that are no decided fires
      * are left out.

@@ -14,7 +14,7 @@ import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { FlowMessage } from "../flow/messages.ts";
 import type { ActorHost } from "../host_driver.ts";
 import type { JobMessage } from "../job/messages.ts";
-import { endFor, isOverFor } from "../job/ownership.ts";
+import { endFor, hasStartedFor, isOverFor } from "../job/ownership.ts";
 import { scheduleAsMaker } from "./codec.ts";
 import { scheduleIdOf } from "./ids.ts";
 import type { ScheduleEffect, ScheduleMessage } from "./messages.ts";
@@ -125,12 +125,14 @@ export class ScheduleDriver {
       const jobs = jobIds.map((id) => ({ id, snapshot: snapshots[at++] }));
       const idsOf = (is: (snapshot: Snapshot | undefined) => boolean) =>
         jobs.filter(({ snapshot }) => is(snapshot)).map(({ id }) => id);
+      const started = idsOf((job) => !isOverFor(job, whose) && hasStartedFor(job, whose));
       this.options.send(schedule.id, {
         kind: "looked",
         asked: jobIds,
         over: idsOf((job) => isOverFor(job, whose)), // (schedule.D6)
         failed: idsOf((job) => endFor(job, whose) === "failed"),
         completed: idsOf((job) => endFor(job, whose) === "completed"),
+        ...(started.length > 0 && { started }),
       });
     }
   }

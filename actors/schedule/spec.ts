@@ -20,7 +20,13 @@ export type ScheduleRule =
   | { readonly kind: "rrule"; readonly text: string };
 
 /** What happens when a fire is due while an earlier run has not ended. */
-export type OverlapPolicy = "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+export type OverlapPolicy =
+  | "skip"
+  | "skip-unstarted"
+  | "queue-one"
+  | "queue-all"
+  | "allow"
+  | "cancel-previous";
 
 /** What happens with fires that were missed during an outage. */
 export interface MisfirePolicy {
@@ -159,5 +165,6 @@ export function countsFailures({ pauseAfterFailures, alertAfterFailures }: Sched
 
 /** Tells whether fires of this schedule may have to wait for earlier runs. */
 export function mayWait({ overlap, misfire }: ScheduleSpec): boolean {
-  return overlap === "skip" ? misfire.policy === "catch-up" : overlap !== "allow";
+  const skips = overlap === "skip" || overlap === "skip-unstarted";
+  return skips ? misfire.policy === "catch-up" : overlap !== "allow";
 }

@@ -60,7 +60,7 @@ export interface ScheduleState {
   readonly fired: number;
   /** The latest job that it created. */
   readonly last: { readonly nominalAtMs: number; readonly jobId: string } | null;
-  /** Its jobs that had not ended at the last check, oldest first; empty when overlaps are allowed. */
+  /** Its jobs that had not ended (`skip-unstarted`: started) at the last check, oldest first; empty when overlaps are allowed. */
   readonly open: readonly string[];
   /** Oldest first. */
   readonly waiting: readonly WaitingFire[];

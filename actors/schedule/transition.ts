@@ -19,9 +19,10 @@
  *   schedule.H2. A job's id names schedule and nominal time, so that no time has two jobs, whatever is repeated
  *       (promise.P3).
  *   schedule.H3. With any overlap policy except `allow`, a job is created only when no earlier one is known to be open.
+ *       With `skip-unstarted`, a job is open only until it starts.
  *   schedule.H4. A step inserts at most `ATOMIC_INSERTS_MAX` actors; fires beyond that wait for the next.
  *   schedule.H6. No fire that the misfire policy makes up for is skipped for an overlap, nor are those that come
- *       meanwhile.
+ *       meanwhile. Only with `skip-unstarted` does a run that has yet to start stand for that of `fire-once`.
  *   schedule.H7. Before a fire the ends of earlier runs are known: after too many failures in a row nothing fires.
  * @module
  */
@@ -125,7 +126,7 @@ export class ScheduleTransition {
     this.set(afterFinding(this.#state, finding, { timetable: this.#coming.timetable, nowMs }));
   }
 
-  /** These jobs have ended. */
+  /** These jobs are no longer open. */
   over(jobIds: readonly string[]): void {
     const open = this.#state.open.filter((id) => !jobIds.includes(id));
     if (open.length < this.#state.open.length) this.set({ open });
@@ -214,7 +215,8 @@ export class ScheduleTransition {
   /** Admits a fire that is made up for: an earlier run may delay it, but not prevent it (schedule.H6). */
   #makeUp(one: TimedOccurrence): void {
     const { spec: { misfire, overlap }, catchUpFromMs } = this.#state;
-    if (overlap === "cancel-previous" && misfire.policy === "fire-once") return this.#admit(one);
+    const needsOneRun = overlap === "cancel-previous" || overlap === "skip-unstarted";
+    if (needsOneRun && misfire.policy === "fire-once") return this.#admit(one);
     if (overlap !== "allow" && misfire.policy === "catch-up") {
       this.set({ catchUpFromMs: catchUpFromMs ?? one.atMs });
     }
@@ -246,10 +248,11 @@ export class ScheduleTransition {
     if (this.#state.waiting.length > 0) this.set({ waiting: [] });
   }
 
-  /** Creates the job of a trigger, which is open like any other. */
-  trigger(): ActorId {
+  /** Creates the job of a trigger, which is open like any other. `isOnlyOne`: no other has this time. */
+  trigger({ isOnlyOne }: { readonly isOnlyOne: boolean }): ActorId {
     const { nowMs, nextVersion } = this.scene.context;
-    const name = `${fireId(this.#id, nowMs, "trigger-")}-${nextVersion.toString(36)}`;
+    const name = fireId(this.#id, nowMs, "trigger-") +
+      (isOnlyOne ? "" : `-${nextVersion.toString(36)}`);
     const id = this.#state.spec.flow === undefined ? actorId(name) : flowActorId(name);
     this.#make({ nominalAtMs: nowMs, dueAtMs: nowMs }, { decision: "triggered", id });
     return id;
@@ -380,6 +383,7 @@ export class ScheduleTransition {
     if (spec.overlap === "allow" || this.#isIdle) return this.#makeOrWait(one);
     switch (spec.overlap) {
       case "skip":
+      case "skip-unstarted":
         return this.#notes.decided(one, "skipped-overlap");
       case "queue-one":
         return waiting.length === 0 ? this.#wait(one) : this.#notes.decided(one, "skipped-overlap");

@@ -52,6 +52,7 @@ const NOT_ASKED = [
 const POLICIES = {
   overlap: [
     ["", "Skip this run"],
+    ["skip-unstarted", "Skip only if it hasn't started"],
     ["queue-one", "Wait; at most one run waits"],
     ["queue-all", "Wait; all runs wait"],
     ["allow", "Run both at once"],

@@ -43,6 +43,7 @@ const NEXT = 10;
 const READS_MAX = 40;
 const OVERLAPS = {
   skip: "skip the next run",
+  "skip-unstarted": "skip only if it hasn't started",
   "queue-one": "one run waits",
   "queue-all": "all runs wait",
   allow: "run both at once",

@@ -31,6 +31,7 @@ import {
   nextQuery,
   occurrencesQuery,
   schedulePreviewSchema,
+  triggerQuery,
 } from "./schedule_request.ts";
 import type { ScheduleParser } from "./schedule_parser.ts";
 import { askedText, entryView, occurrenceView, warningsOf } from "./schedule_view.ts";
@@ -186,9 +187,13 @@ function triggerRoute(): Route {
       "does not count toward the schedule's runs. Each call creates a job. `warnings` says so if " +
       "it overlaps with another run against the policy.",
     params: scheduleParams,
-    responses: { 202: { description: "The job is durable", schema: triggerResponseSchema } },
-    handle: async ({ params: { id } }, { schedules }) => {
-      const outcome = await schedules.trigger(id);
+    query: triggerQuery,
+    responses: {
+      202: { description: "The job is durable", schema: triggerResponseSchema },
+      409: { description: "It has had a run since `unlessRunSince`" },
+    },
+    handle: async ({ params: { id }, query }, { schedules }) => {
+      const outcome = await schedules.trigger(id, query.unlessRunSince);
       if (outcome.kind !== "fired") return unmetProblem(outcome, "schedule", id);
       const made = namedRun(outcome.jobIds[0] ?? "");
       const location = made.flowId === undefined

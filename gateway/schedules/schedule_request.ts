@@ -125,6 +125,14 @@ export const occurrencesQuery = z.strictObject({
     .meta({ default: "newest" }),
 });
 
+/** The query of `POST /schedule/{id}/trigger`. */
+export const triggerQuery = z.object({
+  unlessRunSince: instant.optional().meta({
+    description:
+      "Create no job if the schedule has a run of this time or later, so that the call can be repeated.",
+  }),
+});
+
 /** The body of `POST /schedule/{id}/pause`, which may do without one. */
 export const pauseSchema = z.strictObject({
   note: z.string().max(PAUSE_NOTE_CHARS_MAX, `must be at most ${PAUSE_NOTE_CHARS_MAX} characters`)

@@ -68,7 +68,7 @@ export const scheduleResponseSchema = z.strictObject({
   endAt: bound.optional(),
   count: z.int().optional(),
   jitter: ms,
-  overlap: z.enum(["skip", "queue-one", "queue-all", "allow", "cancel-previous"]),
+  overlap: z.enum(["skip", "queue-one", "queue-all", "allow", "cancel-previous", "skip-unstarted"]),
   misfire: z.strictObject({
     policy: z.enum(["fire-once", "skip", "catch-up"]),
     window: ms.optional(),

@@ -141,7 +141,7 @@ export const timingShape = {
       "restarts with each window.",
     examples: [{ from: "09:30", to: "12:00" }],
   }),
-  overlap: oneOf(["skip", "queue-one", "queue-all", "allow", "cancel-previous"]),
+  overlap: oneOf(["skip", "queue-one", "queue-all", "allow", "cancel-previous", "skip-unstarted"]),
   misfire: z.strictObject({
     policy: oneOf(["fire-once", "skip", "catch-up"]),
     window: duration({ minMs: 1 }).optional()

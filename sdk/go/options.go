@@ -98,7 +98,7 @@ type Schedule struct {
 	Every    time.Duration
 	RRule    string
 	Timezone string         // default: UTC
-	Overlap  string         // "skip" (default), "queue-one", "queue-all", "allow" or "cancel-previous"
+	Overlap  string         // "skip" (default), "skip-unstarted", "queue-one", "queue-all", "allow" or "cancel-previous"
 	Payload  any            // the payload of its jobs
 	Paused   bool           // switches the schedule of a JobType off, until it is declared without this again
 	Options  *SubmitOptions // of the jobs of a JobType's schedule: those of JobType.Defaults, except Queue

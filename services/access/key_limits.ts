@@ -125,9 +125,9 @@ function limitedSchedules(
       await demandOf(id);
       return await schedules.resume(id);
     },
-    trigger: async (id) => {
+    trigger: async (id, unlessRunSinceMs) => {
       await demandOf(id);
-      return await schedules.trigger(id);
+      return await schedules.trigger(id, unlessRunSinceMs);
     },
     backfill: async (id, range) => {
       await demandOf(id);

@@ -65,7 +65,7 @@ export function withDeclarations(
     },
     pause: async (id, note) => shown(await onceStored(id, () => schedules.pause(id, note))),
     resume: async (id) => shown(await onceStored(id, () => schedules.resume(id))),
-    trigger: (id) => onceStored(id, () => schedules.trigger(id)),
+    trigger: (id, sinceMs) => onceStored(id, () => schedules.trigger(id, sinceMs)),
     backfill: (id, range) => onceStored(id, () => schedules.backfill(id, range)),
     next: (id, options) => onceStored(id, () => schedules.next(id, options)),
     occurrences: (id, query) => onceStored(id, () => schedules.occurrences(id, query)),

@@ -2,8 +2,8 @@
  * AskSchedule: a command to a schedule, which may first have to know which of its jobs are over.
  * @module
  */
-import { isOverFor } from "../../actors/job/ownership.ts";
-import { SCHEDULE_KIND, scheduleAsMaker } from "../../actors/schedule/codec.ts";
+import { hasStartedFor, isOverFor } from "../../actors/job/ownership.ts";
+import { decodeSchedule, SCHEDULE_KIND, scheduleAsMaker } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
 import type { ScheduleCommand, ScheduleReply } from "../../actors/schedule/messages.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
@@ -32,7 +32,7 @@ export async function askSchedule(
   return { ...second, reply: second.reply };
 }
 
-/** Those of a schedule's runs that have ended. Rejects with `Fault`. */
+/** Those of a schedule's runs that are no longer open (schedule.H3). Rejects with `Fault`. */
 export async function runsOver(
   system: Pick<ActorSystem, "readAll">,
   schedule: Snapshot,
@@ -40,5 +40,8 @@ export async function runsOver(
 ): Promise<string[]> {
   const runs = runIds.length === 0 ? [] : await system.readAll(runIds.map(actorId));
   const whose = scheduleAsMaker(schedule);
-  return runIds.filter((_, at) => isOverFor(runs[at], whose));
+  const startSuffices = decodeSchedule(schedule).spec.overlap === "skip-unstarted";
+  return runIds.filter((_, at) =>
+    isOverFor(runs[at], whose) || startSuffices && hasStartedFor(runs[at], whose)
+  );
 }

@@ -184,10 +184,13 @@ class Schedules implements ScheduleService {
     return this.#command(id, { kind: "delete" });
   }
 
-  async trigger(id: string): Promise<FiredOutcome> {
+  async trigger(id: string, unlessRunSinceMs?: number): Promise<FiredOutcome> {
     const record = await this.get(id);
     if (record !== undefined) await reserveQuota(this.deps.quotas, jobsOf(record.schedule.spec));
-    const outcome = await this.#ask(id, { kind: "trigger" });
+    const outcome = await this.#ask(id, {
+      kind: "trigger",
+      ...(unlessRunSinceMs !== undefined && { unlessRunSinceMs }),
+    });
     if (outcome.kind !== "replied") return unanswered(outcome);
     const { reply, snapshot } = outcome;
     if (reply.kind === "refused") return reply;

@@ -107,7 +107,8 @@ export interface ScheduleService {
   pause(id: string, note: string | null): Promise<ScheduleOutcome>;
   resume(id: string): Promise<ScheduleOutcome>;
   remove(id: string): Promise<ScheduleOutcome>;
-  trigger(id: string): Promise<FiredOutcome>;
+  /** Refused if it has a run of `unlessRunSinceMs` or later. */
+  trigger(id: string, unlessRunSinceMs?: number): Promise<FiredOutcome>;
   backfill(
     id: string,
     range: { readonly fromMs: number; readonly toMs: number },

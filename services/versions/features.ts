@@ -270,6 +270,12 @@ const TABLE = {
     title: "a payload of more than 256 KiB",
     job: ({ payload = "" }) => exceedsBytes(payload, SMALL_VALUE_BYTES_MAX),
   },
+  "skip-unstarted": {
+    since: "0.7.0",
+    title: "a schedule with the overlap skip-unstarted",
+    schedule: ({ overlap }) => overlap === "skip-unstarted",
+  },
+  "trigger-once": { since: "0.7.0", title: "a trigger with unlessRunSince" },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "pause-undeclared": { since: "0.6.0", title: "pausing undeclared schedules" },
   "batch-tokens": { since: "0.7.0", title: "repeating the jobs of a batch by its token" },

@@ -158,6 +158,10 @@ export function withVersionGate(
         await checkSchedule(spec);
         return await schedules.replace(id, spec);
       },
+      trigger: async (id, unlessRunSinceMs) => {
+        if (unlessRunSinceMs !== undefined) await requireFeature(deps, "trigger-once");
+        return await schedules.trigger(id, unlessRunSinceMs);
+      },
     }),
     flows: decorate(flows, {
       create: async (plan, naming) => {

@@ -2181,7 +2181,7 @@ export interface components {
              */
             readonly jitter: number;
             /** @enum {string} */
-            readonly overlap: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire: {
                 /** @enum {string} */
                 readonly policy: "fire-once" | "skip" | "catch-up";
@@ -2508,7 +2508,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -3247,7 +3247,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -3446,7 +3446,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -7291,7 +7291,9 @@ export interface operations {
     };
     readonly triggerSchedule: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                readonly unlessRunSince?: components["schemas"]["Instant"];
+            };
             readonly header?: never;
             readonly path: {
                 readonly id: components["schemas"]["ScheduleId"];
@@ -7307,6 +7309,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["ScheduleTriggered"];
+                };
+            };
+            /** @description It has had a run since `unlessRunSince` */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */

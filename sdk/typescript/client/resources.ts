@@ -63,8 +63,12 @@ export class Schedules<Handlers = AnyHandlers> {
   }
 
   /** Fires now: `{jobId}`. Not repeated without an answer. */
-  async trigger(id: string): Promise<api.ScheduleTriggered> {
-    return await this.#requester.call("POST", `${schedule(id)}/trigger`);
+  async trigger(
+    id: string,
+    { unlessRunSince }: { readonly unlessRunSince?: Date } = {},
+  ): Promise<api.ScheduleTriggered> {
+    const query = { unlessRunSince: unlessRunSince?.toISOString() };
+    return await this.#requester.call("POST", withQuery(`${schedule(id)}/trigger`, query));
   }
 
   /** When it fires next. */

@@ -76,8 +76,8 @@ export class NamespacedSchedules implements ScheduleService {
     return this.#ifVisible(id, () => this.schedules.remove(id));
   }
 
-  trigger(id: string): Promise<FiredOutcome> {
-    return this.#ifVisible(id, () => this.schedules.trigger(id));
+  trigger(id: string, unlessRunSinceMs?: number): Promise<FiredOutcome> {
+    return this.#ifVisible(id, () => this.schedules.trigger(id, unlessRunSinceMs));
   }
 
   backfill(
