@@ -14,9 +14,17 @@ interface Checkpoint {
   readonly bullmq: { readonly data?: unknown };
 }
 
+export type Outcome = { readonly result: unknown } | { readonly thrown: unknown };
+
 export class Run {
   /** Set when the processor has put its job back. */
   movedToMs: number | undefined;
+  /** Set by `moveToCompleted` and `moveToFailed`. It counts, however the processor ends. */
+  outcome: Outcome | undefined;
+  /** Only a job from `getNextJob` has one. `release` resolves when the node has stored the job's move. */
+  lock: { extend(ms: number): void; release(): Promise<void> } | undefined;
+  /** Called when the node has stored a result or a failure. */
+  onStored: (() => void) | undefined;
   isDiscarded: boolean = false;
   /** The processor has taken `job.ctx`, so its errors may be Orrery's own. */
   usesContext: boolean = false;
@@ -49,10 +57,16 @@ export class Run {
     await this.ctx.checkpoint(JSON.parse(text));
   }
 
-  moveTo(atMs: number): void {
+  moveTo(atMs: number): Promise<void> | undefined {
     // Callers compute the time from a moment ago.
     if (atMs < Date.now() + POSTPONED_MS_MIN * 0.9) warnOnce("short-delay");
     this.movedToMs = Math.max(0, atMs);
+    return this.lock?.release();
+  }
+
+  finish(outcome: Outcome): Promise<void> | undefined {
+    this.outcome ??= outcome;
+    return this.lock?.release();
   }
 }
 

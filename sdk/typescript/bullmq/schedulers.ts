@@ -2,15 +2,21 @@
  * Schedulers: BullMQ's job schedulers and repeatable jobs, as schedules.
  *
  * Intuition: applications upsert their schedulers at every start, so that must not move or repeat a run. A first run
- * that is due at once is a job of its own, because a schedule only fires at later times.
+ * that is due at once is a trigger, because a schedule only fires at later times. Without a schedule, and on nodes
+ * before 0.7.0, it is a job of its own.
  * @module
  */
 import { createHash } from "node:crypto";
-import type { Job as StoredJob, Schedule, ScheduleRequest } from "../client.ts";
+import {
+  type Job as StoredJob,
+  RefusedError,
+  type Schedule,
+  type ScheduleRequest,
+} from "../client.ts";
 import { libraryCron } from "../foreign.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { checkOptions, type Origin, originOf, templateOf } from "./job_fields.ts";
-import { type Link, unless } from "./link.ts";
+import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import {
   fireIdOf,
   isHash,
@@ -25,6 +31,8 @@ import { payloadOf, submit } from "./submission.ts";
 
 const EVERY_MS_MIN = 1_000;
 /** BullMQ adds a run when the one before starts, so runs never pile up while no worker takes them. */
+const SKIP_UNSTARTED = "skip-unstarted";
+/** The closest to that on nodes of any version. */
 export const OVERLAP = "queue-one";
 
 export interface Scheduler extends Origin {
@@ -55,16 +63,22 @@ export async function upsert(
   const id = before?.id ?? ownId;
   const { runsNow, ...timing } = timingOf(scheduler, { before, nowMs });
   const left = (repeat.limit ?? Infinity) - Number(runsNow);
+  const payload = payloadOf(data, opts);
   const endMs = msOf(repeat.endDate);
   const isOver = left <= 0 || endMs !== undefined && await nextMsOf(link, timing) > endMs;
   if (isOver && before !== undefined) await unless(404, client.schedules.delete(id));
-  const schedule = isOver ? undefined : await client.schedules.put(id, {
+  const schedule = isOver ? undefined : await put(link, id, {
     ...timing,
     endAt: endMs === undefined ? undefined : new Date(endMs),
     count: left === Infinity ? undefined : left + (before?.fired ?? 0),
-    overlap: OVERLAP,
-    job: { ...templateOf(queue, { name, opts }), payload: payloadOf(data, opts) },
+    job: { ...templateOf(queue, { name, opts }), payload },
   });
+  const waiting = await unstartedRun(link, before);
+  if (runsNow && schedule?.overlap === SKIP_UNSTARTED) {
+    const firstId = await trigger(link, id, before);
+    if (waiting !== undefined && waiting.id !== firstId) await link.remove(waiting);
+    return firstId ? { id: shownIdOf(queue, firstId), atMs: nowMs } : undefined;
+  }
   if (runsNow && left >= 0) {
     // Processes that create the scheduler together agree on this id.
     const atMs = before === undefined && schedule ? Date.parse(schedule.createdAt) : nowMs;
@@ -73,6 +87,11 @@ export async function upsert(
     const unique = { key: id, onConflict: OVERLAP } as const;
     const first = { name, data, opts: { ...opts, jobId } };
     return { id: await submit(link, first, { unique }), atMs: nowMs };
+  }
+  if (
+    waiting !== undefined && await unless([404, 409], client.job(waiting.id).update({ payload }))
+  ) {
+    return { id: shownIdOf(queue, waiting.id), atMs: Date.parse(waiting.runAt) };
   }
   if (!schedule?.nextAt) return undefined;
   const atMs = Date.parse(schedule.nextAt);
@@ -110,7 +129,9 @@ export async function checkRemovable(
 
 /** The key that BullMQ gives a repeatable job, which imported ones have too. */
 export function repeatKeyOf(name: string, repeat: RepeatOptions): string {
-  const { key, jobId, endDate, tz, pattern, every } = repeat;
+  const { key, jobId, endDate, tz, every, cron, pattern = cron } = repeat as RepeatOptions & {
+    cron?: string;
+  };
   const parts = [name, jobId, msOf(endDate), tz, pattern || every];
   return key ?? createHash("md5").update(parts.join(":")).digest("hex");
 }
@@ -122,6 +143,7 @@ export function schedulerJsonOf(queue: string, schedule: Schedule): JobScheduler
   const rule: RepeatOptions = repeat ?? (cron ? { pattern: cron, tz: timezone } : { every });
   const json = {
     key: repeatJobKey ?? id.slice(`${SCHEDULE_PREFIX}${queue}:`.length),
+    id: rule.jobId,
     name: origin?.name ?? job!.name,
     next: nextAt === null ? undefined : Date.parse(nextAt),
     iterationCount: fired + 1,
@@ -137,6 +159,37 @@ export function schedulerJsonOf(queue: string, schedule: Schedule): JobScheduler
   return JSON.parse(JSON.stringify(json));
 }
 
+async function put({ client }: Link, id: string, request: ScheduleRequest): Promise<Schedule> {
+  try {
+    return await client.schedules.put(id, { ...request, overlap: SKIP_UNSTARTED });
+  } catch (error) {
+    // An older node doesn't know the value, and a cluster that has one answers with a conflict.
+    const mayBeOlder = error instanceof RefusedError &&
+      (error.status === 409 || error.problem.errors?.some(({ path }) => path === "overlap"));
+    if (!mayBeOlder) throw error;
+    return await client.schedules.put(id, { ...request, overlap: OVERLAP });
+  }
+}
+
+/** Resolves with the id of the run. Processes that have read the same `before` get one together. */
+async function trigger(link: Link, id: string, before: Schedule | undefined) {
+  const unlessRunSince = new Date(before?.last ? Date.parse(before.last.nominalAt) + 1 : 0);
+  for (let tries = 1;; tries++) {
+    try {
+      const run = await unless([404, 409], link.client.schedules.trigger(id, { unlessRunSince }));
+      return (run ?? (await read(link, id))?.last)?.jobId;
+    } catch (error) {
+      if (tries === TRIES_MAX || !isUnanswered(error)) throw error;
+    }
+  }
+}
+
+async function unstartedRun(link: Link, schedule: Schedule | undefined) {
+  const { state, jobId } = schedule?.last ?? {};
+  const job = state === "pending" && jobId ? await link.read(jobId) : undefined;
+  return job?.startedAt === null ? job : undefined;
+}
+
 async function nextMsOf({ client }: Link, timing: ScheduleRequest): Promise<number> {
   const [next] = (await client.schedules.preview(timing)).next;
   return next === undefined ? Infinity : Date.parse(next.at);
@@ -149,10 +202,15 @@ async function read({ client }: Link, id: string): Promise<Schedule | undefined>
 
 function checkRepeat(repeat: RepeatOptions, nowMs: number): void {
   const { pattern, every, immediately, startDate, endDate } = repeat;
-  if (!pattern === !every) {
-    throw new Error("a job repeats by either `pattern` or `every`: give one");
+  if (pattern && every) {
+    throw new Error("Both .pattern and .every options are defined for this repeatable job");
   }
-  if (immediately && startDate) throw new Error("`immediately` excludes `startDate`");
+  if (!pattern && !every) {
+    throw new Error("Either .pattern or .every options must be defined for this repeatable job");
+  }
+  if (immediately && startDate) {
+    throw new Error("Both .immediately and .startDate options are defined for this repeatable job");
+  }
   if (msOf(endDate)! < nowMs) throw new Error("the `endDate` has passed: give a later one");
   if (every && every < EVERY_MS_MIN) throw new NotSupportedError("repeat", `\`every: ${every}\``);
 }

@@ -3,25 +3,31 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
 import type { Unchecked } from "../client/handler_types.ts";
 import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "../worker.ts";
-import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
-import { RateLimitError } from "./errors.ts";
+import { NotSupportedError, warnOnce } from "./differences.ts";
+import { RateLimitError, UnrecoverableError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
+import { Fetcher } from "./fetcher.ts";
 import { type Job, jobAfter, jobOf, noteFailure, setRun } from "./job.ts";
 import { keepOf } from "./job_fields.ts";
+import { type Rate, rateFor, setRate } from "./limiter.ts";
 import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 import { asJson, Run } from "./run.ts";
+import { isStall, whyNoStart } from "./stalls.ts";
 import { Trimmer } from "./trimmer.ts";
+import { checkedConcurrency, checkedOptions, settingsOf, slotsOf } from "./worker_options.ts";
 
-const LOCK_MS = { standard: 30_000, min: 1_000, max: 3_600_000 };
 /** BullMQ waits for running jobs without a limit; a timer can't be longer than this. */
 const UNLIMITED = { timeout: "24d" };
 /** Up to this fence, a job has never started before (job.J23). */
 const FIRST_FENCE_MAX = 2;
 const DRAINED_AFTER_MS = 250;
 const RETRY_START_MS = 5_000;
+const COMPARED_CHARS = 1_000;
 const RATE_LIMITED = new RateLimitError().message;
 
 export type Processor<Data = Unchecked, Result = Unchecked, Name extends string = string> = (
@@ -59,7 +65,7 @@ interface Call {
   readonly run: Run;
   readonly cancellation: AbortController | undefined;
   result?: unknown;
-  error?: Error;
+  failure?: { readonly error: Error; readonly thrown: unknown };
 }
 
 /** A `ctx` carries its call. In a `WeakMap`, both would outlast the young generation. */
@@ -71,12 +77,17 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   readonly id: string = randomUUID();
   readonly #processor: Processor | undefined;
   readonly #worker: OrreryWorker;
+  readonly #fetcher: Fetcher;
+  readonly #rate: Rate | null;
   readonly #trimmers: Readonly<Record<FinishedStatus, Trimmer>>;
   readonly #running = new Set<Context>();
   /** What the worker has logged in this turn. BullMQ logs no failures, so their events take them back. */
   readonly #logged: string[] = [];
   /** From `run()` until it is closed or paused, or has failed to start. */
   #life: { readonly ready: Promise<void>; readonly end: () => void } | undefined;
+  #concurrency: number;
+  /** Its jobs go to `getNextJob`. */
+  #isFetching = false;
   #isPaused = false;
   /** It was closed by force, so what becomes of its jobs is no error. */
   #isAbandoned = false;
@@ -93,12 +104,12 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     processor?: string | URL | null | Processor<Data, Result, Name>,
     opts: WorkerOptions = {},
   ) {
-    const { concurrency = 1, lockDuration = LOCK_MS.standard, autorun = true } = opts;
-    super(name, { ...opts, concurrency, lockDuration, autorun });
+    super(name, checkedOptions(opts));
     if (processor && typeof processor !== "function") {
       throw new NotSupportedError("sandbox", "a file as the processor");
     }
-    warnOfWorkerOptions(opts);
+    this.#concurrency = this.opts.concurrency!;
+    this.#rate = rateFor(this.opts.limiter);
     this.#processor = (processor || undefined) as Processor | undefined;
     const fail = (error: unknown) => this.emit("error", error);
     const log = (message: string) => {
@@ -112,12 +123,10 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     };
     this.#worker = createWorker({
       ...this.link.address,
-      name: opts.name ?? name,
+      ...settingsOf(name, this.opts),
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),
-      concurrency: slotsOf(concurrency),
-      lease: Math.min(Math.max(Math.ceil(lockDuration), LOCK_MS.min), LOCK_MS.max),
       strict: true,
       logger: { warn: log, error: log },
     })
@@ -125,29 +134,32 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       .on("completed", ({ ctx }) => this.#ended(ctx, "completed"))
       .on("retry", ({ ctx, error }) => this.#ended(ctx, "retrying", error))
       .on("failed", ({ ctx, error }) => this.#ended(ctx, "failed", error));
+    this.#fetcher = new Fetcher(this.#worker, this);
     this.on("newListener", (event: string) => {
       if (event === "completed" || event === "failed") warnOnce("event-order");
       if (event === "drained") warnOnce("drained");
-      if (/^(stalled$|lock)/.test(event)) warnOnce("silent-events");
+      if (/^lock/.test(event)) warnOnce("silent-events");
     });
-    if (processor && autorun) this.run().catch(fail);
+    if (processor && this.opts.autorun) this.run().catch(fail);
     // Programs wait for this event before they call `run`.
     else setTimeout(() => this.#life ?? this.#announceReady());
   }
 
   get concurrency(): number {
-    return this.#worker.concurrency;
+    return this.#concurrency;
   }
 
   set concurrency(concurrency: number) {
-    this.#worker.setConcurrency(slotsOf(concurrency));
+    this.#concurrency = checkedConcurrency(concurrency);
+    if (!this.#isFetching) this.#worker.setConcurrency(slotsOf(this.#concurrency));
   }
 
   /** Resolves when the worker is closed or paused. Rejects if the node refuses it. */
   async run(): Promise<void> {
-    if (this.#processor === undefined) throw new Error("this Worker has no processor to run");
-    if (this.#life !== undefined) throw new Error("this Worker is already running");
+    if (this.#processor === undefined) throw new Error("No process function is defined.");
+    if (this.#life !== undefined) throw new Error("Worker is already running.");
     if (this.closing !== undefined || this.#isPaused) return;
+    if (this.#isFetching) throw new NotSupportedError("outside", "`run` after `getNextJob`");
     let end!: () => void;
     const ended = new Promise<void>((resolve) => end = resolve);
     const ready = this.#start(ended);
@@ -177,16 +189,18 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#isPaused = true;
     this.#worker.pause();
     // Only `stop` tells when the ends of the running jobs are stored.
-    if (!doNotWaitActive) {
+    if (doNotWaitActive) warnOnce("pause");
+    else if (!this.#isFetching) {
       await this.#worker.stop(UNLIMITED);
       if (this.#isPaused) this.#endLife();
-    } else warnOnce("pause");
+    }
     this.emit("paused");
   }
 
   resume(): void {
     if (!this.#isPaused && this.#life !== undefined || this.closing !== undefined) return;
     this.#isPaused = false;
+    if (this.#isFetching) return void this.emit("resumed");
     if (this.#limitTimer === undefined) this.#worker.resume();
     const started =
       this.#life?.ready.then(() => this.#isWanted ? this.#worker.start() : undefined) ??
@@ -220,12 +234,23 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   startStalledCheckTimer(): Promise<void> {
-    warnOnce("stalls");
+    this.#fetcher.endsLocks = true;
     return Promise.resolve();
   }
 
-  getNextJob(_token: string, _options?: object): Promise<Job<Data, Result, Name> | undefined> {
-    return Promise.reject(new NotSupportedError("manual", "`getNextJob`"));
+  /** The job is this worker's until the program moves it, as with `moveToCompleted`. */
+  async getNextJob(
+    token: string,
+    { block = true }: { block?: boolean } = {},
+  ): Promise<Job<Data, Result, Name> | undefined> {
+    if (this.#life !== undefined) {
+      throw new NotSupportedError("outside", "`getNextJob` of a worker that runs a processor");
+    }
+    if (!this.#isFetching && this.#rate !== null) await setRate(this.link, "worker", this.#rate);
+    this.#isFetching = true;
+    // Programs call it in a loop, which must let timers run.
+    if (!this.#isWanted) return await sleep(DRAINED_AFTER_MS, undefined);
+    return await this.#fetcher.next(token, block) as Job<Data, Result, Name> | undefined;
   }
 
   get #isWanted(): boolean {
@@ -233,15 +258,13 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   async #start(ended: Promise<void>): Promise<void> {
-    const { limiter } = this.opts;
     // No job may start without its limit, and a node that is down must not end the worker.
-    while (limiter !== undefined && this.closing === undefined) {
+    while (this.#rate !== null && this.closing === undefined) {
       try {
-        await this.link.limit(limiter);
+        await setRate(this.link, "worker", this.#rate);
         break;
       } catch (error) {
-        const { status = 503 } = error as { status?: number };
-        if (status < 500 && status !== 429) throw error;
+        if (!isPassing(error)) throw error;
         this.emit("error", error);
         let timer;
         await Promise.race([ended, new Promise((go) => timer = setTimeout(go, RETRY_START_MS))]);
@@ -262,6 +285,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   async #close(force: boolean): Promise<void> {
     this.#isAbandoned = force;
+    this.#fetcher.close();
     const stopped = this.#worker.stop(force ? { timeout: 0 } : UNLIMITED);
     // Listeners may call `close` again, which must find `closing` set.
     await undefined;
@@ -284,40 +308,59 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#running.add(ctx);
     clearTimeout(this.#drainTimer);
     try {
-      const isFirst = ctx.fence <= FIRST_FENCE_MAX;
-      const job = isFirst ? this.#jobOf(ctx, payload) : await this.#readAgain(ctx, payload);
-      return await this.#call(ctx, job);
+      if (ctx.fence <= FIRST_FENCE_MAX) return await this.#call(ctx, this.#jobOf(ctx, payload));
+      const { job, attempts } = await this.#readAgain(ctx, payload);
+      if (attempts.slice(-1).some(isStall)) this.emit("stalled", job.id, "active");
+      return await this.#call(ctx, job, whyNoStart(job, { attempts, opts: this.opts }));
     } finally {
       this.#left(ctx);
     }
   }
 
-  async #call(ctx: Context, job: Job): Promise<unknown> {
+  /** With a `refusal`, the job fails for that reason without its processor. */
+  async #call(ctx: Context, job: Job, refusal?: string): Promise<unknown> {
     if (job.repeatJobKey !== undefined) job.opts.prevMillis = ctx.scheduledFor.getTime();
     const run = new Run(ctx);
-    const cancellation = this.#processor!.length > 2 ? cancellationOf(ctx) : undefined;
+    const cancellation = (this.#processor?.length ?? 0) > 2 ? cancellationOf(ctx) : undefined;
     const call: Call = ctx[CALL] = { job, run, cancellation };
     setRun(job, run);
     job.processedOn = Date.now();
-    if (this.opts.name !== undefined) job.processedBy = this.opts.name;
+    if (this.opts.name) job.processedBy = this.opts.name;
     job.token = `${this.id}:${ctx.fence}`;
     this.emit("active", job, "waiting");
+    if (refusal !== undefined) run.outcome = { thrown: new UnrecoverableError(refusal) };
+    else {
+      try {
+        const result = await (this.#isFetching
+          ? this.#fetcher.process(job, run)
+          : this.#processor!(job, job.token, cancellation?.signal));
+        run.outcome ??= { result };
+      } catch (thrown) {
+        run.outcome ??= { thrown };
+      }
+    }
+    return await this.#conclude(call);
+  }
+
+  /** Returns or throws what makes the node do as BullMQ would. */
+  async #conclude(call: Call): Promise<unknown> {
+    const { job, run } = call;
     try {
-      call.result = await this.#processor!(job, job.token, cancellation?.signal);
+      if ("thrown" in run.outcome!) throw run.outcome.thrown;
+      const result = call.result = run.outcome!.result;
       // What `ctx.continueAsNew` returns is frozen, and a copy won't do.
-      const isOurs = run.usesContext && call.result instanceof Object &&
-        Object.isFrozen(call.result);
-      if (run.movedToMs === undefined) return isOurs ? call.result : asJson(call.result);
+      const isOurs = run.usesContext && result instanceof Object && Object.isFrozen(result);
+      if (run.movedToMs === undefined) return isOurs ? result : asJson(result);
     } catch (thrown) {
-      const isError = typeof (thrown as Error | undefined)?.message === "string";
-      const error = call.error = isError ? thrown as Error : new Error(String(thrown));
-      if (error.message === RATE_LIMITED) this.#holdBack(run);
+      const error = errorOf(thrown);
+      call.failure = { error, thrown };
+      if (error.message === RATE_LIMITED && !this.#isFetching) this.#holdBack(run);
       if (run.movedToMs === undefined) {
         job.failedReason = error.message;
         throw await failureOf(error, { job, run, strategy: this.opts.settings?.backoffStrategy });
       }
     }
-    return ctx.postpone(new Date(run.movedToMs!));
+    return run.ctx.postpone(new Date(run.movedToMs!));
   }
 
   #jobOf(ctx: HandlerContext, payload: unknown, checkpoint: unknown = null): Job {
@@ -332,10 +375,15 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
    * `ctx` lacks the progress and the errors of earlier runs, and once its checkpoint is read, every step needs a key.
    * So it is used only if the job can't be read.
    */
-  async #readAgain(ctx: HandlerContext, payload: unknown): Promise<Job> {
-    const stored = await this.link.read(ctx.jobId).catch((error) => void this.emit("error", error));
-    if (stored?.state === "running") return jobOf(this as QueueBase, stored);
-    return this.#jobOf(ctx, payload, ctx.lastCheckpoint);
+  async #readAgain(ctx: HandlerContext, payload: unknown) {
+    const stored = await this.link.read(ctx.jobId).catch((error) => {
+      this.emit("error", error);
+      // It may have stalled, and then must not run.
+      if (this.opts.maxStalledCount === 0 && isPassing(error)) ctx.postpone(RETRY_START_MS);
+    });
+    return stored?.state === "running"
+      ? { job: jobOf(this as QueueBase, stored), attempts: stored.attempts ?? [] }
+      : { job: this.#jobOf(ctx, payload, ctx.lastCheckpoint), attempts: [] };
   }
 
   #holdBack(run: Run): void {
@@ -366,7 +414,8 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   #ended(ctx: Context, state: FinishedStatus | "retrying", reported?: Error): void {
     const call = ctx[CALL];
     if (call === undefined) return;
-    const { job, result } = call;
+    const { job, run, result, failure } = call;
+    run.onStored?.();
     job.attemptsMade++;
     if (state !== "retrying") {
       job.finishedOn = Date.now();
@@ -386,15 +435,24 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     }
     this.#logged.pop();
     // The node or a timeout may have failed the attempt for another reason than the processor's.
-    const error = call.error?.message === reported.message ? call.error : reported;
+    // A long message comes back cut.
+    const isOwn =
+      failure?.error.message.slice(0, COMPARED_CHARS) === reported.message.slice(0, COMPARED_CHARS);
+    const { error, thrown } = isOwn ? failure : { error: reported, thrown: reported };
     noteFailure(job, error);
-    this.emit("failed", job, error, "active");
+    this.emit("failed", job, thrown ?? error, "active");
   }
 }
 
-function slotsOf(concurrency: number): number {
-  if (Number.isFinite(concurrency) && concurrency >= 1) return Math.ceil(concurrency);
-  throw new Error(`\`concurrency\` must be a number of at least 1, but is ${concurrency}`);
+/** The same request may succeed later. */
+function isPassing(error: unknown): boolean {
+  const { status = 503 } = error as { status?: number };
+  return status >= 500 || status === 429;
+}
+
+function errorOf(thrown: unknown): Error {
+  if (typeof (thrown as Error | undefined)?.message === "string") return thrown as Error;
+  return new Error(typeof thrown === "object" ? inspect(thrown) : String(thrown));
 }
 
 function cancellationOf({ signal }: HandlerContext): AbortController {
@@ -402,24 +460,4 @@ function cancellationOf({ signal }: HandlerContext): AbortController {
   if (signal.aborted) cancellation.abort(signal.reason);
   else signal.addEventListener("abort", () => cancellation.abort(signal.reason));
   return cancellation;
-}
-
-function warnOfWorkerOptions(opts: WorkerOptions): void {
-  const { lockDuration = LOCK_MS.standard } = opts;
-  if (lockDuration < LOCK_MS.min || lockDuration > LOCK_MS.max) warnOnce("stalls");
-  warnOfOptions(opts, "keep-by-worker", ["removeOnComplete", "removeOnFail"]);
-  warnOfOptions(opts, "tuning", [
-    "drainDelay",
-    "runRetryDelay",
-    "maximumRateLimitDelay",
-    "metrics",
-  ]);
-  warnOfOptions(opts, "stalls", [
-    "maxStalledCount",
-    "stalledInterval",
-    "skipStalledCheck",
-    "skipLockRenewal",
-    "lockRenewTime",
-    "maxStartedAttempts",
-  ]);
 }
