@@ -176,7 +176,7 @@ export const OPTIONS = {
   "inherit": text("true|false", "give child jobs in this queue their parent's concurrency key"),
   "key-rate": text("N/minute", "rate limit per concurrency key"),
   "key-burst": text("N", "how many jobs of a key may start at once under --key-rate"),
-  "for": text("2h", "duration of the silence"),
+  "for": text("2h", "end it after this time"),
   "status": text("firing|resolved", "filter by status"),
   "id-prefix": text(
     "PREFIX",

@@ -17,6 +17,7 @@
  *     the attempt up; since that message may be lost, every attempt on a node of a cluster also asks, each
  *     `CHECK_EVERY_MS`.
  *   dispatch.X8. An attempt that can't wait or continue because a node is too old postpones its job, and says why.
+ *   dispatch.X9. A cooldown that an attempt asks for begins before its slot is free.
  * @module
  */
 import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
@@ -27,7 +28,7 @@ import { QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../runtime/limits.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Mutable } from "../runtime/mutable.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
-import { isPostponed, untilUpgrade } from "../actors/job/attempt/postponement.ts";
+import { isPostponed, type PauseScope, untilUpgrade } from "../actors/job/attempt/postponement.ts";
 import {
   HOLD_REVISION,
   ORDER_REVISION,
@@ -45,7 +46,7 @@ import type {
   CheckpointMarks,
   KeptStep,
 } from "../actors/job/attempt/attempt.ts";
-import { queueOfLane } from "../actors/job/codec.ts";
+import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
 import { type JobNews, LOG_STREAM } from "../actors/job/state.ts";
 import {
@@ -111,6 +112,15 @@ export interface WarningSource {
   readonly isRemote: boolean;
 }
 
+/** A postponed job's request to pause its own queue, or its key there. */
+export interface CooldownRequest {
+  readonly jobId: string;
+  readonly queue: string;
+  readonly key: string | null;
+  readonly scope: PauseScope;
+  readonly untilMs: number;
+}
+
 /** What the attempts need of their node. */
 export interface AttemptsOptions {
   readonly clock: Clock;
@@ -121,6 +131,8 @@ export interface AttemptsOptions {
   /** See {@link AttemptWriterOptions}. */
   readonly mayEndWithLog?: AttemptWriterOptions["mayEndWithLog"];
   readonly quotas?: AttemptWriterOptions["quotas"];
+  /** Returns why there is no cooldown, or resolves when it is stored or that takes long. Absent: there are none. */
+  readonly coolDown?: ((request: CooldownRequest) => string | Promise<void>) | undefined;
   /** Why jobs can't wait at present: another node is too old. Absent, or null: they can. */
   readonly whyNoWaits?: (() => string | null) | undefined;
   /** False while a node doesn't know the worker protocol's present revision; absent: never. */
@@ -346,7 +358,8 @@ export class Attempts implements AttemptReports {
     const attempt = this.#open(key.token);
     if (attempt === undefined) return;
     const outcome = this.#checked(reported, attempt);
-    const { execution, lane, writer } = attempt;
+    const cooldown = this.#coolDown(attempt, outcome); // (dispatch.X9)
+    const { execution, lane } = attempt;
     attempt.state = "ended";
     if (attempt.isAtMostOnce) this.#remember(key, "ended");
     this.#unacknowledged++;
@@ -356,6 +369,23 @@ export class Attempts implements AttemptReports {
     execution.ended?.(key);
     execution.slots.ended(lane);
     this.#news.ended(attempt, { isPostponed: isPostponed(outcome) });
+    if (cooldown === undefined) this.#finish(attempt, outcome);
+    else void cooldown.then(() => this.#finish(attempt, outcome));
+  }
+
+  #coolDown({ key, lane }: Attempt, outcome: AttemptOutcome): Promise<void> | undefined {
+    if (outcome.kind !== "interrupted") return undefined;
+    const { pause: scope, postponedToMs: untilMs } = outcome;
+    if (scope === undefined || untilMs === undefined) return undefined;
+    const job = { jobId: key.jobId, queue: queueOfLane(lane)!, key: keyOfLane(lane) };
+    const answer = this.#options.coolDown?.({ ...job, scope, untilMs });
+    if (typeof answer !== "string") return answer;
+    this.log(key, [`only this job is postponed, and its ${scope} is not paused: ${answer}`]);
+    return undefined;
+  }
+
+  #finish(attempt: Attempt, outcome: AttemptOutcome): void {
+    const { writer } = attempt;
     if (writer === undefined) this.#sendOutcome(attempt, outcome);
     else writer.end(outcome, (final, log) => this.#sendOutcome(attempt, final, log));
   }

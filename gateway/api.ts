@@ -38,7 +38,7 @@ import { jobActionRoutes } from "./jobs/job_action_routes.ts";
 import { jobListRoutes } from "./jobs/job_list_routes.ts";
 import { limitsRoute } from "./routes/limits_route.ts";
 import { operationRoutes } from "./routes/operations.ts";
-import { pauseRoutes } from "./queues/pause_routes.ts";
+import { pauseRoutes, pausesOf } from "./queues/pause_routes.ts";
 import { queueRoutes } from "./queues/queue_routes.ts";
 import { scheduleRoutes } from "./schedules/schedule_routes.ts";
 import { scheduleFiresRoutes } from "./schedules/schedule_fires_routes.ts";
@@ -94,7 +94,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       lifecycle: parts.lifecycle,
       valueBytesMax,
     }),
-    ...pauseRoutes(services.workers, clock),
+    ...pauseRoutes(pausesOf(services, clock)),
     ...replayRoutes(services.replays),
     connectionsRoute(services),
     backupRoute(services.node),
@@ -116,7 +116,8 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
   ];
 }
 
-function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
+function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
+  const { schedules } = services;
   const { clock, limits, streams, idle, lifecycle, unexpected, audit, traceOf, bodies } = parts;
   const { bodyBytesMax, bulkBytesMax, valueBytesMax } = limits;
   const jobBytesMax = jobBodyBytesMax(valueBytesMax);
@@ -152,7 +153,7 @@ function jobsRoutes({ schedules }: GatewayServices, parts: ApiParts): Route[] {
     ...uniqueRoutes(clock),
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),
-    ...queueRoutes(),
+    ...queueRoutes(pausesOf(services, parts.clock)),
   ];
 }
 

@@ -19,6 +19,7 @@ import type { HistoryService } from "../services/history/history_service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
 import type { KeyService } from "../services/keys/key_service.ts";
 import type { RecordService } from "../services/records/record_service.ts";
+import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import type { ReplayService } from "../services/replays/replay_service.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 import type { WebhookService } from "../services/webhooks/webhook_service.ts";
@@ -91,6 +92,8 @@ export interface GatewayServices extends FeatureServices {
   readonly keys: KeyService;
   /** Absent: remote workers are refused. */
   readonly workers?: WorkerService;
+  /** Absent: pauses with an end are refused. */
+  readonly timedPauses?: TimedPauses;
   /** Absent: trial replays are refused. */
   readonly replays?: ReplayService;
   /** Absent: unreadable records can't be deleted. */

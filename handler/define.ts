@@ -558,9 +558,13 @@ export interface HandlerContext extends Submit {
   continueAsNew<Payload = unknown>(payload?: NoInfer<Deliverable<Payload>>): never;
   /**
    * Ends the attempt, by throwing; the job runs again at `when`: after a duration, or at a Date or a time in ISO 8601,
-   * but not within a second. No attempt is spent; steps, checkpoint and progress stay.
+   * but not within a second. No attempt is spent; steps, checkpoint and progress stay. With `pause`, no job of its
+   * queue, or of its concurrency key there, starts until then either, for a day at most: for a provider's rate limit.
    */
-  postpone(when: DurationLike | Date): never;
+  postpone(
+    when: DurationLike | Date,
+    options?: { readonly pause?: "queue" | "key" | undefined },
+  ): never;
   /** Adds a line to the job's log. Values that are not text are shown as JSON, errors with their stack. */
   log(...parts: readonly unknown[]): void;
 }

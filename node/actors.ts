@@ -31,6 +31,7 @@ export interface ActorsOptions extends
   Pick<
     AttemptsOptions,
     | "mayEndWithLog"
+    | "coolDown"
     | "whyNoWaits"
     | "hasRevision"
     | "hasHoldRevision"

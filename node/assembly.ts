@@ -25,6 +25,7 @@ import { BufferedFeed, feeding, type WritableJobFeed } from "../services/events/
 import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { KeyCache } from "../services/keys/key_cache.ts";
+import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
 import { type ActorsOptions, hostActors, type NodeActors } from "./actors.ts";
 import type { NodeAlerts } from "./alerts.ts";
@@ -74,6 +75,7 @@ export interface Assembly extends AssemblyOptions, NodeActors {
   readonly slots: Slots;
   readonly quotas: Quotas;
   readonly queues: QueueSettingsCache;
+  readonly timedPauses: TimedPauses;
   readonly keys: KeyCache;
   readonly feed: WritableJobFeed;
   readonly alerts: NodeAlerts;
@@ -127,6 +129,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     quotas,
     beginTrace,
     pauses: queues.pauses,
+    coolDown: (request) => timedPauses.coolDown(request),
     chance: Math.random,
     report: alerts.report,
     usesProbation: config.workers.probation,
@@ -153,7 +156,8 @@ export function assemble(options: AssemblyOptions): Assembly {
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;
-  applyQueues(queues, config, { slots, permits, system, registry, alone: nodes.isAlone });
+  const targets = { slots, permits, system, registry, host, versions, alone: nodes.isAlone };
+  const timedPauses: TimedPauses = applyQueues(queues, config, targets);
 
   const declarations: NodeDeclarations = new NodeDeclarations({
     config,
@@ -175,6 +179,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     host,
     gateways: cluster?.nodes.gateways(),
     slots,
+    timedPauses,
     keys,
     alerts,
     webhooks,

@@ -12,6 +12,8 @@ import { JOB_KIND, laneOf, queueOfLane } from "../actors/job/codec.ts";
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { isQueuePattern } from "../actors/queue/pauses.ts";
+import type { ActorHost } from "../actors/host_driver.ts";
+import { timedPauseBehaviour } from "../actors/timed_pause/behaviour.ts";
 import { updatedQueue } from "../actors/queue/state.ts";
 import { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import { slotsOf } from "../config/roles.ts";
@@ -22,6 +24,8 @@ import {
   QueueSettingsCache,
 } from "../services/jobs/queue_settings_cache.ts";
 import type { QueueSettings } from "../services/jobs/service.ts";
+import { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
+import type { VersionGate } from "../services/versions/version_gate.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Store } from "../runtime/store/port.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
@@ -60,22 +64,36 @@ export function quotasOf(
   return new Quotas({ clock, storage, tallies: () => store.tallies(JOB_KIND) });
 }
 
-/** Applies the queues' settings, now and after each change, and the namespaces' slots. */
+/** Applies the queues' settings, now and after each change, and the namespaces' slots. Returns the timed pauses. */
 export function applyQueues(
   queues: QueueSettingsCache,
   config: Config,
-  parts: QueueSettingsTargets & { readonly registry: Pick<WorkerRegistry, "setPaused"> },
-): void {
+  parts: QueueSettingsTargets & {
+    readonly registry: Pick<WorkerRegistry, "setPaused">;
+    readonly host: ActorHost;
+    readonly versions: VersionGate;
+  },
+): TimedPauses {
   for (const settings of configuredQueues(config)) applyQueueSettings(parts, settings, 0);
   for (const { name, slots } of slottedNamespaces(config)) {
     applyQueueSettings(parts, { ...defaultQueueSettings(groupQueue(name)), concurrency: slots }, 0);
   }
-  queues.onChange((settings, version) => {
-    if (!isQueuePattern(settings.name)) return applyQueueSettings(parts, settings, version);
-    parts.slots.pauseWhere((line) => queues.pausedBy(queueOfLane(line) ?? "") !== undefined);
-    parts.registry.setPaused(new Set(queues.pauses.workers.keys()));
-    parts.system.limitsChanged();
-  });
+  const { host, versions, system } = parts;
+  const { timed: inForce, workers } = queues.pauses;
+  const onChange = () => {
+    parts.slots.pauseWhere((line) => queues.isPaused(queueOfLane(line) ?? ""));
+    const timedWorkers = inForce.all("worker").map(({ name }) => name);
+    parts.registry.setPaused(new Set([...workers.keys(), ...timedWorkers]));
+    system.limitsChanged();
+  };
+  queues.onChange((settings, version) =>
+    isQueuePattern(settings.name) ? onChange() : applyQueueSettings(parts, settings, version)
+  );
+  const { clock, nodes } = host;
+  const timed = new TimedPauses({ clock, nodes, system, versions, inForce, onChange });
+  host.register({ behaviour: timedPauseBehaviour });
+  host.keep(timed.stored);
+  return timed;
 }
 
 /** Applies one queue's settings, of this version. */

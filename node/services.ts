@@ -51,6 +51,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
   const services: Omit<NodeServices, "backlogs"> = {
     ...servicesOfFeatures(features),
+    timedPauses: options.timedPauses,
     replayWarnings: (namespaces) => options.replayWarnings.list(namespaces),
     records: createRecordService(system, () => options.host.readSettings()),
     jobs: createJobService({

@@ -6,6 +6,8 @@
  * everywhere, and its pattern only says whose it is.
  * @module
  */
+import { TimedPausesInForce } from "../timed_pause/in_force.ts";
+import type { TimedPause } from "../timed_pause/state.ts";
 import { patternOver } from "./pauses.ts";
 
 export const PAUSE_KINDS = ["handler", "tenant", "worker"] as const;
@@ -32,6 +34,8 @@ export interface PauseChange extends PauseTarget {
 /** A pause, and the pattern that has it. */
 export interface PlacedPause extends PauseTarget {
   readonly pattern: string;
+  /** Present: it has an end, and `pattern` may be the name of a queue. */
+  readonly timed?: TimedPause;
 }
 
 /** What decides whether a job is paused. Lanes for any handler have no `name`. */
@@ -57,6 +61,7 @@ export function changedPauses(
 
 /** The named pauses of all patterns, for those who ask about every job. */
 export class NamedPauses {
+  readonly timed: TimedPausesInForce = new TimedPausesInForce();
   /** By kind and name: the patterns that have such a pause. */
   readonly #patterns: Record<PauseKind, Map<string, Set<string>>> = {
     handler: new Map(),
@@ -66,7 +71,8 @@ export class NamedPauses {
 
   /** False: no handler and no tenant is paused. */
   get holdsJobs(): boolean {
-    return this.#patterns.handler.size + this.#patterns.tenant.size > 0;
+    return this.#patterns.handler.size + this.#patterns.tenant.size > 0 ||
+      this.timed.hasAny("handler") || this.timed.hasAny("tenant");
   }
 
   /** The pattern has these pauses now. */
@@ -89,7 +95,7 @@ export class NamedPauses {
       this.#find({ kind: "tenant", name: concurrencyKey ?? "" }, queue);
   }
 
-  /** The ids of the paused workers, with their patterns. */
+  /** The ids of the workers that are paused without an end, with their patterns. */
   get workers(): ReadonlyMap<string, ReadonlySet<string>> {
     return this.#patterns.worker;
   }
@@ -97,6 +103,8 @@ export class NamedPauses {
   #find(target: PauseTarget, queue: string): PlacedPause | undefined {
     const patterns = this.#patterns[target.kind].get(target.name);
     const pattern = patterns && patternOver(patterns, queue);
-    return pattern === undefined ? undefined : { ...target, pattern };
+    if (pattern !== undefined) return { ...target, pattern };
+    const timed = this.timed.over(target, queue);
+    return timed && { ...target, pattern: timed.place, timed };
   }
 }

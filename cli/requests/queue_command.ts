@@ -11,9 +11,10 @@ export const QUEUES_COMMAND: RequestCommand = {
   examples: ["queues", "queues --pause", "queues --resume", "queues --pause --namespace billing"],
   meanings: {
     pause: "pause all queues",
+    for: "end the pause after this time",
     resume: "undo --pause; individually paused queues stay paused",
   },
-  options: ["pause", "resume", "namespace"],
+  options: ["pause", "for", "resume", "namespace"],
   request: (_, values) => {
     const paused = pausedOf(values);
     const { namespace } = values;
@@ -25,7 +26,7 @@ export const QUEUES_COMMAND: RequestCommand = {
       method: "POST",
       path: paused ? "/queues/pause" : "/queues/resume",
       headers: { "content-type": "application/json" },
-      body: JSON.stringify({ namespace }),
+      body: JSON.stringify({ namespace, for: values.for }),
       show: (pauses) =>
         pausesLines(pauses).join("\n") ||
         "queues resumed, except those that were paused individually",
@@ -40,6 +41,7 @@ export const QUEUE_COMMAND: RequestCommand = {
   examples: [
     "queue mail --concurrency 10 --rate 600/minute",
     "queue mail",
+    "queue mail --pause --for 1h",
     "queue mail --rate 10/second --burst 1",
     "queue mail --rate none",
     "queue mail --for-key acme --concurrency 2",
@@ -47,12 +49,14 @@ export const QUEUE_COMMAND: RequestCommand = {
     "queue accounts --ordered true",
   ],
   meanings: {
+    for: "end the pause after this time",
     concurrency: "maximum number of jobs running at once; none: no limit",
     rate: "rate limit: job starts per interval; none: no limit",
     burst: "how many jobs may start at once under --rate; 1 spaces them evenly",
   },
   options: [
     "pause",
+    "for",
     "resume",
     "concurrency",
     "rate",
@@ -100,6 +104,7 @@ function settingsOf(values: Values): Record<string, unknown> {
   }
   return {
     ...(paused !== undefined && { paused }),
+    ...(values.for !== undefined && { for: values.for }),
     ...(key === undefined ? limits : { keys: { [key]: limits } }),
     ...(Object.keys(perKey).length > 0 && { perKey }),
   };
@@ -117,7 +122,8 @@ function switchOf(values: Values, option: "ordered" | "inherit"): Record<string,
 }
 
 /** Undefined: neither --pause nor --resume was given. */
-function pausedOf({ pause, resume }: Values): boolean | undefined {
+function pausedOf({ pause, resume, for: length }: Values): boolean | undefined {
+  if (length !== undefined && pause !== true) throw new Error("--for needs --pause");
   if (pause === true && resume === true) {
     throw new Error("--pause and --resume can't be used together");
   }
@@ -171,9 +177,10 @@ function pausesLines({ all, namespaces = [] }: Answer): string[] {
   ];
 }
 
-function stateText({ paused, pausedBy }: QueueAnswer): string {
-  if (paused) return "paused";
-  return pausedBy === undefined ? "open" : `paused (${pausedBy === "*" ? "all" : pausedBy})`;
+function stateText({ paused, pausedBy, pausedUntil, cooldownUntil }: QueueAnswer): string {
+  if (paused) return pausedUntil === undefined ? "paused" : `paused until ${pausedUntil}`;
+  if (pausedBy !== undefined) return `paused (${pausedBy === "*" ? "all" : pausedBy})`;
+  return cooldownUntil === undefined ? "open" : `cooldown until ${cooldownUntil}`;
 }
 
 function queueText(answer: Answer): string {
@@ -221,6 +228,8 @@ interface QueueAnswer extends LimitsAnswer {
   readonly name: string;
   readonly paused: boolean;
   readonly pausedBy?: string;
+  readonly pausedUntil?: string;
+  readonly cooldownUntil?: string;
   readonly perKey: LimitsAnswer & { readonly ordered?: boolean; readonly inherit?: boolean };
   readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };

@@ -27,8 +27,11 @@ import {
   readHttpPayload,
 } from "./http_rules.ts";
 import type { EgressSettings } from "../../runtime/http/proxy.ts";
+import { COOLDOWN_MS_MAX } from "../../actors/timed_pause/state.ts";
 import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
+/** After a 429 that names no time in the future, ms. */
+const COOLDOWN_MS = 10_000;
 const REDIRECTS_MAX = 5;
 /** Bytes of the answer's body that are read. */
 const BODY_BYTES_MAX = 256 * 1024;
@@ -82,7 +85,14 @@ export function httpHandler(
       const came = await perform(exchange, { allows, egress, signal });
       const answer = withoutSecrets(await readText(came, { bytesMax: BODY_BYTES_MAX }), own);
       if (order.expects(answer.status)) return resultOf(answer);
-      throw new HttpStatusError(answer, { expected: order.expected, nowMs: clock.wallMs() });
+      const error = new HttpStatusError(answer, {
+        expected: order.expected,
+        nowMs: clock.wallMs(),
+      });
+      if (answer.status !== 429 || order.pauseOn429 === undefined) throw error;
+      ctx.log(error.message);
+      const forMs = Math.min(error[RETRY_NO_SOONER] || COOLDOWN_MS, COOLDOWN_MS_MAX);
+      return ctx.postpone(`${Math.ceil(forMs)}ms`, { pause: order.pauseOn429 });
     } catch (error) {
       throw own.cleaned(error);
     } finally {

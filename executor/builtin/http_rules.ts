@@ -7,6 +7,7 @@
  * builtin.Y3. No secret is in a header that builtin.Y1 allows for other origins.
  * @module
  */
+import { isPauseScope, type PauseScope } from "../../actors/job/attempt/postponement.ts";
 import { invalid } from "../../handler/attempt/payload_schema.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { type JsonPart, parseWithParts } from "../../runtime/json/part.ts";
@@ -24,6 +25,8 @@ export interface HttpPayload {
   /** For messages. */
   readonly expected: string;
   readonly timeoutMs: number | null;
+  /** Undefined: a 429 fails the attempt. */
+  readonly pauseOn429: PauseScope | undefined;
 }
 
 const METHODS: ReadonlySet<string> = new Set([
@@ -59,11 +62,17 @@ const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 const RETRYABLE_CLIENT_ERRORS: ReadonlySet<number> = new Set([408, 425, 429]);
 
 /**
- * Reads the payload `{url, method?, headers?, body?, expect?, timeout?}`; throws when it is invalid. `text`: the
- * payload as it was written, for the digits of the body.
+ * Reads the payload `{url, method?, headers?, body?, expect?, timeout?, pauseOn429?}`; throws when it is invalid.
+ * `text`: the payload as it was written, for the digits of the body.
  */
 export function readHttpPayload(payload: unknown, text = ""): HttpPayload {
-  const { url, method = "GET", headers, body, expect = "2xx", timeout } = record("http", payload);
+  const { url, method = "GET", headers, body, expect = "2xx", timeout, pauseOn429 = null } = record(
+    "http",
+    payload,
+  );
+  if (pauseOn429 !== null && !isPauseScope(pauseOn429)) {
+    throw invalid('http: `pauseOn429` must be "queue" or "key"');
+  }
   if (typeof method !== "string" || !METHODS.has(method.toUpperCase())) {
     throw invalid(`http: \`method\` must be one of ${[...METHODS].join(", ")}`);
   }
@@ -83,6 +92,7 @@ export function readHttpPayload(payload: unknown, text = ""): HttpPayload {
     expects: readExpect(expect),
     expected: [expect].flat().join(" or "),
     timeoutMs,
+    pauseOn429: pauseOn429 ?? undefined,
   };
 }
 

@@ -29,7 +29,7 @@ import type { RawHandler } from "../catalog/catalog.ts";
 import type { HookName } from "../file_hooks.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
 import { isErrorReport } from "../../handler/attempt/error_report.ts";
-import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
+import { isPauseScope, POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
 import {
   SUBMIT_REQUEST_CHARS_MAX,
@@ -390,7 +390,7 @@ function isOutcome(value: unknown): value is AttemptOutcome {
   ) return false;
   if (value.kind === "interrupted") {
     return value.begun === undefined && value.noWorker === undefined &&
-      isRecord(value.error) &&
+      isRecord(value.error) && (value.pause === undefined || isPauseScope(value.pause)) &&
       (value.waits === undefined
         ? isMoment(value.postponedToMs) && value.error.name === POSTPONED_NAME
         : isWaitReport(value.waits) && value.error.name === WAITING.name) &&

@@ -37,6 +37,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   readJobFile: () => ({ content: btoa("name\necho") }),
   readCalendarFile: () => ({ fileName: "a.txt", content: btoa("2027-12-25") }),
   setQueue: () => ({ paused: true }),
+  setCooldown: () => ({ for: "1m" }),
   pauseQueues: (_, namespace) => ({ namespace }),
   resumeQueues: (_, namespace) => ({ namespace }),
   pauseHandler: inNamespace,

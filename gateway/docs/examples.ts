@@ -23,6 +23,7 @@ export const EXAMPLE_BODIES: Readonly<Record<string, unknown>> = {
   updateJob: { delay: "1h" },
   retryJob: { fromStart: true },
   setQueue: { concurrency: 5 },
+  setCooldown: { for: "30s", key: "acme" },
   pauseQueues: { namespace: "example" },
   resumeQueues: { namespace: "example" },
   pauseHandler: { name: "example" },

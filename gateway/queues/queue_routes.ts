@@ -21,14 +21,17 @@ import {
   queuePattern,
 } from "../../actors/queue/pauses.ts";
 import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
+import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
+import type { PauseService } from "../../services/pauses/pause_service.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
-import { queueSettingsSchema } from "./queue_settings.ts";
+import type { ServiceOf } from "./pause_routes.ts";
+import { lengthIn, pauseLength, queueSettingsSchema } from "./queue_settings.ts";
 import type { JobService, QueueSettings, QueueUse } from "../../services/jobs/service.ts";
 
 const pausesSchema = z.strictObject({
@@ -55,11 +58,17 @@ const OLDER_NODE =
   "manages this queue's settings. Upgrade all nodes first";
 
 /** The routes. A queue that nobody has set or used has the default settings. */
-export function queueRoutes(): Route[] {
-  return [listRoute(), getRoute(), setRoute(), pauseAllRoute(true), pauseAllRoute(false)];
+export function queueRoutes(pausesOf: ServiceOf): Route[] {
+  return [
+    listRoute(pausesOf),
+    getRoute(pausesOf),
+    setRoute(pausesOf),
+    pauseAllRoute(pausesOf, true),
+    pauseAllRoute(pausesOf, false),
+  ];
 }
 
-function listRoute(): Route {
+function listRoute(pausesOf: ServiceOf): Route {
   return route({
     method: "GET",
     path: "/queues",
@@ -70,26 +79,29 @@ function listRoute(): Route {
     responses: {
       200: { description: "All queues, sorted by name", schema: queuesResponseSchema },
     },
-    handle: async (_, { jobs }) => {
+    handle: async (_, caller) => {
+      const [{ jobs }, pauses] = [caller, pausesOf(caller)];
       const [known, counts] = await Promise.all([jobs.queueSettings(), jobs.counts()]);
       const byName = new Map(known.map((settings) => [settings.name, settings]));
-      const patterns = pausedPatterns(known);
+      const patterns = pausedPatterns(known, pauses);
+      const timed = pauses.timed("queue");
+      const names = new Set([...byName.keys(), ...counts.keys(), ...timed.map(({ name }) => name)]);
       const queues = [];
-      for (const name of [...new Set([...byName.keys(), ...counts.keys()])].sort()) {
+      for (const name of [...names].sort()) {
         if (name.startsWith(OWN_PREFIX) || isQueuePattern(name)) continue;
         const settings = byName.get(name) ?? defaultQueueSettings(name);
         const counted = { running: counts.get(name)?.get("running") ?? 0, starts: null };
         const inUse = settings.rate === null
           ? counted
           : await jobs.queueUse(settings, counted.running);
-        queues.push(view(settings, { inUse, patterns }));
+        queues.push(view(settings, { inUse, patterns, timed }));
       }
       return { queues, paused: pausesView(patterns) };
     },
   });
 }
 
-function getRoute(): Route {
+function getRoute(pausesOf: ServiceOf): Route {
   return route({
     method: "GET",
     path: "/queue/{name}",
@@ -99,14 +111,14 @@ function getRoute(): Route {
     summary: "Get a queue's settings and its current usage",
     params: z.strictObject({ name: simpleName }),
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
-    handle: async ({ params: { name } }, { jobs }) => {
-      const settings = await jobs.queue(name);
-      return await currentView(settings, jobs);
+    handle: async ({ params: { name } }, caller) => {
+      const { jobs } = caller;
+      return await currentView(await jobs.queue(name), { jobs, pauses: pausesOf(caller) });
     },
   });
 }
 
-function setRoute(): Route {
+function setRoute(pausesOf: ServiceOf): Route {
   return route({
     method: "PUT",
     path: "/queue/{name}",
@@ -120,23 +132,29 @@ function setRoute(): Route {
       200: { description: "The updated settings", schema: queueResponseSchema },
       409: { description: "A node with an older version doesn't support one of these settings" },
     },
-    handle: async ({ params: { name }, body }, { jobs }) => {
-      const update = changed(await jobs.queue(name), body);
+    handle: async ({ params: { name }, body }, caller) => {
+      const [{ jobs }, pauses] = [caller, pausesOf(caller)];
+      const { for: forMs, paused, ...limits } = body;
+      const update = changed(await jobs.queue(name), forMs === undefined ? body : limits);
       const [before = 0, after = 0] = [update, updatedQueue(update)].map(({ keys = {} }) =>
         Object.keys(keys).length
       );
       if (after > Math.max(before, LIMITED_KEYS_MAX)) {
         return invalid([{ path: "keys", message: TOO_MANY_KEYS }]);
       }
-      const settings = await jobs.setQueue(update);
+      if (forMs !== undefined) await pauses.pauseQueues(name, forMs);
+      // Stored settings would take the place of the configured ones.
+      const isOnlyTimed = forMs !== undefined && Object.keys(limits).length === 0;
+      const settings = isOnlyTimed ? update : await jobs.setQueue(update);
+      if (paused === false) await pauses.pauseQueues(name, 0);
       const wanted = updatedQueue({ ...update, keys: settings.keys });
       if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
-      return await currentView(settings, jobs);
+      return await currentView(settings, { jobs, pauses });
     },
   });
 }
 
-function pauseAllRoute(paused: boolean): Route {
+function pauseAllRoute(pausesOf: ServiceOf, paused: boolean): Route {
   return route({
     method: "POST",
     path: paused ? "/queues/pause" : "/queues/resume",
@@ -147,22 +165,29 @@ function pauseAllRoute(paused: boolean): Route {
     description: paused
       ? "This includes queues that appear later. Running jobs continue, and new jobs are accepted."
       : "Queues and namespaces that were paused individually stay paused.",
-    body: { schema: pauseRequestSchema, optional: true },
+    body: {
+      schema: paused ? pauseRequestSchema.extend({ for: pauseLength }) : pauseRequestSchema,
+      optional: true,
+    },
     responses: {
       200: { description: "The pauses that are now in effect", schema: pausesSchema },
       409: { description: "A node with an older version would ignore the pause" },
     },
-    handle: async ({ body: { namespace } }, { jobs }) => {
-      await jobs.setQueue({ ...defaultQueueSettings(queuePattern(namespace)), paused });
-      return pausesView(pausedPatterns(await jobs.queueSettings()));
+    handle: async ({ body }, caller) => {
+      const [{ jobs }, pauses] = [caller, pausesOf(caller)];
+      const [pattern, forMs] = [queuePattern(body.namespace), lengthIn(body)];
+      if (forMs === undefined) await jobs.setQueue({ ...defaultQueueSettings(pattern), paused });
+      if (forMs !== undefined || !paused) await pauses.pauseQueues(pattern, forMs ?? 0);
+      return pausesView(pausedPatterns(await jobs.queueSettings(), pauses));
     },
   });
 }
 
 /** Sorted, so that wider patterns come first. */
-function pausedPatterns(known: readonly QueueSettings[]): string[] {
-  return known.filter(({ name, paused }) => paused && isQueuePattern(name)).map(({ name }) => name)
-    .sort();
+function pausedPatterns(known: readonly QueueSettings[], pauses: PauseService): string[] {
+  const endless = known.filter(({ name, paused }) => paused && isQueuePattern(name));
+  const timed = pauses.timed("queues").map(({ place }) => place);
+  return [...new Set([...endless.map(({ name }) => name), ...timed])].sort();
 }
 
 function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> {
@@ -172,12 +197,19 @@ function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> 
   };
 }
 
-async function currentView(settings: QueueSettings, jobs: JobService) {
+async function currentView(
+  settings: QueueSettings,
+  { jobs, pauses }: { readonly jobs: JobService; readonly pauses: PauseService },
+) {
   const [inUse, known] = await Promise.all([
     jobs.queueUse(settings),
     jobs.queueSettings(settings.name),
   ]);
-  return view(settings, { inUse, patterns: pausedPatterns(known) });
+  return view(settings, {
+    inUse,
+    patterns: pausedPatterns(known, pauses),
+    timed: pauses.timed("queue"),
+  });
 }
 
 /** `now` with what was asked for in its place. */
@@ -201,14 +233,24 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
 
 function view(
   settings: QueueSettings,
-  { inUse, patterns }: { readonly inUse: QueueUse; readonly patterns: readonly string[] },
+  { inUse, patterns, timed }: {
+    readonly inUse: QueueUse;
+    readonly patterns: readonly string[];
+    readonly timed: readonly TimedPause[];
+  },
 ): z.output<typeof queueResponseSchema> {
   const { name, paused, perKey } = settings;
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
   const pausedBy = patternOver(patterns, name);
+  const [pausedUntil, cooldownUntil] = [false, true].map((isCooldown) => {
+    const pause = timed.find((one) => one.name === name && one.isCooldown === isCooldown);
+    return pause && new Date(pause.untilMs).toISOString();
+  });
   return {
     name,
-    paused,
+    paused: paused || pausedUntil !== undefined,
+    ...(!paused && pausedUntil !== undefined && { pausedUntil }),
+    ...(cooldownUntil !== undefined && { cooldownUntil }),
     ...(pausedBy !== undefined && { pausedBy }),
     ...limitsView(settings),
     perKey: {

@@ -59,9 +59,19 @@ const keys = z.preprocess(
   }),
 );
 
+/** The field `for` of the requests that pause. */
+export const pauseLength = duration({ minMs: 1, about: "The pause ends by itself after this time" })
+  .optional();
+
+/** That field, in a body that may also be one of resuming, ms. */
+export function lengthIn(body: object): number | undefined {
+  return "for" in body && typeof body.for === "number" ? body.for : undefined;
+}
+
 /** The body of `PUT /queue/{name}`: fields that are left out stay as they are. */
 export const queueSettingsSchema = z.strictObject({
   paused: z.boolean().optional().meta({ description: "A paused queue starts no jobs." }),
+  for: pauseLength,
   concurrency: concurrency
     .meta({
       description: "The maximum number of jobs running at once across all nodes; null: no limit.",
@@ -90,6 +100,9 @@ export const queueSettingsSchema = z.strictObject({
       "unchanged; null removes all of a key's limits, or one of them.",
   }),
 }).superRefine((settings, context) => {
+  if (settings.for !== undefined && settings.paused !== true) {
+    context.addIssue({ code: "custom", path: ["for"], message: "needs paused: true" });
+  }
   if (Object.keys(settings).length === 0) {
     const message = "set at least one of paused, concurrency, rate, perKey or keys";
     context.addIssue({ code: "custom", path: [], message });

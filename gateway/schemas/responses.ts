@@ -30,6 +30,14 @@ const rate = z.strictObject({
 export const queueResponseSchema = z.strictObject({
   name: z.string(),
   paused: z.boolean(),
+  pausedUntil: z.string().optional().meta({
+    format: "date-time",
+    description: "When `paused` becomes false by itself; absent if it won't.",
+  }),
+  cooldownUntil: z.string().optional().meta({
+    format: "date-time",
+    description: "The end of its cooldown. Until then it starts no jobs, regardless of `paused`.",
+  }),
   pausedBy: z.string().optional().meta({
     description:
       "`*` while all queues are paused, `NAME.*` while its namespace is paused. The queue then " +

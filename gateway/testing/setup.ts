@@ -7,13 +7,17 @@ import { settingsBehaviour } from "../../actors/alert/settings/behaviour.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { AlertSettingsService } from "../../services/alerts/settings_service.ts";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
-import { IdMaker } from "../../runtime/ids.ts";
+import { IdMaker, type InstanceId } from "../../runtime/ids.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { Alerts } from "../../services/alerts/alert_service.ts";
 import { createFlowService } from "../../services/flows/flow_service.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { BacklogService } from "../../services/backlogs/backlog_service.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
+import { timedPauseBehaviour } from "../../actors/timed_pause/behaviour.ts";
+import { TimedPausesInForce } from "../../actors/timed_pause/in_force.ts";
+import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { TimedPauses } from "../../services/pauses/timed_pauses_driver.ts";
 import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import { HistoryService } from "../../services/history/history_service.ts";
 import { createGateway, type Gateway } from "../gateway.ts";
@@ -110,7 +114,16 @@ export function fakeServices(
     versions: OPEN_GATE,
     workersFor: () => 0,
   });
+  const timedPauses = new TimedPauses({
+    clock,
+    system: new FakeSystem(clock.wallMs()).host(timedPauseBehaviour),
+    nodes: new Nodes("a" as InstanceId),
+    versions: OPEN_GATE,
+    inForce: new TimedPausesInForce(),
+    onChange() {},
+  });
   const services = {
+    timedPauses,
     jobs,
     history,
     backlogs,

@@ -6,7 +6,7 @@
  */
 import { BEGUN_STEPS_MAX } from "../../actors/job/attempt/step_starts.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
-import { postponedReport } from "../../actors/job/attempt/postponement.ts";
+import { PAUSE_SCOPES, postponedReport } from "../../actors/job/attempt/postponement.ts";
 import { defaultOptionsIn } from "../../actors/job/default_options.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
@@ -331,7 +331,11 @@ const reportSchema = z.discriminatedUnion(
       rerun: rerunSchema,
       runMs,
     }),
-    report("postponed", { ...timeShape, rerun: rerunSchema }).refine(
+    report("postponed", {
+      ...timeShape,
+      rerun: rerunSchema,
+      pause: z.enum(PAUSE_SCOPES).optional(),
+    }).refine(
       ({ delayMs, untilMs }) => (delayMs === undefined) !== (untilMs === undefined),
       {
         message: "must have either delayMs or untilMs",
@@ -626,7 +630,7 @@ function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
         kind: "interrupted",
         error: postponedReport(postponedToMs),
         postponedToMs,
-        ...given({ rerun: end.rerun }),
+        ...given({ rerun: end.rerun, pause: end.pause }),
       };
     }
     case "timeout":

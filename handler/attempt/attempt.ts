@@ -9,7 +9,7 @@
  */
 import { behavesAs, type CompatVersion } from "../../runtime/compat_driver.ts";
 import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
-import { postponedReport } from "../../actors/job/attempt/postponement.ts";
+import { type PauseScope, postponedReport } from "../../actors/job/attempt/postponement.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import {
   BACKOFF,
@@ -540,6 +540,15 @@ export class Attempt implements StepHost, CheckpointHost {
   mayUse(feature: string): boolean {
     if (!this.hasHoldRevision) void this.#halt(this.#untilUpgrade(feature, "0.5.0"));
     return this.hasHoldRevision;
+  }
+
+  /** Tells whether the nodes can pause the job's queue or key, and logs it if not. */
+  mayPause(scope: PauseScope): boolean {
+    if (this.hasOrderRevision) return true;
+    this.#write(
+      `only this job is postponed: pausing its ${scope} needs version 0.7.0 on all nodes`,
+    );
+    return false;
   }
 
   #nowMs(): number {

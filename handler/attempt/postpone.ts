@@ -7,7 +7,11 @@
  */
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
-import { POSTPONED_NAME, postponedReport } from "../../actors/job/attempt/postponement.ts";
+import {
+  isPauseScope,
+  POSTPONED_NAME,
+  postponedReport,
+} from "../../actors/job/attempt/postponement.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Attempt } from "./attempt.ts";
 import { failureOf } from "./failure.ts";
@@ -27,22 +31,30 @@ class PostponeRefused extends TypeError {
 
 /** `ctx.postpone`; `now` returns the time from which a duration is counted, ms. */
 export function createPostpone(
-  attempt: Pick<Attempt, "endWith" | "warnOfUnit">,
+  attempt: Pick<Attempt, "endWith" | "warnOfUnit" | "mayPause">,
   now: () => number = Date.now,
 ): HandlerContext["postpone"] {
-  return (when) => {
+  const refuse = (message: string): PostponeRefused => {
+    const refused = new PostponeRefused(message);
+    attempt.endWith(failureOf(refused));
+    return refused;
+  };
+  return (when, options) => {
     const atMs = momentOf(when, now());
     if (atMs === undefined) {
-      const refused = new PostponeRefused(
+      throw refuse(
         `ctx.postpone takes a duration of up to ${DURATION_MS_MAX / DAY_MS} days ` +
           `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z"`,
       );
-      attempt.endWith(failureOf(refused));
-      throw refused;
+    }
+    const pause = options?.pause;
+    if (pause !== undefined && !isPauseScope(pause)) {
+      throw refuse('the option pause of ctx.postpone must be "queue" or "key"');
     }
     const error = postponedReport(atMs);
     attempt.warnOfUnit("ctx.postpone", when);
-    attempt.endWith({ kind: "interrupted", error, postponedToMs: atMs });
+    const pausing = pause !== undefined && attempt.mayPause(pause) && { pause };
+    attempt.endWith({ kind: "interrupted", error, postponedToMs: atMs, ...pausing });
     throw new Postponed(error.message);
   };
 }

@@ -5,7 +5,11 @@ import { createPostpone } from "./postpone.ts";
 
 function call(when: unknown): { readonly noted: AttemptOutcome; readonly thrown: Error } {
   const notes: AttemptOutcome[] = [];
-  const postpone = createPostpone({ endWith: (outcome) => notes.push(outcome), warnOfUnit() {} });
+  const postpone = createPostpone({
+    endWith: (outcome) => notes.push(outcome),
+    warnOfUnit() {},
+    mayPause: () => true,
+  });
   try {
     postpone(when as never);
   } catch (error) {

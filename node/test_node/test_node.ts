@@ -6,7 +6,7 @@
  * on until its time-out.
  * @module
  */
-import { handlerOfLane } from "../../actors/job/codec.ts";
+import { handlerOfLane, keyOfLane, queueOfLane } from "../../actors/job/codec.ts";
 import { readCompat } from "../../runtime/compat_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
 import type { AnyJob } from "../../handler/define.ts";
@@ -63,6 +63,10 @@ export interface TestWorld {
   readonly wakings: () => number;
   /** Tells whether the node has the handler of this lane, and that isn't paused. */
   readonly serves: (lane: string) => boolean;
+  /** When a timed pause of this lane ends; undefined: it has none. */
+  readonly pauseEndOf: (lane: string) => number | undefined;
+  /** The wall clock has skipped, which no timer notices. */
+  readonly skipped: () => void;
   /** True: nothing is under way until time passes. */
   readonly atRest: () => boolean;
 }
@@ -134,6 +138,16 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     wakings: () => executor.wakings,
     serves: (lane) =>
       node.dispatcher.hasHandler(handlerOfLane(lane) ?? "") && !node.dispatcher.isPaused(lane),
+    pauseEndOf: (lane) => {
+      const [{ pauses }, queue] = [node.queues, queueOfLane(lane)];
+      if (queue === null) return undefined;
+      const job = { queue, name: handlerOfLane(lane), concurrencyKey: keyOfLane(lane) };
+      return (pauses.timed.overQueue(queue) ?? pauses.over(job)?.timed)?.untilMs;
+    },
+    skipped: () => {
+      node.timedPauses.review();
+      system.capacityFreed();
+    },
     atRest: () => {
       const { actors, writesPending } = system.load();
       return system.readiness().ready && actors + writesPending + slots.running === 0 &&

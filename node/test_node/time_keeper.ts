@@ -11,7 +11,6 @@ import { handlerOfLane } from "../../actors/job/codec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
-import { isLargeLane } from "../../runtime/snapshot.ts";
 import type { TestWorld } from "./test_node.ts";
 
 /** Tests may replace the timers later. */
@@ -188,7 +187,7 @@ export class TimeKeeper {
     }
     if (nextMs <= nowMs) return false;
     clock.skipTo(nextMs);
-    this.#world.system.capacityFreed();
+    this.#world.skipped();
     return true;
   }
 
@@ -200,10 +199,16 @@ export class TimeKeeper {
         untilMs: Infinity,
         limit,
       });
-      const next = entries.find(({ lane }) =>
-        handlerOfLane(lane) === undefined || isLargeLane(lane) && this.#world.serves(lane)
-      );
-      if (next !== undefined || entries.length < limit) return next?.wakeAtMs ?? Infinity;
+      let afterPauseMs = Infinity;
+      for (const { lane, wakeAtMs } of entries) {
+        const endMs = this.#world.pauseEndOf(lane);
+        // A paused job is not taken ahead of its time.
+        if (endMs !== undefined) afterPauseMs = Math.min(afterPauseMs, endMs + ARM_AHEAD_MS);
+        else if (handlerOfLane(lane) === undefined || this.#world.serves(lane)) {
+          return Math.min(wakeAtMs, afterPauseMs);
+        }
+      }
+      if (entries.length < limit) return afterPauseMs;
     }
   }
 

@@ -104,6 +104,11 @@ export class QueueSettingsCache {
 
   /** Whether due jobs of the queue must wait. */
   isPaused(name: string): boolean {
+    return this.isPausedUntilResumed(name) || this.pauses.timed.overQueue(name) !== undefined;
+  }
+
+  /** Whether the queue has a pause without an end. */
+  isPausedUntilResumed(name: string): boolean {
     return this.#settings.get(name)?.paused === true || this.pausedBy(name) !== undefined;
   }
 

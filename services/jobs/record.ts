@@ -7,6 +7,7 @@ import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { limitsOfKey, ownLimits } from "../../actors/limiter/limits.ts";
 import type { PlacedPause } from "../../actors/queue/named_pauses.ts";
+import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { namespaceOfPattern } from "../../actors/queue/pauses.ts";
 import type { WaitCause, WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -75,8 +76,13 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     const detail = `queue "${queue}" is paused, because its stored settings can't be read`;
     return { reason: "queue-paused", detail };
   }
-  if (queues.isPaused(queue)) {
+  if (queues.isPausedUntilResumed(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
+  }
+  const timed = queues.pauses.timed.overQueue(queue);
+  if (timed !== undefined) {
+    const pattern = timed.kind === "queues" ? timed.place : undefined;
+    return { reason: "queue-paused", detail: pauseDetail(queue, pattern) + endDetail(timed) };
   }
   const pause = queues.pauses.over(job.spec);
   if (pause !== undefined) return pauseReason(pause);
@@ -111,10 +117,17 @@ function pauseDetail(queue: string, pattern: string | undefined): string {
     : `all queues of namespace "${namespace}" are paused`;
 }
 
-function pauseReason({ kind, name, pattern }: PlacedPause): JobWaitReason {
-  const namespace = namespaceOfPattern(pattern);
+function pauseReason({ kind, name, pattern, timed }: PlacedPause): JobWaitReason {
+  const namespace = timed?.isCooldown ? undefined : namespaceOfPattern(pattern);
   const where = namespace === undefined ? "" : ` in namespace "${namespace}"`;
-  return { reason: `${kind}-paused`, detail: `${kind} "${name}" is paused${where}` };
+  const end = timed === undefined ? "" : endDetail(timed);
+  return { reason: `${kind}-paused`, detail: `${kind} "${name}" is paused${where}${end}` };
+}
+
+function endDetail({ untilMs, jobId }: TimedPause): string {
+  return ` until ${new Date(untilMs).toISOString()}${
+    jobId === undefined ? "" : ` by job ${jobId}`
+  }`;
 }
 
 function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): JobWaitReason {

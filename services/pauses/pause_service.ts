@@ -1,5 +1,6 @@
 /**
  * PauseService: lists everything that is paused, and pauses and resumes handlers, tenants and workers, for one caller.
+ * It also sets the timed pauses and the cooldowns of queues.
  *
  * Not here: how pauses are kept (actors/queue/named_pauses.ts), and obeyed (dispatch/).
  * @module
@@ -12,27 +13,39 @@ import {
   type PlacedPause,
 } from "../../actors/queue/named_pauses.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
-import { isQueuePattern, namespaceOfPattern, queuePattern } from "../../actors/queue/pauses.ts";
+import {
+  isQueuePattern,
+  namespaceOfPattern,
+  patternOver,
+  queuePattern,
+} from "../../actors/queue/pauses.ts";
+import {
+  cooldownOf,
+  TIMED_KINDS,
+  type TimedPause,
+  type TimedTarget,
+} from "../../actors/timed_pause/state.ts";
 import type { WorkerInfo } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { assertQueueAccess } from "../access/permissions.ts";
 import { defaultQueueSettings } from "../jobs/queue_settings_cache.ts";
 import type { JobService, QueueSettings } from "../jobs/service.ts";
 import { Refused } from "../refused.ts";
+import type { TimedPauses } from "./timed_pauses_driver.ts";
 
-/** In the order of the list: the widest first. */
-export const LISTED_KINDS = ["queues", "queue", "handler", "tenant", "worker"] as const;
 /** So much of a worker's id is enough to name it, and lists show as much. */
 const ID_START_CHARS_MIN = 8;
 const IDS_SHOWN_MAX = 5;
 
 export interface ListedPause {
-  readonly kind: typeof LISTED_KINDS[number];
+  readonly kind: TimedTarget["kind"];
   /** Null for `queues`. */
   readonly name: string | null;
   readonly namespace: string | null;
-  /** Queues don't record it. */
+  /** The endless pauses of queues don't record it. */
   readonly sinceMs: number | null;
+  /** Present: it has an end. */
+  readonly timed?: TimedPause;
   /** Present: the paused worker is connected. */
   readonly worker?: WorkerInfo | undefined;
 }
@@ -54,6 +67,8 @@ export interface PauseServiceDeps {
   readonly namespaces: readonly string[] | null;
   readonly jobs: Pick<JobService, "queueSettings" | "setQueue" | "list">;
   readonly workers: readonly WorkerInfo[];
+  /** Absent: pauses with an end are refused. */
+  readonly timed?: Pick<TimedPauses, "inForce" | "set" | "whyNoRoom"> | undefined;
 }
 
 /** Methods reject with `Refused`, or with `Fault` when the store is out of reach. */
@@ -64,17 +79,44 @@ export class PauseService {
     const { jobs, namespaces, workers } = this.deps;
     const byId = new Map(workers.map((worker) => [worker.id, worker]));
     return (await jobs.queueSettings()).flatMap(pausesIn)
+      .concat(TIMED_KINDS.flatMap((kind) => this.timed(kind)).map(listed))
       .filter(({ kind, namespace }) => kind !== "worker" || namespace !== null || !namespaces)
       .map((one) => one.kind === "worker" ? { ...one, worker: byId.get(one.name!) } : one)
       .sort(inListOrder);
   }
 
-  async pause(target: JobsTarget): Promise<PauseOutcome> {
+  /** The timed pauses of this kind that hold in some queue of the caller. */
+  timed(kind: TimedTarget["kind"]): TimedPause[] {
+    const { timed, namespaces } = this.deps;
+    return (timed?.inForce.all(kind) ?? []).filter(({ place }) =>
+      covers(namespaces, place) ||
+      isQueuePattern(place) && namespaces?.some((own) => patternOver([place], own))
+    );
+  }
+
+  /** Pauses a queue, or those of a pattern, for so long; 0 ends such a pause. */
+  async pauseQueues(place: string, forMs: number): Promise<void> {
+    const [kind, name] = isQueuePattern(place)
+      ? ["queues", ""] as const
+      : ["queue", place] as const;
+    await this.#setTimed([{ kind, name, place, isCooldown: false }], forMs);
+  }
+
+  /** Gives a queue, or a key in it, a cooldown of so long; 0 ends it. */
+  coolDown(
+    queue: string,
+    { key, forMs }: { readonly key?: string | undefined; readonly forMs: number },
+  ): Promise<PauseOutcome> {
+    return this.#setTimed([cooldownOf(queue, key)], forMs);
+  }
+
+  /** Without `forMs`: until it is resumed. */
+  async pause(target: JobsTarget, forMs?: number): Promise<PauseOutcome> {
     const { kind, name } = target;
     const pauses = this.#placed(target);
     const filter = kind === "handler" ? { name } : { concurrencyKey: name };
     const { records, cursor } = await this.deps.jobs.list({ filter, order: "newest", limit: 1 });
-    const outcome = await this.#store(pauses, true);
+    const outcome = await this.#begin(pauses, forMs);
     if (outcome.kind !== "done" || records.length > 0) return outcome;
     const field = kind === "handler" ? "name" : "concurrency key";
     const none = cursor === null ? "no job" : "no recent job";
@@ -89,12 +131,13 @@ export class PauseService {
     const other = all.find((one) => !ended.includes(one));
     const warning = other && this.#stillPaused(other);
     if (warning !== undefined && ended.length === 0) return { kind: "refused", why: warning };
-    const outcome = await this.#store(ended, false);
-    return outcome.kind === "done" ? { ...outcome, warning } : outcome;
+    const outcome = await this.#end(ended);
+    if (outcome.kind !== "done") return outcome;
+    return { ...outcome, warning: warning ?? this.#stillCooling(target) };
   }
 
   /** `given`: the worker's id, or its start. One that has gone can still be resumed. */
-  async setWorker(given: string, paused: boolean): Promise<PauseOutcome> {
+  async setWorker(given: string, paused: boolean, forMs?: number): Promise<PauseOutcome> {
     const { workers, namespaces } = this.deps;
     const stored = paused ? [] : await this.#stored("worker");
     const known = new Set([...workers.map(({ id }) => id), ...stored.map(({ name }) => name)]);
@@ -113,8 +156,8 @@ export class PauseService {
         `worker ${name} also has queues outside the key's namespaces: use a key that has all of them`;
       throw new Refused("not-permitted", why);
     }
-    if (!paused) return await this.#store(stored.filter((one) => one.name === name), false);
-    return await this.#store([{ kind: "worker", name, pattern: queuePattern(served[0]) }], true);
+    if (!paused) return await this.#end(stored.filter((one) => one.name === name));
+    return await this.#begin([{ kind: "worker", name, pattern: queuePattern(served[0]) }], forMs);
   }
 
   #placed({ kind, name, namespace }: JobsTarget): PlacedPause[] {
@@ -124,8 +167,43 @@ export class PauseService {
   }
 
   async #stored(kind: PauseKind): Promise<PlacedPause[]> {
-    return (await this.list()).filter((one) => one.kind === kind)
-      .map((one) => ({ kind, name: one.name!, pattern: queuePattern(one.namespace ?? undefined) }));
+    return (await this.list()).filter((one) => one.kind === kind && !one.timed?.isCooldown)
+      .map(({ name, namespace, timed }) => ({
+        kind,
+        name: name!,
+        pattern: queuePattern(namespace ?? undefined),
+        ...(timed && { timed }),
+      }));
+  }
+
+  #stillCooling(target: PauseTarget): string | undefined {
+    const left = this.timed(target.kind).find((one) => one.isCooldown && one.name === target.name);
+    return left && `tenant "${left.name}" still has a cooldown in queue "${left.place}": ` +
+        `end it with orrery cooldown ${left.place} --for-key ${left.name} --for 0s`;
+  }
+
+  #begin(pauses: readonly PlacedPause[], forMs: number | undefined): Promise<PauseOutcome> {
+    if (forMs === undefined) return this.#store(pauses, true);
+    return this.#setTimed(pauses.map(timedTarget), forMs);
+  }
+
+  async #end(pauses: readonly PlacedPause[]): Promise<PauseOutcome> {
+    const outcome = await this.#store(pauses.filter(({ timed }) => !timed), false);
+    await this.#setTimed(pauses.map(timedTarget), 0);
+    return outcome;
+  }
+
+  async #setTimed(targets: readonly TimedTarget[], forMs: number): Promise<PauseOutcome> {
+    const { timed } = this.deps;
+    for (const target of targets) {
+      assertQueueAccess(this.deps, target.place);
+      if (forMs === 0) continue;
+      if (timed === undefined) throw new Refused("not-permitted", "this node has no timed pauses");
+      const why = timed.whyNoRoom(target);
+      if (why !== undefined) return { kind: "refused", why };
+    }
+    await Promise.all(targets.map((target) => timed?.set(target, forMs)));
+    return { kind: "done" };
   }
 
   #stillPaused({ kind, name, pattern }: PlacedPause): string {
@@ -167,6 +245,16 @@ function hasRoom({ pauses = [] }: QueueSettings, { kind, name }: PauseTarget): b
   return pauses.filter((one) => one.kind === kind && one.name !== name).length < PAUSES_MAX;
 }
 
+function timedTarget({ kind, name, pattern }: PlacedPause): TimedTarget {
+  return { kind, name, place: pattern, isCooldown: false };
+}
+
+function listed(timed: TimedPause): ListedPause {
+  const { kind, name, place, sinceMs } = timed;
+  const namespace = isQueuePattern(place) ? namespaceOfPattern(place) ?? null : null;
+  return { kind, name: kind === "queues" ? null : name, namespace, sinceMs, timed };
+}
+
 function pausesIn({ name, paused, pauses = [] }: QueueSettings): ListedPause[] {
   if (!isQueuePattern(name)) {
     return paused ? [{ kind: "queue", name, namespace: null, sinceMs: null }] : [];
@@ -177,7 +265,8 @@ function pausesIn({ name, paused, pauses = [] }: QueueSettings): ListedPause[] {
 }
 
 function inListOrder(one: ListedPause, other: ListedPause): number {
-  return LISTED_KINDS.indexOf(one.kind) - LISTED_KINDS.indexOf(other.kind) ||
+  return Number(one.timed?.isCooldown ?? false) - Number(other.timed?.isCooldown ?? false) ||
+    TIMED_KINDS.indexOf(one.kind) - TIMED_KINDS.indexOf(other.kind) ||
     (one.name ?? "").localeCompare(other.name ?? "") ||
     (one.namespace ?? "").localeCompare(other.namespace ?? "");
 }

@@ -27,6 +27,7 @@ import { recurrenceOf, type RecurrenceSpec } from "../../actors/schedule/recurre
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
+import { decodeTimedPause, TIMED_PAUSE_KIND } from "../../actors/timed_pause/behaviour.ts";
 import { decodeUniqueKey, UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
@@ -285,6 +286,12 @@ const TABLE = {
     since: "0.5.0",
     title: "a pause of a handler, a tenant or a worker",
     queue: ({ pauses }) => pauses !== undefined,
+  },
+  "timed-pauses": {
+    since: "0.7.0",
+    title: "a pause with an end",
+    // Older nodes ignore both, but without a cooldown, jobs are only refused more often.
+    stored: { [TIMED_PAUSE_KIND]: (snapshot) => !decodeTimedPause(snapshot).isCooldown },
   },
   "metadata": {
     since: "0.5.0",

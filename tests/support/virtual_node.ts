@@ -14,7 +14,7 @@ const PATIENCE_MS = 20_000;
 export function virtualNode(
   now: string,
   config: Readonly<Record<string, unknown>> = {},
-  parts: Pick<TestParts, "log"> = {},
+  parts: Partial<Pick<TestParts, "log" | "handlers">> = {},
 ) {
   const failing = new Set<string>();
   /** Every attempt: its job, its `ctx.scheduledFor`, and when it began. */
@@ -30,7 +30,12 @@ export function virtualNode(
       },
     })
   );
-  const world = makeWorld({ handlers, config, startMs: Date.parse(now), ...parts });
+  const world = makeWorld({
+    ...parts,
+    handlers: [...handlers, ...parts.handlers ?? []],
+    config,
+    startMs: Date.parse(now),
+  });
   const time = new TimeKeeper(world, { patienceMs: PATIENCE_MS });
   /** Sends `"PUT /path"`, checks that it succeeded, and returns the response's body. */
   async function ask<Body = Record<string, unknown>>(line: string, body?: unknown): Promise<Body> {

@@ -241,6 +241,8 @@ export type AttemptOutcome =
     /** With `begun: false`: more jobs were started than their runner could take, so it doesn't count as a return. */
     readonly isSurplus?: true;
     readonly postponedToMs?: number;
+    /** With `postponedToMs`: the jobs that should wait as long. */
+    readonly pause?: "queue" | "key";
     /** With `postponedToMs`: as for an error. */
     readonly rerun?: Rerun;
     readonly waits?: WaitReport;

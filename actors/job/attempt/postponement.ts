@@ -15,6 +15,14 @@ export const POSTPONED_NAME = "Postponed";
 /** The shortest postponement, ms: one of no length would be a loop that only commits. */
 export const POSTPONED_MS_MIN = 1_000;
 
+/** What a postponed job can pause: its queue, or its concurrency key there. */
+export const PAUSE_SCOPES = ["queue", "key"] as const;
+export type PauseScope = typeof PAUSE_SCOPES[number];
+
+export function isPauseScope(value: unknown): value is PauseScope {
+  return PAUSE_SCOPES.includes(value as PauseScope);
+}
+
 /** When a job that was put off to `askedMs` at `nowMs` runs again. */
 export function resumesAtMs(askedMs: number, nowMs: number): number {
   return Math.max(askedMs, nowMs + POSTPONED_MS_MIN);

@@ -16,7 +16,7 @@ export const REVISION = 2;
 export const HOLD_REVISION = 3;
 /** The one in which steps have starts and durations, and jobs a status. Likewise. */
 export const STARTS_REVISION = 4;
-/** The one in which steps and waits record their order (`CallOrder`), and steps their status. Likewise. */
+/** The one in which steps and waits record their order (`CallOrder`), steps their status, and jobs can pause. Likewise. */
 export const ORDER_REVISION = 5;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";

@@ -1498,6 +1498,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/queue/{name}/cooldown": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        /**
+         * Set or end the cooldown of a queue, or of one tenant in it
+         * @description This is the pause that a postponed job can ask for. Other pauses are not affected.
+         */
+        readonly put: operations["setCooldown"];
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/handlers/pause": {
         readonly parameters: {
             readonly query?: never;
@@ -3090,6 +3110,16 @@ export interface components {
         readonly Queue: {
             readonly name: string;
             readonly paused: boolean;
+            /**
+             * Format: date-time
+             * @description When `paused` becomes false by itself; absent if it won't.
+             */
+            readonly pausedUntil?: string;
+            /**
+             * Format: date-time
+             * @description The end of its cooldown. Until then it starts no jobs, regardless of `paused`.
+             */
+            readonly cooldownUntil?: string;
             /** @description `*` while all queues are paused, `NAME.*` while its namespace is paused. The queue then starts no jobs, regardless of `paused`. */
             readonly pausedBy?: string;
             readonly concurrency: number | null;
@@ -3143,6 +3173,8 @@ export interface components {
         readonly QueueUpdate: {
             /** @description A paused queue starts no jobs. */
             readonly paused?: boolean;
+            /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+            readonly for?: number | string;
             /** @description The maximum number of jobs running at once across all nodes; null: no limit. */
             readonly concurrency?: number | null;
             /** @description Rate limit for starting jobs; null: no limit. */
@@ -4878,6 +4910,8 @@ export interface components {
                 number,
                 number
             ] | string)[];
+            /** @enum {string} */
+            readonly pause?: "queue" | "key";
         } | {
             readonly token: string;
             /** @constant */
@@ -5054,6 +5088,8 @@ export interface components {
         };
         readonly Pauses: {
             readonly pauses: readonly components["schemas"]["Pause"][];
+            /** @description How many cooldowns there are beyond the first 200. */
+            readonly unlisted?: number;
             readonly warnings?: readonly string[];
         };
         readonly Pause: {
@@ -5066,13 +5102,32 @@ export interface components {
             readonly name: string | null;
             /** @description The namespace to which the pause is limited, or to which the worker belongs. */
             readonly namespace: string | null;
-            /** @description Null for `queue` and `queues`. */
+            /** @description Null for `queue` and `queues` without an end. */
             readonly since: string | null;
+            /**
+             * Format: date-time
+             * @description Absent: it lasts until it is resumed.
+             */
+            readonly until?: string;
+            /** @description Present: it is a cooldown, which resuming doesn't end. */
+            readonly cooldown?: {
+                readonly queue: string;
+                /** @description The job that set its end; null: a request. */
+                readonly job: string | null;
+                /** @description How often jobs have asked for it, from `since` on. */
+                readonly count: number;
+            };
             /** @description Present while the paused worker is connected. */
             readonly worker?: {
                 readonly name: string | null;
                 readonly host: string | null;
             };
+        };
+        readonly CooldownRequest: {
+            /** @description How long it lasts from now; 0 ends it. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 86400000 ms. */
+            readonly for: number | string;
+            /** @description Only for this concurrency key. */
+            readonly key?: string;
         };
         readonly HandlerPauseRequest: {
             readonly name: string;
@@ -5547,6 +5602,7 @@ export type WorkerList = components['schemas']['WorkerList'];
 export type Worker = components['schemas']['Worker'];
 export type Pauses = components['schemas']['Pauses'];
 export type Pause = components['schemas']['Pause'];
+export type CooldownRequest = components['schemas']['CooldownRequest'];
 export type HandlerPauseRequest = components['schemas']['HandlerPauseRequest'];
 export type TenantPauseRequest = components['schemas']['TenantPauseRequest'];
 export type WorkerPauseRequest = components['schemas']['WorkerPauseRequest'];
@@ -6822,7 +6878,12 @@ export interface operations {
         };
         readonly requestBody?: {
             readonly content: {
-                readonly "application/json": components["schemas"]["QueuePauseRequest"];
+                readonly "application/json": {
+                    /** @description A namespace: the queue NAME and all queues NAME.*. */
+                    readonly namespace?: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
@@ -8989,6 +9050,50 @@ export interface operations {
             };
         };
     };
+    readonly setCooldown: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly name: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["CooldownRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description The cluster has older nodes, or there are too many pauses */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     readonly pauseHandler: {
         readonly parameters: {
             readonly query?: never;
@@ -8998,7 +9103,13 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["HandlerPauseRequest"];
+                readonly "application/json": {
+                    readonly name: string;
+                    /** @description Only in the queue NAME and all queues NAME.*. Default: all queues of the API key. */
+                    readonly namespace?: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
@@ -9040,7 +9151,14 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["TenantPauseRequest"];
+                readonly "application/json": {
+                    /** @description The concurrency key. */
+                    readonly name: string;
+                    /** @description Only in the queue NAME and all queues NAME.*. Default: all queues of the API key. */
+                    readonly namespace?: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
@@ -9082,7 +9200,12 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["WorkerPauseRequest"];
+                readonly "application/json": {
+                    /** @description The worker's id, or at least its first 8 characters. */
+                    readonly id: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {

@@ -137,16 +137,28 @@ export class Queues {
     return await this.#requester.call("GET", `/queue/${segment(name)}`);
   }
 
-  /** Sets what `{paused, concurrency, rate, perKey, keys}` names. */
+  /** Sets what `{paused, for, concurrency, rate, perKey, keys}` names. */
   async put(name: string, settings: QueueUpdate): Promise<api.Queue> {
     return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
   }
 
+  /**
+   * Sets the cooldown of a queue, or of one `key` in it, as `ctx.postpone` does with `pause`; `for: 0` ends it. Other
+   * pauses stay as they are. {@link get} has the end of a queue's in `cooldownUntil`.
+   */
+  async cooldown(name: string, request: api.CooldownRequest): Promise<api.Pauses> {
+    return await this.#requester.call("PUT", `/queue/${segment(name)}/cooldown`, request);
+  }
+
   /** Pauses all queues, or those of a namespace, including later ones. Returns what is paused: `{all, namespaces}`. */
   async pauseAll(
-    { namespace }: { readonly namespace?: string | undefined } = {},
+    options: {
+      readonly namespace?: string | undefined;
+      readonly for?: string | number | undefined;
+    } = {},
   ): Promise<api.QueuePauses> {
-    return await this.#requester.call("POST", "/queues/pause", { namespace });
+    const body = { namespace: options.namespace, for: options.for };
+    return await this.#requester.call("POST", "/queues/pause", body);
   }
 
   /** Undoes {@link pauseAll}. Queues and namespaces that were paused by themselves stay paused. */

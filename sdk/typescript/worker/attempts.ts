@@ -20,10 +20,12 @@ import {
   type WaitRequest,
 } from "../../../actors/job/attempt/waits.ts";
 import type { AttemptNews, AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
+import type { PauseScope } from "../../../actors/job/attempt/postponement.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
 import { isMark } from "../../../handler/attempt/retry_classes.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { lateCallText } from "../../../handler/waits/late_calls.ts";
+import { DURATION_MS_MAX } from "../../../runtime/duration.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import type { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
@@ -386,7 +388,19 @@ function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {
         return { kind: "waiting", ...outcome.waits };
       }
       return outcome.kind === "interrupted" && outcome.postponedToMs !== undefined
-        ? { kind: "postponed", untilMs: Math.ceil(outcome.postponedToMs), rerun: outcome.rerun }
+        ? {
+          kind: "postponed",
+          ...postponement(outcome.postponedToMs, outcome.pause),
+          rerun: outcome.rerun,
+        }
         : { kind: "interrupted" };
   }
+}
+
+/** A pause goes as a delay: a wrong clock here must not stop other workers for longer. */
+function postponement(atMs: number, pause: PauseScope | undefined) {
+  const delayMs = Math.max(0, Math.ceil(atMs - Date.now()));
+  return pause && delayMs <= DURATION_MS_MAX
+    ? { delayMs, pause }
+    : { untilMs: Math.ceil(atMs), pause };
 }

@@ -107,7 +107,9 @@ export type End =
   | { readonly kind: "waiting" } & WaitReport
   | {
     readonly kind: "postponed";
-    readonly untilMs: number;
+    readonly untilMs?: number;
+    readonly delayMs?: number;
+    readonly pause?: "queue" | "key" | undefined;
     readonly rerun?: Rerun | undefined;
   }
   | { readonly kind: "interrupted"; readonly begun?: false }
