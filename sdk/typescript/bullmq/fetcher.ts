@@ -13,7 +13,7 @@ import type { Run } from "./run.ts";
 import { slotsOf } from "./worker_options.ts";
 
 const DRAIN_DELAY_S = 5;
-/** How long a call that doesn't block waits for a job that is due, which a limit or a pause may hold back. */
+/** How long a call that doesn't block waits for a job that is there, but may be delayed or held back. */
 const DUE_WITHIN_MS = 1_000;
 const LOOK_EVERY_MS = 50;
 /** How long after the end of an attempt its worker has heard of it. */
@@ -44,13 +44,13 @@ export class Fetcher {
   /** As in BullMQ, a call blocks only if the one before has found nothing. */
   async next(token: string, block: boolean): Promise<Job | undefined> {
     const { link: { client, queue }, opts } = this.owner;
-    const has = async (state: "pending" | "retrying") =>
+    const has = async (state: "pending" | "retrying" | "scheduled") =>
       (await client.jobs({ queue, state, limit: 1 })).jobs.length > 0;
     this.#resize();
     await this.worker.start();
     const waitMs = block && this.#isDrained
       ? (opts.drainDelay || DRAIN_DELAY_S) * 1_000
-      : await has("pending") || await has("retrying")
+      : await has("pending") || await has("retrying") || await has("scheduled")
       ? DUE_WITHIN_MS
       : 0;
     const job = waitMs > 0 && !this.owner.closing ? await this.#take(token, waitMs) : undefined;

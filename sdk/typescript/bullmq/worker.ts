@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { Unchecked } from "../client/handler_types.ts";
 import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "../worker.ts";
+import { rateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { RateLimitError, UnrecoverableError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
@@ -226,11 +227,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     for (const ctx of this.#running) ctx[CALL]?.cancellation?.abort(reason);
   }
 
-  /** Takes effect when the processor throws a `RateLimitError`. */
+  /** No job of the queue starts for this time. */
   rateLimit(ms: number): Promise<void> {
-    warnOnce("rate-limit");
-    this.link.limitedUntilMs = Date.now() + ms;
-    return Promise.resolve();
+    return rateLimit(this.link, ms);
   }
 
   startStalledCheckTimer(): Promise<void> {
@@ -354,7 +353,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     } catch (thrown) {
       const error = errorOf(thrown);
       call.failure = { error, thrown };
-      if (error.message === RATE_LIMITED && !this.#isFetching) this.#holdBack(run);
+      if (error.message === RATE_LIMITED && !this.#isFetching) return this.#holdBack(run);
       if (run.movedToMs === undefined) {
         job.failedReason = error.message;
         throw await failureOf(error, { job, run, strategy: this.opts.settings?.backoffStrategy });
@@ -386,16 +385,19 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       : { job: this.#jobOf(ctx, payload, ctx.lastCheckpoint), attempts: [] };
   }
 
-  #holdBack(run: Run): void {
-    const untilMs = Math.max(this.link.limitedUntilMs, Date.now());
-    run.moveTo(untilMs);
-    if (this.closing !== undefined) return;
-    this.#worker.pause();
-    clearTimeout(this.#limitTimer);
-    this.#limitTimer = setTimeout(() => {
-      this.#limitTimer = undefined;
-      if (!this.#isPaused) this.#worker.resume();
-    }, untilMs - Date.now());
+  /** Puts the job back, with the pause that `rateLimit` couldn't store. */
+  #holdBack(run: Run): never {
+    const untilMs = this.link.limitedUntilMs;
+    if (untilMs <= Date.now()) return run.ctx.postpone(new Date(run.movedToMs ?? Date.now()));
+    if (this.closing === undefined) {
+      this.#worker.pause();
+      clearTimeout(this.#limitTimer);
+      this.#limitTimer = setTimeout(() => {
+        this.#limitTimer = undefined;
+        if (!this.#isPaused) this.#worker.resume();
+      }, untilMs - Date.now());
+    }
+    return run.ctx.postpone(new Date(untilMs), { pause: "queue" });
   }
 
   #left(ctx: Context): void {
