@@ -50,23 +50,19 @@ export const APPROXIMATED = {
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "The next run is no job until it is due, and waits while the one before is unfinished. A run's `timestamp` is when it became a job, and it has no `opts.delay` or `opts.repeat.count`. One that is already due may outlast an upsert, with its old data",
+    "The next run is no job until it is due. A run's `timestamp` is when it became a job, and it has no `opts.delay` or `opts.repeat.count`. One that is already due may outlast an upsert, with its old name and options. On nodes before 0.7.0, and from an import until its upsert, a run waits for the end of the one before",
   ],
   "limiter": [
-    "`limiter`, `setGlobalRateLimit`",
-    "They set the queue's rate, which has a sliding window of at least 1 s, and stays until `removeGlobalRateLimit`",
-  ],
-  "rate-limit": [
-    "`rateLimit`",
-    "It holds back only a worker of this process whose processor then throws a `RateLimitError`. Set a `limiter` to hold back all",
+    "`limiter`, `setGlobalRateLimit`, `rateLimit`",
+    "They apply to all workers, and a `limiter` stays in the queue's settings. Its window slides, is scaled to between 1 s and a day, and is all that `getRateLimitTtl` knows of it; `removeRateLimitKey` doesn't reset it. `rateLimit` lasts a day at most; without the scope `admin` it needs a `RateLimitError`",
   ],
   "short-delay": [
     "`moveToDelayed` by less than 1 s, `moveToWait`, `RateLimitError`",
-    "The job is delayed for at least 1 s, from the end of its processor",
+    "The job is delayed for at least 1 s, from the end of its processor, and loses its place",
   ],
   "stalls": [
-    "`maxStalledCount`, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`, `maxStartedAttempts`, `extendLock`, `startStalledCheckTimer`",
-    'They have no effect. The jobs of a worker that is silent for `lockDuration` (1 s to 1 h) run again, and one that keeps killing workers fails; `stalledCounter` stays 0. For jobs that must not repeat, set `orrery: { delivery: "at-most-once" }`',
+    "`maxStalledCount` above 2, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`",
+    "A job stalls when its worker is silent for `lockDuration` (1 s to 1 h). One that has killed four workers fails without a worker's event, as does a scheduler's run. The other options are neither checked nor used",
   ],
   "pause": [
     "`worker.pause(true)`",
@@ -74,14 +70,14 @@ export const APPROXIMATED = {
   ],
   "force": [
     "`worker.close(true)`, `obliterate({ force: true })`",
-    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then run again, without waiting for their lock",
+    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock",
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `metrics`, `telemetry`",
     "They have no effect. Orrery has its own metrics and traces",
   ],
   "silent-events": [
-    "the events `stalled`, `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed` and `waiting-children`",
+    "the events `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed`, `stalled` and `waiting-children`",
     "They are never emitted. Use alerts, or read the queue",
   ],
   "drained": [
@@ -109,8 +105,8 @@ export const APPROXIMATED = {
     "A job that isn't kept is counted for some seconds longer. A retry without a backoff, and a job that has become due, may be among the delayed jobs until it starts",
   ],
   "stacktrace": [
-    "`stacktrace` of a job that was retried",
-    "Only the latest error has its stack. The others have their name and the start of their message",
+    "`stacktrace` of a job that was retried, a long `failedReason`",
+    "Only the latest error has its stack, and up to 8,192 characters. The others have their name and the start of their message",
   ],
   "long-list": [
     "a range of more than 1,000 jobs in one state",
@@ -125,7 +121,7 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `removeRateLimitKey`, `QueueEventsProducer`",
+    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `QueueEventsProducer`",
     "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
   ],
   "flows": [
@@ -137,12 +133,8 @@ export const REFUSED = {
     "a file as the processor",
     "Import the function and pass it, or move the file to a node's handlers folder",
   ],
-  "manual": [
-    "`getNextJob`, `moveToCompleted`, `moveToFailed`",
-    "Give the `Worker` a processor that returns or throws",
-  ],
   "outside": [
-    "`updateProgress`, `log`, `moveToDelayed` and `moveToWait` outside the job's processor, `updateJobProgress`, `addJobLog`, `clearLogs`",
+    "`updateProgress`, `log`, `moveTo…` outside the job's processor or `getNextJob`; both on one worker; `updateJobProgress`, `addJobLog`, `clearLogs`",
     "Only the processor writes to a running job. Send it a signal with `orrery/client`",
   ],
   "update-data": [
@@ -166,11 +158,11 @@ export const REFUSED = {
     "Remove the job that `getDeduplicationJobId` names",
   ],
   "repeat": [
-    "`every` below 1 s, `repeatStrategy`, `repeatKeyHashAlgorithm`",
+    "`every` below 1 s, a rate below one job a day, `repeatStrategy`, `repeatKeyHashAlgorithm`",
     "Use a `pattern` or a longer `every`, or let each job add the next with a `delay`",
   ],
   "monitoring": [
-    "`getMetrics`, `exportPrometheusMetrics`, `getRateLimitTtl`, `getWorkers`, `getWorkersCount`, `getQueueEvents`",
+    "`getMetrics`, `exportPrometheusMetrics`, `getWorkers`, `getWorkersCount`, `getQueueEvents`",
     "Use the dashboard, `GET /metrics`, `GET /history` or `GET /workers`",
   ],
 } as const;

@@ -26,6 +26,7 @@ import type {
 import type { QueueBase } from "./queue_base.ts";
 import { asJson, dataIn, type Run } from "./run.ts";
 import { checkRemovable } from "./schedulers.ts";
+import { isStall } from "./stalls.ts";
 import { submit, submitAll } from "./submission.ts";
 
 /** Gives a job the run of its processor, without a public method. */
@@ -268,9 +269,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return stored.result as Result;
   }
 
-  extendLock(_token: string, _duration: number): Promise<number> {
-    warnOnce("stalls");
-    return Promise.resolve(this.#run?.isOver === false ? 1 : 0);
+  extendLock(_token: string, duration: number): Promise<number> {
+    if (this.#run?.isOver !== false) return Promise.resolve(0);
+    this.#run.lock?.extend(duration);
+    return Promise.resolve(1);
   }
 
   clearLogs(_keepLogs?: number): Promise<void> {
@@ -281,12 +283,15 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.reject(new NotSupportedError("deduplication-key", "`removeDeduplicationKey`"));
   }
 
-  moveToCompleted(_result: Result, _token: string, _fetchNext?: boolean): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("manual", "`moveToCompleted`"));
+  /** It fetches no next job. */
+  async moveToCompleted(result: Result, token: string, _fetchNext?: boolean): Promise<Unchecked> {
+    await this.#locked("moveToCompleted", token).finish({ result });
+    return [];
   }
 
-  moveToFailed(_error: Error, _token: string, _fetchNext?: boolean): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("manual", "`moveToFailed`"));
+  async moveToFailed(error: Error, token: string, _fetchNext?: boolean): Promise<Unchecked> {
+    await this.#locked("moveToFailed", token).finish({ thrown: error });
+    return [];
   }
 
   moveToWaitingChildren(_token: string, _opts?: object): Promise<boolean> {
@@ -328,6 +333,14 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   #running(used: string): Run {
     if (this.#run?.isOver === false) return this.#run;
     throw new NotSupportedError("outside", `${used} outside the processor of the job ${this.id}`);
+  }
+
+  /** As in BullMQ, the token "0" fits any lock. */
+  #locked(method: string, token: string): Run {
+    if (this.#run?.isOver) throw new Error(`Missing lock for job ${this.id}. moveToFinished`);
+    const run = this.#running(`\`${method}\``);
+    if (token === this.token || token === "0") return run;
+    throw new Error(`Lock mismatch for job ${this.id}. Cmd moveToFinished from active`);
   }
 
   #handle({ id }: StoredJob) {
@@ -384,9 +397,13 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   const { attempts = [], startedAt, finishedAt } = stored;
   const isRunning = stored.state === "running";
   const job = jobAfter(queue, stored, stored.attempt - Number(isRunning));
-  const errors = attempts.flatMap(({ outcome, error }) => outcome !== "interrupted" && error || []);
+  const errors = attempts.flatMap(({ outcome, error }) =>
+    outcome !== "interrupted" && outcome !== "lost" && error || []
+  );
   const last = attempts.at(-1);
-  job.attemptsStarted += attempts.filter((one) => one.outcome === "interrupted").length +
+  job.stalledCounter = attempts.filter(isStall).length;
+  job.attemptsStarted +=
+    attempts.filter((one) => one.outcome === "interrupted" || isStall(one)).length +
     Number(isRunning);
   job.progress = (stored.status ?? stored.progress ?? 0) as JobProgress;
   job.returnvalue = stored.result;

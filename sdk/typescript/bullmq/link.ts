@@ -14,7 +14,6 @@ import {
   UnreachableError,
 } from "../client.ts";
 import { warnOnce } from "./differences.ts";
-import { rateOf } from "./job_fields.ts";
 import {
   candidatesOf,
   isAmbiguous,
@@ -22,7 +21,7 @@ import {
   queueNameOf,
   SCHEDULE_PREFIX,
 } from "./names.ts";
-import type { QueueBaseOptions, RateLimiterOptions, RedisOptions } from "./options.ts";
+import type { QueueBaseOptions, RedisOptions } from "./options.ts";
 
 const PAGE_JOBS = 200;
 /** Of a call whose outcome is unknown. Each has the client's own retries. */
@@ -149,22 +148,6 @@ export class Link {
     if (now?.state === "running") await handle.ended();
     await unless(404, handle.purge());
     return true;
-  }
-
-  /** Changes nothing if the queue has that rate, so that a key without the scope `admin` can ask for it. */
-  async limit({ max, duration }: RateLimiterOptions): Promise<void> {
-    warnOnce("limiter");
-    const rate = rateOf(max, duration);
-    const present = await this.rate();
-    if (present?.max === rate.limit && present.duration === rate.per) return;
-    await this.client.queues.put(this.queue, { rate: { ...rate, burst: max } });
-  }
-
-  async rate(): Promise<RateLimiterOptions | null> {
-    const { rate } = await this.client.queues.get(this.queue);
-    if (rate === null) return null;
-    const spans = { second: 1_000, minute: 60_000, hour: 3_600_000, day: 86_400_000 };
-    return { max: rate.limit, duration: typeof rate.per === "number" ? rate.per : spans[rate.per] };
   }
 }
 

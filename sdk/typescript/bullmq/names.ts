@@ -58,7 +58,7 @@ export function shownIdOf(queue: string, stored: string): string {
   }
   const prefix = `${SCHEDULE_PREFIX}${queue}:`;
   if (!stored.startsWith(prefix)) return stored;
-  const [, label, time] = /^(.*)@(\d.*Z)$/.exec(stored.slice(prefix.length)) ?? [];
+  const [, label, time] = /^(.*)@(?:trigger-)?(\d.*Z)$/.exec(stored.slice(prefix.length)) ?? [];
   return time === undefined ? stored : `repeat:${label}:${Date.parse(time)}`;
 }
 
@@ -66,7 +66,10 @@ export function shownIdOf(queue: string, stored: string): string {
 export function candidatesOf(queue: string, id: string): string[] {
   const own = storedIdOf(queue, id);
   const run = runOf(queue, id);
-  if (run !== undefined) return [fireIdOf(run.scheduleId, run.atMs), own];
+  if (run !== undefined) {
+    const fireId = fireIdOf(run.scheduleId, run.atMs);
+    return [fireId, fireId.replace("@", "@trigger-"), own];
+  }
   if (/^[\da-z]{26}$/.test(id)) return [id, own];
   return /^\w[\w.:@~+=-]{0,199}$/.test(id) && shownIdOf(queue, id) === id ? [own, id] : [own];
 }

@@ -4,9 +4,11 @@
  */
 import type { Job as StoredJob, JobCommand, JobFilter, QueueUpdate } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
+import { rateLimit, removeRateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { Job, jobOf, stateOf } from "./job.ts";
 import { originOf } from "./job_fields.ts";
+import { dropGlobalNote, rateFor, setRate } from "./limiter.ts";
 import { unless } from "./link.ts";
 import type {
   BulkJobOptions,
@@ -125,8 +127,17 @@ export class Queue<
 
   async getRepeatableJobs(start?: number, end?: number, asc?: boolean): Promise<RepeatableJob[]> {
     return (await this.getJobSchedulers(start, end, asc)).map((
-      { key, name, endDate = null, tz = null, pattern = null, every, next },
-    ) => ({ key, name, endDate, tz, pattern, every: every ? String(every) : null, next }));
+      { key, name, id, endDate = null, tz = null, pattern = null, every, next },
+    ) => ({
+      key,
+      name,
+      ...(id && { id }),
+      endDate,
+      tz,
+      pattern,
+      every: every ? String(every) : null,
+      next,
+    }));
   }
 
   removeJobScheduler(id: string): Promise<boolean> {
@@ -170,22 +181,16 @@ export class Queue<
   }
 
   async setGlobalRateLimit(max: number, duration: number): Promise<number> {
-    const before = await this.link.rate();
-    await this.link.limit({ max, duration });
-    return before === null ? 2 : 0;
+    return await setRate(this.link, "global", rateFor({ max, duration })) ? 0 : 2;
   }
 
   async removeGlobalRateLimit(): Promise<number> {
-    if (await this.link.rate() === null) return 0;
-    await this.#set({ rate: null });
-    return 2;
+    return await setRate(this.link, "global", null) ? 2 : 0;
   }
 
-  /** Takes effect when a processor throws a `RateLimitError`. */
+  /** No job of the queue starts for this time. */
   rateLimit(ms: number): Promise<void> {
-    warnOnce("rate-limit");
-    this.link.limitedUntilMs = Date.now() + ms;
-    return Promise.resolve();
+    return rateLimit(this.link, ms);
   }
 
   /** Resolves with 0 if the job runs, and so stays. */
@@ -253,7 +258,8 @@ export class Queue<
       await Promise.all(jobs.map(({ id }) => unless(404, client.job(id).ended())));
     }
     await this.#apply("purge", {});
-    await this.#set({ paused: false, concurrency: null, rate: null });
+    await dropGlobalNote(this.link);
+    await this.#set({ paused: false, concurrency: null });
   }
 
   /** Runs the jobs again that had ended by `timestamp`. */
@@ -292,7 +298,7 @@ export class Queue<
   }
 
   removeRateLimitKey(): Promise<number> {
-    return Promise.reject(new NotSupportedError("redis", "`removeRateLimitKey`"));
+    return removeRateLimit(this.link);
   }
 
   updateJobProgress(_jobId: string, _progress: JobProgress): Promise<void> {

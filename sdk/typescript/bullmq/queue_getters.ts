@@ -7,9 +7,11 @@
  */
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
+import { rateLimitTtl } from "./cooldown.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { Job, jobOf, stateOf } from "./job.ts";
 import { PRIORITIZED, priorityIn, priorityTagOf, uniqueKeyOf } from "./job_fields.ts";
+import { globalLimit } from "./limiter.ts";
 import { type Filter, isKept } from "./link.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobState, JobType, QueueOptions, RateLimiterOptions } from "./options.ts";
@@ -75,7 +77,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   getGlobalRateLimit(): Promise<RateLimiterOptions | null> {
-    return this.link.rate();
+    return globalLimit(this.link);
   }
 
   async getMeta(): Promise<
@@ -85,7 +87,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const [paused, concurrency, rate] = await Promise.all([
       this.isPaused(),
       this.getGlobalConcurrency(),
-      this.link.rate(),
+      globalLimit(this.link),
     ]);
     return { paused, ...(concurrency !== null && { concurrency }), ...rate };
   }
@@ -242,8 +244,8 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     return Promise.reject(new NotSupportedError("monitoring", "`getQueueEvents`"));
   }
 
-  getRateLimitTtl(_maxJobs?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getRateLimitTtl`"));
+  getRateLimitTtl(maxJobs?: number): Promise<number> {
+    return rateLimitTtl(this.link, maxJobs);
   }
 
   getMetrics(_type: "completed" | "failed", _start?: number, _end?: number): Promise<Unchecked> {

@@ -51,11 +51,11 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   "scheduler": ({ queue }) => queue.upsertJobScheduler("a", LEAP_DAY),
   "limiter": async ({ queue }) => {
     await queue.setGlobalRateLimit(1, 100);
-    assert.deepEqual(await queue.getGlobalRateLimit(), { max: 10, duration: 1_000 });
+    const { rate } = await queue.link.client.queues.get(queue.link.queue);
+    assert.deepEqual(rate, { limit: 10, per: "second", burst: 1 });
   },
-  "rate-limit": ({ queue }) => queue.rateLimit(1),
   "short-delay": (scene) => inProcessor(scene, (job) => job.moveToWait()),
-  "stalls": (scene) => scene.worker(() => 1, { maxStalledCount: 0, autorun: false }),
+  "stalls": (scene) => scene.worker(() => 1, { maxStalledCount: 3, autorun: false }),
   "pause": (scene) => scene.worker(() => 1, { autorun: false }).pause(true),
   "force": async (scene) => {
     const job = await scene.queue.add("a", {});
@@ -68,7 +68,8 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await until(() => job.isWaiting());
   },
   "tuning": (scene) => scene.queueWith({ streams: { events: { maxLen: 1 } } }),
-  "silent-events": (scene) => scene.worker(() => 1, { autorun: false }).on("stalled", () => {}),
+  "silent-events": (scene) =>
+    scene.worker(() => 1, { autorun: false }).on("locksRenewed", () => {}),
   "drained": (scene) =>
     new Promise<void>((resolve) => scene.worker(() => 1).on("drained", resolve)),
   "waiting": async (scene) => (await scene.events()).on("waiting", () => {}),
@@ -109,7 +110,6 @@ const REFUSALS: Record<keyof typeof REFUSED, Use> = {
   "flows": () => new layer.FlowProducer(),
   "lifo": add({ lifo: true }),
   "sandbox": ({ name, side: { connection } }) => new layer.Worker(name, "./a.js", { connection }),
-  "manual": (scene) => scene.worker(() => 1, { autorun: false }).getNextJob("token"),
   "outside": async (scene) => (await add({})(scene)).updateProgress(1),
   "update-data": async (scene) => {
     const job = await add({})(scene);
