@@ -124,7 +124,9 @@ export async function checkRemovable(
   if (run === undefined) return;
   const isNext = stored ? (stored.startedAt ?? stored.finishedAt) === null : run.atMs > Date.now();
   if (!isNext || await read(link, run.scheduleId) === undefined) return;
-  throw new Error(`the job ${jobId} is the next run of a scheduler: use \`removeJobScheduler\``);
+  throw new Error(
+    `Job ${jobId} belongs to a job scheduler and cannot be removed directly. Use \`removeJobScheduler\``,
+  );
 }
 
 /** The key that BullMQ gives a repeatable job, which imported ones have too. */
@@ -202,6 +204,7 @@ async function read({ client }: Link, id: string): Promise<Schedule | undefined>
 
 function checkRepeat(repeat: RepeatOptions, nowMs: number): void {
   const { pattern, every, immediately, startDate, endDate } = repeat;
+  if (msOf(endDate)! < nowMs) throw new Error("End date must be greater than current timestamp");
   if (pattern && every) {
     throw new Error("Both .pattern and .every options are defined for this repeatable job");
   }
@@ -211,7 +214,6 @@ function checkRepeat(repeat: RepeatOptions, nowMs: number): void {
   if (immediately && startDate) {
     throw new Error("Both .immediately and .startDate options are defined for this repeatable job");
   }
-  if (msOf(endDate)! < nowMs) throw new Error("the `endDate` has passed: give a later one");
   if (every && every < EVERY_MS_MIN) throw new NotSupportedError("repeat", `\`every: ${every}\``);
 }
 

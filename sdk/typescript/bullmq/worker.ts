@@ -19,6 +19,7 @@ import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./
 import { QueueBase } from "./queue_base.ts";
 import { asJson, Run } from "./run.ts";
 import { isStall, whyNoStart } from "./stalls.ts";
+import { recordEnd, traced } from "./telemetry.ts";
 import { Trimmer } from "./trimmer.ts";
 import { checkedConcurrency, checkedOptions, settingsOf, slotsOf } from "./worker_options.ts";
 
@@ -330,15 +331,23 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     if (refusal !== undefined) run.outcome = { thrown: new UnrecoverableError(refusal) };
     else {
       try {
-        const result = await (this.#isFetching
-          ? this.#fetcher.process(job, run)
-          : this.#processor!(job, job.token, cancellation?.signal));
+        const result =
+          await (this.#isFetching ? this.#fetcher.process(job, run) : this.#callProcessor(call));
         run.outcome ??= { result };
       } catch (thrown) {
         run.outcome ??= { thrown };
       }
     }
     return await this.#conclude(call);
+  }
+
+  #callProcessor({ job, cancellation }: Call): Promise<unknown> {
+    return traced(this, () => ({
+      operation: "process",
+      jobName: job.name,
+      attributes: { "bullmq.job.id": job.id, "bullmq.worker.id": this.id },
+      metadata: job.opts.telemetry?.metadata,
+    }), () => this.#processor!(job, job.token, cancellation?.signal));
   }
 
   /** Returns or throws what makes the node do as BullMQ would. */
@@ -419,6 +428,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     const { job, run, result, failure } = call;
     run.onStored?.();
     job.attemptsMade++;
+    recordEnd(this, job, state !== "retrying" ? state : job.delay > 0 ? "delayed" : "retried");
     if (state !== "retrying") {
       job.finishedOn = Date.now();
       const option = state === "completed" ? "removeOnComplete" : "removeOnFail";
