@@ -7,7 +7,7 @@
  * @module
  */
 import { warnOnce } from "./differences.ts";
-import { globalIn, spanMsOf } from "./limiter.ts";
+import { globalIn, limitOf } from "./limiter.ts";
 import type { Link } from "./link.ts";
 
 const COOLDOWN_MS_MAX = 86_400_000;
@@ -42,7 +42,8 @@ export async function rateLimitTtl(link: Link, maxJobs: number | undefined): Pro
   const untilMs = Math.max(cooldownUntil ? Date.parse(cooldownUntil) : 0, link.limitedUntilMs);
   const leftMs = untilMs - Date.now();
   if (leftMs > 0) return leftMs;
-  const max = maxJobs || globalIn(settings)?.limit;
-  if (rate !== null && (inUse?.starts ?? 0) >= (max ?? 1)) return spanMsOf(rate);
+  const limit = limitOf(rate, settings);
+  const max = maxJobs || limitOf(globalIn(settings), settings)?.max;
+  if (limit !== null && (inUse.starts ?? 0) >= (max ?? 1)) return limit.duration;
   return max ? 0 : NO_KEY;
 }

@@ -4,7 +4,6 @@
  * Intuition: a fetched job has a processor too, which hands it out and then waits until the program moves it.
  * @module
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Worker as OrreryWorker } from "../worker.ts";
 import type { Job } from "./job.ts";
 import type { Link } from "./link.ts";
@@ -117,8 +116,12 @@ export class Fetcher {
 
   /** A worker hears nothing of a postponement, or of an end that came too late, so this also reads the job. */
   async #untilStored(job: Job, run: Run): Promise<void> {
-    const heard = new Promise<true>((resolve) => run.onStored = () => resolve(true));
-    const isHeardIn = (ms: number) => Promise.race([heard, sleep(ms, false, { ref: false })]);
+    const heard = new Promise<void>((resolve) => run.onStored = resolve);
+    const isHeardIn = (ms: number) =>
+      new Promise<boolean>((resolve) => {
+        const timer = setTimeout(resolve, ms, false);
+        void heard.then(() => (clearTimeout(timer), resolve(true)));
+      });
     while (!await isHeardIn(LOOK_EVERY_MS)) {
       const stored = await this.owner.link.read(run.ctx.jobId);
       if (stored?.state === "running") continue;

@@ -66,14 +66,18 @@ export async function dropGlobalNote(link: Link): Promise<void> {
 
 export async function globalLimit(link: Link): Promise<RateLimiterOptions | null> {
   const settings = await link.client.queues.get(link.queue);
-  const rate = globalIn(settings);
+  return limitOf(globalIn(settings), settings);
+}
+
+/** A rate of these settings as the program gave it. */
+export function limitOf(rate: Rate | null, settings: Settings): RateLimiterOptions | null {
   if (rate === null) return null;
   // A short duration was multiplied, but not the burst.
-  const max = noteIn(settings, "global")?.burst ?? rate.limit;
+  const max = wantedIn(settings) === null ? rate.limit : rate.burst ?? rate.limit;
   return { max, duration: spanMsOf(rate) * max / rate.limit };
 }
 
-export function spanMsOf({ per }: Rate): number {
+function spanMsOf({ per }: Rate): number {
   return typeof per === "number" ? per : SPANS_MS[per];
 }
 

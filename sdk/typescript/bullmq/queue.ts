@@ -126,18 +126,7 @@ export class Queue<
   }
 
   async getRepeatableJobs(start?: number, end?: number, asc?: boolean): Promise<RepeatableJob[]> {
-    return (await this.getJobSchedulers(start, end, asc)).map((
-      { key, name, id, endDate = null, tz = null, pattern = null, every, next },
-    ) => ({
-      key,
-      name,
-      ...(id && { id }),
-      endDate,
-      tz,
-      pattern,
-      every: every ? String(every) : null,
-      next,
-    }));
+    return (await this.getJobSchedulers(start, end, asc)).map(schedulers.repeatableOf);
   }
 
   removeJobScheduler(id: string): Promise<boolean> {

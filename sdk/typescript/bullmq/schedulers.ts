@@ -26,7 +26,7 @@ import {
   scheduleIdOf,
   shownIdOf,
 } from "./names.ts";
-import type { JobSchedulerJson, RepeatOptions } from "./options.ts";
+import type { JobSchedulerJson, RepeatableJob, RepeatOptions } from "./options.ts";
 import { payloadOf, submit } from "./submission.ts";
 
 const EVERY_MS_MIN = 1_000;
@@ -145,7 +145,6 @@ export function schedulerJsonOf(queue: string, schedule: Schedule): JobScheduler
   const rule: RepeatOptions = repeat ?? (cron ? { pattern: cron, tz: timezone } : { every });
   const json = {
     key: repeatJobKey ?? id.slice(`${SCHEDULE_PREFIX}${queue}:`.length),
-    id: rule.jobId,
     name: origin?.name ?? job!.name,
     next: nextAt === null ? undefined : Date.parse(nextAt),
     iterationCount: fired + 1,
@@ -158,7 +157,19 @@ export function schedulerJsonOf(queue: string, schedule: Schedule): JobScheduler
     offset: rule.offset ?? (rule.pattern ? 0 : undefined),
     template: unlessEmpty({ data: unlessEmpty(job!.payload), opts: unlessEmpty(opts) }),
   };
-  return JSON.parse(JSON.stringify(json));
+  return withId(JSON.parse(JSON.stringify(json)), rule.jobId);
+}
+
+export function repeatableOf(
+  { key, name, id, endDate, tz, pattern, every, next }: JobSchedulerJson,
+): RepeatableJob {
+  const rule = { endDate: endDate ?? null, tz: tz ?? null, pattern: pattern ?? null };
+  return withId({ key, name, ...rule, every: every ? String(every) : null, next }, id);
+}
+
+/** Programs for BullMQ before version 5 read the `jobId` as `id`. Later versions lack it, so it isn't enumerable. */
+function withId<Shown>(shown: Shown, id: string | null | undefined): Shown {
+  return Object.defineProperty(shown, "id", { value: id, writable: true });
 }
 
 async function put({ client }: Link, id: string, request: ScheduleRequest): Promise<Schedule> {
