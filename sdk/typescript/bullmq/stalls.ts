@@ -6,7 +6,6 @@
  * @module
  */
 import type { Job as StoredJob } from "../client.ts";
-import type { Job } from "./job.ts";
 import type { WorkerOptions } from "./options.ts";
 
 type Attempt = NonNullable<StoredJob["attempts"]>[number];
@@ -17,7 +16,11 @@ export function isStall({ outcome, error }: Attempt): boolean {
 
 /** Why the processor must not be called, in BullMQ's words. `attempts` are the job's earlier ones. */
 export function whyNoStart(
-  job: Job,
+  job: {
+    readonly stalledCounter: number;
+    readonly attemptsStarted: number;
+    readonly repeatJobKey?: string;
+  },
   { attempts, opts }: { readonly attempts: readonly Attempt[]; readonly opts: WorkerOptions },
 ): string | undefined {
   // A job that has failed since its last stall was retried by hand.
