@@ -12,9 +12,11 @@ import {
   reachOfScheduler,
 } from "./call_order.ts";
 import * as clearing from "./clearing.ts";
+import { rateLimit, removeRateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { Job } from "./job.ts";
 import { deduplicationOf } from "./job_fields.ts";
+import { dropGlobalNote, rateFor, setRate } from "./limiter.ts";
 import type {
   BulkJobOptions,
   FinishedStatus,
@@ -134,9 +136,7 @@ export class Queue<
   }
 
   async getRepeatableJobs(start?: number, end?: number, asc?: boolean): Promise<RepeatableJob[]> {
-    return (await this.getJobSchedulers(start, end, asc)).map((
-      { key, name, endDate = null, tz = null, pattern = null, every, next },
-    ) => ({ key, name, endDate, tz, pattern, every: every ? String(every) : null, next }));
+    return (await this.getJobSchedulers(start, end, asc)).map(schedulers.repeatableOf);
   }
 
   removeJobScheduler(id: string): Promise<boolean> {
@@ -180,22 +180,16 @@ export class Queue<
   }
 
   async setGlobalRateLimit(max: number, duration: number): Promise<number> {
-    const before = await this.link.rate();
-    await this.link.limit({ max, duration });
-    return before === null ? 2 : 0;
+    return await setRate(this.link, "global", rateFor({ max, duration })) ? 0 : 2;
   }
 
   async removeGlobalRateLimit(): Promise<number> {
-    if (await this.link.rate() === null) return 0;
-    await this.#set({ rate: null });
-    return 2;
+    return await setRate(this.link, "global", null) ? 2 : 0;
   }
 
-  /** Takes effect when a processor throws a `RateLimitError`. */
+  /** No job of the queue starts for this time. */
   rateLimit(ms: number): Promise<void> {
-    warnOnce("rate-limit");
-    this.link.limitedUntilMs = Date.now() + ms;
-    return Promise.resolve();
+    return rateLimit(this.link, ms);
   }
 
   /** Resolves with 0 if the job runs, and so stays. */
@@ -244,6 +238,7 @@ export class Queue<
       if (!isEmpty) {
         throw new Error(`the queue ${this.name} has active jobs: wait, or use \`force\``);
       }
+      await dropGlobalNote(this.link);
       await client.queues.put(queue, { paused: false, concurrency: null });
     });
   }
@@ -282,7 +277,7 @@ export class Queue<
   }
 
   removeRateLimitKey(): Promise<number> {
-    return Promise.reject(new NotSupportedError("redis", "`removeRateLimitKey`"));
+    return removeRateLimit(this.link);
   }
 
   updateJobProgress(_jobId: string, _progress: JobProgress): Promise<void> {
