@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { jobEventOf, jobIn, NOW_MS, runningOf, specOf } from "../../actors/job/testing/samples.ts";
 import { BufferedFeed, EVENTS_BUFFERED_MAX, type JobChange, jobChangeOf } from "./buffered_feed.ts";
 import type { StreamedEvent } from "../jobs/service.ts";
+import { OUTCOME_CHARS_MAX } from "../limits.ts";
 
 function change(jobId: string, version = 1): JobChange {
   return jobChangeOf(jobEventOf({ id: jobId, version }));
@@ -167,4 +168,14 @@ Deno.test("events that were handed out stay as they are when the ring goes round
   const { events } = feed.since(0, { wants: () => true });
   feed.publish(change("b"));
   assert.deepEqual([...pushed, ...events].map(({ jobId }) => jobId), ["a", "b", "a"]);
+});
+
+Deno.test("a feed drops its oldest outcomes beyond their limit, and hands them out in parts (events.F3)", () => {
+  const feed = setup();
+  const outcome = "x".repeat(OUTCOME_CHARS_MAX / 2);
+  for (let n = 1; n <= 9; n++) feed.publish({ ...change("job", n), outcome });
+  const held = (outcomeChars: number) =>
+    feed.since(0, { wants: () => true, outcomeChars }).events.map((event) => !!event.outcome);
+  assert.deepEqual(held(Infinity), [false, false, true, true]);
+  assert.deepEqual(held(1), [false, false, true]);
 });

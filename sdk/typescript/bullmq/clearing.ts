@@ -2,6 +2,7 @@
  * Clearing: which jobs `drain`, `clean` and `obliterate` mean. removal.ts deletes them.
  * @module
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Job as StoredJob } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import { deduplicationOf, originOf, priorityIn } from "./job_fields.ts";
@@ -10,12 +11,34 @@ import type { JobType } from "./options.ts";
 import { choose, type Chosen, goneOf, removeAll, removeFinished, removeQueued } from "./removal.ts";
 
 const QUEUED = { queued: "true" } as const;
+const HOLD_MS = 10_000;
 const DELETIONS_AT_ONCE = 50;
 
 export async function drain(link: Link, withDelayed: boolean): Promise<void> {
   const isMeant = (job: StoredJob, atMs: number) =>
     !isSpared(job) && (withDelayed || !isDelayed(job, atMs));
-  await removeQueued(link, await choose(link, { filter: QUEUED, isMeant }));
+  const done = new AbortController();
+  // A key without the scope `admin`, and a node before 0.7.0, refuse this.
+  const holding = holdWorkers(link, done.signal).catch(() => warnOnce("removal"));
+  try {
+    await removeQueued(link, await choose(link, { filter: QUEUED, isMeant }));
+  } finally {
+    done.abort();
+    await holding;
+  }
+}
+
+/** With short cooldowns, which end by themselves if this process dies. Another one is left as it is. */
+async function holdWorkers({ client: { queues }, queue }: Link, done: AbortSignal): Promise<void> {
+  const untilOf = async () => (await queues.get(queue)).cooldownUntil;
+  for (let own: string | undefined;;) {
+    const present = await untilOf();
+    if (present !== undefined && present !== own) return;
+    if (done.aborted) return void (present && await queues.cooldown(queue, { for: 0 }));
+    await queues.cooldown(queue, { for: HOLD_MS });
+    own = await untilOf();
+    await sleep(HOLD_MS / 2, undefined, { signal: done }).catch(() => {});
+  }
 }
 
 /** Resolves with the ids that programs see. */

@@ -77,6 +77,7 @@ export function checkOptions(opts: JobsOptions): void {
   if (keepOf(opts.removeOnComplete).count || keepOf(opts.removeOnFail).count) {
     warnOnce("keep-by-worker");
   }
+  if (deduplication) warnOnce("deduplication");
   warnOfOptions(opts, "logs", ["keepLogs"]);
   warnOfOptions(opts, "tuning", ["telemetry"]);
 }

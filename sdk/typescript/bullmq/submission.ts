@@ -3,7 +3,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type ItemProblem, RefusedError } from "../client.ts";
+import { type ItemProblem, type Job as StoredJob, RefusedError } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import {
   checkOptions,
@@ -69,13 +69,12 @@ async function recover(
   if (error instanceof RefusedError) {
     const holder = holderOf(error.problem, request);
     if (holder !== undefined) {
-      const isFreed = tries < TRIES_MAX && request.unique && await removeLeftover(link, holder);
+      const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
       return isFreed ? await send(link, request, tries + 1) : holder;
     }
     const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
       request.unique && olderUniqueOf(request.unique);
     if (unique) {
-      warnOnce("older-node");
       return await send(link, { ...request, unique }, tries);
     }
   }
@@ -84,13 +83,27 @@ async function recover(
   return await send(link, request, tries + 1);
 }
 
-/** The node keeps a job for its deduplication's `ttl` that was to be removed at its end. It must not keep its id. */
-async function removeLeftover(link: Link, id: string): Promise<boolean> {
+/**
+ * Frees the id of a finished job that BullMQ would have removed by now. The node keeps one for its deduplication's `ttl`,
+ * and workers delete by count a little later.
+ */
+async function removeLeftover(link: Link, request: JobRequest, id: string): Promise<boolean> {
+  const countOf = ({ name, metadata }: JobRequest | StoredJob, state: string) => {
+    const { removeOnComplete, removeOnFail } = originOf(name, metadata)?.opts ?? {};
+    return keepOf(state === "completed" ? removeOnComplete : removeOnFail).count;
+  };
+  if (!(request.unique || countOf(request, "completed") || countOf(request, "failed"))) {
+    return false;
+  }
   const job = await unless(403, link.read(id));
-  if (!job?.finishedAt) return false;
-  const { removeOnComplete, removeOnFail } = originOf(job.name, job.metadata)?.opts ?? {};
-  const { count } = keepOf(job.state === "completed" ? removeOnComplete : removeOnFail);
-  return count === 0 && await link.remove(job);
+  const count = job && countOf(job, job.state);
+  if (!job?.finishedAt || count === undefined) return false;
+  const filter = { queue: link.queue, state: job.state };
+  const exceeds = async (more: object) =>
+    await link.client.matching({ ...filter, ...more }).count() > count;
+  const isSurplus = count === 0 ||
+    await exceeds({}) && await exceeds({ finishedFrom: job.finishedAt });
+  return isSurplus && await link.remove(job);
 }
 
 /**

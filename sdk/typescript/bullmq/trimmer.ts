@@ -2,13 +2,19 @@
  * Trimmer: deletes a queue's finished jobs by count, which the node can't, and by a worker's own `age`.
  *
  * Intuition: the last `count` jobs of this worker ended after the first of them began. So whatever had ended by then
- * is surplus, whichever worker ran it, and no job has to be read.
+ * is surplus, whichever worker ran it, and no job has to be read. Only if that leaves far too many, as with many
+ * workers, the jobs are listed.
  * @module
  */
-import type { Link } from "./link.ts";
+import { isKept, type Link, unless } from "./link.ts";
 import type { FinishedStatus, KeepJobs } from "./options.ts";
+import { choose, removeFinished } from "./removal.ts";
 
 const TRIM_AFTER_MS = 2_000;
+/** So much of `count` may be surplus before the jobs are listed: then at most six are read for each that has ended. */
+const SLACK = 0.2;
+/** Of one listing. */
+const SURPLUS_MAX = 10_000;
 
 export class Trimmer {
   /** When the latest jobs began, in the order of their ends. */
@@ -45,9 +51,20 @@ export class Trimmer {
     if (count) starts.splice(0, starts.length - count);
     const byCountMs = count === 0 ? Date.now() : starts.length === count ? starts[0]! : 0;
     const untilMs = Math.max(byCountMs, age === undefined ? 0 : Date.now() - age * 1_000);
-    if (untilMs <= 0) return;
-    const { link: { client, queue }, state } = this;
-    await client.matching({ queue, state, finishedTo: new Date(untilMs + 1).toISOString() })
-      .apply("purge");
+    const { link, link: { client, queue }, state } = this;
+    if (untilMs > 0) {
+      await client.matching({ queue, state, finishedTo: new Date(untilMs + 1).toISOString() })
+        .apply("purge");
+    }
+    if (!count) return;
+    // A worker's key may lack the scope `read`.
+    const kept = (await unless(403, client.counts({ queue })))?.states[state] ?? 0;
+    if (kept <= count * (1 + SLACK)) return;
+    const jobs = await choose(link, {
+      filter: { state },
+      isMeant: isKept,
+      most: count + SURPLUS_MAX,
+    });
+    await removeFinished(link, jobs.sort((a, b) => a.changedMs - b.changedMs).slice(0, -count));
   }
 }

@@ -79,7 +79,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * deleted before it could be read: its `retention` is too short.
    */
   async result(options: CallOptions = {}): Promise<Result> {
-    const job = await this.ended(options);
+    const job = await this.ended(options).catch((error) => {
+      // A job without retention is gone, but the node has remembered its result.
+      const outcome = (error as Partial<RefusedError>)?.problem?.["outcome"] as JobEvent["outcome"];
+      const isRounded = this.#submission?.bigint || this.#requester.bigint;
+      if (outcome?.state !== "completed" || isRounded) throw error;
+      return { state: outcome.state, result: outcome.result };
+    });
     if (job.state !== "completed") throw new JobNotCompletedError(job);
     return job.result as Result;
   }

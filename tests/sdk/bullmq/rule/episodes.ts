@@ -9,6 +9,7 @@ import { fail, HOUR_MS, until } from "../scene.ts";
 import { Breach, type Pair, without } from "./pair.ts";
 
 const PERIOD_MS = 1_000;
+const WEEK_MS = 7 * 24 * HOUR_MS;
 const REPEATS = [{ every: PERIOD_MS }, { pattern: "* * * * * *" }];
 
 function jobs(count: number, from = 0) {
@@ -61,7 +62,11 @@ async function results(pair: Pair, random: Random): Promise<void> {
     // BullMQ too rejects a wait that begins after the job's end.
     await pause(0).then(() => half.queue.count());
     half.work(({ data: { n } }) => n % 5 ? `result ${n}` : fail(`error ${n}`), { concurrency });
-    await until(() => told.length === 2 * list.length);
+    await pair.expect("lost result", () => {
+      const events = told.filter((one) => one.startsWith("event")).length;
+      return told.length < 2 * list.length &&
+        `${half.side.specifier} has told ${events} events, and ended ${told.length - events} waits`;
+    });
     return told;
   });
   const wrong = without(found, expected);
@@ -101,9 +106,9 @@ async function backoff(pair: Pair, random: Random): Promise<void> {
 
 /** No window of the limit ends during the test. */
 async function limiter(pair: Pair, random: Random): Promise<void> {
-  const limit = random.chance(0.15) ? null : {
+  const limit = random.chance(0.3) ? random.pick([null, { max: 70, duration: WEEK_MS }]) : {
     max: random.pick([2, 2, 3, "2", 2.5]),
-    duration: random.pick([HOUR_MS, HOUR_MS, String(HOUR_MS), 7 * 24 * HOUR_MS]),
+    duration: random.pick([HOUR_MS, HOUR_MS, String(HOUR_MS)]),
   };
   const beside = random.pick(["nothing", "obliterate", "a stricter global limit"]);
   pair.log(limit, beside);
@@ -116,7 +121,9 @@ async function limiter(pair: Pair, random: Random): Promise<void> {
     await half.queue.addBulk(jobs(6));
   });
   const { real, ours } = pair;
-  const allowed = beside === "a stricter global limit" ? 1 : Math.ceil(Number(limit?.max ?? 6));
+  const allowed = beside === "a stricter global limit"
+    ? 1
+    : Math.min(6, Math.ceil(Number(limit?.max ?? 6)));
   await until(() => real.runs.length >= allowed);
   await pair.expect("lost", () => ours.runs.length < allowed && `${ours.runs.length} runs`);
   await pause(1_000);
