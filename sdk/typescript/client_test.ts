@@ -502,3 +502,15 @@ Deno.test("the calls are ones that the gateway takes", async () => {
   await other.runNow();
   assert.deepEqual((await other.logs()).lines, []);
 });
+
+Deno.test("events() ends with its signal, even if fetch has lost that", async () => {
+  const stop = new AbortController();
+  const body = new ReadableStream({ pull: () => stop.abort(new Error("enough")) }, {
+    highWaterMark: 0,
+  });
+  const client = createClient({
+    url: "http://localhost",
+    fetch: () => Promise.resolve(new Response(body)),
+  });
+  await assert.rejects(client.events({ signal: stop.signal }).next(), /enough/);
+});

@@ -7,6 +7,7 @@
  * Source: WHATWG HTML, server-sent events.
  * @module
  */
+import { onAbort } from "./aborts.ts";
 import { createParser } from "./deps.ts";
 import {
   isTransient,
@@ -69,6 +70,9 @@ export async function* openEvents(
   let timer = setTimeout(hush, SILENCE_MS_MAX);
   const bounds = signal === undefined ? [silence.signal] : [silence.signal, signal];
   let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
+  // Deno's `fetch` may lose a derived signal to the garbage collector.
+  const unwatch = bounds.map((one) => onAbort(one, () => void reader?.cancel().catch(() => {})));
+  const throwIfAborted = () => bounds.forEach((one) => one.throwIfAborted());
   try {
     const response = await requester.open({
       path,
@@ -83,14 +87,16 @@ export async function* openEvents(
     reader = response.body.getReader();
     const parser = new EventParser();
     for (;;) {
+      throwIfAborted();
       const { done, value } = await reader.read();
-      if (done) return;
+      if (done) return throwIfAborted();
       clearTimeout(timer);
       timer = setTimeout(hush, SILENCE_MS_MAX);
       yield* parser.push(value);
     }
   } finally {
     clearTimeout(timer);
+    for (const stop of unwatch) stop();
     // The connection may break while it is given up: nobody wants to know.
     await reader?.cancel().catch(() => {});
   }
