@@ -26,11 +26,14 @@ const findings = await judgeSeeds({
   patienceMs: Number(values.patience) * 1_000,
   node: (values.node ?? values.release) as Release | undefined,
   package: values.release as Release | undefined,
+  onJudged(seed, findings) {
+    if (seed % 100 === 0) console.log(`at seed ${seed} after ${Math.round(process.uptime())} s`);
+    for (const { part, message, steps } of findings) {
+      console.log(`seed ${seed}, ${part}: ${message}`);
+      for (const step of values.steps ? steps : steps.slice(-1)) console.log(`    ${step}`);
+    }
+  },
 });
-for (const { seed, part, message, steps } of findings) {
-  console.log(`seed ${seed}, ${part}: ${message}`);
-  for (const step of values.steps ? steps : steps.slice(-1)) console.log(`    ${step}`);
-}
 for (const [what, some] of Map.groupBy(findings, ({ part, kind }) => `${part}: ${kind}`)) {
   console.log(`${some.length} × ${what}`);
 }

@@ -18,6 +18,7 @@ export interface SeedsOptions {
   readonly seeds: readonly number[];
   readonly atOnce: number;
   readonly patienceMs?: number;
+  readonly onJudged?: (seed: number, findings: readonly Finding[]) => void;
   /** Absent: this source's. */
   readonly node?: Release | undefined;
   readonly package?: Release | undefined;
@@ -65,6 +66,7 @@ export async function judgeSeeds(options: SeedsOptions): Promise<Finding[]> {
     for (const seed of seeds) {
       findings.push(...await judge(sides, seed, ["application", application]));
       findings.push(...await judge(sides, seed, episodes[seed % episodes.length]!));
+      options.onJudged?.(seed, findings.filter((one) => one.seed === seed));
     }
   }));
   return findings.sort((one, other) => one.seed - other.seed);
