@@ -74,7 +74,7 @@ export const APPROXIMATED = {
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `metrics`, `telemetry`",
-    "They have no effect. Orrery has its own metrics and traces",
+    "They have no effect, but `telemetry` covers adding jobs to a `Queue`, and processing them",
   ],
   "silent-events": [
     "the events `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed`, `stalled` and `waiting-children`",

@@ -33,6 +33,7 @@ import type {
 import type { QueueBase } from "./queue_base.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
 import * as schedulers from "./schedulers.ts";
+import { bulkOf, traced } from "./telemetry.ts";
 
 /** The events of this object's own calls. */
 export interface QueueListener<Added extends Job = Job> {
@@ -71,8 +72,20 @@ export class Queue<
     return { ...this.jobsOpts };
   }
 
-  async add(name: Name, data: Data, given?: JobsOptions): Promise<Job<Data, Result, Name>> {
-    const { repeat, ...opts } = this.#withDefaults(given);
+  add(name: Name, data: Data, given?: JobsOptions): Promise<Job<Data, Result, Name>> {
+    const opts = this.#withDefaults(given);
+    return traced(
+      this,
+      () => ({ operation: "add", jobName: name }),
+      (carry) => this.#add(name, data, carry(opts)),
+    );
+  }
+
+  async #add(
+    name: Name,
+    data: Data,
+    { repeat, ...opts }: JobsOptions,
+  ): Promise<Job<Data, Result, Name>> {
     if (repeat) {
       const { cron, ...rest } = repeat as RepeatOptions & { cron?: string };
       const rule = { ...rest, pattern: repeat.pattern ?? cron, jobId: opts.jobId ?? repeat.jobId };
@@ -91,15 +104,17 @@ export class Queue<
   addBulk(
     jobs: readonly { name: Name; data: Data; opts?: BulkJobOptions | undefined }[],
   ): Promise<Job<Data, Result, Name>[]> {
-    const list = jobs.map(({ name, data, opts }) => ({
-      name,
-      data,
-      opts: this.#withDefaults(opts),
-    }));
-    return this.link.order.run(
-      reachOf(list),
-      () => Job.createBulk<Data, Result, Name>(this as QueueBase, list),
-    );
+    return traced(this, () => bulkOf(jobs), (carry) => {
+      const list = jobs.map(({ name, data, opts }) => ({
+        name,
+        data,
+        opts: carry(this.#withDefaults(opts)),
+      }));
+      return this.link.order.run(
+        reachOf(list),
+        () => Job.createBulk<Data, Result, Name>(this as QueueBase, list),
+      );
+    });
   }
 
   upsertJobScheduler(
@@ -109,7 +124,11 @@ export class Queue<
   ): Promise<Job<Data, Result, Name>> {
     const [name, data] = [template?.name ?? id, template?.data ?? {}];
     const opts = this.#withDefaults(template?.opts);
-    return this.#upsert({ key: id, name, data, opts, repeat, isAligned: false });
+    return traced(
+      this,
+      () => ({ operation: "add", jobName: name, attributes: { "bullmq.job.scheduler.id": id } }),
+      (carry) => this.#upsert({ key: id, name, data, opts: carry(opts), repeat, isAligned: false }),
+    );
   }
 
   async getJobScheduler(id: string): Promise<JobSchedulerJson<Data> | undefined> {

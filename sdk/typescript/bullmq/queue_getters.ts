@@ -23,6 +23,7 @@ import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobState, JobType, QueueOptions, RateLimiterOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
+import { recordCounts } from "./telemetry.ts";
 
 /** Up to so many jobs of one type are all read, to sort them. Of more, only the range is. */
 const SORTED_JOBS_MAX = 1_000;
@@ -110,6 +111,12 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   async getJobCounts(...types: JobType[]): Promise<Record<string, number>> {
     const { counts, isRough } = await this.#count(completed(types));
     if (isRough) warnOnce("counts");
+    return counts;
+  }
+
+  async recordJobCountsMetric(...types: JobType[]): Promise<Record<string, number>> {
+    const counts = await this.getJobCounts(...types);
+    recordCounts(this, counts);
     return counts;
   }
 

@@ -48,7 +48,7 @@ interface Provider {
 interface Operation {
   readonly operation: "add" | "addBulk" | "process";
   readonly jobName?: string;
-  readonly attributes: Attributes;
+  readonly attributes?: Attributes;
   /** The context in which the job was added. */
   readonly metadata?: string | undefined;
 }
@@ -63,6 +63,12 @@ export function traced<Result>(
   work: (carry: Carry) => Promise<Result>,
 ): Promise<Result> {
   return providerOf(owner)?.tracer ? inSpan(owner, describe(), work) : work((opts) => opts);
+}
+
+export function bulkOf(jobs: readonly { readonly name: string }[]): Operation {
+  const names = jobs.map(({ name }) => name);
+  const attributes = { "bullmq.job.bulk.names": names, "bullmq.job.bulk.count": names.length };
+  return { operation: "addBulk", attributes };
 }
 
 async function inSpan<Result>(

@@ -3,6 +3,7 @@
  * returns what BullMQ and `orrery/bullmq` must agree on.
  * @module
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Job, RepeatOptions, WorkerOptions } from "../../../sdk/typescript/bullmq.ts";
 import { fail, fieldsOf, HOUR_MS, outcomeOf, type Scene, until } from "./scene.ts";
@@ -139,6 +140,29 @@ export const ON_ANY_NODE: Scenarios = {
       .on("failed", (job, error) => told.push(error === thrown[job!.data]));
     await until(() => told.length === thrown.length);
     return told;
+  },
+  async "with `telemetry`, a processor goes on in its producer's trace"(scene) {
+    const path = new AsyncLocalStorage<string>();
+    const ignore = () => {};
+    const span = { setAttributes: ignore, setAttribute: ignore, addEvent: ignore, end: ignore };
+    const telemetry = {
+      tracer: {
+        startSpan: (name: string) => ({
+          ...span,
+          setSpanOnContext: (parent: string) => `${parent} > ${name.replace(scene.name, "q")}`,
+        }),
+      },
+      contextManager: {
+        active: () => path.getStore() ?? "",
+        with: (context: string, run: () => unknown) => path.run(context, run),
+        getMetadata: (context: string) => context,
+        fromMetadata: (_: string, metadata: string) => metadata,
+      },
+    };
+    const queue = scene.queueWith({ telemetry });
+    await path.run("one", () => queue.add("a", {}));
+    await path.run("two", () => queue.addBulk([{ name: "b", data: {} }]));
+    return await scene.run(2, () => path.getStore(), { telemetry });
   },
   async "jobs are fetched and ended by hand"(scene) {
     const worker = scene.worker(null as never);
