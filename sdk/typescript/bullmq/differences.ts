@@ -121,7 +121,7 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `QueueEventsProducer`",
+    "`client`, `toKey`, `getVersion`, `QueueEventsProducer`",
     "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
   ],
   "flows": [

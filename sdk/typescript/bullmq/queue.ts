@@ -199,11 +199,12 @@ export class Queue<
   }
 
   async setGlobalRateLimit(max: number, duration: number): Promise<number> {
-    return await setRate(this.link, "global", rateFor({ max, duration })) ? 0 : 2;
+    const rate = rateFor({ max, duration });
+    return await this.link.order.runAlone(() => setRate(this.link, "global", rate)) ? 0 : 2;
   }
 
   async removeGlobalRateLimit(): Promise<number> {
-    return await setRate(this.link, "global", null) ? 2 : 0;
+    return await this.link.order.runAlone(() => setRate(this.link, "global", null)) ? 2 : 0;
   }
 
   /** No job of the queue starts for this time. */
@@ -291,8 +292,9 @@ export class Queue<
     return Promise.reject(new NotSupportedError("redis", "`getVersion`"));
   }
 
+  /** A job here always has a state. */
   removeOrphanedJobs(_count?: number, _limit?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("redis", "`removeOrphanedJobs`"));
+    return Promise.resolve(0);
   }
 
   removeRateLimitKey(): Promise<number> {
