@@ -77,8 +77,8 @@ export const APPROXIMATED = {
     "They have no effect, but `telemetry` covers adding jobs to a `Queue`, and processing them",
   ],
   "silent-events": [
-    "the events `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed`, `stalled` and `waiting-children`",
-    "They are never emitted. Use alerts, or read the queue",
+    "the events `lockRenewalFailed`, `locksRenewed` and `waiting-children`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `duplicated`, `paused` and `resumed`",
+    "The first three are never emitted. The others tell only of calls in the same process, and not of a job that replaces or follows another",
   ],
   "drained": [
     "the event `drained` of a `Worker`",

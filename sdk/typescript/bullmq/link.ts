@@ -2,6 +2,7 @@
  * Link: one of BullMQ's queues in Orrery: its address, and the requests that several classes make of its jobs.
  * @module
  */
+import { EventEmitter } from "node:events";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -47,6 +48,7 @@ interface Address {
 /** Queues of one address share a client, so that their calls share requests. */
 const clients = new Map<string, Client<AnyHandlers>>();
 const orders = new Map<string, CallOrder>();
+const emitters = new Map<string, EventEmitter>();
 /** BullMQ's prefix and name of each queue that this process has used. */
 const claimed = new Map<string, string>();
 /** Until when `rateLimit` holds each queue back. */
@@ -93,6 +95,18 @@ export class Link {
 
   set limitedUntilMs(untilMs: number) {
     limits.set(this.#place, untilMs);
+  }
+
+  /** Tells this process's `QueueEvents` of a call that changes no job's state, so that the node's stream lacks it. */
+  announce(event: string, fields: object = {}): void {
+    emitters.get(this.#place)?.emit("event", event, fields);
+  }
+
+  /** Until `signal` aborts. */
+  onAnnounced(listener: (event: string, fields: object) => void, signal: AbortSignal): void {
+    const emitter = emitters.get(this.#place) ?? new EventEmitter().setMaxListeners(0);
+    emitters.set(this.#place, emitter.on("event", listener));
+    signal.addEventListener("abort", () => emitter.off("event", listener));
   }
 
   /** The job that programs see as `id`. */

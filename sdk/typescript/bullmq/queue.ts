@@ -178,11 +178,13 @@ export class Queue<
   async pause(): Promise<void> {
     await this.#set({ paused: true });
     this.emit("paused");
+    this.link.announce("paused");
   }
 
   async resume(): Promise<void> {
     await this.#set({ paused: false });
     this.emit("resumed");
+    this.link.announce("resumed");
   }
 
   /** Asks first, so that a key without the scope `admin` can repeat what is configured. */
@@ -245,6 +247,7 @@ export class Queue<
     const ids = type === "completed" || type === "failed"
       ? await this.link.order.run(REACH_OF_CLEANING, run)
       : await this.link.order.runAlone(run);
+    this.link.announce("cleaned", { count: String(ids.length) });
     this.emit("cleaned", ids, type === "waiting" ? "wait" : type);
     return ids;
   }

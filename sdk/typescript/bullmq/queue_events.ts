@@ -17,14 +17,15 @@ import { PAGE_JOBS, unless } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
 import type { JobProgress, QueueEventsOptions, RedisClient } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
+import { isStall } from "./stalls.ts";
 
 const RECONNECT_MS = 1_000;
 /** Reads of jobs that may be under way before the stream has to wait. */
 const READS_MAX = 50;
-const NEVER_EMITTED =
-  /^(cleaned|debounced|deduplicated|drained|duplicated|paused|resumed|stalled|waiting-children)$/;
+const NOT_IN_STREAM =
+  /^(cleaned|debounced|deduplicated|duplicated|paused|resumed|waiting-children)$/;
 const EMITTED =
-  /^(active|added|completed|delayed|error|failed|progress|removed|retries-exhausted|waiting|ioredis|(new|remove)Listener)(:|$)/;
+  /^(active|added|completed|delayed|drained|stalled|error|failed|progress|removed|retries-exhausted|waiting|ioredis|(new|remove)Listener)(:|$)/;
 
 /** A stream: `ready` resolves when it is open. */
 interface Life {
@@ -68,6 +69,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
   readonly #active = new Map<string, string>();
   #life: Life | undefined;
   #custom: Life | undefined;
+  #drainChecks = 0;
 
   constructor(name: string, opts: QueueEventsOptions = {}) {
     super(name, opts);
@@ -75,7 +77,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     warnOfOptions(opts, "missed-events", ["lastEventId"]);
     this.on("newListener", (event: string) => {
       if (event === "progress" || event === "waiting") warnOnce(event);
-      if (NEVER_EMITTED.test(event)) warnOnce("silent-events");
+      if (NOT_IN_STREAM.test(event)) warnOnce("silent-events");
       if (isCustom(event)) this.#listenToCustom();
     });
     if (opts.autorun !== false) this.run().catch((error) => this.emit("error", error));
@@ -86,6 +88,11 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     if (this.#life !== undefined) throw new Error("these QueueEvents are already running");
     this.#life = lifeOf((opened) => this.#followJobs(opened));
     if (this.eventNames().some(isCustom)) this.#listenToCustom();
+    // As from a stream, the event comes after its call has resolved.
+    this.link.onAnnounced(
+      (event, fields) => setTimeout(() => this.closing ?? this.emit(event, fields, "")),
+      this.#stop.signal,
+    );
     await this.#life.ended;
   }
 
@@ -181,14 +188,34 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     id: string,
   ): Promise<void> {
     const shownId = this.#shownIdOf(change.jobId);
-    const emissions = await this.#emissionsOf(change)
+    const reading = this.#emissionsOf(change)
       .catch((error): Emission[] => (this.emit("error", error), []));
+    const [emissions, isDrained] = await Promise.all([reading, this.#isDrainedBy(change)]);
     await earlier;
     const jobId = await shownId;
     for (const [event, fields] of emissions) {
       if (this.#stop.signal.aborted) return;
       this.emit(event, { jobId, ...fields }, id);
       this.emit(`${event}:${jobId}`, { jobId, ...fields }, id);
+    }
+    if (isDrained) this.emit("drained", id);
+  }
+
+  /** Tells whether no job runs or waits after this change. Never rejects. */
+  async #isDrainedBy({ state }: JobEvent): Promise<boolean> {
+    const isLast = (state === "completed" || state === "failed") && this.#active.size === 0;
+    if (!isLast || this.listenerCount("drained") === 0) return false;
+    const { client, queue } = this.link;
+    const check = ++this.#drainChecks;
+    try {
+      for (const state of ["pending", "running"] as const) {
+        if ((await client.jobs({ queue, state, limit: 1 })).jobs.length > 0) return false;
+      }
+      // The end of a later job has a check of its own.
+      return check === this.#drainChecks && this.#active.size === 0;
+    } catch (error) {
+      this.emit("error", error);
+      return false;
     }
   }
 
@@ -211,12 +238,13 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     else this.#active.delete(jobId);
 
     const isNew = version === 1;
+    const isBack = state === "pending" && before !== undefined;
     const isLater = state === "scheduled" || state === "retrying";
     const wants = (event: string) =>
       this.listenerCount(event) +
           this.listenerCount(`${event}:${shownIdOf(this.link.queue, jobId)}`) > 0;
     const mustRead = isNew && wants("added") || !outcome && wants(isLater ? "delayed" : state) ||
-      state === "retrying" && wants("waiting");
+      state === "retrying" && wants("waiting") || isBack && wants("stalled");
     const stored = mustRead ? await unless(404, this.link.client.job(jobId).get()) : undefined;
     const job = stored && jobOf(this as QueueBase, stored);
     const emissions: Emission[] = isNew ? [["added", { name: job?.name ?? change.name }]] : [];
@@ -236,6 +264,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
         if (isNew) emissions.push(["waiting", {}]);
         return [...emissions, ["active", { prev: "waiting" }]];
       case "pending":
+        if (isBack && stored?.attempts?.some(isStall)) emissions.push(["stalled", {}]);
         return [...emissions, ["waiting", before === undefined ? {} : { prev }]];
       case "retrying":
         if (job && retriesAtOnce(job.opts)) return [...emissions, ["waiting", { prev }]];
@@ -266,5 +295,5 @@ function lifeOf(follow: (opened: () => void) => Promise<void>): Life {
 }
 
 function isCustom(event: string | symbol): boolean {
-  return typeof event === "string" && !EMITTED.test(event) && !NEVER_EMITTED.test(event);
+  return typeof event === "string" && !EMITTED.test(event) && !NOT_IN_STREAM.test(event);
 }

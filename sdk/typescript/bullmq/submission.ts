@@ -7,6 +7,7 @@ import { type ItemProblem, RefusedError } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import {
   checkOptions,
+  deduplicationOf,
   fieldsOf,
   type JobFields,
   keepOf,
@@ -39,7 +40,10 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
   const requests = jobs.map((job) => requestOf(link, job));
   const outcomes = await link.patientClient.submitMany(requests);
   const ids = await Promise.all(outcomes.map((outcome, at) => {
-    if (outcome.kind === "accepted") return outcome.job.id;
+    if (outcome.kind === "accepted") {
+      const { id, deduplicated } = outcome.job;
+      return deduplicated ? announced(link, requests[at]!, id) : id;
+    }
     const detail = `jobs[${at}] (${jobs[at]!.name}): ${outcome.problem.detail}`;
     const error = new RefusedError({ type: "about:blank", ...outcome.problem, detail });
     return recover(link, requests[at]!, { error, tries: 1 }).catch((error) => {
@@ -54,7 +58,8 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
 async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
   const { name, payload, ...options } = request;
   try {
-    return (await link.patientClient.submit(name, payload, options)).id;
+    const { id, deduplicated } = await link.patientClient.submit(name, payload, options);
+    return deduplicated ? announced(link, request, id) : id;
   } catch (error) {
     return await recover(link, request, { error, tries });
   }
@@ -70,7 +75,7 @@ async function recover(
     const holder = holderOf(error.problem, request);
     if (holder !== undefined) {
       const isFreed = tries < TRIES_MAX && request.unique && await removeLeftover(link, holder);
-      return isFreed ? await send(link, request, tries + 1) : holder;
+      return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
     }
     const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
       request.unique && olderUniqueOf(request.unique);
@@ -82,6 +87,19 @@ async function recover(
   if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
   warnOnce("lost-answer");
   return await send(link, request, tries + 1);
+}
+
+/** Announces that the job `holder` stands for the request, and returns it. */
+function announced(link: Link, { id, name, metadata }: JobRequest, holder: string): string {
+  const { opts = {} } = originOf(name, metadata) ?? {};
+  const jobId = shownIdOf(link.queue, holder);
+  const deduplicationId = deduplicationOf(opts)?.id;
+  if (holder === id) link.announce("duplicated", { jobId });
+  else if (deduplicationId !== undefined) {
+    link.announce("debounced", { jobId, debounceId: deduplicationId });
+    link.announce("deduplicated", { jobId, deduplicationId, deduplicatedJobId: opts.jobId });
+  }
+  return holder;
 }
 
 /** The node keeps a job for its deduplication's `ttl` that was to be removed at its end. It must not keep its id. */

@@ -117,6 +117,8 @@ export const ON_ANY_NODE: Scenarios = {
   },
   async "a worker that is closed by force stalls its job"(scene) {
     const job = await scene.queue.add("a", {});
+    const stalled: string[] = [];
+    (await scene.events()).on("stalled", ({ jobId }) => stalled.push(jobId));
     const gate = scene.gate();
     const first = scene.worker(() => gate.passed, QUICK_STALLS);
     await new Promise((resolve) => first.on("active", resolve));
@@ -125,7 +127,7 @@ export const ON_ANY_NODE: Scenarios = {
     scene.worker(() => told.push("ran"), { ...QUICK_STALLS, maxStalledCount: 0 })
       .on("stalled", (id) => told.push(id === job.id))
       .on("failed", (_, { message }) => told.push(message));
-    await until(() => told.length === 2);
+    await until(() => told.length === 2 && stalled.includes(job.id!));
     return told;
   },
   async "maxStartedAttempts"(scene) {
@@ -226,6 +228,24 @@ export const ON_THIS_VERSION: Scenarios = {
     await Promise.all([1, 1, 1].map(upsert));
     const { id } = await upsert(2);
     return (await scene.queue.getWaiting()).map((job) => [job.id === id, job.data]);
+  },
+  async "QueueEvents tell of the process's calls, and of a drained queue"(scene) {
+    const { queue } = scene;
+    const events = await scene.events();
+    const told: unknown[] = [];
+    for (const event of ["paused", "duplicated", "deduplicated", "resumed", "cleaned"]) {
+      events.on(event, (fields) => told.push([event, fields]));
+    }
+    events.on("drained", () => told.push("drained"));
+    await queue.pause();
+    for (const jobId of ["a", "b"]) await queue.add("a", {}, { jobId, deduplication: { id: "d" } });
+    await queue.add("a", {}, { jobId: "a" });
+    await queue.resume();
+    await scene.run(1, () => 1);
+    await until(() => told.includes("drained"));
+    await queue.clean(0, 0);
+    await until(() => told.length === 6);
+    return told;
   },
   async "rateLimit holds back all workers, until its key is removed"(scene) {
     const { queue } = scene;
