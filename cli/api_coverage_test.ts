@@ -33,6 +33,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   ],
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [
+    ...["POST /job/{id}/amend", "GET /flow/{id}/parents"],
     ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
     ...["GET /limits", "POST /schedule job metadata", "POST /schedule job traceContext"],
   ],

@@ -6,6 +6,7 @@ import manifest from "../deno.json" with { type: "json" };
 import { RETENTION_DEFAULT } from "../actors/job/spec.ts";
 import { alertRoutes } from "./alerts/alert_routes.ts";
 import { alertSettingsRoutes } from "./alerts/settings_routes.ts";
+import { amendRoute } from "./jobs/amend_route.ts";
 import { failureRoutes } from "./jobs/failure_routes.ts";
 import type { Audit } from "./audit/audit.ts";
 import { keyRoutes } from "./keys/key_routes.ts";
@@ -77,6 +78,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
   const version = parts.version ?? manifest.version;
   const api = [
     ...jobsRoutes(services, parts),
+    amendRoute(clock, valueBytesMax),
     ...schedulesRoutes(services, parts),
     ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), valueBytesMax),
     ...failureRoutes(alerts.settings, clock),

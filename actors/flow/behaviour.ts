@@ -28,6 +28,7 @@ import { whyForgotten, whyNoResume } from "./resume.ts";
 import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
 import { type FlowStep, FlowTransition } from "./transition.ts";
+import { receiveUpfront } from "./upfront/reducer.ts";
 
 /** The flow as a kind of actor; `report` takes the alert events of scheduled flows. */
 export function flowBehaviourWith(
@@ -54,6 +55,7 @@ export function flowBehaviourWith(
 export const flowBehaviour = flowBehaviourWith(() => []);
 
 function receive(flow: FlowState, message: FlowMessage, context: ReducerContext): FlowStep {
+  if (flow.spec.jobIds !== undefined) return receiveUpfront(flow, message, context);
   const turn = new FlowTransition(flow, context);
   switch (message.kind) {
     case "wake":
@@ -94,6 +96,11 @@ function receive(flow: FlowState, message: FlowMessage, context: ReducerContext)
     }
     case "forget":
       return forget(flow, message.jobIds, context);
+    // For an earlier, upfront flow with this id.
+    case "made":
+    case "released":
+    case "reported":
+      return turn.step();
     default:
       return unreachable(message);
   }

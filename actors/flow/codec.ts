@@ -41,7 +41,7 @@ type Head = Omit<FlowState, "spec" | "graph" | "createdAtMs">;
 type Cut = readonly [number, 0 | 1, 1?];
 /**
  * n nodes: key, cut, edges (parent × 3 + policy) · f policy · c callback · k retention · i fingerprint ·
- * s the schedule's fire, which 0.2.0 ignores
+ * s the schedule's fire, which 0.2.0 ignores · u the jobs of an upfront flow, whose early edges have their bits inverted
  */
 interface Shape {
   readonly n: readonly (readonly [string, Cut, readonly number[]])[];
@@ -50,6 +50,7 @@ interface Shape {
   readonly k: readonly [number, number];
   readonly i: string | null;
   readonly s?: FlowFire;
+  readonly u?: FlowSpec["jobIds"];
 }
 
 /** The label of flows in one state. */
@@ -125,6 +126,9 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(late && { late }),
     ...(flow.hasLarge && { hasLarge: true }),
     ...(lastJoin !== undefined && { lastJoin }),
+    ...(flow.isMade && { isMade: true }),
+    ...(flow.tracks && { tracks: flow.tracks }),
+    ...(flow.lastLine && { lastLine: flow.lastLine }),
   };
   return { head: JSON.stringify(head), index: indexingOf(flow) };
 }
@@ -140,6 +144,7 @@ export function encodeFlowBody(spec: FlowSpec): string {
     k: [spec.retention.completedMs, spec.retention.failedMs],
     i: spec.fingerprint,
     ...(spec.fire && { s: spec.fire }),
+    u: spec.jobIds,
   };
   const text = JSON.stringify(shape);
   return `[${[text.length, text, ...jobs.map(({ text }) => text)].join(",")}]`;
@@ -172,6 +177,7 @@ function decodeFlowBody(body: string): FlowSpec {
     retention: { completedMs, failedMs },
     fingerprint: shape.i,
     ...(shape.s && { fire: shape.s }),
+    ...(shape.u && { jobIds: shape.u }),
   };
 }
 
@@ -182,14 +188,18 @@ function specOf(plan: FlowPlan, nowMs: number): FlowSpec {
     ...(parentSpanId !== undefined && { parentSpanId }),
     ...(plan.scheduleId !== undefined && { scheduleId: plan.scheduleId }),
   };
-  const keep = ({ job, runAtMs, delayMs }: FlowJobPlan): FlowJob => {
+  const keep = ({ job, runAtMs, delayMs, isExisting }: FlowJobPlan): FlowJob => {
     const spec = {
       ...job,
       ...origin,
       fingerprint: null,
       runAtMs: runAtMs ?? nowMs + delayMs,
     };
-    return { text: encodeBody(spec, nowMs), relative: runAtMs === null };
+    return {
+      text: encodeBody(spec, nowMs),
+      relative: runAtMs === null,
+      ...(isExisting && { forgotten: true }),
+    };
   };
   return {
     nodes: nodes.map((node) => ({ key: node.key, edges: node.edges, job: keep(node) })),
@@ -198,6 +208,7 @@ function specOf(plan: FlowPlan, nowMs: number): FlowSpec {
     retention,
     fingerprint,
     ...(plan.fire && { fire: plan.fire }),
+    ...(plan.jobIds && { jobIds: plan.jobIds }),
   };
 }
 
@@ -206,11 +217,13 @@ function cutOf({ text, relative, forgotten }: FlowJob): Cut {
   return forgotten ? [...cut, 1] : cut;
 }
 
-function edgeNumber({ parent, policy }: FlowEdge): number {
-  return parent * EDGE_POLICIES.length + EDGE_POLICIES.indexOf(policy);
+function edgeNumber({ parent, policy, isEarly }: FlowEdge): number {
+  const number = parent * EDGE_POLICIES.length + EDGE_POLICIES.indexOf(policy);
+  return isEarly ? ~number : number;
 }
 
 function edgeOf(number: number): FlowEdge {
+  if (number < 0) return { ...edgeOf(~number), isEarly: true };
   const parent = Math.floor(number / EDGE_POLICIES.length);
   return { parent, policy: policyOf(number % EDGE_POLICIES.length) };
 }
@@ -225,9 +238,7 @@ function policyOf(number: number) {
 function indexingOf(
   flow: Omit<FlowState, "graph">,
 ): Indexing {
-  const { state, spec, wakeAtMs, endedAtMs } = flow;
-  const { completedMs, failedMs } = spec.retention;
-  const keptMs = state === "completed" ? completedMs : failedMs;
+  const { state, wakeAtMs } = flow;
   const { queue } = firstJobOf(flow);
   const labels = [flowStateLabel(state), label.queue(queue)];
   if (!hasEnded(state)) labels.push(LABEL_UNDER_WAY);
@@ -235,11 +246,20 @@ function indexingOf(
     wakeAtMs,
     lane: FLOW_LANE,
     rank: 0,
-    // A failed flow still wakes up for its deadline.
-    expireAtMs: endedAtMs === null || wakeAtMs !== null ? null : endedAtMs + keptMs,
+    expireAtMs: expireAtMs(flow),
     labels,
     tally: tallyOf(queue, state),
   };
+}
+
+function expireAtMs(
+  { state, spec, nodes, tracks = {}, wakeAtMs, endedAtMs }: Omit<FlowState, "graph">,
+): number | null {
+  // A failed flow still wakes up for its deadline, and an upfront one may have jobs that wait (upfront.F4).
+  if (endedAtMs === null || wakeAtMs !== null || spec.jobIds && nodes.includes("w")) return null;
+  const { completedMs, failedMs } = spec.retention;
+  const ofJobs = Object.values(tracks).map(([, , keptToMs = 0]) => keptToMs);
+  return Math.max(endedAtMs + (state === "completed" ? completedMs : failedMs), ...ofJobs);
 }
 
 /** Tells whether a flow's tally lacks its queue, as in earlier versions. */

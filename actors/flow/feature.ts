@@ -4,10 +4,12 @@
  */
 import { SharedReads } from "../../runtime/actor/shared_reads_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
 import { type Feature, idsEndingIn } from "../feature.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import { withRoutedJobs } from "../job/worker_lanes.ts";
 import { withOrderedJobs } from "../order/turns.ts";
+import { storedEntries } from "../outbox/outbox.ts";
 import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
 import { flowBehaviourWith } from "./behaviour.ts";
@@ -15,19 +17,28 @@ import { decodeFlow, FLOW_KIND, readFlowJob } from "./codec.ts";
 import { FlowDriver } from "./flow_driver.ts";
 import { FLOW_ID_SUFFIX } from "./ids.ts";
 import { RecentEnds } from "./recent_ends.ts";
+import { FLOW_OUTBOX, newsForFlows } from "./upfront/news.ts";
+import { journalsUpTo } from "./upfront/outcomes.ts";
+import { UpfrontDriver } from "./upfront/upfront_driver.ts";
 
 /** Flows that check their jobs at once; the others wait for a moment. */
 const AWAKE_MAX = 128;
+/** Likewise for the news of upfront flows' jobs. */
+const NEWS_AWAKE_MAX = 512;
 
 export const flowFeature = {
-  kinds: { [FLOW_KIND]: { read: readFlow } },
+  kinds: { [FLOW_KIND]: { read: readFlow, journals }, ...storedEntries(FLOW_OUTBOX) },
   reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
   install({ host, report, isOrdered, isForWorkers }) {
     const { system, clock } = host;
     const recentEnds = new RecentEnds(clock);
     host.events.subscribe(recentEnds);
     const reads = new SharedReads((ids) => system.readAll(ids));
+    const upfront = new UpfrontDriver(system, clock);
+    host.outbox(upfront.route, NEWS_AWAKE_MAX);
+    host.events.subscribe({ messages: newsForFlows });
     const driver = new FlowDriver({
+      upfront,
       clock,
       recentEnds,
       read: (ids) => reads.readAll(ids),
@@ -56,4 +67,8 @@ function readFlow(snapshot: Snapshot): void {
   for (const job of [callback, ...nodes.map((node) => node.job)]) {
     if (job !== null) readFlowJob(job, { createdAtMs, nowMs: createdAtMs });
   }
+}
+
+function journals(snapshot: Snapshot): readonly string[] {
+  return journalsUpTo(ifReadable(() => decodeFlow(snapshot))?.lastLine ?? 0);
 }

@@ -35,6 +35,7 @@ import type {
 import { type ParentOutcome, parentsText, withinBound } from "./parents.ts";
 import type { RecentEnds } from "./recent_ends.ts";
 import { idTaken, type JobEnd } from "./state.ts";
+import type { UpfrontDriver } from "./upfront/upfront_driver.ts";
 
 /** Flows whose jobs are read at once. */
 export const FLOWS_READ_MAX = 8;
@@ -49,6 +50,8 @@ export interface FlowDriverOptions {
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
   /** Absent: every end is read. */
   readonly recentEnds?: Pick<RecentEnds, "get">;
+  /** Absent: there are no upfront flows. */
+  readonly upfront?: Pick<UpfrontDriver, "make" | "release">;
   /** Sends a flow a message about its own work. */
   readonly send: (flow: ActorId, message: FlowMessage) => void;
   /** Tells a schedule that this flow of it has ended. */
@@ -110,6 +113,10 @@ export class FlowDriver {
       case "retry":
         this.#toCancel.delete(snapshot.id); // They were meant for its earlier run.
         return this.#retry(effect, snapshot);
+      case "make":
+        return this.options.upfront?.make(snapshot);
+      case "release":
+        return this.options.upfront?.release(snapshot.id, effect.jobs);
       case "notify-schedule":
         return this.options.notifySchedule?.(effect.scheduleId, snapshot.id);
       default:

@@ -44,8 +44,8 @@ export function forget(
 }
 
 /** Why the jobs of a flow can't be purged; null: they can. */
-export function whyNeeded({ state }: FlowState): string | null {
-  if (hasEnded(state)) return null;
+export function whyNeeded({ state, spec }: FlowState): string | null {
+  if (hasEnded(state) || spec.jobIds !== undefined) return null;
   return `the flow needs its jobs until it has ended, and it is ${state}: cancel it first`;
 }
 

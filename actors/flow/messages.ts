@@ -36,8 +36,30 @@ export type FlowMessage =
   | { readonly kind: "retry"; readonly by?: string }
   /** A user lets it go on from these failed jobs, also while others run. */
   | { readonly kind: "resume"; readonly jobs: readonly JobToResume[]; readonly by?: string }
+  /** All jobs of an upfront flow exist, except those whose ids others have taken. */
+  | { readonly kind: "made"; readonly taken: readonly number[] }
+  | { readonly kind: "released"; readonly nodes: readonly number[] }
+  | { readonly kind: "reported"; readonly reports: readonly NodeReport[] }
   /** These jobs of it are being purged. */
   | { readonly kind: "forget"; readonly jobIds: readonly string[] };
+
+/** The state of a job of an upfront flow. */
+export interface JobReport {
+  readonly jobId: ActorId;
+  readonly version: number;
+  /** `detail`: its result or error, as JSON text. `keptToMs`: when it is deleted. Absent: it has not ended. */
+  readonly end?: { readonly status: JobEnd; readonly detail: string; readonly keptToMs: number };
+}
+
+export interface NodeReport extends JobReport {
+  readonly node: number;
+  /** The job has yet to be released. */
+  readonly waits: boolean;
+}
+
+export interface Release extends NodeJob {
+  readonly isEarly?: true;
+}
 
 export interface JobToResume {
   readonly id: string;
@@ -87,6 +109,10 @@ export type FlowEffect =
     /** The flow's only open job has reported its end, so no other end could share this check and its commit. */
     readonly isOnly?: true;
   }
+  /** Create the jobs of an upfront flow, and reply with `made`. */
+  | { readonly kind: "make" }
+  /** Let these run, and reply with `released`. */
+  | { readonly kind: "release"; readonly jobs: readonly Release[] }
   /** Tell its schedule that it has ended. */
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }
   /** Cancel these jobs. */

@@ -4,6 +4,7 @@
  * Not here: how requests are validated (gateway/schemas), execution (behaviour.ts).
  * @module
  */
+import type { ActorId } from "../../runtime/ids.ts";
 import type { JobTemplate } from "../job/spec.ts";
 
 /**
@@ -30,6 +31,8 @@ export interface FlowJobPlan {
   readonly runAtMs: number | null;
   /** How long after its creation it runs, ms. */
   readonly delayMs: number;
+  /** An upfront flow only looks for it, and never creates it. */
+  readonly isExisting?: true;
 }
 
 /** An edge from a parent to its child. */
@@ -37,6 +40,8 @@ export interface FlowEdge {
   /** The parent's index among the nodes. */
   readonly parent: number;
   readonly policy: EdgePolicy;
+  /** The parent's failure releases the child of an upfront flow at once. */
+  readonly isEarly?: true;
 }
 
 /** A flow as requested. Its edges have no cycle. */
@@ -46,6 +51,8 @@ export interface FlowPlan {
     readonly key: string;
     readonly edges: readonly FlowEdge[];
   })[];
+  /** Present: it is an upfront flow (upfront/), and these are its nodes' jobs. */
+  readonly jobIds?: readonly ActorId[];
   /** The policy for failures of jobs without children; edges already have theirs. */
   readonly onFailure: EdgePolicy;
   /** The job that is created when all others have ended. */
@@ -98,7 +105,7 @@ export interface FlowJob {
   readonly text: string;
   /** True: its time counts from its own creation, not from the flow's. */
   readonly relative: boolean;
-  /** Its job was purged, and its payload dropped. */
+  /** Its job can't be created: it was purged, and its payload dropped, or it had to exist. */
   readonly forgotten?: true;
 }
 
@@ -122,3 +129,5 @@ export const FLOW_NODES_MAX = 2_000;
 export const FLOW_EDGES_MAX = 10_000;
 /** The shortest time that a flow's jobs are kept, ms, so that late children still find their parents' results. */
 export const FLOW_JOB_KEPT_MIN_MS = 3 * 86_400_000;
+/** How long an upfront flow is kept at least after its end, ms, so that a repeated request finds it. */
+export const UPFRONT_KEPT_MS = 600_000;

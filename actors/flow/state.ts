@@ -53,7 +53,16 @@ export interface FlowState {
   readonly hasLarge?: true;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
+  /** It is an upfront flow, and all its jobs exist. */
+  readonly isMade?: true;
+  /** What the jobs of an upfront flow have reported, by node. */
+  readonly tracks?: Readonly<Record<number, NodeTrack>>;
+  /** Of its outcomes (upfront/outcomes.ts). */
+  readonly lastLine?: number;
 }
+
+/** `line` has its result or error; 0: none. `keptToMs` is absent if the job's deletion doesn't matter. */
+export type NodeTrack = readonly [version: number, line: number, keptToMs?: number];
 
 /** The error of a node whose job could not be created. */
 export function idTaken(jobId: string): ErrorReport {
@@ -125,4 +134,17 @@ export function admits(policy: EdgePolicy, parent: NodeEnd): boolean {
     case "compensate":
       return parent === "f" || parent === "x";
   }
+}
+
+/** How a flow ends whose jobs have these statuses. */
+export function outcomeOf({ graph, spec, state, nodes }: FlowState): FlowStateName {
+  if (state === "cancelling" && /[xn]/.test(nodes)) return "cancelled";
+  const failed = [...nodes].some((status, node) => {
+    if (status !== "f" && status !== "x") return false;
+    const children = graph.childrenOf(node);
+    return children.length === 0
+      ? spec.onFailure !== "ignore"
+      : children.some(({ policy }) => policy !== "ignore");
+  });
+  return failed ? "failed" : "completed";
 }

@@ -39,7 +39,14 @@ import type {
 } from "./messages.ts";
 import { aftermathOf } from "./resume.ts";
 import { FLOW_JOB_KEPT_MIN_MS } from "./spec.ts";
-import { type FlowState, hasEnded, isSettled, isWaiting, type NodeEnd } from "./state.ts";
+import {
+  type FlowState,
+  hasEnded,
+  isSettled,
+  isWaiting,
+  type NodeEnd,
+  outcomeOf,
+} from "./state.ts";
 import { Statuses } from "./statuses.ts";
 
 /** What a reducer of the flow returns. */
@@ -340,26 +347,13 @@ export class FlowTransition {
     const flow = this.#state = {
       ...this.#state,
       endedAtMs,
-      state: this.#outcome(),
+      state: outcomeOf({ ...this.#state, nodes: this.#nodes.text }),
       nodes: this.#nodes.text,
     };
     if (!flow.spec.callback) return;
     const spec = this.#read(flow.spec.callback);
     const payload = callbackPayload(spec, summaryOf(flow, { id: this.#id, endedAtMs }));
     this.#inserts.push(...this.#drafts(callbackId(this.#id, flow.run), { ...spec, payload }));
-  }
-
-  #outcome(): FlowState["state"] {
-    const { graph, spec, state } = this.#state;
-    if (state === "cancelling" && this.#nodes.has("x", "n")) return "cancelled";
-    const failed = [...this.#nodes.text].some((status, node) => {
-      if (status !== "f" && status !== "x") return false;
-      const children = graph.childrenOf(node);
-      return children.length === 0
-        ? spec.onFailure !== "ignore"
-        : children.some(({ policy }) => policy !== "ignore");
-    });
-    return failed ? "failed" : "completed";
   }
 
   #queryOf(node: number): ChildQuery {

@@ -45,6 +45,8 @@ import { handlerKnown, isRetry, overdue, type SandboxAnswer, start } from "./sta
 import { type JobStep, refused, unchanged, withSkipped, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
+import { amend } from "./commands/amend.ts";
+import { joinFlow, release, withParking } from "./upfront.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
@@ -107,7 +109,8 @@ export function jobBehaviour(
         : message;
       const received = receive(job, told, context, terms);
       if (received.state === job) return received;
-      const changed = withAftermath(withChangedBy(received, message), job, context);
+      const timed = withParking(received, job, context);
+      const changed = withAftermath(withChangedBy(timed, message), job, context);
       const step = withSkipped(withState(changed, routed(changed.state, isForWorkers)), context);
       if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
@@ -298,6 +301,12 @@ function receive(
       return observe(job, message.observer, context);
     case "your-turn":
       return takeTurn(job, message, context);
+    case "join-flow":
+      return joinFlow(job, message, context);
+    case "release":
+      return release(job, message, context);
+    case "amend":
+      return amend(job, message.amendment, context);
     case "key-free":
       return keyFree(job, context);
     default:

@@ -7,7 +7,7 @@ import type { ErrorReport } from "./attempt/error.ts";
 import type { Submission } from "./submitting/submission.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
-import type { JobChanges, JobSpec } from "./spec.ts";
+import type { JobAmendment, JobChanges, JobSpec } from "./spec.ts";
 import type { AssignedWorker, JobNews, JobState, JobStateName } from "./state.ts";
 import type { ChildEnd, JobWaits, UndoneHistory, Vacancy } from "./waits/state.ts";
 
@@ -191,6 +191,16 @@ type JobOrder =
   | { readonly kind: "observe"; readonly observer: ActorId }
   /** The job that held its key has ended. */
   | { readonly kind: "key-free" }
+  /** An upfront flow takes it as its node's job, if it is in that queue. */
+  | {
+    readonly kind: "join-flow";
+    readonly flow: string;
+    readonly node: number;
+    readonly queue: string;
+  }
+  /** That flow no longer holds it back. */
+  | { readonly kind: "release"; readonly flow: string; readonly isEarly?: true | undefined }
+  | Signed & { readonly kind: "amend"; readonly amendment: JobAmendment }
   /** Its ordered key calls the place with this ticket. `callsAgain`: it will do so again if the job takes its turn. */
   | { readonly kind: "your-turn"; readonly ticket: string; readonly callsAgain?: boolean }
   /** A user runs a scheduled or retrying job now. */

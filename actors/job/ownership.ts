@@ -21,12 +21,16 @@ import type { JobState } from "./state.ts";
 
 /** Tells whether the job belongs to them (ownership.J20). A purged job belongs to no one. */
 export function isOwn(
-  { spec, createdAtMs, purged }: Pick<JobState, "spec" | "createdAtMs" | "purged">,
+  { spec, createdAtMs, purged, upfront }: Pick<
+    JobState,
+    "spec" | "createdAtMs" | "purged" | "upfront"
+  >,
   { maker, makerSinceMs = -Infinity, namespaces }: OnBehalfOf,
 ): boolean {
   const { flowId, scheduleId } = spec;
   const isMade = maker === undefined ||
     flowId !== undefined && flowActorId(flowId) === maker ||
+    upfront?.flows.some(({ id }) => flowActorId(id) === maker) ||
     scheduleId !== undefined && scheduleActorId(scheduleId) === maker;
   return !purged && isMade && createdAtMs >= makerSinceMs && covers(namespaces ?? null, spec.queue);
 }

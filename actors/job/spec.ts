@@ -146,6 +146,16 @@ export interface JobChanges {
   readonly expiry?: Expiry | null;
 }
 
+/** Changes that a job takes in any state; absent fields stay. Texts are JSON, except those of the log. */
+export interface JobAmendment {
+  readonly payload?: string;
+  readonly status?: string;
+  readonly checkpoint?: string;
+  readonly log?: readonly string[];
+  /** Its next attempt waits for its upfront flows. */
+  readonly parks?: boolean;
+}
+
 /** The default retry policy: three attempts within a few seconds. */
 export const RETRY_DEFAULT: RetryPolicy = {
   attempts: 3,

@@ -55,6 +55,25 @@ export interface Suspicion {
   readonly trialMs: number;
 }
 
+/** A job's place in an upfront flow. */
+export interface FlowMembership {
+  readonly id: string;
+  readonly node: number;
+  /** The flow has yet to release it. */
+  readonly waits: boolean;
+}
+
+/** What a job knows of its upfront flows (upfront.ts). */
+export interface UpfrontState {
+  readonly flows: readonly FlowMembership[];
+  /** Its next attempt waits for them. */
+  readonly isParked?: true;
+  /** A parent's failure has released it, whatever the others do. */
+  readonly isEarly?: true;
+  /** From its release to its start, ms; absent: it has a time of its own. */
+  readonly delayMs?: number;
+}
+
 /** A job: its immutable spec and all that changes. */
 export interface JobState {
   readonly spec: JobSpec;
@@ -87,6 +106,7 @@ export interface JobState {
     /** Its key will call it again, so an end before this time needs no outbox entry (order.T5), ms. */
     readonly watchedToMs?: number;
   };
+  readonly upfront?: UpfrontState;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
   /** The line for its log that says that its children escape its key; empty: it is logged. */

@@ -33,6 +33,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   purgeJobs: ofQueue,
   dismissJobs: ofQueue,
   restoreJobs: ofQueue,
+  amendJob: () => ({ status: 1 }),
   updateJob: () => ({ priority: 9 }),
   readJobFile: () => ({ content: btoa("name\necho") }),
   readCalendarFile: () => ({ fileName: "a.txt", content: btoa("2027-12-25") }),

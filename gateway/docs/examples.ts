@@ -20,6 +20,7 @@ export const EXAMPLE_BODIES: Readonly<Record<string, unknown>> = {
   purgeJobs: FILTER,
   dismissJobs: FILTER,
   restoreJobs: FILTER,
+  amendJob: { status: "checked", log: ["checked by Ann"] },
   updateJob: { delay: "1h" },
   retryJob: { fromStart: true },
   setQueue: { concurrency: 5 },

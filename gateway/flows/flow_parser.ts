@@ -15,7 +15,9 @@ import {
   type FlowEdge,
   type FlowJobPlan,
   type FlowPlan,
+  UPFRONT_KEPT_MS,
 } from "../../actors/flow/spec.ts";
+import { actorId } from "../../runtime/ids.ts";
 import type { Naming } from "../../services/jobs/service.ts";
 import { fingerprintsOf, namingOf } from "../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../http/problem.ts";
@@ -29,6 +31,7 @@ import {
 } from "../jobs/job_request.ts";
 import { mayBeDeleted } from "../http/retry_age.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
+import { upfrontErrorsOf } from "./upfront_rules.ts";
 
 /** A flow that may be stored. */
 export interface FlowSubmission {
@@ -58,23 +61,33 @@ export class FlowParser {
     if (crowded !== null) return crowded;
     const checked = check(flowRequestSchema, value);
     if (!checked.ok) return invalid(checked.errors);
-    const { id, jobs, onFailure = "fail", callback } = checked.value;
+    const { id, jobs, onFailure = "fail", callback, upfront } = checked.value;
     if (id !== undefined && idempotencyKey !== null) {
       const message = "a custom id and an Idempotency-Key can't be used together";
       return invalid([{ path: "id", message }]);
     }
+    const broken = upfrontErrorsOf(checked.value);
+    if (broken.length > 0) return invalid(broken.slice(0, FIELD_ERRORS_MAX));
     const shape = shapeOf(jobs, onFailure);
     if (shape instanceof Problem) return shape;
     const made = this.#jobs(checked.value, { ...this.defaults, caller });
     if (made instanceof Problem) return made;
     const prints = idempotencyKey === null ? undefined : fingerprintsOf(comparedFlow(value));
     const plan: FlowPlan = {
-      nodes: shape.map((node, at) => ({ ...node, ...made.jobs[at]! })),
+      nodes: shape.map((node, at) => ({
+        ...node,
+        ...made.jobs[at]!,
+        ...(jobs[at]!.existing && { isExisting: true }),
+      })),
       onFailure,
       callback: callback === undefined ? null : made.callback,
       retention: this.defaults.retention,
       traceId,
       fingerprint: prints?.exact ?? null,
+      ...(upfront && {
+        jobIds: jobs.map(({ jobId }) => actorId(jobId!)),
+        retention: { completedMs: UPFRONT_KEPT_MS, failedMs: UPFRONT_KEPT_MS },
+      }),
     };
     const naming = namingOf(id, idempotencyKey, prints);
     return mayBeDeleted(plan.retention, { ageS })
@@ -171,7 +184,7 @@ function edgesOf(
 ): readonly FlowEdge[] {
   const seen = new Set<string>();
   return parents.flatMap((given, at) => {
-    const { key, onFailure: own } = typeof given === "string" ? { key: given } : given;
+    const { key, onFailure: own, early } = typeof given === "string" ? { key: given } : given;
     const parent = places.get(key);
     if (parent === undefined) {
       errors.push({ path: `${path}[${at}]`, message: `there is no job with the key ${key}` });
@@ -179,7 +192,7 @@ function edgesOf(
     }
     if (seen.has(key)) errors.push({ path: `${path}[${at}]`, message: `${key} is listed twice` });
     seen.add(key);
-    return [{ parent, policy: own ?? onFailure }];
+    return [{ parent, policy: own ?? onFailure, ...(early && { isEarly: true as const }) }];
   });
 }
 

@@ -9,7 +9,14 @@ import { EDGE_POLICIES } from "../../actors/flow/spec.ts";
 import { FLOW_STATES } from "../../actors/flow/state.ts";
 import { z } from "../../deps.ts";
 import { LIST_LIMIT_MAX } from "../limits.ts";
-import { checkExpires, duration, instant, simpleName, wholeText } from "../schemas/fields.ts";
+import {
+  checkExpires,
+  duration,
+  instant,
+  jobId,
+  simpleName,
+  wholeText,
+} from "../schemas/fields.ts";
 import { cursor } from "../jobs/job_filter.ts";
 import { EITHER_TIME_RULE, jobShape } from "../jobs/job_request.ts";
 
@@ -53,7 +60,14 @@ const policy = z.enum(EDGE_POLICIES, POLICY_RULE).meta({
 
 const parent = z.union([
   simpleName,
-  z.strictObject({ key: simpleName, onFailure: policy.optional() }),
+  z.strictObject({
+    key: simpleName,
+    onFailure: policy.optional(),
+    early: z.boolean().optional().meta({
+      description:
+        "In an upfront flow: if this parent fails, the job starts without waiting for its others.",
+    }),
+  }),
 ], "must be a key, or {key, onFailure}").meta({ id: "FlowParent" });
 
 const node = z.strictObject({
@@ -61,6 +75,14 @@ const node = z.strictObject({
     description: "Unique in the flow; defaults to the job's name. The job's id is <flow>/<key>.",
   }),
   job: flowJobSchema,
+  jobId: jobId.optional().meta({
+    description:
+      "Required in an upfront flow. If the job's queue has a job with this id, the flow uses that.",
+  }),
+  existing: z.boolean().optional().meta({
+    description:
+      "In an upfront flow: never create this job. If it is missing, it counts as deleted.",
+  }),
   dependsOn: z.array(parent).optional().meta({
     description: "Jobs that must finish before this one is created.",
   }),
@@ -69,6 +91,10 @@ const node = z.strictObject({
 /** The body of `POST /flow`. */
 export const flowRequestSchema = z.strictObject({
   id: flowId.refine((text) => !text.includes("@"), ID_RULE).optional(),
+  upfront: z.boolean().optional().meta({
+    description:
+      "Creates all jobs at once. Each waits until its parents have completed or are deleted.",
+  }),
   jobs: z.array(node).min(1, "must contain at least one job"),
   onFailure: policy.optional().meta({
     description:

@@ -9,7 +9,9 @@ import { cursorResponseSchema, moment, warnings } from "../schemas/responses.ts"
 import { jobId } from "../schemas/fields.ts";
 import { flowId } from "./flow_request.ts";
 
-const nodeState = z.enum([...new Set(Object.values(NODE_STATES))]).meta({ id: "FlowNodeState" });
+export const nodeState = z.enum([...new Set(Object.values(NODE_STATES))]).meta({
+  id: "FlowNodeState",
+});
 const onFailure = z.enum(EDGE_POLICIES);
 const count = z.int().min(0);
 
@@ -29,6 +31,7 @@ const summaryShape = {
     skipped: count,
   }),
   onFailure,
+  upfront: z.literal(true).optional(),
   callbackJobId: jobId.nullable(),
   scheduleId: z.string().optional().meta({ description: "The schedule that started the flow." }),
   scheduledFor: moment.optional().meta({ description: "The scheduled time of that run." }),
@@ -47,7 +50,9 @@ export const flowResponseSchema = z.strictObject({
     jobId: jobId.nullable().meta({ description: "Null if no job has been created for it." }),
     error: z.strictObject({ name: z.string(), message: z.string() }).optional()
       .meta({ description: "Why the job could not be created: another job has its id." }),
-    dependsOn: z.array(z.strictObject({ key: z.string(), onFailure })),
+    dependsOn: z.array(
+      z.strictObject({ key: z.string(), onFailure, early: z.literal(true).optional() }),
+    ),
   })),
   warnings,
 }).meta({ id: "Flow" });

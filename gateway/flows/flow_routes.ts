@@ -24,6 +24,7 @@ import { flowWarnings } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
 import type { FlowParser } from "./flow_parser.ts";
 import { flowSummaryView, flowView } from "./flow_view.ts";
+import { parentsRoute } from "./parents_route.ts";
 import type { FlowCreation, FlowRecord } from "../../services/flows/service.ts";
 
 const flowParams = z.strictObject({ id: flowId });
@@ -36,7 +37,14 @@ const DONE = {
 
 /** Every route of flows. */
 export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
-  return [createRoute(reader, valueBytesMax), listRoute(), getRoute(), cancelRoute(), retryRoute()];
+  return [
+    createRoute(reader, valueBytesMax),
+    listRoute(),
+    getRoute(),
+    parentsRoute(),
+    cancelRoute(),
+    retryRoute(),
+  ];
 }
 
 function createRoute(reader: FlowParser, valueBytesMax: number): Route {

@@ -27,6 +27,7 @@ export function flowSummaryView({ id, version, flow }: FlowRecord) {
     run,
     counts: countsOf(nodes),
     onFailure: spec.onFailure,
+    ...(spec.jobIds && { upfront: true as const }),
     callbackJobId: ended ? callbackId(id, run) : null,
     ...scheduleView(flow),
     version,
@@ -63,15 +64,18 @@ function nodeView(
   const status = flow.nodes[at] as NodeStatus;
   const isTaken = flow.taken?.includes(at) ?? false;
   const { name } = readFlowJob(job, { createdAtMs, nowMs: createdAtMs });
+  const jobId = spec.jobIds?.[at] ?? flowJobId(id, key);
+  const exists = flow.isMade || "orcfx".includes(status);
   return {
     key,
     name,
-    state: NODE_STATES[status],
-    jobId: "orcfx".includes(status) && !isTaken ? flowJobId(id, key) : null,
-    ...(isTaken && { error: idTaken(flowJobId(id, key)) }),
-    dependsOn: edges.map(({ parent, policy }) => ({
+    state: NODE_STATES[flow.isMade && status === "r" ? "w" : status],
+    jobId: exists && !isTaken ? jobId : null,
+    ...(isTaken && { error: idTaken(jobId) }),
+    dependsOn: edges.map(({ parent, policy, isEarly }) => ({
       key: spec.nodes[parent]!.key,
       onFailure: policy,
+      ...(isEarly && { early: isEarly }),
     })),
   };
 }

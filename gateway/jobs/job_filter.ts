@@ -29,7 +29,8 @@ const SEARCH_RULE = "must be 1 to 200 characters";
 
 /** Longer than the name of any wait, and short enough for a label. */
 const WAITING_FOR = new RegExp(`^(any|nothing|(${TERM_KINDS.join("|")})(:[\\s\\S]{1,250})?)$`);
-const WAITING_FOR_RULE = "must be any, nothing, signal, child or sleep; the last three may be " +
+const WAITING_FOR_RULE =
+  "must be any, nothing, flow, signal, child or sleep; the last three may be " +
   "followed by a colon and a name, as in signal:approval";
 
 const WHERE_RULE =

@@ -14,6 +14,7 @@ import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import { type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
+import { isParked } from "../../actors/job/stored/wait_labels.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
@@ -170,6 +171,11 @@ export const jobResponseSchema = z.strictObject({
   }),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
+  upfront: z.strictObject({
+    flows: z.array(z.string()),
+    waiting: z.boolean().meta({ description: "It waits for its parents." }),
+    early: z.boolean().meta({ description: "A parent with an `early` dependency has failed." }),
+  }).optional().meta({ description: "Only for a job of upfront flows." }),
   submittedBy: z.string().nullable().meta({
     description: "The job whose handler submitted this one.",
   }),
@@ -297,7 +303,12 @@ function remainder(record: JobRecord) {
     tags: spec.tags,
     uniqueKey: shownUniqueKey(spec),
     scheduleId: spec.scheduleId ?? null,
-    flowId: spec.flowId ?? null,
+    flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
+    upfront: job.upfront && {
+      flows: job.upfront.flows.map(({ id }) => id),
+      waiting: isParked(job),
+      early: job.upfront.isEarly === true,
+    },
     submittedBy: spec.submittedBy ?? null,
     submitted: job.submitted ?? [],
     submitter: spec.submitter ?? null,

@@ -165,6 +165,12 @@ export class ScheduleParser {
         message: "can't be set: it is generated from the schedule's id and the run time",
       }]);
     }
+    if (plan.jobIds !== undefined) {
+      return invalid([{
+        path: "flow.upfront",
+        message: "can't be used in a schedule: every run would have the same job ids",
+      }]);
+    }
     const [first] = plan.nodes;
     invariant(first !== undefined, "a flow has a job");
     return { ...scheduleTiming(timing), job: { ...first.job, payload: "null" }, flow: plan };

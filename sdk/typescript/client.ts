@@ -22,6 +22,7 @@ import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "
 import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
 import { MatchingJobs } from "./client/matching.ts";
+import type { WorkerList } from "./client/api_types.ts";
 import { follow } from "./client/event_source.ts";
 import type {
   AnyDefinition,
@@ -436,6 +437,11 @@ export class Client<Handlers extends object> {
   async history(query: HistoryQuery = {}): Promise<JobHistory> {
     const path = withQuery("/history", { ...query });
     return await this.#requester.call("GET", path);
+  }
+
+  /** The remote workers that are connected, and the due jobs that none handles. */
+  async workers(): Promise<WorkerList> {
+    return await this.#requester.call("GET", "/workers");
   }
 
   /**

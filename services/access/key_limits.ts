@@ -75,6 +75,10 @@ function limitedJobs(
       await demandOf(id);
       return await jobs.update(id, changes, asked);
     },
+    amend: async (id, amendment, asked) => {
+      await demandOf(id);
+      return await jobs.amend(id, amendment, asked);
+    },
     signal: async (id, signal) => {
       await demandOf(id);
       return await jobs.signal(id, signal);

@@ -32,7 +32,14 @@ import { isSameRequest } from "../jobs/submit/fingerprint.ts";
 import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
-import type { FlowCreation, FlowOutcome, FlowRecord, FlowService } from "./service.ts";
+import { readParents } from "./parents.ts";
+import type {
+  FlowCreation,
+  FlowOutcome,
+  FlowRecord,
+  FlowService,
+  ParentsQuery,
+} from "./service.ts";
 
 /** Tries to find a free generated id, or to catch a flow that is swept between insert and read. */
 const NAMING_TRIES_MAX = 3;
@@ -43,7 +50,7 @@ const LIST_READ_MAX = 10;
 export interface FlowServiceDeps {
   readonly system: Pick<
     ActorSystem,
-    "beginReads" | "create" | "ref" | "read" | "readAll" | "find" | "tallies"
+    "beginReads" | "create" | "ref" | "read" | "readAll" | "find" | "tallies" | "journal"
   >;
   readonly clock: Pick<Clock, "wallMs">;
   readonly ids: { next(nowMs: number): ActorId };
@@ -98,6 +105,12 @@ class Flows implements FlowService {
   async get(id: string): Promise<FlowRecord | undefined> {
     const snapshot = isFlowId(id) ? await this.deps.system.read(flowActorId(id)) : undefined;
     return snapshot?.kind === FLOW_KIND ? recordOf(snapshot) : undefined;
+  }
+
+  async parents(id: string, query: ParentsQuery): ReturnType<FlowService["parents"]> {
+    const { system, clock } = this.deps;
+    const record = await this.get(id);
+    return record && await readParents(system, record, { ...query, nowMs: clock.wallMs() });
   }
 
   async list(
@@ -220,7 +233,9 @@ class Flows implements FlowService {
   }
 }
 
-function jobIdsOf({ nodes, callback }: FlowPlan, id: string): ActorId[] {
+function jobIdsOf({ nodes, callback, jobIds }: FlowPlan, id: string): ActorId[] {
+  // An upfront flow uses the jobs that it finds.
+  if (jobIds !== undefined) return [];
   const ids = nodes.map(({ key }) => flowJobId(id, key));
   return callback === null ? ids : [...ids, callbackId(id, 1)];
 }

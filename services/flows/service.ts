@@ -5,7 +5,8 @@
  * @module
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
-import type { FlowState, FlowStateName } from "../../actors/flow/state.ts";
+import type { FlowState, FlowStateName, NodeStatus } from "../../actors/flow/state.ts";
+import type { NamedTexts } from "../../actors/job/spec.ts";
 import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 import type { RequestedBy, Within } from "../jobs/requests.ts";
 import type { Naming } from "../jobs/service.ts";
@@ -40,10 +41,34 @@ export interface FlowPage {
   readonly cursor: string | null;
 }
 
+export interface ParentsQuery {
+  readonly jobId: string;
+  readonly offset: number;
+}
+
+/** A job that another one of an upfront flow depends on. */
+export interface FlowParent {
+  readonly key: string;
+  readonly jobId: string;
+  readonly status: NodeStatus;
+  readonly isDeleted: boolean;
+  /** As in the flow's request. */
+  readonly metadata: NamedTexts | null;
+  /** Its result or error, as JSON text. */
+  readonly detail: string;
+}
+
+export interface ParentsPage {
+  readonly parents: readonly FlowParent[];
+  readonly next: number | null;
+}
+
 /** The node's flows. Methods that reach the store reject with `Fault`. */
 export interface FlowService {
   create(plan: FlowPlan, naming: Naming): Promise<FlowCreation>;
   get(id: string): Promise<FlowRecord | undefined>;
+  /** Undefined: there is no such upfront flow, or it lacks that job. */
+  parents(id: string, query: ParentsQuery): Promise<ParentsPage | undefined>;
   /** The newest first. */
   list(
     query: Within & {

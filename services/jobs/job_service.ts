@@ -12,7 +12,7 @@ import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts
 import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
-import type { JobChanges } from "../../actors/job/spec.ts";
+import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
 import { isChildId } from "../../actors/job/submitting/child_ids.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
@@ -250,6 +250,15 @@ class Jobs implements JobService {
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
     await this.#reserveChange(id, { ...changes, ...asked });
     return await this.#ask(id, { kind: "update", changes, ...askedBy(asked) });
+  }
+
+  async amend(
+    id: string,
+    amendment: JobAmendment,
+    asked: RequestedBy = {},
+  ): Promise<CommandOutcome> {
+    await this.#reserveChange(id, { ...amendment, ...asked });
+    return await this.#ask(id, { kind: "amend", amendment, ...askedBy(asked) });
   }
 
   /** Asks for the room that a job needs with another payload, or in another queue. */

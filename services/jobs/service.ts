@@ -9,7 +9,7 @@ import type { HandlerInfo, HandlersStatus } from "../../dispatch/executor.ts";
 import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { SignalRefusal } from "../../actors/job/messages.ts";
-import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
+import type { JobAmendment, JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import type { QueueState, QueueUpdate } from "../../actors/queue/state.ts";
 import type { FailureGroups, FailureQuery } from "./find/failures.ts";
@@ -268,6 +268,8 @@ export interface JobService {
   ): Promise<CommandOutcome>;
   /** Changes a job that waits. */
   update(id: string, changes: JobChanges, asked?: RequestedBy): Promise<CommandOutcome>;
+  /** Writes to a job in any state. */
+  amend(id: string, amendment: JobAmendment, asked?: RequestedBy): Promise<CommandOutcome>;
   /** Deletes a finished job for good. */
   purge(id: string, asked?: RequestedBy): Promise<PurgeOutcome>;
   /** Applies a command to up to `limit` jobs of the filter; `cursor` continues it. */

@@ -15,6 +15,8 @@ import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behav
 import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
 import { isDate } from "../../actors/calendar/state.ts";
 import { INTRODUCED } from "../../actors/features.ts";
+import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
+import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
@@ -224,6 +226,17 @@ const TABLE = {
     stored: { [JOB_KIND]: usesThirdRevision },
   },
   "workflows-4": { since: "0.6.0", title: "a job's status, and the starts of its steps" },
+  "amend": { since: "0.7.0", title: "amending a job" },
+  "upfront-flows": {
+    since: "0.7.0",
+    title: "an upfront flow",
+    flow: ({ jobIds }) => jobIds !== undefined,
+    stored: {
+      [FLOW_KIND]: (snapshot) => decodeFlow(snapshot).spec.jobIds !== undefined,
+      [FLOW_OUTBOX.kind]: () => true,
+      [JOB_KIND]: (snapshot) => "F" in headOf(snapshot),
+    },
+  },
   "workflows-5": { since: "0.7.0", title: "recording the order of steps and waits" },
   "from-step": {
     since: "0.6.0",

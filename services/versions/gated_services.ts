@@ -121,6 +121,10 @@ export function withVersionGate(
         await requireFeature(deps, "purge");
         return await jobs.purge(id, asked);
       },
+      amend: async (...asked) => {
+        await requireFeature(deps, "amend");
+        return await jobs.amend(...asked);
+      },
       signal: async (id, signal) => {
         await requireFeature(deps, "waits");
         if (signal.waitKey !== undefined) await requireFeature(deps, "signal-keys");

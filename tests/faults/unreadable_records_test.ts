@@ -206,7 +206,7 @@ Deno.test("unreadable records of every kind affect only themselves, and can be r
 
   receiver.requests.length = 0;
   const victims = await damage(path);
-  const outboxes = ["report", "news", "order-news", "child-news"];
+  const outboxes = ["report", "news", "order-news", "child-news", "flow-news"];
   const transient = ["session", "installation", "declaration", ...outboxes];
   assert.deepEqual(
     new Set([...victims.map(({ kind }) => kind), ...transient]),

@@ -6,6 +6,7 @@ import { fc } from "../../runtime/testing/fast_check.ts";
 import { draftOfAlertEvents } from "../../actors/alert/outbox.ts";
 import { draftOfDeclaration } from "../../actors/declaration/behaviour.ts";
 import { firstDeclaration } from "../../actors/declaration/declaration.ts";
+import { draftOfFlowNews, type FlowNews } from "../../actors/flow/upfront/news.ts";
 import { draftOfChildNews } from "../../actors/job/waits/outbox.ts";
 import { draftOfNews } from "../../actors/order/outbox.ts";
 import { draftOfSession, sessionActorId } from "../../actors/session/behaviour.ts";
@@ -291,6 +292,14 @@ export const DRAFT_CASES: Readonly<Record<string, DraftCase>> = {
       }),
     textOf: (state: { content: { ended: { end: { result: string } } } }) =>
       state.content.ended.end.result,
+  },
+  "flow-news": {
+    draft: (detail, version) =>
+      draftOfFlowNews({
+        report: { jobId: actorId("job"), version, end: { status: "c", detail, keptToMs: 0 } },
+        to: [{ id: "flow", node: 0, waits: false }],
+      }, NOW_MS),
+    textOf: (state: { content: FlowNews }) => state.content.report.end!.detail,
   },
   "order-news": {
     draft: (text, at) =>

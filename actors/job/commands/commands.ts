@@ -20,6 +20,7 @@ import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import { type CommandContext, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
+import { isParked } from "../stored/wait_labels.ts";
 import { isInStepBackoff, withBackoffsEndingBy } from "../waits/step_backoff.ts";
 
 /** `cancel`: see the table. A second one repeats the abort, in case the first one was lost. */
@@ -65,6 +66,7 @@ export function runNow(job: JobState, { nowMs }: CommandContext, atMs = 0): JobS
 /** `hurry`: as `run-now`, but of a handler's waits it ends only the backoffs of steps. */
 export function hurry(job: JobState, context: CommandContext, atMs = 0): JobStep {
   const { state, waits } = job;
+  if (isParked(job)) return refused(job, "it waits for its parents in a flow");
   if (state !== "scheduled" || !waits?.suspended) return runNow(job, context, atMs);
   if (!isInStepBackoff(job)) {
     return refused(job, "its handler waits for a sleep, a signal or a child job");
@@ -92,11 +94,18 @@ export function supersede(job: JobState, spec: JobSpec, context: CommandContext)
     );
   }
   const { nowMs } = context;
-  const { createdAtMs, newsVersion, waits } = job;
+  const { createdAtMs, newsVersion, waits, upfront } = job;
   // Versions of webhook events go on, so that those of the earlier spec come first.
   const told = newsVersion !== undefined && { newsVersion };
   const waiting = job.waiting === "key" ? job.waiting : null;
-  const other = { ...newJob(spec, nowMs), createdAtMs, waiting, ...told, ...(waits && { waits }) };
+  const other = {
+    ...newJob(spec, nowMs),
+    createdAtMs,
+    waiting,
+    ...told,
+    ...(waits && { waits }),
+    ...(upfront && { upfront }),
+  };
   const step = withTimes(transitionTo(other, {}, { nowMs }), context);
   if (spec.name === job.spec.name) return step;
   const line =

@@ -20,6 +20,7 @@ import type {
   JobStateName,
   RunningAttempt,
   ServiceLevel,
+  UpfrontState,
 } from "../state.ts";
 import type { Traits } from "../submitting/submission.ts";
 import { readWaits } from "../waits/state.ts";
@@ -48,13 +49,13 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * p progress · k checkpoint · v result · e error (error.ts) ·
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
- * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts).
+ * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts) · F its upfront flows.
  * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs.
  */
-const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
+const KNOWN = new Set("yoswclmbfrhpkveaxngzuidF_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
 const WAITS: readonly JobState["waiting"][] = ["handler", "key"];
 
@@ -81,6 +82,7 @@ export function encodeHead(job: JobState): string {
   if (job.purged) head.z = 1;
   if (job.submitted !== undefined) head.u = job.submitted;
   if (job.waits !== undefined) head.y = job.waits;
+  if (job.upfront !== undefined) head.F = job.upfront;
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
   const details = job.attempts.map(({ error }) => encodeDetails(error));
   const workers = job.attempts.map(({ worker }) => worker);
@@ -157,6 +159,7 @@ export function decodeHead(
   if (fields.number("z", 0) === 1) job.purged = true;
   if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
   if (fields.raw("y") !== undefined) job.waits = readWaits(fields.raw("y"));
+  if (fields.raw("F") !== undefined) job.upfront = decodeUpfront(fields.raw("F"));
   if (lastJoin !== null) job.lastJoin = lastJoin;
   if (checkpointNote !== null) job.checkpointNote = checkpointNote;
   if (level !== null) job.suspicion = { level, trialMs: annotations.number("t", 0) };
@@ -170,6 +173,11 @@ export function decodeHead(
     job.submittedTraits = annotations.list("u").map(decodeTraits);
   }
   return job;
+}
+
+function decodeUpfront(value: unknown): UpfrontState {
+  if (Array.isArray(Object(value).flows)) return value as UpfrontState;
+  throw corrupt(WHAT, 'field "F" has no list of flows');
 }
 
 function decodeTraits(value: unknown): Traits | null {

@@ -304,7 +304,8 @@ function furtherLabelsOf(job: JobState): readonly string[] {
   const { spec, running } = job;
   const labels = spec.tags.map(label.tag);
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
-  if (spec.flowId !== undefined) labels.push(label.flow(spec.flowId));
+  const flowId = spec.flowId ?? job.upfront?.flows[0]?.id;
+  if (flowId !== undefined) labels.push(label.flow(flowId));
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
   if (largeInputChars(spec) + largeChars(job.result) > 0) labels.push(LARGE_LABEL);
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));

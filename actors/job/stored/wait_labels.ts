@@ -6,11 +6,11 @@
  * @module
  */
 import type { JobState } from "../state.ts";
-import { awaitedOf, type OpenWait } from "../waits/state.ts";
+import { awaitedOf, NEVER_MS, type OpenWait } from "../waits/state.ts";
 import { isInStepBackoff } from "../waits/step_backoff.ts";
 
 /** The kinds in terms; a call and a fan-out are both `child`. The names of earlier ones get their labels first. */
-export const TERM_KINDS = ["signal", "child", "sleep"] as const;
+export const TERM_KINDS = ["signal", "child", "sleep", "flow"] as const;
 
 /** The prefix of all these labels. */
 export const WAIT_LABELS = "#waits=";
@@ -31,12 +31,21 @@ export function waitLabel(term: string): string {
 }
 
 /** Tells whether the job waits. */
-export function isAwaiting({ state, waits }: JobState): boolean {
-  return state === "scheduled" && waits !== undefined && awaitedOf(waits).length > 0;
+export function isAwaiting(job: JobState): boolean {
+  const { state, waits } = job;
+  return state === "scheduled" &&
+    (waits !== undefined && awaitedOf(waits).length > 0 || isParked(job));
+}
+
+/** Tells whether it waits for its parents in an upfront flow. */
+export function isParked({ state, upfront, runAtMs, waits }: JobState): boolean {
+  return upfront?.isParked === true && state === "scheduled" && runAtMs === NEVER_MS &&
+    !waits?.suspended;
 }
 
 /** The labels of a job that waits. */
 export function waitLabelsOf(job: JobState): readonly string[] {
+  if (isParked(job)) return [LABEL_WAITS, waitLabel("flow")];
   const kinds = new Set(awaitedOf(job.waits!).map(kindOf));
   const named = namedLabelsOf(job);
   const isInBackoff = isInStepBackoff(job);

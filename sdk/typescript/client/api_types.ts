@@ -553,6 +553,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/job/{id}/amend": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Write to a job in any state
+         * @description Omitted fields stay unchanged. An attempt that is running doesn't see the change.
+         */
+        readonly post: operations["amendJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/schedules": {
         readonly parameters: {
             readonly query?: never;
@@ -856,6 +876,23 @@ export interface paths {
          * @description Unfinished jobs are cancelled. Jobs that have not been created yet, including compensations, never run.
          */
         readonly delete: operations["cancelFlow"];
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/flow/{id}/parents": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** Get the outcomes of the jobs that a job of an upfront flow depends on */
+        readonly get: operations["getFlowParents"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
         readonly options?: never;
         readonly head?: never;
         readonly patch?: never;
@@ -2002,6 +2039,14 @@ export interface components {
             readonly uniqueKey: string | null;
             readonly scheduleId: string | null;
             readonly flowId: string | null;
+            /** @description Only for a job of upfront flows. */
+            readonly upfront?: {
+                readonly flows: readonly string[];
+                /** @description It waits for its parents. */
+                readonly waiting: boolean;
+                /** @description A parent with an `early` dependency has failed. */
+                readonly early: boolean;
+            };
             /** @description The job whose handler submitted this one. */
             readonly submittedBy: string | null;
             /** @description Ids of the jobs that this job's handler submitted, created when it completed. */
@@ -3189,6 +3234,18 @@ export interface components {
             /** @description A namespace: the queue NAME and all queues NAME.*. */
             readonly namespace?: string;
         };
+        readonly JobAmendment: {
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
+            readonly payload?: unknown;
+            /** @description As with ctx.status. */
+            readonly status?: unknown;
+            /** @description As with ctx.checkpoint. */
+            readonly checkpoint?: unknown;
+            /** @description Lines to add. */
+            readonly log?: readonly string[];
+            /** @description Its next attempt starts when its parents in upfront flows let it. */
+            readonly awaitParents?: boolean;
+        };
         readonly SchedulePage: {
             readonly schedules: readonly components["schemas"]["Schedule"][];
             /** @description Null on the last page. */
@@ -3576,6 +3633,8 @@ export interface components {
             };
             /** @enum {string} */
             readonly onFailure: "fail" | "ignore" | "compensate";
+            /** @constant */
+            readonly upfront?: true;
             readonly callbackJobId: components["schemas"]["JobId"] | null;
             /** @description The schedule that started the flow. */
             readonly scheduleId?: string;
@@ -3608,6 +3667,8 @@ export interface components {
                     readonly key: string;
                     /** @enum {string} */
                     readonly onFailure: "fail" | "ignore" | "compensate";
+                    /** @constant */
+                    readonly early?: true;
                 }[];
             }[];
             /** @description Warnings about settings that may not behave as you expect. */
@@ -3621,6 +3682,8 @@ export interface components {
         readonly FlowNodeState: "waiting" | "active" | "completed" | "failed" | "cancelled" | "skipped";
         readonly FlowRequest: {
             readonly id?: components["schemas"]["FlowId"];
+            /** @description Creates all jobs at once. Each waits until its parents have completed or are deleted. */
+            readonly upfront?: boolean;
             readonly jobs: readonly components["schemas"]["FlowNodeRequest"][];
             /**
              * @description The default for dependencies without their own policy, and for jobs without children.
@@ -3634,6 +3697,10 @@ export interface components {
             /** @description Unique in the flow; defaults to the job's name. The job's id is <flow>/<key>. */
             readonly key?: string;
             readonly job: components["schemas"]["FlowJobRequest"];
+            /** @description Required in an upfront flow. If the job's queue has a job with this id, the flow uses that. */
+            readonly jobId?: components["schemas"]["JobId"];
+            /** @description In an upfront flow: never create this job. If it is missing, it counts as deleted. */
+            readonly existing?: boolean;
             /** @description Jobs that must finish before this one is created. */
             readonly dependsOn?: readonly components["schemas"]["FlowParent"][];
         };
@@ -3698,6 +3765,8 @@ export interface components {
         readonly FlowParent: string | {
             readonly key: string;
             readonly onFailure?: components["schemas"]["FlowPolicy"];
+            /** @description In an upfront flow: if this parent fails, the job starts without waiting for its others. */
+            readonly early?: boolean;
         };
         /**
          * @description What happens to a job when its parent does not complete. `fail`: it is skipped, and the flow fails; `ignore`: it runs anyway; `compensate`: it runs only in that case.
@@ -3728,6 +3797,8 @@ export interface components {
             };
             /** @enum {string} */
             readonly onFailure: "fail" | "ignore" | "compensate";
+            /** @constant */
+            readonly upfront?: true;
             readonly callbackJobId: components["schemas"]["JobId"] | null;
             /** @description The schedule that started the flow. */
             readonly scheduleId?: string;
@@ -3745,6 +3816,24 @@ export interface components {
             readonly late?: boolean;
             /** @description Increases with every change. */
             readonly version: number;
+        };
+        readonly FlowParents: {
+            readonly parents: readonly {
+                readonly key: string;
+                readonly jobId: components["schemas"]["JobId"];
+                readonly state: components["schemas"]["FlowNodeState"];
+                readonly deleted: boolean;
+                readonly metadata: {
+                    readonly [key: string]: string;
+                } | null;
+                readonly result?: unknown;
+                readonly error?: {
+                    readonly name: string;
+                    readonly message: string;
+                } | null;
+            }[];
+            /** @description The `offset` of the next page. */
+            readonly next: number | null;
         };
         readonly FailureGroups: {
             readonly failures: readonly components["schemas"]["FailureGroup"][];
@@ -5469,6 +5558,7 @@ export type Queue = components['schemas']['Queue'];
 export type QueuePauses = components['schemas']['QueuePauses'];
 export type QueueUpdate = components['schemas']['QueueUpdate'];
 export type QueuePauseRequest = components['schemas']['QueuePauseRequest'];
+export type JobAmendment = components['schemas']['JobAmendment'];
 export type SchedulePage = components['schemas']['SchedulePage'];
 export type ScheduleRequest = components['schemas']['ScheduleRequest'];
 export type JobTemplateRequest = components['schemas']['JobTemplateRequest'];
@@ -5494,6 +5584,7 @@ export type FlowParent = components['schemas']['FlowParent'];
 export type FlowPolicy = components['schemas']['FlowPolicy'];
 export type FlowPage = components['schemas']['FlowPage'];
 export type FlowSummary = components['schemas']['FlowSummary'];
+export type FlowParents = components['schemas']['FlowParents'];
 export type FailureGroups = components['schemas']['FailureGroups'];
 export type FailureGroup = components['schemas']['FailureGroup'];
 export type FailureWorker = components['schemas']['FailureWorker'];
@@ -6897,6 +6988,50 @@ export interface operations {
             };
         };
     };
+    readonly amendJob: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["JobAmendment"];
+            };
+        };
+        readonly responses: {
+            /** @description Changed */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description awaitParents was set, but the job is in no upfront flow */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     readonly listSchedules: {
         readonly parameters: {
             readonly query?: {
@@ -7666,6 +7801,40 @@ export interface operations {
                 };
                 content: {
                     readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly getFlowParents: {
+        readonly parameters: {
+            readonly query: {
+                readonly job: components["schemas"]["JobId"];
+                readonly offset?: number;
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["FlowId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description A page */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["FlowParents"];
                 };
             };
             /** @description Refused */

@@ -8,6 +8,7 @@
 import { signalName } from "../../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
+import type { JobAmendment } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
@@ -243,6 +244,11 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   ): Promise<Job<Payload, Result>> {
     const json = withWholeDelay(changes);
     return await this.#ask({ method: "PATCH", path: this.#path, json, signal });
+  }
+
+  /** Sets its payload, status or checkpoint, or adds to its log, in any state. A running attempt doesn't notice. */
+  async amend(json: JobAmendment, { signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
+    return await this.#ask({ method: "POST", path: `${this.#path}/amend`, json, signal });
   }
 
   /**

@@ -108,6 +108,18 @@ export class Flows<Handlers = AnyHandlers> {
     return await this.#requester.call("GET", withQuery("/flows", query));
   }
 
+  /** What has become of the jobs that the job `jobId` of an upfront flow depends on. */
+  async parents(id: string, jobId: string): Promise<api.FlowParents["parents"]> {
+    const all: api.FlowParents["parents"][number][] = [];
+    for (let offset: number | null = 0; offset !== null;) {
+      const path = withQuery(`${flow(id)}/parents`, { job: jobId, offset });
+      const page: api.FlowParents = await this.#requester.call("GET", path);
+      all.push(...page.parents);
+      offset = page.next;
+    }
+    return all;
+  }
+
   /** Cancels all of it. */
   async cancel(id: string): Promise<api.Flow> {
     return await this.#requester.call("DELETE", flow(id));

@@ -32,6 +32,10 @@ export class NamespacedFlows implements FlowService {
     for (const queue of queues) assertInNamespaces(this.namespaces, queue);
     const why = naming.kind === "own" ? whyOfKeys(naming.id, this.namespaces) : null;
     if (naming.kind === "own" && why !== null) return { kind: "taken", id: naming.id, why };
+    for (const [node, id] of plan.jobIds?.entries() ?? []) {
+      const why = plan.nodes[node]!.isExisting ? null : whyOfKeys(id, this.namespaces);
+      if (why !== null) return { kind: "taken", id, why };
+    }
     const outcome = await this.flows.create(
       withNamespacedSubmissions(plan, this.namespaces),
       namespaceKey(naming, queues),
@@ -44,6 +48,10 @@ export class NamespacedFlows implements FlowService {
   async get(id: string): Promise<FlowRecord | undefined> {
     const record = await this.flows.get(id);
     return record !== undefined && this.#isVisible(record) ? record : undefined;
+  }
+
+  async parents(...asked: Parameters<FlowService["parents"]>): ReturnType<FlowService["parents"]> {
+    return await this.get(asked[0]) && await this.flows.parents(...asked);
   }
 
   async list(query: Parameters<FlowService["list"]>[0]): Promise<FlowPage> {

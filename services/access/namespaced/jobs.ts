@@ -12,7 +12,7 @@
  * Cost: commands read the job first; lists are made of the namespaces' own queues (visible_page.ts).
  * @module
  */
-import type { JobChanges } from "../../../actors/job/spec.ts";
+import type { JobAmendment, JobChanges } from "../../../actors/job/spec.ts";
 import { queueOfFailure } from "../../../actors/job/failure/group.ts";
 import { needsComparing } from "../../jobs/find/compare.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../../actors/queue/pauses.ts";
@@ -143,6 +143,11 @@ export class NamespacedJobs implements JobService {
     if (await this.get(id) === undefined) return { kind: "missing" };
     if (changes.queue !== undefined) assertInNamespaces(this.namespaces, changes.queue);
     return await this.jobs.update(id, changes, this.#requestedBy);
+  }
+
+  async amend(id: string, amendment: JobAmendment): Promise<CommandOutcome> {
+    if (await this.get(id) === undefined) return { kind: "missing" };
+    return await this.jobs.amend(id, amendment, this.#requestedBy);
   }
 
   async purge(id: string): ReturnType<JobService["purge"]> {

@@ -1,0 +1,76 @@
+/**
+ * News: what a job tells its upfront flows. It may be deleted at its end, so they can't read it as other flows do.
+ *
+ * Invariant: upfront.N1. Every end, retry and purge of a job reaches each of its flows at least once, in any order.
+ * @module
+ */
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import type { Draft } from "../../../runtime/snapshot.ts";
+import { withFields } from "../../../runtime/unreadable.ts";
+import type { JobEvent, JobMessages } from "../../job/events.ts";
+import type { FlowMembership, JobState } from "../../job/state.ts";
+import { largeChars } from "../../job/value_limit.ts";
+import { CHILD_NEWS_MARK } from "../../job/waits/outbox.ts";
+import { draftOfEntry, type Outbox, type OutboxItem } from "../../outbox/outbox.ts";
+import { AT_ONCE } from "../../outbox/timing.ts";
+import { flowActorId } from "../ids.ts";
+import type { JobReport, NodeReport } from "../messages.ts";
+
+export interface FlowNews {
+  readonly report: JobReport;
+  readonly to: readonly FlowMembership[];
+}
+
+export const FLOW_OUTBOX: Outbox = {
+  kind: "flow-news",
+  title: "a message from a job to its flows",
+  timing: AT_ONCE,
+  check: (news) =>
+    void withFields(withFields(news as FlowNews, { to: "array" }).report, { jobId: "string" }),
+  isLarge: (news) => largeChars((news as FlowNews).report.end?.detail ?? "") > 0,
+};
+
+/** What goes into the outbox with a job's change (upfront.N1). */
+export function newsForFlows(
+  { id, version, atMs, before, after }: JobEvent,
+): JobMessages | undefined {
+  const { upfront } = after.purged ? before : after;
+  if (upfront === undefined) return undefined;
+  if (before.finishedAtMs === after.finishedAtMs && !after.purged) return undefined;
+  // A purge repeats the end, whose own news may come later.
+  const report = after.purged
+    ? asDeleted(reportOf(before, { id, version }))
+    : reportOf(after, { id, version });
+  return { entries: [draftOfFlowNews({ report, to: upfront.flows }, atMs)] };
+}
+
+export function draftOfFlowNews(content: FlowNews, nowMs: number): Omit<Draft, "shard"> {
+  const { jobId, version } = content.report;
+  const id = actorId(`${jobId}${CHILD_NEWS_MARK}${nowMs.toString(36)}-${version.toString(36)}-f`);
+  return draftOfEntry(FLOW_OUTBOX, { id, content, nowMs });
+}
+
+export function itemsOfNews({ report, to }: FlowNews): OutboxItem<NodeReport>[] {
+  return to.map(({ id, node, waits }) => ({
+    to: flowActorId(id),
+    item: { ...report, node, waits },
+  }));
+}
+
+export function reportOf(
+  { state, finishedAtMs, result, error, spec: { retention } }: JobState,
+  { id: jobId, version }: { readonly id: ActorId; readonly version: number },
+): JobReport {
+  if (finishedAtMs === null) return { jobId, version };
+  const status = state === "completed" ? "c" : state === "failed" ? "f" : "x";
+  const keptMs = status === "c" ? retention.completedMs : retention.failedMs;
+  const detail = status === "c"
+    ? result
+    : JSON.stringify(error && { name: error.name, message: error.message });
+  return { jobId, version, end: { status, detail, keptToMs: keptMs && finishedAtMs + keptMs } };
+}
+
+/** A job that is deleted before its end counts as cancelled. */
+export function asDeleted(report: JobReport): JobReport {
+  return { ...report, end: { status: "x", detail: "null", ...report.end, keptToMs: 0 } };
+}

@@ -1,0 +1,174 @@
+/**
+ * Upfront flows: all their jobs exist from the start, under their own ids, and are retried and deleted like any other.
+ *
+ *     w its job is parked ──its parents let it──▶ r being released ──▶ o open ◀──retried── c, f, x ended
+ *
+ * Intuition: the jobs are in any shard, so the flow can't commit with them. It creates all of them parked, commits
+ * that, and only then releases any. From there on it only follows what they report (news.ts).
+ *
+ * Invariants:
+ *   upfront.F1. No job is released before all exist, so repeating their creation never runs one twice.
+ *   upfront.F2. A job is released only when each parent has completed, is deleted, or has a failure that is ignored; or
+ *     when a parent with an early edge has failed.
+ *   upfront.F3. A report counts only if it is newer than the last one of its job.
+ *   upfront.F4. The flow is kept while a job may still report, or read its parents' results.
+ * @module
+ */
+import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { decodeBody, encodeBody } from "../../job/stored/body.ts";
+import { NEVER_MS } from "../../job/waits/state.ts";
+import { encodeFlowBody } from "../codec.ts";
+import type { FlowEffect, FlowMessage, NodeReport, Release } from "../messages.ts";
+import { type FlowState, hasEnded, isSettled, type NodeTrack, outcomeOf } from "../state.ts";
+import { Statuses } from "../statuses.ts";
+import type { FlowStep } from "../transition.ts";
+import { nextLine, placeOfLine } from "./outcomes.ts";
+
+/** When messages to jobs are repeated, ms. */
+const REPEAT_MS = 5_000;
+const NO_RETRY =
+  "an upfront flow goes on by itself when you retry its failed jobs: do that instead";
+
+export function receiveUpfront(
+  flow: FlowState,
+  message: FlowMessage,
+  { nowMs }: ReducerContext,
+): FlowStep {
+  const same: FlowStep = { state: flow, reply: { kind: "done" }, effects: [] };
+  const refused = (why: string): FlowStep => ({
+    ...same,
+    reply: { kind: "refused", state: flow.state, why },
+  });
+  switch (message.kind) {
+    case "wake":
+    case "adopted":
+      return advance(flow, { nowMs, repeats: true });
+    case "made": {
+      if (flow.isMade) return same;
+      const made = withoutPayloads(withTaken({ ...flow, isMade: true }, message.taken));
+      const carries = { body: encodeFlowBody(made.spec) };
+      return { ...advance(made, { nowMs, repeats: true }), carries };
+    }
+    case "released": {
+      const nodes = new Statuses(flow.nodes, flow.graph);
+      for (const node of message.nodes) if (nodes.at(node) === "r") nodes.set(node, "o");
+      return advance({ ...flow, nodes: nodes.text }, { nowMs });
+    }
+    case "reported":
+      return reported(flow, message.reports, nowMs);
+    case "cancel": {
+      if (new Statuses(flow.nodes, flow.graph).allSettled) {
+        return refused(`the flow has already ended: it is ${flow.state}`);
+      }
+      const by = message.by !== undefined && { by: message.by };
+      const step = advance({ ...flow, ...by, state: "cancelling" }, { nowMs, repeats: true });
+      return { ...step, reply: { kind: "stopping" } };
+    }
+    case "retry":
+    case "resume":
+      return refused(NO_RETRY);
+    default:
+      return same;
+  }
+}
+
+function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number): FlowStep {
+  const { graph, spec, lastLine = 0 } = flow;
+  const nodes = new Statuses(flow.nodes, graph);
+  const tracks: Record<number, NodeTrack> = { ...flow.tracks };
+  const first = nextLine(lastLine, reports.length);
+  const texts: string[] = [];
+  for (const { node, jobId, version, waits, end } of reports) {
+    if (spec.jobIds![node] !== jobId || version <= (tracks[node]?.[0] ?? -1)) continue; // (upfront.F3)
+    nodes.set(node, end?.status ?? (waits ? "w" : "o"));
+    const hasLine = end && end.detail !== "null" && graph.childrenOf(node).length > 0;
+    const line = hasLine ? first + texts.push(end.detail) - 1 : 0;
+    const isNeeded = end && (end.status !== "c" || graph.edgesOf(node).length > 0); // (upfront.F4)
+    tracks[node] = isNeeded ? [version, line, end.keptToMs] : [version, line];
+  }
+  const next = { ...flow, nodes: nodes.text, tracks };
+  if (texts.length === 0) return advance(next, { nowMs });
+  const step = advance({ ...next, lastLine: first + texts.length - 1 }, { nowMs });
+  return { ...step, carries: { lines: { stream: placeOfLine(first).stream, texts } } };
+}
+
+/** Does what the statuses call for. `repeats`: also what it has asked for before. */
+function advance(
+  flow: FlowState,
+  { nowMs, repeats = false }: { readonly nowMs: number; readonly repeats?: boolean },
+): FlowStep {
+  const nodes = new Statuses(flow.nodes, flow.graph);
+  const effects: FlowEffect[] = [];
+  const isCancelling = flow.state === "cancelling";
+  if (!flow.isMade) { // (upfront.F1)
+    if (repeats) effects.push({ kind: "make" });
+  } else if (!isCancelling) {
+    const jobs = releasesOf(flow, { nowMs, repeats });
+    for (const { node } of jobs) nodes.set(node, "r");
+    if (jobs.length > 0) effects.push({ kind: "release", jobs });
+  } else if (repeats) {
+    const jobIds = flow.spec.jobIds!.filter((_, node) => !isSettled(nodes.at(node)));
+    effects.push({ kind: "cancel", jobIds, ...(flow.by !== undefined && { by: flow.by }) });
+  }
+  const isAsking = !flow.isMade || nodes.has("r") || isCancelling && !nodes.allSettled;
+  const state = isAsking || nodes.has("o")
+    ? isCancelling ? "cancelling" : "running"
+    : flow.state === "cancelled" && nodes.allSettled
+    ? flow.state
+    : outcomeOf({ ...flow, nodes: nodes.text });
+  const wakeAtMs = isAsking
+    ? Math.min(nowMs + REPEAT_MS, repeats ? Infinity : flow.wakeAtMs ?? Infinity)
+    : nextDeletionMs(flow, nowMs);
+  const endedAtMs = hasEnded(state) ? flow.endedAtMs ?? nowMs : null;
+  const next = { ...flow, nodes: nodes.text, state, wakeAtMs, endedAtMs };
+  return { state: next, reply: { kind: "done" }, effects };
+}
+
+/** In the order of the request (upfront.F2). */
+function releasesOf(
+  flow: FlowState,
+  { nowMs, repeats }: { readonly nowMs: number; readonly repeats: boolean },
+): Release[] {
+  const { nodes, spec } = flow;
+  return spec.nodes.flatMap(({ edges }, node) => {
+    if (nodes[node] !== "w" && !(repeats && nodes[node] === "r")) return [];
+    const isFree = edges.every(({ parent, policy }) =>
+      nodes[parent] === "c" || "fx".includes(nodes[parent]!) &&
+        (policy === "ignore" || keptToMs(flow, parent) <= nowMs)
+    );
+    const isEarly = edges.some(({ parent, isEarly }) => isEarly && nodes[parent] === "f");
+    if (!isFree && !isEarly && nodes[node] === "w") return [];
+    return { node, jobId: spec.jobIds![node]!, ...(isEarly && { isEarly }) };
+  });
+}
+
+/** A failed job that is deleted after its retention doesn't report that. */
+function nextDeletionMs(flow: FlowState, nowMs: number): number | null {
+  if (!flow.nodes.includes("w")) return null;
+  const times = [...flow.nodes.matchAll(/[fx]/g)].map(({ index }) => keptToMs(flow, index));
+  const nextMs = Math.min(...times.filter((ms) => ms > nowMs));
+  return nextMs < NEVER_MS ? nextMs : null;
+}
+
+export function keptToMs({ tracks }: FlowState, node: number): number {
+  return tracks?.[node]?.[2] ?? NEVER_MS;
+}
+
+function withTaken(flow: FlowState, taken: readonly number[]): FlowState {
+  const nodes = new Statuses(flow.nodes, flow.graph);
+  for (const node of taken) nodes.set(node, "f");
+  return taken.length === 0 ? flow : { ...flow, taken, nodes: nodes.text };
+}
+
+/** The jobs have them now. */
+function withoutPayloads(flow: FlowState): FlowState {
+  const { spec, createdAtMs } = flow;
+  const nodes = spec.nodes.map((node) => {
+    const text = encodeBody(
+      { ...decodeBody(node.job.text, createdAtMs), payload: "null" },
+      createdAtMs,
+    );
+    return { ...node, job: { ...node.job, text } };
+  });
+  return { ...flow, spec: { ...spec, nodes } };
+}

@@ -1,0 +1,27 @@
+/**
+ * Amend: a user writes what usually a job's handler does, or corrects its payload, whatever the job's state.
+ * A running attempt doesn't notice.
+ * @module
+ */
+import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
+import type { JobAmendment } from "../spec.ts";
+import { type JobState, LOG_STREAM } from "../state.ts";
+import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
+import { withBody } from "./respec.ts";
+
+export function amend(
+  job: JobState,
+  { payload = job.spec.payload, log = [], parks, ...patch }: JobAmendment,
+  { nowMs }: CommandContext,
+): JobStep {
+  if (parks && job.upfront === undefined) return refused(job, "the job is in no upfront flow");
+  const { isEarly: _, ...upfront } = job.upfront ?? { flows: [] };
+  const parking = parks && { upfront: { ...upfront, isParked: true as const } };
+  const spec = { ...job.spec, payload };
+  const changed = transitionTo({ ...job, spec }, { ...patch, ...parking }, { nowMs });
+  const step = payload === job.spec.payload ? changed : withBody(changed);
+  if (log.length === 0) return step;
+  const time = new Date(nowMs).toISOString();
+  const texts = log.map((line) => `${time} ${line}`.slice(0, LOG_LINE_CHARS_MAX));
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
+}

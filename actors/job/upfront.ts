@@ -1,0 +1,81 @@
+/**
+ * Upfront: the job's side of flows that create all their jobs at once (actors/flow/upfront/).
+ *
+ * Intuition: such a job is an ordinary one, except that it has no due time while it is parked. Any command that gives
+ * it a time overrides its flows.
+ *
+ * Invariant: upfront.J1. A parked job is due only when all its flows have released it, or one has done so early.
+ * @module
+ */
+import { purgeIfPastRetention } from "./commands/purge.ts";
+import { dueAt, withTimes } from "./commands/respec.ts";
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import type { JobMessage } from "./messages.ts";
+import { isWaiting } from "./start.ts";
+import type { JobState, UpfrontState } from "./state.ts";
+import { type JobStep, refused, transitionTo, unchanged, withState } from "./step.ts";
+import { NEVER_MS } from "./waits/state.ts";
+
+/** Flows of one job: they are in its head. */
+export const FLOWS_OF_JOB_MAX = 1_000;
+
+/** `join-flow`: a flow has found its job's id in use. A job past its retention makes way. */
+export function joinFlow(
+  job: JobState,
+  { flow, node, queue }: Extract<JobMessage, { kind: "join-flow" }>,
+  context: ReducerContext,
+): JobStep {
+  const { flows = [] } = job.upfront ?? {};
+  if (flows.some(({ id }) => id === flow)) return unchanged(job);
+  const purged = purgeIfPastRetention(job, context);
+  if (purged.state !== job) return purged;
+  if (job.spec.queue !== queue) return refused(job, "it is in another queue");
+  // The flow needs no more of it than its result.
+  if (job.state === "completed") return unchanged(job);
+  if (flows.length >= FLOWS_OF_JOB_MAX) return refused(job, "it is in too many flows");
+  const upfront = { ...job.upfront, flows: [...flows, { id: flow, node, waits: true }] };
+  return transitionTo(job, { upfront }, { nowMs: context.nowMs });
+}
+
+/** `release`: the job's parents in that flow let it run. */
+export function release(
+  job: JobState,
+  { flow, isEarly }: Extract<JobMessage, { kind: "release" }>,
+  { nowMs }: ReducerContext,
+): JobStep {
+  if (!job.upfront?.flows.some(({ id, waits }) => id === flow && waits)) return unchanged(job);
+  const flows = job.upfront.flows.map((one) => one.id === flow ? { ...one, waits: false } : one);
+  const upfront = { ...job.upfront, flows, ...(isEarly && { isEarly }) };
+  return transitionTo(job, { upfront }, { nowMs });
+}
+
+/** `step`, with the time that follows for a parked job (upfront.J1). */
+export function withParking(step: JobStep, before: JobState, context: ReducerContext): JobStep {
+  const job = step.state;
+  if (!job.upfront?.isParked || !isWaiting(job.state) || job.waits?.suspended) return step;
+  const { isParked: _, delayMs, ...upfront } = job.upfront;
+  const isOverridden = before.state === "scheduled" && before.runAtMs === NEVER_MS &&
+    job.runAtMs !== NEVER_MS;
+  if (isOverridden) return withState(step, { ...job, upfront });
+  if (mustWait(upfront)) return withState(step, parked(job));
+  const { nowMs } = context;
+  const runAtMs = delayMs === undefined ? Math.max(nowMs, job.spec.runAtMs) : nowMs + delayMs;
+  const due: JobState = {
+    ...job,
+    upfront,
+    runAtMs,
+    state: runAtMs > nowMs ? "scheduled" : "pending",
+  };
+  if (job.startedAtMs !== null) return withState(step, due);
+  // Its deadlines count from now.
+  const spec = dueAt(job.spec, runAtMs);
+  return withTimes(withState(step, { ...due, spec, breached: [] }), context);
+}
+
+export function parked(job: JobState): JobState {
+  return { ...job, state: "scheduled", runAtMs: NEVER_MS };
+}
+
+function mustWait({ flows, isEarly }: UpfrontState): boolean {
+  return !isEarly && flows.some(({ waits }) => waits);
+}

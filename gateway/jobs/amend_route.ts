@@ -1,0 +1,71 @@
+/**
+ * AmendRoute: `POST /job/{id}/amend`, which writes to a job from outside its handler.
+ * @module
+ */
+import { CHECKPOINT_CHARS_MAX, STATUS_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { z } from "../../deps.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { invalid } from "../http/problem.ts";
+import { unmetProblem } from "../http/refusals.ts";
+import { type Route, route } from "../http/route.ts";
+import { jobBodyBytesMax } from "../limits.ts";
+import { jobId } from "../schemas/fields.ts";
+import { given } from "../schemas/validate.ts";
+import { jobShape, payloadText } from "./job_request.ts";
+import { jobJson, jobResponseSchema } from "./job_view.ts";
+
+const LINES_MAX = 100;
+
+const jsonUpTo = (chars: number) =>
+  z.unknown().refine(
+    (value) => (JSON.stringify(value) ?? "").length <= chars,
+    `must be at most ${chars} characters of JSON`,
+  ).optional();
+
+const amendmentSchema = z.strictObject({
+  payload: jobShape.payload,
+  status: jsonUpTo(STATUS_CHARS_MAX).meta({ description: "As with ctx.status." }),
+  checkpoint: jsonUpTo(CHECKPOINT_CHARS_MAX).meta({ description: "As with ctx.checkpoint." }),
+  log: z.array(z.string()).max(LINES_MAX).optional().meta({ description: "Lines to add." }),
+  awaitParents: z.boolean().optional().meta({
+    description: "Its next attempt starts when its parents in upfront flows let it.",
+  }),
+}).meta({ id: "JobAmendment" });
+
+export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number): Route {
+  return route({
+    method: "POST",
+    path: "/job/{id}/amend",
+    access: { scope: "write", over: "queues" },
+    id: "amendJob",
+    tag: "jobs",
+    summary: "Write to a job in any state",
+    description:
+      "Omitted fields stay unchanged. An attempt that is running doesn't see the change.",
+    params: z.strictObject({ id: jobId }),
+    body: { schema: amendmentSchema, bytesMax: jobBodyBytesMax(valueBytesMax), hasPayload: true },
+    responses: {
+      200: { description: "Changed", schema: jobResponseSchema },
+      409: { description: "awaitParents was set, but the job is in no upfront flow" },
+    },
+    handle: async ({ params: { id }, body }, { jobs }) => {
+      const payload = body.payload === undefined
+        ? undefined
+        : payloadText(body.payload, valueBytesMax);
+      if (typeof payload === "object") return invalid(payload.errors, "too-large");
+      const outcome = await jobs.amend(
+        id,
+        given({
+          payload,
+          status: JSON.stringify(body.status),
+          checkpoint: JSON.stringify(body.checkpoint),
+          log: body.log,
+          parks: body.awaitParents,
+        }),
+      );
+      return "record" in outcome
+        ? jobJson(outcome.record, clock.wallMs())
+        : unmetProblem(outcome, "job", id);
+    },
+  });
+}
