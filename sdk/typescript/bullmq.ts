@@ -9,16 +9,15 @@
  * approximates or refuses has a row in bullmq/differences.ts.
  * @module
  */
-export { FlowProducer, QueueBase } from "./bullmq/queue_base.ts";
-export {
-  DelayedError,
-  RateLimitError,
-  UnrecoverableError,
-  WaitingChildrenError,
-  WaitingError,
-} from "./bullmq/errors.ts";
+export { QueueBase, type QueueBase as MinimalQueue } from "./bullmq/queue_base.ts";
+export * from "./bullmq/constants.ts";
+export * from "./bullmq/errors.ts";
+export * from "./bullmq/extras.ts";
+export { FlowProducer, type FlowProducerListener } from "./bullmq/flow_producer.ts";
+export type * from "./bullmq/flow_options.ts";
+export type { JobNode } from "./bullmq/flow_submission.ts";
 export { NotSupportedError } from "./bullmq/differences.ts";
-export { Job, type Job as MinimalJob } from "./bullmq/job.ts";
+export { Job, type Job as MinimalJob, type Job as SandboxedJob } from "./bullmq/job.ts";
 export { Queue } from "./bullmq/queue.ts";
 export { QueueEvents, QueueEventsProducer } from "./bullmq/queue_events.ts";
 export { QueueGetters } from "./bullmq/queue_getters.ts";

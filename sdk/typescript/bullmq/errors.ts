@@ -3,6 +3,12 @@
  * @module
  */
 
+export const UNRECOVERABLE_ERROR = "bullmq:unrecoverable";
+export const DELAYED_ERROR = "bullmq:movedToDelayed";
+export const WAITING_ERROR = "bullmq:movedToWait";
+export const WAITING_CHILDREN_ERROR = "bullmq:movedToWaitingChildren";
+export const RATE_LIMIT_ERROR = "bullmq:rateLimitExceeded";
+
 class NamedError extends Error {
   constructor(message: string) {
     super(message);
@@ -12,35 +18,35 @@ class NamedError extends Error {
 
 /** Fails the job, whatever attempts it has left. */
 export class UnrecoverableError extends NamedError {
-  constructor(message: string = "bullmq:unrecoverable") {
+  constructor(message: string = UNRECOVERABLE_ERROR) {
     super(message);
   }
 }
 
 /** Ends a processor that has called `job.moveToDelayed`. */
 export class DelayedError extends NamedError {
-  constructor(message: string = "bullmq:movedToDelayed") {
+  constructor(message: string = DELAYED_ERROR) {
     super(message);
   }
 }
 
 /** Ends a processor that has called `job.moveToWait`. */
 export class WaitingError extends NamedError {
-  constructor(message: string = "bullmq:movedToWait") {
+  constructor(message: string = WAITING_ERROR) {
     super(message);
   }
 }
 
-/** Belongs to flows, which are refused. It is here for programs that import it. */
+/** Ends a processor whose `job.moveToWaitingChildren` has answered true. */
 export class WaitingChildrenError extends NamedError {
-  constructor(message: string = "bullmq:movedToWaitingChildren") {
+  constructor(message: string = WAITING_CHILDREN_ERROR) {
     super(message);
   }
 }
 
 /** Puts the job back after `queue.rateLimit`, without using an attempt. */
 export class RateLimitError extends NamedError {
-  constructor(message: string = "bullmq:rateLimitExceeded") {
+  constructor(message: string = RATE_LIMIT_ERROR) {
     super(message);
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { SubmitOptions } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
+import type { ParentKeys, ParentOptions } from "./flow_options.ts";
 
 /** All fields may be left out, or be undefined. */
 type Optional<Fields> = { [Name in keyof Fields]?: Fields[Name] | undefined };
@@ -26,6 +27,7 @@ export interface RedisOptions extends
 export type ClusterOptions = RedisOptions;
 export type ConnectionOptions = RedisOptions | { readonly duplicate: unknown };
 export type RedisClient = Unchecked;
+export type IRedisClient = RedisClient;
 export type Telemetry<_Context = unknown> = object;
 
 export type FinishedStatus = "completed" | "failed";
@@ -104,7 +106,7 @@ export interface BaseJobOptions extends
     repeat: RepeatOptions;
     repeatJobKey: string;
     prevMillis: number;
-    parent: { id: string; queue: string };
+    parent: ParentOptions;
   }> {}
 
 export interface JobsOptions extends
@@ -112,6 +114,10 @@ export interface JobsOptions extends
   Optional<{
     deduplication: DeduplicationOptions;
     debounce: DeduplicationOptions;
+    continueParentOnFailure: boolean;
+    failParentOnFailure: boolean;
+    ignoreDependencyOnFailure: boolean;
+    removeDependencyOnFailure: boolean;
     telemetry: { metadata?: string; omitContext?: boolean };
   }> {}
 
@@ -133,7 +139,7 @@ export interface JobSchedulerJson<Data = Unchecked> extends
     every: number;
     next: number;
     offset: number;
-    template: { data?: Data; opts?: JobSchedulerTemplateOptions };
+    template: JobSchedulerTemplateJson<Data>;
   }> {
   key: string;
   name: string;
@@ -197,7 +203,7 @@ export interface WorkerOptions extends
     removeOnComplete: KeepJobs;
     removeOnFail: KeepJobs;
     settings: AdvancedOptions;
-    metrics: { maxDataPoints?: number };
+    metrics: MetricsOptions;
     maximumRateLimitDelay: number;
     maxStartedAttempts: number;
     maxStalledCount: number;
@@ -214,3 +220,39 @@ export interface ObliterateOpts extends Optional<{ force: boolean; count: number
 
 export interface RetryOptions
   extends Optional<{ resetAttemptsMade: boolean; resetAttemptsStarted: boolean }> {}
+
+export type DebounceOptions = DeduplicationOptions;
+export type QueueEventsProducerOptions = QueueBaseOptions;
+
+export interface QueueSchedulerOptions
+  extends
+    QueueBaseOptions,
+    Optional<{ autorun: boolean; maxStalledCount: number; stalledInterval: number }> {}
+
+export interface JobSchedulerTemplateJson<Data = Unchecked> {
+  data?: Data;
+  opts?: JobSchedulerTemplateOptions;
+}
+
+export interface QueueMeta
+  extends Optional<RateLimiterOptions & { concurrency: number; paused: boolean }> {}
+
+export interface MetricsOptions extends Optional<{ maxDataPoints: number }> {}
+
+export interface Metrics {
+  meta: { count: number; prevTS: number; prevCount: number };
+  data: number[];
+  count: number;
+}
+
+/** What `job.asJSON` returns. */
+export interface JobJson
+  extends
+    Record<"id" | "name" | "data" | "failedReason" | "stacktrace" | "returnvalue", string>,
+    Record<"attemptsMade" | "attemptsStarted" | "timestamp" | "stalledCounter", number>,
+    Optional<Record<"finishedOn" | "processedOn", number>>,
+    Optional<Record<"parentKey" | "repeatJobKey" | "deduplicationId" | "processedBy", string>> {
+  opts: JobsOptions;
+  progress: JobProgress;
+  parent?: ParentKeys;
+}

@@ -8,32 +8,38 @@ import { NotSupportedError, warnOfOptions } from "./differences.ts";
 import { Link } from "./link.ts";
 import { PREFIX_DEFAULT } from "./names.ts";
 import type { QueueBaseOptions, QueueOptions, RedisClient } from "./options.ts";
+import { OwnRedis } from "./redis_client.ts";
 
 type Listener = (...args: Unchecked[]) => void;
 
-export class QueueBase<
-  Listeners = unknown,
-  Options extends QueueBaseOptions = QueueBaseOptions,
-> extends EventEmitter {
+/** What they also share with a `FlowProducer`, which has no queue. */
+export abstract class Connected<Listeners, Options extends QueueBaseOptions = QueueBaseOptions>
+  extends EventEmitter {
   readonly opts: Options;
-  readonly qualifiedName: string;
-  /** Set by the first `close()`. */
-  closing: Promise<void> | undefined;
-  /** Not part of BullMQ's interface. */
-  readonly link: Link;
+  readonly #redis: OwnRedis;
+  #closing: Promise<void> | undefined;
 
-  constructor(readonly name: string, opts: Options) {
+  constructor(opts: Options) {
     super();
-    if (!name) throw new Error("a queue needs a name");
-    if (name.includes(":")) throw new Error(`the name of the queue ${name} must not have a colon`);
-    const { repeatStrategy, repeatKeyHashAlgorithm } = (opts as QueueOptions).settings ?? {};
-    if (repeatStrategy ?? repeatKeyHashAlgorithm) {
-      throw new NotSupportedError("repeat", "`repeatStrategy` and `repeatKeyHashAlgorithm`");
-    }
     warnOfOptions(opts, "tuning", ["telemetry"]);
     this.opts = { ...opts, prefix: opts.prefix ?? PREFIX_DEFAULT };
-    this.qualifiedName = `${this.opts.prefix}:${name}`;
-    this.link = new Link(name, this.opts);
+    this.#redis = new OwnRedis(opts.connection, this);
+  }
+
+  /** Set by the first `close()`. Running jobs can use `client` until it settles. */
+  get closing(): Promise<void> | undefined {
+    return this.#closing;
+  }
+
+  set closing(closing: Promise<void> | undefined) {
+    this.#closing = closing;
+    const close = () => this.#redis.close();
+    closing?.then(close, close);
+  }
+
+  /** The Redis of `connection`, which holds no jobs. */
+  get client(): Promise<RedisClient> {
+    return this.#redis.client;
   }
 
   /** Never throws: a listener's error becomes the event `error`, which is logged if nobody listens. */
@@ -65,10 +71,7 @@ export class QueueBase<
     return super.off(event, listener);
   }
 
-  /** Resolves when a node has answered. */
-  async waitUntilReady(): Promise<RedisClient> {
-    await this.link.client.queues.get(this.link.queue);
-  }
+  abstract waitUntilReady(): Promise<RedisClient>;
 
   close(): Promise<void> {
     return this.closing ??= Promise.resolve();
@@ -77,22 +80,33 @@ export class QueueBase<
   disconnect(): Promise<void> {
     return this.close();
   }
-
-  // Frameworks read every property of their providers, so only using the value throws.
-  get client(): Promise<RedisClient> {
-    const refusal = Promise.reject(new NotSupportedError("redis", "`client`"));
-    refusal.catch(() => {});
-    return refusal;
-  }
-
-  toKey(_type: string): string {
-    throw new NotSupportedError("redis", "`toKey`");
-  }
 }
 
-/** It is here because `@nestjs/bullmq` imports it. */
-export class FlowProducer {
-  constructor(_opts?: QueueBaseOptions) {
-    throw new NotSupportedError("flows", "`FlowProducer`");
+export class QueueBase<Listeners = unknown, Options extends QueueBaseOptions = QueueBaseOptions>
+  extends Connected<Listeners, Options> {
+  readonly qualifiedName: string;
+  /** Not part of BullMQ's interface. */
+  readonly link: Link;
+
+  constructor(readonly name: string, opts: Options) {
+    super(opts);
+    if (!name) throw new Error("a queue needs a name");
+    if (name.includes(":")) throw new Error(`the name of the queue ${name} must not have a colon`);
+    const { repeatStrategy, repeatKeyHashAlgorithm } = (opts as QueueOptions).settings ?? {};
+    if (repeatStrategy ?? repeatKeyHashAlgorithm) {
+      throw new NotSupportedError("repeat", "`repeatStrategy` and `repeatKeyHashAlgorithm`");
+    }
+    this.qualifiedName = `${this.opts.prefix}:${name}`;
+    this.link = new Link(name, this.opts);
+  }
+
+  /** Resolves when a node has answered. */
+  async waitUntilReady(): Promise<RedisClient> {
+    await this.link.client.queues.get(this.link.queue);
+  }
+
+  /** With a job's id, it is the job's key among its parent's children. */
+  toKey(type: string): string {
+    return `${this.qualifiedName}:${type}`;
   }
 }

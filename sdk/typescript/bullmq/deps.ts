@@ -1,0 +1,16 @@
+/**
+ * The one package that `orrery/bullmq` may need, and only for `queue.client`.
+ * @module
+ */
+import type { RedisClient } from "./options.ts";
+
+export async function loadRedis(): Promise<new (...args: unknown[]) => RedisClient> {
+  try {
+    return (await import("ioredis")).default as never;
+  } catch (cause) {
+    throw new Error(
+      "`client` of orrery/bullmq can't load the package ioredis: install it, or give a client of yours as `connection`",
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * FlowProducer: adds and reads trees of jobs, in which a parent runs after its children.
+ * @module
+ */
+import { createClient } from "../client.ts";
+import { childrenOf, KINDS, mapSome, only, pageOf, partsOf, placeOf } from "./children.ts";
+import type { FlowJob, FlowOpts, NodeOpts } from "./flow_options.ts";
+import { type JobNode, newId, submitTrees } from "./flow_submission.ts";
+import { Job, jobOf } from "./job.ts";
+import { addressOf } from "./link.ts";
+import type { QueueBaseOptions, RedisClient } from "./options.ts";
+import { Connected, QueueBase } from "./queue_base.ts";
+import { submit } from "./submission.ts";
+
+export interface FlowProducerListener {
+  error: (error: Error) => void;
+  "ioredis:close": () => void;
+}
+
+export class FlowProducer extends Connected<FlowProducerListener> {
+  readonly #queues = new Map<string, QueueBase>();
+  readonly #adding = new Set<Promise<unknown>>();
+
+  constructor(opts: QueueBaseOptions = {}) {
+    super(opts);
+  }
+
+  async add(flow: FlowJob, opts?: FlowOpts): Promise<JobNode> {
+    return (await this.#add([this.#treeOf(flow, opts)]))[0]!;
+  }
+
+  async addBulk(flows: readonly FlowJob[]): Promise<JobNode[]> {
+    return await this.#add(flows.map((flow) => this.#treeOf(flow, undefined)));
+  }
+
+  /** As in BullMQ, whose types hide it, a job that is gone is undefined. `maxChildren` applies to each kind of child. */
+  async getFlow({ id, depth = 10, maxChildren, ...where }: NodeOpts): Promise<JobNode> {
+    const queue = this.#queueOf(where);
+    const stored = await queue.link.find(id);
+    if (stored === undefined) return undefined as never;
+    const job = jobOf(queue, stored);
+    const all = depth === 1 ? [] : await childrenOf(queue.link, stored);
+    const shown = KINDS.flatMap((kind) => pageOf(only(kind, all), { count: maxChildren }));
+    const children = await mapSome(
+      shown.map(placeOf),
+      (child) =>
+        this.getFlow({ id: child.id, ...partsOf(child.queue), depth: depth - 1, maxChildren }),
+    );
+    return children.length === 0 ? { job } : { job, children };
+  }
+
+  /** Resolves when a node has answered. */
+  async waitUntilReady(): Promise<RedisClient> {
+    await createClient(addressOf(this.opts.connection)).flows.list({ limit: 1 });
+  }
+
+  /** Waits for the flows that are being added, because programs exit after it. */
+  override close(): Promise<void> {
+    return this.closing ??= Promise.allSettled(this.#adding).then(() => {});
+  }
+
+  async #add(trees: JobNode[]): Promise<JobNode[]> {
+    const isAlone = ({ job, children }: JobNode) => !children && !job.parent;
+    const adding = Promise.all([
+      submitTrees(trees.filter((tree) => !isAlone(tree))),
+      ...trees.filter(isAlone).map(async ({ job }) => job.id = await submit(job.queue.link, job)),
+    ]);
+    this.#adding.add(adding);
+    await adding.finally(() => this.#adding.delete(adding));
+    return trees;
+  }
+
+  #treeOf(flow: FlowJob, more: FlowOpts | undefined): JobNode {
+    const queue = this.#queueOf(flow);
+    const opts = { ...more?.queuesOptions?.[flow.queueName]?.defaultJobOptions, ...flow.opts };
+    const job = new Job(queue, flow.name, flow.data, opts, newId(flow.opts ?? {}));
+    const parent = { id: job.id!, queue: queue.qualifiedName };
+    const children = flow.children?.map((child) =>
+      this.#treeOf({ ...child, opts: { ...child.opts, parent } }, more)
+    );
+    return children?.length ? { job, children } : { job };
+  }
+
+  #queueOf({ queueName, prefix }: Pick<FlowJob, "queueName" | "prefix">): QueueBase {
+    const opts = { ...this.opts, prefix: prefix || this.opts.prefix };
+    const key = `${opts.prefix}:${queueName}`;
+    if (!this.#queues.has(key)) this.#queues.set(key, new QueueBase(queueName, opts));
+    return this.#queues.get(key)!;
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * FlowSubmission: adds trees of jobs as upfront flows. BullMQ's children are what Orrery calls a job's parents.
+ *
+ * Intuition: a tree is never split, so it is added as a whole or not at all. Children for a job that exists become a
+ * further flow, which that job joins.
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { type Client, RefusedError } from "../client.ts";
+import { KEY, keyOf, linkOf, settled } from "./children.ts";
+import { ErrorCode } from "./constants.ts";
+import { NotSupportedError } from "./differences.ts";
+import type { ParentOptions } from "./flow_options.ts";
+import type { Job } from "./job.ts";
+import { isUnanswered, type Link } from "./link.ts";
+import { storedIdOf } from "./names.ts";
+import { requestOf } from "./submission.ts";
+
+const TREE_JOBS_MAX = 2_000;
+/** Small trees of one call share a flow, up to these sizes. */
+const SHARED = { jobs: 200, chars: 1024 * 1024 };
+
+export interface JobNode {
+  job: Job;
+  children?: JobNode[];
+}
+
+type Request = Parameters<Client["flows"]["submit"]>[0]["jobs"][number];
+
+/** A job of a tree, with the stored id of the job that waits for it. */
+interface Planned {
+  readonly request: Pick<Request, "job" | "existing"> & { readonly jobId: string };
+  readonly edge?: {
+    readonly to: string;
+    readonly onFailure: "fail" | "ignore";
+    readonly early: boolean;
+  };
+}
+
+export function newId({ jobId }: { readonly jobId?: string | undefined } = {}): string {
+  return jobId || randomUUID();
+}
+
+/** Every job has its id. Resolves when all can be read. */
+export async function submitTrees(trees: readonly JobNode[]): Promise<void> {
+  const parents = new Map<string, Planned>();
+  const plans: Planned[][] = [];
+  // Before anything is awaited, because callers may change their data afterwards.
+  const own = trees.map((tree) => planOf(tree));
+  for (const [at, tree] of trees.entries()) {
+    const { opts: { parent }, parentKey = "", queue: { link } } = tree.job;
+    const [root, ...rest] = own[at]!;
+    if (own[at]!.length + Number(!!parent) > TREE_JOBS_MAX) {
+      throw new NotSupportedError("flows", `a flow of ${own[at]!.length} jobs`);
+    }
+    if (parent) {
+      const above = parents.get(parentKey) ?? await existing(link, parent);
+      parents.set(parentKey, above);
+      plans.push([above, { ...root!, ...edgeOf(tree.job, above.request.jobId) }, ...rest]);
+    } else if (!await isRepeated(tree)) plans.push(own[at]!);
+  }
+  for (const plan of shared(plans)) await submit(trees[0]!.job.queue.link, plan);
+}
+
+function planOf({ job, children = [] }: JobNode, above?: string): Planned[] {
+  const { link } = job.queue;
+  const { id: _, unique, ...fields } = requestOf(link, job);
+  if (unique) throw new NotSupportedError("flows", "`deduplication` of a parent or a child");
+  const jobId = storedIdOf(link.queue, job.id!);
+  const metadata = { ...fields.metadata, [KEY]: job.queue.toKey(job.id!) };
+  return [
+    { request: { jobId, job: { ...fields, metadata } }, ...(above && edgeOf(job, above)) },
+    ...children.flatMap((child) => planOf(child, jobId)),
+  ];
+}
+
+function edgeOf({ parent }: Job, to: string): Pick<Planned, "edge"> {
+  const { fpof, cpof, idof, rdof } = parent!;
+  // As in BullMQ, it takes a worker to fail the parent.
+  return {
+    edge: { to, onFailure: cpof || idof || rdof ? "ignore" : "fail", early: !!(fpof || cpof) },
+  };
+}
+
+async function existing(beside: Link, parent: ParentOptions): Promise<Planned> {
+  const stored = await linkOf(beside, parent.queue).find(parent.id);
+  if (stored === undefined) {
+    const error = new Error(`Missing key for parent job ${keyOf(parent)}. addJob`);
+    throw Object.assign(error, { code: ErrorCode.ParentJobNotExist });
+  }
+  const { id: jobId, name, queue } = stored;
+  return { request: { jobId, existing: true, job: { name, queue } } };
+}
+
+/** All its jobs are there, under these parents. A further flow would change nothing, but stay as long as they do. */
+async function isRepeated(
+  { job, children = [] }: JobNode,
+  flows?: readonly string[],
+): Promise<boolean> {
+  const own = job.opts.jobId && (await job.queue.link.find(job.id))?.upfront?.flows;
+  if (!own || flows?.some((flow) => own.includes(flow)) === false) return false;
+  for (const child of children) if (!await isRepeated(child, own)) return false;
+  return true;
+}
+
+function shared(plans: readonly Planned[][]): Planned[][] {
+  const flows: Planned[][] = [];
+  let chars = 0;
+  for (const plan of plans) {
+    const [last, more] = [flows.at(-1), JSON.stringify(plan).length];
+    const fits = last && last.length + plan.length <= SHARED.jobs && chars + more <= SHARED.chars;
+    chars = fits ? chars + more : more;
+    if (fits) last.push(...plan);
+    else flows.push([...plan]);
+  }
+  return flows;
+}
+
+async function submit({ client }: Link, plan: readonly Planned[]): Promise<void> {
+  // Of jobs with the same id, the first counts.
+  const nodes = new Map<
+    string,
+    Planned["request"] & { key: string; dependsOn: { key: string }[] }
+  >();
+  for (const { request, edge } of plan) {
+    const node = nodes.get(request.jobId) ??
+      { ...request, key: `${request.job.name.slice(0, 50)}-${nodes.size + 1}`, dependsOn: [] };
+    nodes.set(request.jobId, node);
+    if (edge === undefined) continue;
+    const { to, ...rule } = edge;
+    const { dependsOn } = nodes.get(to)!;
+    if (!dependsOn.some(({ key }) => key === node.key)) dependsOn.push({ key: node.key, ...rule });
+  }
+  let flow = await client.flows.submit({ upfront: true, jobs: [...nodes.values()] });
+  await settled(async () => {
+    // The flow is stored, so an outage must not make the caller add it again.
+    flow = await client.flows.get(flow.id).catch((error) => {
+      if (isUnanswered(error) || error instanceof RefusedError && error.status >= 429) return flow;
+      throw error;
+    });
+    return flow.jobs.every(({ jobId, error, state, dependsOn }) =>
+      error || jobId !== null && (state !== "waiting" || dependsOn.length > 0)
+    );
+  });
+  const refused = flow.jobs.findIndex(({ error }) => error);
+  if (refused < 0) return;
+  throw new NotSupportedError(
+    "flows",
+    `adding the job ${[...nodes.keys()][refused]} to a further flow`,
+  );
+}
