@@ -74,7 +74,8 @@ export function linkOf({ address }: Link, qualifiedName: string): Link {
 export async function childrenOf({ client }: Link, job: StoredJob | undefined): Promise<Child[]> {
   const lists = await mapSome(
     job?.upfront?.flows ?? [],
-    (flow) => client.flows.parents(flow, job!.id),
+    // A flow is kept only for the jobs that have children in it.
+    async (flow) => await unless(404, client.flows.parents(flow, job!.id)) ?? [],
   );
   // An id that was used again means the later job.
   const children = new Map<string, Child>();
@@ -251,7 +252,7 @@ async function parentFollows(link: Link, child: StoredJob): Promise<void> {
   const untilMs = Date.now() + PARENT_FOLLOWS_MS;
   await settled(async () => {
     const above = await linkOf(link, parent.queue).find(parent.id);
-    const open = only("unprocessed", await unless(404, childrenOf(link, above)) ?? []);
+    const open = only("unprocessed", await childrenOf(link, above));
     return Date.now() > untilMs ||
       (open.length > 0
         ? !open.some(({ storedId }) => storedId === child.id)

@@ -5,7 +5,18 @@
 import { type Job as StoredJob, RefusedError } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import type { HandlerContext } from "../worker.ts";
+import { reachOfJob } from "./call_order.ts";
+import * as family from "./children.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
+import { UnrecoverableError } from "./errors.ts";
+import type {
+  Dependencies,
+  DependenciesOpts,
+  DependencyKind,
+  MoveToWaitingChildrenOpts,
+  ParentKeys,
+} from "./flow_options.ts";
+import { newId, submitTrees } from "./flow_submission.ts";
 import {
   backoffOf,
   checkPriority,
@@ -18,6 +29,7 @@ import { unless } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
 import type {
   FinishedStatus,
+  JobJson,
   JobProgress,
   JobsOptions,
   JobState,
@@ -51,6 +63,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   declare deduplicationId?: string;
   declare processedBy?: string;
   declare token?: string;
+  declare parent?: ParentKeys;
+  declare parentKey?: string;
+  /** The worker fails the job for this reason, and doesn't call its processor. */
+  declare deferredFailure?: string;
   readonly #queue: QueueBase;
   /** Set if a processor has got it. */
   #run: Run | undefined;
@@ -73,6 +89,9 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     if (id !== undefined) this.id = id;
     if (repeatJobKey !== undefined) this.repeatJobKey = repeatJobKey;
     if (deduplicationId !== undefined) this.deduplicationId = deduplicationId;
+    if (!opts.parent) return;
+    this.parent = family.parentKeysOf({ ...opts, parent: opts.parent });
+    this.parentKey = family.keyOf(opts.parent);
   }
 
   static async create<Data = Unchecked, Result = Unchecked, Name extends string = string>(
@@ -82,7 +101,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     opts?: JobsOptions,
   ): Promise<Job<Data, Result, Name>> {
     const job = new Job<Data, Result, Name>(queue, name, data, opts);
-    job.id = await submit(queue.link, job);
+    if (job.parent) await submitChildren([job]);
+    else job.id = await submit(queue.link, job);
     return job;
   }
 
@@ -93,7 +113,12 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     const jobs = list.map(({ name, data, opts }) =>
       new Job<Data, Result, Name>(queue, name, data, opts)
     );
-    (await submitAll(queue.link, jobs)).forEach((id, at) => jobs[at]!.id = id);
+    const plain = jobs.filter(({ parent }) => !parent);
+    const [ids] = await Promise.all([
+      submitAll(queue.link, plain),
+      submitChildren(jobs.filter(({ parent }) => parent)),
+    ]);
+    ids.forEach((id, at) => plain[at]!.id = id);
     return jobs;
   }
 
@@ -105,8 +130,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return stored && jobOf(queue, stored) as Job<Data, Result, Name>;
   }
 
-  static addJobLog(_queue: QueueBase, _id: string, _line: string, _keep?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("outside", "`addJobLog`"));
+  static addJobLog(queue: QueueBase, id: string, line: string, _keep?: number): Promise<number> {
+    return new Job(queue, "", {}, {}, id).log(line);
   }
 
   get queue(): QueueBase {
@@ -133,33 +158,41 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   /** With the data and the results as JSON text. */
-  asJSON(): Record<string, Unchecked> {
+  asJSON(): JobJson & Record<string, Unchecked> {
     const { data = {}, returnvalue, stacktrace, failedReason } = this;
     const texts = Object.entries({ data, returnvalue, stacktrace, failedReason });
     return {
       ...this.toJSON(),
       ...Object.fromEntries(texts.map(([name, value]) => [name, JSON.stringify(value)])),
-    };
+    } as JobJson;
   }
 
   async updateData(data: Data): Promise<void> {
     this.data = data;
     if (this.#run?.isOver === false) return await this.#run.setData(data);
     const stored = await this.#stored();
-    const isChanged = dataIn(stored.checkpoint) === undefined &&
-      await unless(409, this.#handle(stored).update({ payload: asJson(data) }));
-    if (isChanged) return;
-    throw new NotSupportedError("update-data", `\`updateData\` of the job ${this.id} now`);
+    const [handle, payload] = [this.#handle(stored), asJson(data)];
+    // What a processor has set would take precedence.
+    if (dataIn(stored.checkpoint) !== undefined) {
+      await handle.amend({ payload, checkpoint: { bullmq: {} } });
+    } else if (!await unless(409, handle.update({ payload }))) await handle.amend({ payload });
   }
 
   async updateProgress(progress: JobProgress): Promise<void> {
-    await this.#running("`updateProgress`").setProgress(progress);
+    if (this.#run?.isOver === false) await this.#run.setProgress(progress);
+    else await this.#amend({ status: asJson(progress) });
     this.progress = progress;
     this.#queue.emit("progress", this, progress);
   }
 
   async log(line: string): Promise<number> {
-    return await this.#running("`log`").log(line);
+    if (this.#run?.isOver === false) return this.#run.log(line);
+    const handle = this.#handle(await this.#amend({ log: [String(line)] }));
+    for (let after = 0;;) {
+      const { lines, next } = await handle.logs({ after });
+      if (lines.length === 0) return after;
+      after = next;
+    }
   }
 
   /** The job runs again at that time, however its processor ends. */
@@ -206,11 +239,14 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return await this.getState() === "waiting-children";
   }
 
-  async remove(_options?: { removeChildren?: boolean }): Promise<void> {
+  async remove(options?: { removeChildren?: boolean }): Promise<void> {
     const stored = await this.#queue.link.find(this.id);
     await checkRemovable(this.#queue.link, String(this.id), stored);
-    if (stored !== undefined && !await this.#queue.link.remove(stored)) {
-      throw new Error(`Job ${this.id} is locked by a worker: remove it when it has ended`);
+    if (
+      stored !== undefined &&
+      !await family.removeTree(this.#queue.link, stored, options?.removeChildren)
+    ) {
+      throw new Error(`Job ${this.id} could not be removed because it is locked by another worker`);
     }
     this.#queue.emit("removed", this);
   }
@@ -289,36 +325,52 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.reject(new NotSupportedError("manual", "`moveToFailed`"));
   }
 
-  moveToWaitingChildren(_token: string, _opts?: object): Promise<boolean> {
-    return Promise.reject(new NotSupportedError("flows", "`moveToWaitingChildren`"));
+  /** Tells whether the job has to wait. If so, it runs again after its children, however its processor ends. */
+  async moveToWaitingChildren(
+    _token?: string,
+    { child }: MoveToWaitingChildrenOpts = {},
+  ): Promise<boolean> {
+    const run = this.#running("`moveToWaitingChildren`");
+    const open = await this.#openChildren();
+    if (!open.some(({ key }) => !child || key === family.keyOf(child))) return false;
+    await this.#queue.link.client.job(run.ctx.jobId).amend({ awaitParents: true });
+    // A failure just before that wouldn't end the wait.
+    await this.#openChildren();
+    run.movedToMs = Date.now();
+    return true;
   }
 
-  getChildrenValues<Value = Unchecked>(): Promise<Record<string, Value>> {
-    return Promise.reject(new NotSupportedError("flows", "`getChildrenValues`"));
+  async getChildrenValues<Value = Unchecked>(): Promise<Record<string, Value>> {
+    return family.valuesOf(await this.#children("processed"));
   }
 
-  getDependencies(_opts?: object): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("flows", "`getDependencies`"));
+  async getDependencies(opts: DependenciesOpts = {}): Promise<Dependencies> {
+    return family.dependenciesOf(await this.#children(), opts);
   }
 
-  getDependenciesCount(_opts?: object): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("flows", "`getDependenciesCount`"));
+  async getDependenciesCount(
+    opts: { [Kind in DependencyKind]?: boolean } = {},
+  ): Promise<{ [Kind in DependencyKind]?: number }> {
+    const all = await this.#children();
+    const asked = family.KINDS.filter((kind) => opts[kind]);
+    const kinds = asked.length > 0 ? asked : family.KINDS;
+    return Object.fromEntries(kinds.map((kind) => [kind, family.only(kind, all).length]));
   }
 
-  getIgnoredChildrenFailures(): Promise<Record<string, string>> {
-    return Promise.reject(new NotSupportedError("flows", "`getIgnoredChildrenFailures`"));
+  async getIgnoredChildrenFailures(): Promise<Record<string, string>> {
+    return family.valuesOf(await this.#children("ignored"));
   }
 
   getFailedChildrenValues(): Promise<Record<string, string>> {
-    return Promise.reject(new NotSupportedError("flows", "`getFailedChildrenValues`"));
+    return this.getIgnoredChildrenFailures();
   }
 
   removeChildDependency(): Promise<boolean> {
     return Promise.reject(new NotSupportedError("flows", "`removeChildDependency`"));
   }
 
-  removeUnprocessedChildren(): Promise<void> {
-    return Promise.reject(new NotSupportedError("flows", "`removeUnprocessedChildren`"));
+  async removeUnprocessedChildren(): Promise<void> {
+    await family.removeUnprocessed(this.#queue.link, await this.#stored());
   }
 
   static {
@@ -328,6 +380,27 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   #running(used: string): Run {
     if (this.#run?.isOver === false) return this.#run;
     throw new NotSupportedError("outside", `${used} outside the processor of the job ${this.id}`);
+  }
+
+  async #children(kind?: DependencyKind): Promise<family.Child[]> {
+    const { link } = this.#queue;
+    const all = await family.childrenOf(link, await link.find(this.id));
+    return kind === undefined ? all : family.only(kind, all);
+  }
+
+  /** Throws if a child has failed this job. */
+  async #openChildren(): Promise<family.Child[]> {
+    const all = await this.#children();
+    if (family.only("failed", all).length === 0) return family.only("unprocessed", all);
+    throw new UnrecoverableError(
+      `Cannot complete job ${this.id} because it has at least one failed child. moveToWaitingChildren`,
+    );
+  }
+
+  /** Calls that aren't awaited keep their order. */
+  #amend(amendment: { status?: unknown; log?: string[] }): Promise<StoredJob> {
+    const amend = async () => await this.#handle(await this.#stored()).amend(amendment);
+    return this.#queue.link.order.run(reachOfJob(String(this.id)), amend);
   }
 
   #handle({ id }: StoredJob) {
@@ -341,6 +414,11 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     if (state === (wanted ?? state)) return stored;
     throw new Error(`Job ${this.id} is not in the ${wanted} state, but ${state}`);
   }
+}
+
+function submitChildren(jobs: readonly Job[]): Promise<void> {
+  for (const job of jobs) job.id = newId(job.opts);
+  return submitTrees(jobs.map((job) => ({ job })));
 }
 
 /** What is known of a job both in the API and in its attempt. */
@@ -406,6 +484,7 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
     const { delay: asked = 0 } = job.opts;
     job.delay = last === undefined && delay <= asked && asked - delay < 1_000 ? asked : delay;
   }
+  if (stored.upfront?.waiting && last === undefined) job.delay = job.opts.delay ?? 0;
   if (startedAt !== null && (isRunning || !isAnew)) job.processedOn = Date.parse(startedAt);
   if (finishedAt !== null) job.finishedOn = Date.parse(finishedAt);
   return job;
@@ -424,6 +503,7 @@ export function noteFailure(
 export function stateOf(stored: StoredJob | undefined): JobState | "unknown" {
   if (stored === undefined) return "unknown";
   const { state, tags, runAt, waitingFor = [] } = stored;
+  if (stored.upfront?.waiting) return "waiting-children";
   if (state === "running") return "active";
   if (state === "completed") return state;
   if (state === "failed" || state === "cancelled") return "failed";
