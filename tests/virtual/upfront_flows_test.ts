@@ -38,7 +38,7 @@ const CURES = {
 
 for (const [name, cure] of Object.entries(CURES)) {
   Deno.test(`a job of an upfront flow waits until its failed parent is ${name}`, async () => {
-    await using node = setup();
+    const node = setup();
     const { client, pass, ran } = node;
     await node.submit(job("bad", [], { retention: { failed: "1h" } }), job("last", ["bad"]));
     await pass("30m");
@@ -55,7 +55,7 @@ for (const [name, cure] of Object.entries(CURES)) {
 }
 
 Deno.test("an upfront flow keeps results as long as the job that needs them", async () => {
-  await using node = setup();
+  const node = setup();
   const { client, pass } = node;
   const keys = Array.from({ length: 1_100 }, (_, at) => `j${at}`);
   const first = keys.map((key, at) =>
@@ -71,7 +71,7 @@ Deno.test("an upfront flow keeps results as long as the job that needs them", as
 });
 
 Deno.test("cancelled jobs of an upfront flow keep their order when they are retried", async () => {
-  await using node = setup();
+  const node = setup();
   const { client, pass, ran } = node;
   await node.submit(job("a", [], { delay: "1h" }), job("b", [{ key: "a", early: true }]));
   await client.flows.cancel("f");
@@ -82,7 +82,7 @@ Deno.test("cancelled jobs of an upfront flow keep their order when they are retr
 });
 
 Deno.test("delay, expiry and service level of an upfront job count from its release", async () => {
-  await using node = setup();
+  const node = setup();
   const limits = { delay: "10m", expires: "1m", sla: { startWithin: "1m" } };
   await node.submit(job("a", [], { delay: "20m" }), job("b", ["a"], limits));
   await node.pass("29m");
@@ -93,7 +93,7 @@ Deno.test("delay, expiry and service level of an upfront job count from its rele
 });
 
 Deno.test("an upfront flow neither uses nor reads a job of another queue", async () => {
-  await using node = setup();
+  const node = setup();
   await node.client.submit("work", null, { id: "a", queue: "others" });
   await node.submit(job("a"), job("b", ["a"]));
   const [parent] = await node.client.flows.parents("f", "b");
@@ -102,7 +102,7 @@ Deno.test("an upfront flow neither uses nor reads a job of another queue", async
 });
 
 Deno.test("what doesn't fit an upfront flow is refused", async () => {
-  await using node = setup();
+  const node = setup();
   const { client: { flows, schedules }, submit } = node;
   await assert.rejects(flows.submit({ jobs: [job("a")] }), /needs upfront/);
   await assert.rejects(
@@ -122,7 +122,7 @@ Deno.test("what doesn't fit an upfront flow is refused", async () => {
 });
 
 Deno.test("a finished job can be amended", async () => {
-  await using node = setup();
+  const node = setup();
   const handle = await node.client.submit("work", 1);
   await node.pass("1s");
   const { state, payload, status, result } = await handle.amend({

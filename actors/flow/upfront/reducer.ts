@@ -15,6 +15,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { ARM_AHEAD_MS } from "../../../runtime/limits.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
 import { NEVER_MS } from "../../job/waits/state.ts";
 import { encodeFlowBody } from "../codec.ts";
@@ -147,7 +148,8 @@ function nextDeletionMs(flow: FlowState, nowMs: number): number | null {
   if (!flow.nodes.includes("w")) return null;
   const times = [...flow.nodes.matchAll(/[fx]/g)].map(({ index }) => keptToMs(flow, index));
   const nextMs = Math.min(...times.filter((ms) => ms > nowMs));
-  return nextMs < NEVER_MS ? nextMs : null;
+  // A wake-up may come ahead of its time.
+  return nextMs < NEVER_MS ? nextMs + 1 + ARM_AHEAD_MS : null;
 }
 
 export function keptToMs({ tracks }: FlowState, node: number): number {
