@@ -29,6 +29,7 @@ import { recurrenceOf, type RecurrenceSpec } from "../../actors/schedule/recurre
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { keyIdsOfWebhook } from "../../actors/sealed_secrets.ts";
+import { decodeTimedPause, TIMED_PAUSE_KIND } from "../../actors/timed_pause/behaviour.ts";
 import { decodeUniqueKey, UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { decodeWebhook, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
@@ -276,6 +277,7 @@ const TABLE = {
     },
   },
   "resume-flow": { since: "0.7.0", title: "a retry with resumeFlow" },
+  "purge-queued": { since: "0.7.0", title: "purging queued jobs" },
   "keep-time": { since: "0.6.0", title: "a retry with keepTime" },
   "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
   "large-values": {
@@ -283,6 +285,12 @@ const TABLE = {
     title: "a payload of more than 256 KiB",
     job: ({ payload = "" }) => exceedsBytes(payload, SMALL_VALUE_BYTES_MAX),
   },
+  "skip-unstarted": {
+    since: "0.7.0",
+    title: "a schedule with the overlap skip-unstarted",
+    schedule: ({ overlap }) => overlap === "skip-unstarted",
+  },
+  "trigger-once": { since: "0.7.0", title: "a trigger with unlessRunSince" },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "pause-undeclared": { since: "0.6.0", title: "pausing undeclared schedules" },
   "batch-tokens": { since: "0.7.0", title: "repeating the jobs of a batch by its token" },
@@ -298,6 +306,12 @@ const TABLE = {
     since: "0.5.0",
     title: "a pause of a handler, a tenant or a worker",
     queue: ({ pauses }) => pauses !== undefined,
+  },
+  "timed-pauses": {
+    since: "0.7.0",
+    title: "a pause with an end",
+    // Older nodes ignore both, but without a cooldown, jobs are only refused more often.
+    stored: { [TIMED_PAUSE_KIND]: (snapshot) => !decodeTimedPause(snapshot).isCooldown },
   },
   "metadata": {
     since: "0.5.0",

@@ -136,6 +136,7 @@ export function withVersionGate(
         if (request.keepsTime) await requireFeature(deps, "keep-time");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
+        if (request.filter.queued) await requireFeature(deps, "purge-queued");
         if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");
         return await jobs.bulk(await withRerunGated(deps, request));
       },
@@ -161,6 +162,10 @@ export function withVersionGate(
       replace: async (id, spec) => {
         await checkSchedule(spec);
         return await schedules.replace(id, spec);
+      },
+      trigger: async (id, unlessRunSinceMs) => {
+        if (unlessRunSinceMs !== undefined) await requireFeature(deps, "trigger-once");
+        return await schedules.trigger(id, unlessRunSinceMs);
       },
     }),
     flows: decorate(flows, {

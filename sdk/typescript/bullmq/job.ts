@@ -2,7 +2,7 @@
  * Job: a job as BullMQ's programs see it. Its fields are a snapshot, and its methods ask the node.
  * @module
  */
-import { type Job as StoredJob, RefusedError } from "../client.ts";
+import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import type { HandlerContext } from "../worker.ts";
 import { reachOfJob } from "./call_order.ts";
@@ -25,8 +25,8 @@ import {
   priorityFieldsOf,
   priorityIn,
 } from "./job_fields.ts";
-import { unless } from "./link.ts";
-import { shownIdOf, storedIdOf } from "./names.ts";
+import { type Outcome, unless } from "./link.ts";
+import { generatedIdOf, shownIdOf, storedIdOf } from "./names.ts";
 import type {
   FinishedStatus,
   JobJson,
@@ -38,6 +38,7 @@ import type {
 import type { QueueBase } from "./queue_base.ts";
 import { asJson, dataIn, type Run } from "./run.ts";
 import { checkRemovable } from "./schedulers.ts";
+import { isStall } from "./stalls.ts";
 import { submit, submitAll } from "./submission.ts";
 
 /** Gives a job the run of its processor, without a public method. */
@@ -290,13 +291,12 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   /** Resolves with the job's result, or rejects with its `failedReason`. It needs no events. */
   async waitUntilFinished(_events?: unknown, ttl?: number): Promise<Result> {
-    const { client, queue } = this.#queue.link;
+    const { link, link: { queue } } = this.#queue;
     const isOwn = this.opts.jobId === this.id;
     const found = isOwn ? undefined : await this.#queue.link.find(this.id);
-    const id = found?.id ?? storedIdOf(queue, String(this.id));
+    const id = found?.id ?? (isOwn ? storedIdOf(queue, this.id!) : generatedIdOf(queue, this.id!));
     const signal = ttl ? AbortSignal.timeout(ttl) : undefined;
-    const stored = await client.job(id).ended(signal && { signal }).catch((error) => {
-      if (error instanceof RefusedError && error.status === 404) warnOnce("removed-result");
+    const stored = await link.outcome(id, signal).catch((error) => {
       if (!signal?.aborted) throw error;
       throw new Error(`the wait for the job ${this.id} (${this.name}) timed out after ${ttl} ms`);
     });
@@ -304,9 +304,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return stored.result as Result;
   }
 
-  extendLock(_token: string, _duration: number): Promise<number> {
-    warnOnce("stalls");
-    return Promise.resolve(this.#run?.isOver === false ? 1 : 0);
+  extendLock(_token: string, duration: number): Promise<number> {
+    if (this.#run?.isOver !== false) return Promise.resolve(0);
+    this.#run.lock?.extend(duration);
+    return Promise.resolve(1);
   }
 
   clearLogs(_keepLogs?: number): Promise<void> {
@@ -317,12 +318,15 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.reject(new NotSupportedError("deduplication-key", "`removeDeduplicationKey`"));
   }
 
-  moveToCompleted(_result: Result, _token: string, _fetchNext?: boolean): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("manual", "`moveToCompleted`"));
+  /** It fetches no next job. */
+  async moveToCompleted(result: Result, token: string, _fetchNext?: boolean): Promise<Unchecked> {
+    await this.#locked("moveToCompleted", token).finish({ result });
+    return [];
   }
 
-  moveToFailed(_error: Error, _token: string, _fetchNext?: boolean): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("manual", "`moveToFailed`"));
+  async moveToFailed(error: Error, token: string, _fetchNext?: boolean): Promise<Unchecked> {
+    await this.#locked("moveToFailed", token).finish({ thrown: error });
+    return [];
   }
 
   /** Tells whether the job has to wait. If so, it runs again after its children, however its processor ends. */
@@ -403,6 +407,14 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return this.#queue.link.order.run(reachOfJob(String(this.id)), amend);
   }
 
+  /** As in BullMQ, the token "0" fits any lock. */
+  #locked(method: string, token: string): Run {
+    if (this.#run?.isOver) throw new Error(`Missing lock for job ${this.id}. moveToFinished`);
+    const run = this.#running(`\`${method}\``);
+    if (token === this.token || token === "0") return run;
+    throw new Error(`Lock mismatch for job ${this.id}. Cmd moveToFinished from active`);
+  }
+
   #handle({ id }: StoredJob) {
     return this.#queue.link.client.job(id);
   }
@@ -462,9 +474,13 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   const { attempts = [], startedAt, finishedAt } = stored;
   const isRunning = stored.state === "running";
   const job = jobAfter(queue, stored, stored.attempt - Number(isRunning));
-  const errors = attempts.flatMap(({ outcome, error }) => outcome !== "interrupted" && error || []);
+  const errors = attempts.flatMap(({ outcome, error }) =>
+    outcome !== "interrupted" && outcome !== "lost" && error || []
+  );
   const last = attempts.at(-1);
-  job.attemptsStarted += attempts.filter((one) => one.outcome === "interrupted").length +
+  job.stalledCounter = attempts.filter(isStall).length;
+  job.attemptsStarted +=
+    attempts.filter((one) => one.outcome === "interrupted" || isStall(one)).length +
     Number(isRunning);
   job.progress = (stored.status ?? stored.progress ?? 0) as JobProgress;
   job.returnvalue = stored.result;
@@ -511,6 +527,6 @@ export function stateOf(stored: StoredJob | undefined): JobState | "unknown" {
   return !isDue ? "delayed" : priorityIn(tags) > 0 ? "prioritized" : "waiting";
 }
 
-export function reasonOf({ error }: StoredJob): string {
+export function reasonOf({ error }: Pick<Outcome, "error">): string {
   return error?.message ?? "the job was cancelled";
 }

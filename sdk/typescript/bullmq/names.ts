@@ -58,7 +58,7 @@ export function shownIdOf(queue: string, stored: string): string {
   }
   const prefix = `${SCHEDULE_PREFIX}${queue}:`;
   if (!stored.startsWith(prefix)) return stored;
-  const [, label, time] = /^(.*)@(\d.*Z)$/.exec(stored.slice(prefix.length)) ?? [];
+  const [, label, time] = /^(.*)@(?:trigger-)?(\d.*Z)$/.exec(stored.slice(prefix.length)) ?? [];
   return time === undefined ? stored : `repeat:${label}:${Date.parse(time)}`;
 }
 
@@ -66,9 +66,17 @@ export function shownIdOf(queue: string, stored: string): string {
 export function candidatesOf(queue: string, id: string): string[] {
   const own = storedIdOf(queue, id);
   const run = runOf(queue, id);
-  if (run !== undefined) return [fireIdOf(run.scheduleId, run.atMs), own];
+  if (run !== undefined) {
+    const fireId = fireIdOf(run.scheduleId, run.atMs);
+    return [fireId, fireId.replace("@", "@trigger-"), own];
+  }
   if (/^[\da-z]{26}$/.test(id)) return [id, own];
   return /^\w[\w.:@~+=-]{0,199}$/.test(id) && shownIdOf(queue, id) === id ? [own, id] : [own];
+}
+
+/** The stored id of a job that is gone, and that may have had no `jobId`. Those of deduplicated jobs have an `@`. */
+export function generatedIdOf(queue: string, id: string): string {
+  return candidatesOf(queue, id).at(id.includes("@") ? -1 : 0)!;
 }
 
 /** Undefined: the job that programs see as `id` is no run of a scheduler. */

@@ -78,7 +78,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Wait until jobs have ended
-         * @description Sends a `job` event with the whole job as soon as it has completed, failed or been cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is the job's. The response ends when all are reported, or after 10 s with an `again` event: then ask again for the rest.
+         * @description Sends a `job` event with the whole job as soon as it has completed, failed or been cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is the job's. The response ends when all are reported, or after 10 s with an `again` event: then ask again for the rest. The problem of a job whose retention is 0 has the `outcome` of its last event, while the node holds that.
          */
         readonly post: operations["waitForJobs"];
         readonly delete?: never;
@@ -1535,6 +1535,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/queue/{name}/cooldown": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        /**
+         * Set or end the cooldown of a queue, or of one tenant in it
+         * @description This is the pause that a postponed job can ask for. Other pauses are not affected.
+         */
+        readonly put: operations["setCooldown"];
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/handlers/pause": {
         readonly parameters: {
             readonly query?: never;
@@ -1986,6 +2006,15 @@ export interface components {
             readonly status?: unknown;
             /** @description How many of its steps have failed with this change, and will be tried again. */
             readonly stepRetries?: number;
+            /** @description With `outcomes=true`, at the end of a job whose retention is 0. */
+            readonly outcome?: {
+                readonly state: components["schemas"]["JobStateName"];
+                readonly result: unknown;
+                readonly error: {
+                    readonly name: string;
+                    readonly message: string;
+                } | null;
+            };
             /** @description How late the current attempt started, in ms. */
             readonly lag: number | null;
             /** Format: date-time */
@@ -2226,7 +2255,7 @@ export interface components {
              */
             readonly jitter: number;
             /** @enum {string} */
-            readonly overlap: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire: {
                 /** @enum {string} */
                 readonly policy: "fire-once" | "skip" | "catch-up";
@@ -2453,6 +2482,23 @@ export interface components {
                  * @enum {string}
                  */
                 readonly onConflict?: "reject" | "keep" | "replace" | "queue-one";
+                /**
+                 * @description With keep: a job that isn't due, also in a backoff, is deleted for the new one.
+                 * @constant
+                 */
+                readonly ifDelayed?: "replace";
+                /**
+                 * @description With keep: while the job runs, the latest new submission waits and runs next.
+                 * @constant
+                 */
+                readonly ifRunning?: "queue-one";
+                /**
+                 * @description With keep and a window: a job that has failed holds the key too.
+                 * @constant
+                 */
+                readonly ifFailed?: "keep";
+                /** @description With keep: each submission begins the window again; with ifDelayed, each new job. */
+                readonly extend?: boolean;
             };
             /** @description Runs only the last submission with this key, after `wait` without a new one. */
             readonly debounce?: {
@@ -2553,7 +2599,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -2705,6 +2751,11 @@ export interface components {
             readonly waiting: number;
             /** @description With `by=waitingFor`: job counts per kind of wait and per name, largest first. A job counts for up to 8 names. Without a filter, the first 1000 names of each kind in alphabetical order are counted. */
             readonly waits?: readonly components["schemas"]["WaitCount"][];
+            /** @description With `by=priority`: job counts per priority, highest first. */
+            readonly priorities?: readonly {
+                readonly priority: number;
+                readonly count: number;
+            }[];
             /** @description With `by=concurrencyKey`: job counts per concurrency key and queue. */
             readonly keys?: readonly {
                 readonly queue: string;
@@ -3003,6 +3054,11 @@ export interface components {
             readonly dryRun?: boolean;
             /** @description Leave jobs alone that were submitted or have ended since this time. */
             readonly asOf?: components["schemas"]["Instant"];
+            /**
+             * @description Cancel and delete the jobs that are scheduled, pending or retrying, instead of finished ones. A job stays if it runs, or an attempt of it has ended since `asOf`.
+             * @constant
+             */
+            readonly queued?: true;
             /** @description Also delete their children, their undos and the jobs that they have submitted, at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`. */
             readonly descendants?: boolean;
         };
@@ -3135,6 +3191,16 @@ export interface components {
         readonly Queue: {
             readonly name: string;
             readonly paused: boolean;
+            /**
+             * Format: date-time
+             * @description When `paused` becomes false by itself; absent if it won't.
+             */
+            readonly pausedUntil?: string;
+            /**
+             * Format: date-time
+             * @description The end of its cooldown. Until then it starts no jobs, regardless of `paused`.
+             */
+            readonly cooldownUntil?: string;
             /** @description `*` while all queues are paused, `NAME.*` while its namespace is paused. The queue then starts no jobs, regardless of `paused`. */
             readonly pausedBy?: string;
             readonly concurrency: number | null;
@@ -3188,6 +3254,8 @@ export interface components {
         readonly QueueUpdate: {
             /** @description A paused queue starts no jobs. */
             readonly paused?: boolean;
+            /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+            readonly for?: number | string;
             /** @description The maximum number of jobs running at once across all nodes; null: no limit. */
             readonly concurrency?: number | null;
             /** @description Rate limit for starting jobs; null: no limit. */
@@ -3304,7 +3372,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -3503,7 +3571,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -4967,6 +5035,8 @@ export interface components {
                 number,
                 number
             ] | string)[];
+            /** @enum {string} */
+            readonly pause?: "queue" | "key";
         } | {
             readonly token: string;
             /** @constant */
@@ -5143,6 +5213,8 @@ export interface components {
         };
         readonly Pauses: {
             readonly pauses: readonly components["schemas"]["Pause"][];
+            /** @description How many cooldowns there are beyond the first 200. */
+            readonly unlisted?: number;
             readonly warnings?: readonly string[];
         };
         readonly Pause: {
@@ -5155,13 +5227,32 @@ export interface components {
             readonly name: string | null;
             /** @description The namespace to which the pause is limited, or to which the worker belongs. */
             readonly namespace: string | null;
-            /** @description Null for `queue` and `queues`. */
+            /** @description Null for `queue` and `queues` without an end. */
             readonly since: string | null;
+            /**
+             * Format: date-time
+             * @description Absent: it lasts until it is resumed.
+             */
+            readonly until?: string;
+            /** @description Present: it is a cooldown, which resuming doesn't end. */
+            readonly cooldown?: {
+                readonly queue: string;
+                /** @description The job that set its end; null: a request. */
+                readonly job: string | null;
+                /** @description How often jobs have asked for it, from `since` on. */
+                readonly count: number;
+            };
             /** @description Present while the paused worker is connected. */
             readonly worker?: {
                 readonly name: string | null;
                 readonly host: string | null;
             };
+        };
+        readonly CooldownRequest: {
+            /** @description How long it lasts from now; 0 ends it. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 86400000 ms. */
+            readonly for: number | string;
+            /** @description Only for this concurrency key. */
+            readonly key?: string;
         };
         readonly HandlerPauseRequest: {
             readonly name: string;
@@ -5638,6 +5729,7 @@ export type WorkerList = components['schemas']['WorkerList'];
 export type Worker = components['schemas']['Worker'];
 export type Pauses = components['schemas']['Pauses'];
 export type Pause = components['schemas']['Pause'];
+export type CooldownRequest = components['schemas']['CooldownRequest'];
 export type HandlerPauseRequest = components['schemas']['HandlerPauseRequest'];
 export type TenantPauseRequest = components['schemas']['TenantPauseRequest'];
 export type WorkerPauseRequest = components['schemas']['WorkerPauseRequest'];
@@ -5751,6 +5843,7 @@ export interface operations {
                 readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
+                readonly queued?: "true";
                 readonly order?: "newest" | "oldest";
                 readonly limit?: number;
                 readonly cursor?: string;
@@ -5958,7 +6051,8 @@ export interface operations {
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
-                readonly by?: "concurrencyKey" | "waitingFor";
+                readonly queued?: "true";
+                readonly by?: "concurrencyKey" | "priority" | "waitingFor";
                 readonly cursor?: string;
             };
             readonly header?: never;
@@ -6736,6 +6830,7 @@ export interface operations {
                 readonly queue?: string;
                 readonly name?: string;
                 readonly state?: components["schemas"]["JobStateName"];
+                readonly outcomes?: string;
             };
             readonly header?: {
                 /** @description the id of the last event that the client received */
@@ -6913,7 +7008,12 @@ export interface operations {
         };
         readonly requestBody?: {
             readonly content: {
-                readonly "application/json": components["schemas"]["QueuePauseRequest"];
+                readonly "application/json": {
+                    /** @description A namespace: the queue NAME and all queues NAME.*. */
+                    readonly namespace?: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
@@ -7426,7 +7526,9 @@ export interface operations {
     };
     readonly triggerSchedule: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                readonly unlessRunSince?: components["schemas"]["Instant"];
+            };
             readonly header?: never;
             readonly path: {
                 readonly id: components["schemas"]["ScheduleId"];
@@ -7442,6 +7544,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["ScheduleTriggered"];
+                };
+            };
+            /** @description It has had a run since `unlessRunSince` */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -9158,6 +9269,50 @@ export interface operations {
             };
         };
     };
+    readonly setCooldown: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly name: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["CooldownRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The pauses that are in effect */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Pauses"];
+                };
+            };
+            /** @description The cluster has older nodes, or there are too many pauses */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     readonly pauseHandler: {
         readonly parameters: {
             readonly query?: never;
@@ -9167,7 +9322,13 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["HandlerPauseRequest"];
+                readonly "application/json": {
+                    readonly name: string;
+                    /** @description Only in the queue NAME and all queues NAME.*. Default: all queues of the API key. */
+                    readonly namespace?: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
@@ -9209,7 +9370,14 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["TenantPauseRequest"];
+                readonly "application/json": {
+                    /** @description The concurrency key. */
+                    readonly name: string;
+                    /** @description Only in the queue NAME and all queues NAME.*. Default: all queues of the API key. */
+                    readonly namespace?: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
@@ -9251,7 +9419,12 @@ export interface operations {
         };
         readonly requestBody: {
             readonly content: {
-                readonly "application/json": components["schemas"]["WorkerPauseRequest"];
+                readonly "application/json": {
+                    /** @description The worker's id, or at least its first 8 characters. */
+                    readonly id: string;
+                    /** @description The pause ends by itself after this time. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly for?: number | string;
+                };
             };
         };
         readonly responses: {
