@@ -240,6 +240,11 @@ export const jobEventSchema = z.strictObject({
   attempt: z.int(),
   progress: z.number().nullable(),
   status: z.unknown().optional().meta({ description: "As in the job; absent if it has none." }),
+  change: z.enum(["status", "details", "parked", "released"]).optional().meta({
+    description:
+      "Never for a running job. `status`, `details`: only that has changed, and not the job's state. " +
+      "`parked`, `released`: it begins or ends a wait for its upfront flows.",
+  }),
   stepRetries: z.int().optional().meta({
     description: "How many of its steps have failed with this change, and will be tried again.",
   }),
@@ -373,6 +378,7 @@ export function eventView(event: StreamedEvent): JobEventView {
     attempt: event.attempt,
     progress: event.progress,
     ...statusView(event),
+    ...(event.change && { change: event.change }),
     ...(event.stepRetries && { stepRetries: event.stepRetries }),
     lag: event.lagMs,
     at: iso(event.atMs),

@@ -429,8 +429,13 @@ export class Client<Handlers extends object> {
   }
 
   /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */
-  async counts({ queue }: { readonly queue?: string | undefined } = {}): Promise<JobCounts> {
-    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue }));
+  async counts(
+    { queue, waitingFor }: {
+      readonly queue?: string | undefined;
+      readonly waitingFor?: "any" | undefined;
+    } = {},
+  ): Promise<JobCounts> {
+    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue, waitingFor }));
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */

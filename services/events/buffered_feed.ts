@@ -13,6 +13,7 @@
  * less learns it when he comes back.
  * @module
  */
+import { isParked } from "../../actors/job/stored/wait_labels.ts";
 import { stepRetriesIn } from "../../actors/job/waits/step_backoff.ts";
 import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
 import { type JobState, lateFromMs } from "../../actors/job/state.ts";
@@ -79,6 +80,8 @@ export function jobChangeOf(
   };
   const stepRetries = before && stepRetriesIn({ before, after: job });
   if (stepRetries) change.stepRetries = stepRetries;
+  const kind = before && kindOfChange(before, job);
+  if (kind) change.change = kind;
   if (job.status !== undefined) change.status = job.status;
   if (job.finishedAtMs !== null && !job.purged) {
     change.ended = job;
@@ -93,6 +96,16 @@ function outcomeOf({ state, result, error, spec: { retention } }: JobState): str
   if (state === "completed") return retention.completedMs === 0 ? result : undefined;
   if (retention.failedMs > 0) return undefined;
   return JSON.stringify(error && { name: error.name, message: error.message });
+}
+
+/** What the job's new state alone doesn't tell. */
+function kindOfChange(before: JobState, job: JobState): JobChange["change"] {
+  if (job.state === "running") return undefined;
+  if (before.state === job.state && before.runAtMs === job.runAtMs) {
+    return before.status === job.status ? "details" : "status";
+  }
+  if (isParked(job)) return "parked";
+  return isParked(before) && job.finishedAtMs === null ? "released" : undefined;
 }
 
 /** The subscriber that publishes the changes of a node's jobs in its feed. */
@@ -156,6 +169,7 @@ export class BufferedFeed implements WritableJobFeed {
       held.skippedVersions = change.skippedVersions;
     }
     if (held.status !== change.status) held.status = change.status;
+    if (held.change !== change.change) held.change = change.change;
     if (held.stepRetries !== change.stepRetries) held.stepRetries = change.stepRetries;
     if (held.outcome !== change.outcome) this.#setOutcome(held, change.outcome);
     while (this.#outcomeChars > OUTCOME_CHARS_MAX) { // (events.F3)

@@ -167,6 +167,8 @@ export interface StreamedEvent {
   readonly outcome?: string | undefined;
   /** How many of its steps have begun to wait for their next try; absent: none. */
   readonly stepRetries?: number | undefined;
+  /** As in the API's events. */
+  readonly change?: "status" | "details" | "parked" | "released" | undefined;
   /** How long after it was due the attempt under way was started, ms; null: none is under way. */
   readonly lagMs: number | null;
   readonly atMs: number;

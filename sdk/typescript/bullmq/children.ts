@@ -16,6 +16,7 @@ import { optionsIn } from "./job_fields.ts";
 import { Link, unless } from "./link.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobsOptions } from "./options.ts";
+import type { Chosen } from "./removal.ts";
 
 /** The metadata with a job's prefix, queue and id as BullMQ writes them. Its flow keeps that after the job is gone. */
 export const KEY = "bullmq.key";
@@ -181,19 +182,20 @@ export async function removeUnprocessed(link: Link, job: StoredJob): Promise<voi
 }
 
 /**
- * Before `drain` or `clean` remove the jobs that `goes` selects: a parent in the same queue goes with its last child,
+ * Before many jobs are removed at once: a parent in the same queue goes with its last child,
  * where it would otherwise run.
  */
 export async function removeEmptiedParents(
   link: Link,
-  goes: (job: StoredJob) => boolean,
+  jobs: readonly Chosen[],
 ): Promise<void> {
+  const going = new Set(jobs.flatMap(({ id, isInFlow }) => isInFlow ? id : []));
+  if (going.size === 0) return;
   const heights = new Map<string, Promise<number>>();
   const levels: StoredJob[][] = [];
   /** How far above the removed children it is; infinite: it stays. */
   const measure = async (job: StoredJob | undefined): Promise<number> => {
-    if (job?.queue !== link.queue) return Infinity;
-    if (!job.upfront?.waiting) return goes(job) ? 0 : Infinity;
+    if (job?.queue !== link.queue || !job.upfront?.waiting) return Infinity;
     const open = only("unprocessed", await childrenOf(link, job));
     const below = await mapSome(open, ({ storedId }) => heightOf(storedId));
     const height = open.length === 0 ? Infinity : 1 + Math.max(...below);
@@ -201,11 +203,12 @@ export async function removeEmptiedParents(
     return height;
   };
   const heightOf = (id: string) => {
+    if (going.has(id)) return Promise.resolve(0);
     if (!heights.has(id)) heights.set(id, link.read(id).then(measure));
     return heights.get(id)!;
   };
-  for await (const jobs of link.pages({ state: "scheduled", waitingFor: "flow" })) {
-    await mapSome(jobs, ({ id }) => heightOf(id));
+  for await (const parents of link.pages({ state: "scheduled", waitingFor: "flow" })) {
+    await mapSome(parents, ({ id }) => heightOf(id));
   }
   await removeLevels(link, levels.reverse());
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Job as StoredJob } from "../client.ts";
+import { removeEmptiedParents } from "./children.ts";
 import { warnOnce } from "./differences.ts";
 import { deduplicationOf, originOf, priorityIn } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
@@ -14,8 +15,10 @@ const DELETIONS_AT_ONCE = 50;
 
 export async function drain(link: Link, withDelayed: boolean): Promise<void> {
   const isMeant = (job: StoredJob, atMs: number) =>
-    !isSpared(job) && (withDelayed || !isDelayed(job, atMs));
-  await removeQueued(link, await choose(link, { filter: QUEUED, isMeant }));
+    !isSpared(job) && !job.upfront?.waiting && (withDelayed || !isDelayed(job, atMs));
+  const jobs = await choose(link, { filter: QUEUED, isMeant });
+  await removeEmptiedParents(link, jobs);
+  await removeQueued(link, jobs);
 }
 
 /** Resolves with the ids that programs see. */
@@ -39,6 +42,7 @@ export async function clean(
       !isSpared(job) && typeOf(job, atMs) === type && sinceMsOf(job) <= untilMs;
     jobs = await choose(link, { filter: QUEUED, isMeant, most });
   }
+  await removeEmptiedParents(link, jobs);
   const isComplete = await (isFinished ? removeFinished : removeQueued)(link, jobs);
   return (isComplete ? jobs : await goneOf(link, jobs)).map(({ shownId }) => shownId);
 }
@@ -46,7 +50,8 @@ export async function clean(
 /** Leaves the queue paused. False: jobs run, and without `force` nothing is deleted. */
 export async function obliterate(link: Link, force: boolean): Promise<boolean> {
   const { client, queue } = link;
-  const all = { isMeant: () => true, hasRunning: true } as const;
+  // As in BullMQ, a parent stays while it has children in other queues.
+  const all = { isMeant: ({ upfront }: StoredJob) => !upfront?.waiting, hasRunning: true } as const;
   const [jobs, schedules] = await Promise.all([
     choose(link, { ...all, filter: {} }),
     link.schedules(),
@@ -63,11 +68,13 @@ export async function obliterate(link: Link, force: boolean): Promise<boolean> {
   }
   const isLastRun = ({ scheduleId }: StoredJob) => deleted.has(scheduleId);
   const runs = deleted.size > 0 ? await choose(link, { filter: QUEUED, isMeant: isLastRun }) : [];
+  await removeEmptiedParents(link, jobs);
   await removeAll(link, [...jobs, ...runs]);
   return true;
 }
 
 function typeOf(job: StoredJob, atMs: number): JobType {
+  if (job.upfront?.waiting) return "waiting-children";
   return isDelayed(job, atMs) ? "delayed" : priorityIn(job.tags) > 0 ? "prioritized" : "wait";
 }
 

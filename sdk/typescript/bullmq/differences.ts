@@ -12,8 +12,8 @@ export const APPROXIMATED = {
     "`{mail}` and `mail` are one queue, as are `a b` and `a-b`, or `a.b` and `b` with the prefix `a`. A process that uses both throws; make sure that different processes don't",
   ],
   "database": [
-    "a database of Redis other than 0 in `connection`",
-    "It doesn't keep queues of the same name apart. Use a `prefix`",
+    "`client`, a database of Redis other than 0 in `connection`",
+    "Your Redis holds no jobs, only your own keys, and its databases don't keep queues of the same name apart. Use a `prefix` for that",
   ],
   "event-order": [
     "the events `completed` and `failed` of a `Worker`",
@@ -73,11 +73,15 @@ export const APPROXIMATED = {
     "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock",
   ],
   "tuning": [
-    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `metrics`, `telemetry`",
+    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `telemetry`",
     "They have no effect. Orrery has its own metrics and traces",
   ],
+  "metrics": [
+    "`getMetrics`, `exportPrometheusMetrics`",
+    "Counts cover a week, and before the last hour they are averages. The export has no totals: scrape the nodes for those",
+  ],
   "silent-events": [
-    "the events `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed`, `stalled` and `waiting-children`",
+    "the events `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed`, `stalled`, and `waiting-children` for a new job",
     "They are never emitted. Use alerts, or read the queue",
   ],
   "drained": [
@@ -121,12 +125,12 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `QueueEventsProducer`",
-    "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
+    "commands of `client` without a Redis in `connection`, `getVersion`, `getQueueEvents`, `removeOrphanedJobs`",
+    "Orrery's store is not open to programs. Use the queue's methods, or a Redis of your own",
   ],
   "flows": [
-    "`FlowProducer`, `parent`, `moveToWaitingChildren`, `getChildrenValues`, and the other methods for a job's children",
-    "Use `job.ctx.call` in the parent, or a flow of `orrery/client`",
+    "a flow of more than 2,000 jobs, more than 1,000 calls that add children to one job, `deduplication` in a flow, `removeChildDependency`",
+    "Let the parent add many children with `addBulk` and `parent`. Use a `jobId`, or remove the child",
   ],
   "lifo": ["`lifo`", "Give the other jobs a `priority`, so that this one runs before them"],
   "sandbox": [
@@ -134,12 +138,8 @@ export const REFUSED = {
     "Import the function and pass it, or move the file to a node's handlers folder",
   ],
   "outside": [
-    "`updateProgress`, `log`, `moveTo…` outside the job's processor or `getNextJob`; both on one worker; `updateJobProgress`, `addJobLog`, `clearLogs`",
-    "Only the processor writes to a running job. Send it a signal with `orrery/client`",
-  ],
-  "update-data": [
-    "`updateData` outside the processor, for a job that runs, has ended, or whose processor has changed its data",
-    "Add a new job, or use `job.retry({ payload, fromStart })` of `orrery/client`",
+    "`moveTo…` outside the job's processor or `getNextJob`; both on one worker; `clearLogs`",
+    "Only its processor moves a running job. Send it a signal with `orrery/client`",
   ],
   "size": [
     "more than 64 Ki characters in a processor's `updateData`, or 1,024 in `updateProgress`",
@@ -160,10 +160,6 @@ export const REFUSED = {
   "repeat": [
     "`every` below 1 s, a rate below one job a day, `repeatStrategy`, `repeatKeyHashAlgorithm`",
     "Use a `pattern` or a longer `every`, or let each job add the next with a `delay`",
-  ],
-  "monitoring": [
-    "`getMetrics`, `exportPrometheusMetrics`, `getWorkers`, `getWorkersCount`, `getQueueEvents`",
-    "Use the dashboard, `GET /metrics`, `GET /history` or `GET /workers`",
   ],
 } as const;
 

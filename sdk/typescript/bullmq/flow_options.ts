@@ -3,7 +3,7 @@
  * @module
  */
 import type { Unchecked } from "../client/handler_types.ts";
-import type { JobsOptions, QueueOptions } from "./options.ts";
+import type { JobsOptions, QueueBaseOptions, QueueOptions } from "./options.ts";
 
 export interface FlowJobBase<Options> {
   name: string;
@@ -67,3 +67,11 @@ export type Dependencies =
     ignored?: Record<string, Unchecked>;
     failed?: string[];
   };
+
+export type FlowProducerOptions = QueueBaseOptions;
+export type {
+  FlowChildJob as FlowNestedLeafJob,
+  FlowChildJob as FlowParentJob,
+  FlowJob as FlowRootLeafJob,
+  FlowJob as FlowRootParentJob,
+};

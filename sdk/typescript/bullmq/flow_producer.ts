@@ -3,6 +3,7 @@
  * @module
  */
 import { createClient } from "../client.ts";
+import { reachOfAdding } from "./call_order.ts";
 import { childrenOf, KINDS, mapSome, only, pageOf, partsOf, placeOf } from "./children.ts";
 import type { FlowJob, FlowOpts, NodeOpts } from "./flow_options.ts";
 import { type JobNode, newId, submitTrees } from "./flow_submission.ts";
@@ -61,10 +62,11 @@ export class FlowProducer extends Connected<FlowProducerListener> {
 
   async #add(trees: JobNode[]): Promise<JobNode[]> {
     const isAlone = ({ job, children }: JobNode) => !children && !job.parent;
-    const adding = Promise.all([
-      submitTrees(trees.filter((tree) => !isAlone(tree))),
-      ...trees.filter(isAlone).map(async ({ job }) => job.id = await submit(job.queue.link, job)),
-    ]);
+    const adding = inOrder(trees.flatMap(jobsOf), () =>
+      Promise.all([
+        submitTrees(trees.filter((tree) => !isAlone(tree))),
+        ...trees.filter(isAlone).map(async ({ job }) => job.id = await submit(job.queue.link, job)),
+      ]));
     this.#adding.add(adding);
     await adding.finally(() => this.#adding.delete(adding));
     return trees;
@@ -87,4 +89,21 @@ export class FlowProducer extends Connected<FlowProducerListener> {
     if (!this.#queues.has(key)) this.#queues.set(key, new QueueBase(queueName, opts));
     return this.#queues.get(key)!;
   }
+}
+
+function jobsOf({ job, children = [] }: JobNode): Job[] {
+  return [job, ...children.flatMap(jobsOf)];
+}
+
+/** Runs `add` when it has its turn in the queues of all `jobs`. It joins them in one go, so no two calls wait for each other. */
+function inOrder(jobs: readonly Job[], add: () => Promise<unknown>): Promise<unknown> {
+  const orders = new Set(jobs.map(({ queue }) => queue.link.order));
+  let missing = orders.size;
+  let begin!: (adding: Promise<unknown>) => void;
+  const added = new Promise((resolve) => begin = resolve);
+  return Promise.all(Array.from(orders, (order) => {
+    const names = jobs.filter(({ queue }) => queue.link.order === order)
+      .map(({ opts: { jobId }, deduplicationId }) => ({ jobId, deduplicationId }));
+    return order.run(reachOfAdding(names), () => (--missing === 0 && begin(add()), added));
+  }));
 }

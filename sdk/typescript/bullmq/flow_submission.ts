@@ -116,7 +116,7 @@ function shared(plans: readonly Planned[][]): Planned[][] {
   return flows;
 }
 
-async function submit({ client }: Link, plan: readonly Planned[]): Promise<void> {
+async function submit({ patientClient: client }: Link, plan: readonly Planned[]): Promise<void> {
   // Of jobs with the same id, the first counts.
   const nodes = new Map<
     string,

@@ -66,8 +66,6 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   declare token?: string;
   declare parent?: ParentKeys;
   declare parentKey?: string;
-  /** The worker fails the job for this reason, and doesn't call its processor. */
-  declare deferredFailure?: string;
   readonly #queue: QueueBase;
   /** Set if a processor has got it. */
   #run: Run | undefined;
@@ -341,6 +339,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     // A failure just before that wouldn't end the wait.
     await this.#openChildren();
     run.movedToMs = Date.now();
+    await run.lock?.release();
     return true;
   }
 

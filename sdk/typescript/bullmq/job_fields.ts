@@ -30,10 +30,10 @@ const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.at
 const TIMESTAMP = "bullmq.timestamp";
 /** Without a parent, one of them has no effect in BullMQ either, and two are an error. */
 const PARENT_RULES = [
-  "continueParentOnFailure",
-  "failParentOnFailure",
-  "ignoreDependencyOnFailure",
   "removeDependencyOnFailure",
+  "failParentOnFailure",
+  "continueParentOnFailure",
+  "ignoreDependencyOnFailure",
 ];
 
 type Metadata = Readonly<Record<string, string>>;
@@ -62,9 +62,9 @@ export function checkOptions(opts: JobsOptions): void {
   const { jobId, priority, backoff } = opts;
   const deduplication = deduplicationOf(opts);
   if (opts.lifo) throw new NotSupportedError("lifo", "`lifo`");
-  if (opts.parent) throw new NotSupportedError("flows", "`parent`");
-  if (PARENT_RULES.filter((rule) => Reflect.get(opts, rule)).length > 1) {
-    throw new NotSupportedError("flows", "rules for a job's parent");
+  const rules = PARENT_RULES.filter((rule) => Reflect.get(opts, rule));
+  if (rules.length > 1) {
+    throw new Error(`The following options cannot be used together: ${rules.join(", ")}`);
   }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
     throw new Error(`the jobId ${jobId} must be text that isn't an integer: give it a prefix`);
@@ -137,7 +137,11 @@ export function originOf(name: string, metadata: Metadata | null | undefined): O
   if (own === undefined || handlerNameOf(own) !== name) return undefined;
   const attemptsMade = Number(metadata![ATTEMPTS_MADE] ?? 0);
   const timestamp = Number(metadata![TIMESTAMP]) || undefined;
-  return { name: own, timestamp, opts: JSON.parse(metadata![OPTIONS] ?? "{}"), attemptsMade };
+  return { name: own, timestamp, opts: optionsIn(metadata), attemptsMade };
+}
+
+export function optionsIn(metadata: Metadata | null | undefined): JobsOptions {
+  return JSON.parse(metadata?.[OPTIONS] ?? "{}");
 }
 
 /** In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. */

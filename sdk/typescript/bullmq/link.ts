@@ -242,7 +242,7 @@ function hasDatabase(connection: RedisOptions | undefined): boolean {
   return Number(db) > 0 || /^rediss?:\/\/[^/]*\/[1-9]/.test(url);
 }
 
-function addressOf(connection: QueueBaseOptions["connection"]): Address {
+export function addressOf(connection: QueueBaseOptions["connection"]): Address {
   const { url, key } = (connection ?? {}) as RedisOptions;
   const { ORRERY_URL, ORRERY_KEY } = process.env;
   if (url !== undefined && /^https?:\/\//i.test(url)) return { url, key: key ?? ORRERY_KEY };

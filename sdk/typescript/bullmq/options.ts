@@ -256,3 +256,12 @@ export interface JobJson
   progress: JobProgress;
   parent?: ParentKeys;
 }
+
+export interface GetNextJobOptions extends Optional<{ block: boolean }> {}
+
+export interface IoredisListener {
+  "ioredis:close": () => void;
+}
+
+export type JobSchedulerJobOptions = JobsOptions;
+export type JobJsonSandbox = JobJson & { queueName: string; prefix: string };

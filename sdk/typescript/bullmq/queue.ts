@@ -11,6 +11,7 @@ import {
   reachOfJob,
   reachOfScheduler,
 } from "./call_order.ts";
+import { removeTree } from "./children.ts";
 import * as clearing from "./clearing.ts";
 import { rateLimit, removeRateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
@@ -193,11 +194,11 @@ export class Queue<
   }
 
   /** Resolves with 0 if the job runs, and so stays. */
-  async remove(jobId: string, _options?: { removeChildren?: boolean }): Promise<number> {
+  async remove(jobId: string, options?: { removeChildren?: boolean }): Promise<number> {
     const isGone = await this.link.order.run(reachOfJob(jobId), async () => {
       const stored = await this.link.find(jobId);
       await schedulers.checkRemovable(this.link, jobId, stored);
-      return stored === undefined || await this.link.remove(stored);
+      return stored === undefined || await removeTree(this.link, stored, options?.removeChildren);
     });
     if (!isGone) return 0;
     this.emit("removed", jobId);
@@ -280,12 +281,12 @@ export class Queue<
     return removeRateLimit(this.link);
   }
 
-  updateJobProgress(_jobId: string, _progress: JobProgress): Promise<void> {
-    return Promise.reject(new NotSupportedError("outside", "`updateJobProgress`"));
+  updateJobProgress(jobId: string, progress: JobProgress): Promise<void> {
+    return new Job(this as QueueBase, "", {}, {}, jobId).updateProgress(progress);
   }
 
-  addJobLog(_jobId: string, _line: string, _keepLogs?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("outside", "`addJobLog`"));
+  addJobLog(jobId: string, line: string, _keepLogs?: number): Promise<number> {
+    return Job.addJobLog(this as QueueBase, jobId, line);
   }
 
   removeDeduplicationKey(_id: string): Promise<number> {

@@ -210,7 +210,11 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     if (state === "running") this.#active.set(jobId, progress);
     else this.#active.delete(jobId);
 
-    const isNew = version === 1;
+    if (change.change === "status") return [["progress", { data }]];
+    if (change.change === "details") return [];
+    if (change.change === "parked") return [["waiting-children", { prev: "active" }]];
+    // The node has no event for the creation of a flow's job.
+    const isNew = version === 1 || version === 2 && change.change === "released";
     const isLater = state === "scheduled" || state === "retrying";
     const wants = (event: string) =>
       this.listenerCount(event) +

@@ -8,6 +8,7 @@
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { reachOfJob } from "./call_order.ts";
+import { childrenOf, mapSome, only, partsOf, placeOf } from "./children.ts";
 import { rateLimitTtl } from "./cooldown.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { Job, jobOf, stateOf } from "./job.ts";
@@ -20,8 +21,16 @@ import {
 } from "./job_fields.ts";
 import { globalLimit } from "./limiter.ts";
 import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
+import { metricsOf, prometheusTextOf, workersOf } from "./monitoring.ts";
 import { shownIdOf } from "./names.ts";
-import type { JobState, JobType, QueueOptions, RateLimiterOptions } from "./options.ts";
+import type {
+  JobJson,
+  JobState,
+  JobType,
+  Metrics,
+  QueueOptions,
+  RateLimiterOptions,
+} from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 
 /** Up to so many jobs of one type are all read, to sort them. Of more, only the range is. */
@@ -45,7 +54,7 @@ const FILTERS = {
   "prioritized": [{ state: "pending", tag: PRIORITIZED }],
   "wait": [{ state: "pending" }],
   "waiting": [{ state: "pending" }],
-  "waiting-children": [],
+  "waiting-children": [{ state: "scheduled", waitingFor: "flow" }],
   "repeat": [],
 } as const satisfies Record<JobType, readonly Filter[]>;
 
@@ -119,9 +128,10 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
     const { states } = await client.counts({ queue });
     const asksWaiting = asks("wait", "waiting", "paused", "prioritized");
-    const [prioritized, isPaused] = await Promise.all([
+    const [prioritized, isPaused, parents] = await Promise.all([
       asksWaiting && states.pending > 0 ? this.#countPrioritized() : 0,
       asksWaiting && states.pending + states.scheduled > 0 && this.link.isPaused(),
+      asks("delayed", "waiting-children") && states.scheduled > 0 ? this.#countParents() : 0,
     ]);
     const plain = Math.max(0, states.pending - prioritized);
     const isRough = isPaused && states.scheduled > 0 ||
@@ -130,13 +140,13 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const counts: Record<JobType, number> = {
       "active": states.running,
       "completed": states.completed,
-      "delayed": states.scheduled + states.retrying,
+      "delayed": Math.max(0, states.scheduled - parents) + states.retrying,
       "failed": states.failed + states.cancelled,
       "paused": isPaused ? plain : 0,
       prioritized,
       "wait": isPaused ? 0 : plain,
       "waiting": isPaused ? 0 : plain,
-      "waiting-children": 0,
+      "waiting-children": parents,
       "repeat": asks("repeat") ? (await this.link.schedules()).length : 0,
     };
     return { counts: Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0])), isRough };
@@ -148,7 +158,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
 
   /** The jobs that have yet to start. */
   count(): Promise<number> {
-    return this.getJobCountByTypes("waiting", "delayed", "prioritized");
+    return this.getJobCountByTypes("waiting", "delayed", "prioritized", "waiting-children");
   }
 
   async getCountsPerPriority(priorities: number[]): Promise<Record<string, number>> {
@@ -262,32 +272,54 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     return { logs: rangeOf(asc ? logs : logs.reverse(), start, end), count: logs.length };
   }
 
-  getDependencies(_id: string, _type: string, _start: number, _end: number): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("flows", "`getDependencies`"));
+  async getDependencies(
+    parentId: string,
+    type: "processed" | "pending",
+    start: number,
+    end: number,
+  ): Promise<{ items: { id: string; v?: Unchecked }[]; jobs: JobJson[]; total: number }> {
+    const { link, opts } = this;
+    const all = only(
+      type === "processed" ? type : "unprocessed",
+      await childrenOf(link, await link.find(parentId)),
+    );
+    const some = rangeOf(all, start, end);
+    const jobs = await mapSome(some.map(placeOf), async ({ id, queue }) => {
+      const { queueName, prefix } = partsOf(queue);
+      return (await Job.fromId(new QueueBase(queueName, { ...opts, prefix }), id))?.asJSON() ??
+        {} as JobJson;
+    });
+    const items = some.map(({ key: id, value: v }) => type === "processed" ? { id, v } : { id });
+    return { items, jobs, total: all.length };
   }
 
   getWorkers(): Promise<Record<string, string>[]> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getWorkers`"));
+    return workersOf(this as QueueBase);
   }
 
-  getWorkersCount(): Promise<number> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getWorkersCount`"));
+  async getWorkersCount(): Promise<number> {
+    return (await this.getWorkers()).length;
   }
 
   getQueueEvents(): Promise<Record<string, string>[]> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getQueueEvents`"));
+    return Promise.reject(new NotSupportedError("redis", "`getQueueEvents`"));
   }
 
   getRateLimitTtl(maxJobs?: number): Promise<number> {
     return rateLimitTtl(this.link, maxJobs);
   }
 
-  getMetrics(_type: "completed" | "failed", _start?: number, _end?: number): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getMetrics`"));
+  async getMetrics(
+    type: "completed" | "failed",
+    start: number = 0,
+    end: number = -1,
+  ): Promise<Metrics> {
+    const metrics = await metricsOf(this.link, type);
+    return { ...metrics, data: rangeOf(metrics.data, start, end) };
   }
 
-  exportPrometheusMetrics(_labels?: Record<string, string>): Promise<string> {
-    return Promise.reject(new NotSupportedError("monitoring", "`exportPrometheusMetrics`"));
+  async exportPrometheusMetrics(labels?: Record<string, string>): Promise<string> {
+    return prometheusTextOf(await this.getJobCounts(), { queue: this.name, ...labels });
   }
 
   /** The stored jobs of a type, a page at a time, in the order of their creation within each of Orrery's states. */
@@ -295,7 +327,10 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     for (const filter of FILTERS[type] ?? []) {
       for await (const jobs of this.link.pages({ ...filter, ...more }, limit)) {
         if (jobs.some(({ state }) => state === "retrying")) warnOnce("counts");
-        yield jobs.filter((job) => isKept(job) && !(isPlain(type) && priorityIn(job.tags) > 0));
+        yield jobs.filter((job) =>
+          isKept(job) && !(isPlain(type) && priorityIn(job.tags) > 0) &&
+          !(type === "delayed" && job.upfront?.waiting)
+        );
       }
     }
   }
@@ -334,6 +369,23 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       all.reduce((sum, { priority, count }) => priority < PRIORITY_FIRST ? sum + count : sum, 0)
     );
     return await orOnOlderNode(counted, () => this.#countTagged(PRIORITIZED));
+  }
+
+  /** The store counts all jobs that wait. Only if some do so in `job.ctx` must they be read. */
+  async #countParents(): Promise<number> {
+    const { client, queue } = this.link;
+    const { scheduled } = (await client.counts({ queue, waitingFor: "any" })).states;
+    if (scheduled === 0) return 0;
+    const others = await Promise.all(
+      ["sleep", "signal", "child"].map((waitingFor) =>
+        client.jobs({ queue, waitingFor, limit: 1 })
+      ),
+    );
+    if (others.every(({ jobs, cursor }) => jobs.length === 0 && cursor === null)) return scheduled;
+    return await orOnOlderNode(
+      client.matching({ queue, waitingFor: "flow" }).count(),
+      () => Promise.resolve(0),
+    );
   }
 
   #countTagged(tag: string): Promise<number> {

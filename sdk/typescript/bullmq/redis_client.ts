@@ -56,7 +56,7 @@ export class OwnRedis {
   }
 
   #get(): Promise<RedisClient> {
-    warnOnce("client");
+    warnOnce("database");
     return this.#client ??= this.#open();
   }
 

@@ -19,6 +19,7 @@ const BATCH_JOBS = 500;
 export interface Chosen {
   readonly id: string;
   readonly shownId: string;
+  readonly isInFlow: boolean;
   readonly createdMs: number;
   /** When it was added, or its latest attempt or it itself ended. */
   readonly changedMs: number;
@@ -149,7 +150,13 @@ function chosenOf({ queue }: Link, job: StoredJob): Chosen {
   const endedMs = Date.parse(finishedAt ?? attempts.at(-1)?.finishedAt ?? createdAt);
   const own = isCut(id) ? originOf(name, metadata)?.opts.jobId : undefined;
   const shownId = own ?? shownIdOf(queue, id);
-  return { id, shownId, createdMs, changedMs: Math.max(createdMs, endedMs) };
+  return {
+    id,
+    shownId,
+    isInFlow: job.upfront !== undefined,
+    createdMs,
+    changedMs: Math.max(createdMs, endedMs),
+  };
 }
 
 /** A dry run tells it. */

@@ -113,7 +113,7 @@ export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
   return JSON.parse(text);
 }
 
-function requestOf(
+export function requestOf(
   link: Link,
   { name, data, opts, timestamp }: NewJob,
 ): JobRequest {

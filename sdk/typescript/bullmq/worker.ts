@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { Unchecked } from "../client/handler_types.ts";
 import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "../worker.ts";
+import { failureByChildren, KEY } from "./children.ts";
 import { rateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { RateLimitError, UnrecoverableError } from "./errors.ts";
@@ -309,9 +310,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     clearTimeout(this.#drainTimer);
     try {
       if (ctx.fence <= FIRST_FENCE_MAX) return await this.#call(ctx, this.#jobOf(ctx, payload));
-      const { job, attempts } = await this.#readAgain(ctx, payload);
+      const { job, attempts, refusal } = await this.#readAgain(ctx, payload);
       if (attempts.slice(-1).some(isStall)) this.emit("stalled", job.id, "active");
-      return await this.#call(ctx, job, whyNoStart(job, { attempts, opts: this.opts }));
+      return await this.#call(ctx, job, refusal ?? whyNoStart(job, { attempts, opts: this.opts }));
     } finally {
       this.#left(ctx);
     }
@@ -384,13 +385,19 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
    * So it is used only if the job can't be read.
    */
   async #readAgain(ctx: HandlerContext, payload: unknown) {
-    const stored = await this.link.read(ctx.jobId).catch((error) => {
+    let refusal: string | undefined;
+    const stored = await this.link.read(ctx.jobId).then(async (stored) => {
+      refusal = stored && await failureByChildren(this.link, stored);
+      return stored;
+    }).catch((error) => {
       this.emit("error", error);
-      // It may have stalled, and then must not run.
-      if (this.opts.maxStalledCount === 0 && isPassing(error)) ctx.postpone(RETRY_START_MS);
+      // It may have stalled, or a child may have failed it, and then it must not run.
+      if ((this.opts.maxStalledCount === 0 || KEY in ctx.metadata) && isPassing(error)) {
+        ctx.postpone(RETRY_START_MS);
+      }
     });
     return stored?.state === "running"
-      ? { job: jobOf(this as QueueBase, stored), attempts: stored.attempts ?? [] }
+      ? { job: jobOf(this as QueueBase, stored), attempts: stored.attempts ?? [], refusal }
       : { job: this.#jobOf(ctx, payload, ctx.lastCheckpoint), attempts: [] };
   }
 

@@ -2004,6 +2004,11 @@ export interface components {
             readonly progress: number | null;
             /** @description As in the job; absent if it has none. */
             readonly status?: unknown;
+            /**
+             * @description Never for a running job. `status`, `details`: only that has changed, and not the job's state. `parked`, `released`: it begins or ends a wait for its upfront flows.
+             * @enum {string}
+             */
+            readonly change?: "status" | "details" | "parked" | "released";
             /** @description How many of its steps have failed with this change, and will be tried again. */
             readonly stepRetries?: number;
             /** @description With `outcomes=true`, at the end of a job whose retention is 0. */
@@ -2483,7 +2488,7 @@ export interface components {
                  */
                 readonly onConflict?: "reject" | "keep" | "replace" | "queue-one";
                 /**
-                 * @description With keep: a job that isn't due, also in a backoff, is deleted for the new one.
+                 * @description With keep: a job with a delay, or in a backoff, is deleted for the new one.
                  * @constant
                  */
                 readonly ifDelayed?: "replace";

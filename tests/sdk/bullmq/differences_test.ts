@@ -68,6 +68,7 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await until(() => job.isWaiting());
   },
   "tuning": (scene) => scene.queueWith({ streams: { events: { maxLen: 1 } } }),
+  "metrics": ({ queue }) => queue.getMetrics("failed"),
   "silent-events": (scene) =>
     scene.worker(() => 1, { autorun: false }).on("locksRenewed", () => {}),
   "drained": (scene) =>
@@ -106,23 +107,20 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
 };
 
 const REFUSALS: Record<keyof typeof REFUSED, Use> = {
-  "redis": ({ queue }) => queue.client,
-  "flows": () => new layer.FlowProducer(),
+  "redis": async ({ queue }) => (await queue.client).get("key"),
+  "flows": ({ name: queueName, side }) => {
+    const job = { name: "a", queueName };
+    return new layer.FlowProducer(side).add({ ...job, children: Array(2_000).fill(job) });
+  },
   "lifo": add({ lifo: true }),
   "sandbox": ({ name, side: { connection } }) => new layer.Worker(name, "./a.js", { connection }),
-  "outside": async (scene) => (await add({})(scene)).updateProgress(1),
-  "update-data": async (scene) => {
-    const job = await add({})(scene);
-    await scene.run(1, () => 1);
-    await job.updateData({});
-  },
+  "outside": async (scene) => (await add({})(scene)).moveToWait(),
   "size": (scene) => inProcessor(scene, (job) => job.updateData("x".repeat(70_000))),
   "active": ({ queue }) => queue.clean(0, 0, "active"),
   "reset-attempts": async (scene) =>
     (await add({})(scene)).retry("failed", { resetAttemptsMade: true }),
   "deduplication-key": ({ queue }) => queue.removeDeduplicationKey("a"),
   "repeat": ({ queue }) => queue.upsertJobScheduler("a", { every: 999 }),
-  "monitoring": ({ queue }) => queue.getWorkers(),
 };
 
 /** The first write of each call gets the answer of a proxy whose node has died. */

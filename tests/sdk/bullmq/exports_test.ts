@@ -6,7 +6,35 @@ import { ts } from "../../../tools/rules/deps.ts";
 import { bullmq5, bullmq6 } from "./deps.ts";
 
 /** By the reason. */
-const LEFT_OUT: Readonly<Record<string, string>> = {};
+const LEFT_OUT: Readonly<Record<string, string>> = {
+  "its stores": `
+    ConnectionClosedError CONNECTION_CLOSED_ERROR_MSG KeysMap QueueKeys RawCommand
+    raw2NextJobData JobData Scripts IConnection JobJsonRaw BaseOptions StreamName EntryId
+    EntryRaw StreamReadRaw ScriptQueueContext DatabaseType FinishedPropValAttribute
+    CompressableJobOptions createScripts createValkeyGlideClient removeAllQueueData
+    KeyPrefixOptions runMigrations BULLMQ_MAJOR_VERSION MIGRATION_ADVISORY_LOCK_KEY
+    QUEUE_EVENT_SUFFIX`,
+  "sandboxed processors, which are refused": `
+    Child ChildPool ChildProcessor ChildCommand ParentCommand ChildMessage ParentMessage
+    SandboxedJobProcessor SandboxedOptions Receiver asyncSend childSend`,
+  "the inside of its classes": `
+    AsyncFifoQueue BuiltInStrategies AddNodeOpts AddChildrenOpts JobScheduler
+    defaultRepeatStrategy LockManagerOptions LockManager Repeat getNextMillis
+    LockManagerWorkerContext MoveToDelayedOpts RetryJobOpts Parent ParentKeyOpts
+    RepeatBaseOptions RepeatableOptions RepeatStrategy FlowJobEntry`,
+  "for authors of telemetry packages": `
+    TelemetryAttributes MetricNames Meter MetricOptions Counter Histogram Gauge ContextManager
+    Tracer SpanOptions Span Attributes AttributeValue Exception ExceptionType Time trace
+    withDetachedContext`,
+  "its own utilities": `
+    tryCatch lengthInUtf8Bytes isEmpty array2obj objectToFlatArray forwardConnectionError
+    increaseMaxListeners invertObject decreaseMaxListeners isNotConnectionError
+    removeUndefinedFields randomUUID errorObject optsDecodeMap optsEncodeMap
+    clientCommandMessageReg DELAY_TIME_5 DELAY_TIME_1 parseObjectValues errorToJSON toString`,
+};
+/** More about its stores, and the relay of version 6. Programs use only the two types for connections. */
+const FAMILIES =
+  /^(?!RedisOptions$|RedisClient$).*(redis|postgres|pg[a-z]|schema|backend|legacy|relay)/i;
 
 /** Values and types. */
 function exportsOf(url: URL): string[] {
@@ -20,10 +48,11 @@ function exportsOf(url: URL): string[] {
 
 Deno.test("orrery/bullmq exports the values and types of BullMQ", () => {
   const ours = new Set(exportsOf(new URL("../../../sdk/typescript/bullmq.ts", import.meta.url)));
-  const theirs = ["bullmq-5", "bullmq"].flatMap((name) => exportsOf(new URL("../esm/index.d.ts", import.meta.resolve(name))));
-  const missing = [...new Set(theirs)].filter((name) => !ours.has(name));
-  console.log(missing.join(" "));
-  assert.deepEqual(missing.sort(), Object.values(LEFT_OUT).join(" ").split(/\s+/).sort());
+  const theirs = ["bullmq-5", "bullmq"].flatMap((name) =>
+    exportsOf(new URL("../esm/index.d.ts", import.meta.resolve(name)))
+  );
+  const missing = [...new Set(theirs)].filter((name) => !ours.has(name) && !FAMILIES.test(name));
+  assert.deepEqual(missing.sort(), Object.values(LEFT_OUT).join(" ").trim().split(/\s+/).sort());
 
   for (const [name, value] of [bullmq5, bullmq6].flatMap((real) => Object.entries(real))) {
     if (!ours.has(name)) continue;
@@ -35,7 +64,13 @@ Deno.test("orrery/bullmq exports the values and types of BullMQ", () => {
 
 Deno.test("Backoffs calculates as BullMQ's does", () => {
   for (const type of ["fixed", "exponential", "own"]) {
-    const args = [{ type, delay: 30 }, 3, new Error(), {} as never, (made: number) => made] as const;
+    const args = [
+      { type, delay: 30 },
+      3,
+      new Error(),
+      {} as never,
+      (made: number) => made,
+    ] as const;
     assert.equal(layer.Backoffs.calculate(...args), bullmq5.Backoffs.calculate(...args));
   }
 });

@@ -177,11 +177,13 @@ export const FLOW_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await scene.queue.obliterate();
     return [drained, await statesOf(scene, "r")];
   },
-  async "a flow can be added again after obliterate"(scene, flows) {
+  async "a flow can be added again after an obliterate that is not awaited"(scene, flows) {
     const job = maker(scene);
     await flows.add(job("top", {}, job("a")));
-    await scene.queue.obliterate();
-    await flows.add(job("top", {}, job("a")));
+    const gone = scene.queue.obliterate();
+    // BullMQ's takes two round trips, and the producer has a connection of its own.
+    if (!("url" in scene.side.connection)) await gone;
+    await Promise.all([gone, flows.add(job("top", {}, job("a")))]);
     return await scene.run(2, failsIfBad);
   },
   async "ids that exist are used, and not run again"(scene, flows) {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { metricsOf } from "../../../sdk/typescript/bullmq/monitoring.ts";
 import { isInstalled } from "../../../tools/programs.ts";
+import type { NodeProcess } from "../../support/node_process.ts";
 import { RedisProcess } from "../../support/redis_process.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { bullmq5, bullmq6 } from "./deps.ts";
@@ -56,6 +57,39 @@ Deno.test({
       await assert.rejects(client.get("mine"), /client.get.* without a Redis/);
     });
   },
+});
+
+Deno.test("flows are added whole, and go on, although their node is killed", async () => {
+  await using workspace = await Workspace.create();
+  const node = await workspace.start();
+  const opts = { removeOnComplete: true };
+  const children = Array.from(
+    { length: 500 },
+    (_, data) => ({ name: "child", queueName: "killed", data, opts }),
+  );
+  const connection = { url: node.url };
+  const { client } = new layer.Queue("killed", { connection }).link;
+  const adding = new layer.FlowProducer({ connection }).add({
+    name: "top",
+    queueName: "killed",
+    children,
+  });
+  const restart = async (node: NodeProcess) => {
+    await node.end("SIGKILL");
+    return await workspace.start({ port: Number(new URL(connection.url).port) });
+  };
+  await until(async () => (await client.flows.list()).flows.length);
+  const second = await restart(node);
+  const { job } = await adding;
+  const ran: unknown[] = [];
+  const worker = new layer.Worker("killed", async (job) => {
+    ran.push(job.name);
+    return job.name === "top" ? Object.values(await job.getChildrenValues()) : job.data;
+  }, { connection, concurrency: 10 }).on("error", () => {});
+  await until(() => ran.length >= 50);
+  await restart(second);
+  const values = await job.waitUntilFinished().finally(() => worker.close());
+  assert.deepEqual([values, ran.length], [children.map(({ data }) => data), 501]);
 });
 
 Deno.test("metrics spread a long step over the minutes that no finer one covers", async () => {
