@@ -14,6 +14,7 @@ import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import { type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
+import { isParked } from "../../actors/job/stored/wait_labels.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
@@ -171,6 +172,11 @@ export const jobResponseSchema = z.strictObject({
   }),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
+  upfront: z.strictObject({
+    flows: z.array(z.string()),
+    waiting: z.boolean().meta({ description: "It waits for its parents." }),
+    early: z.boolean().meta({ description: "A parent with an `early` dependency has failed." }),
+  }).optional().meta({ description: "Only for a job of upfront flows." }),
   submittedBy: z.string().nullable().meta({
     description: "The job whose handler submitted this one.",
   }),
@@ -234,6 +240,11 @@ export const jobEventSchema = z.strictObject({
   attempt: z.int(),
   progress: z.number().nullable(),
   status: z.unknown().optional().meta({ description: "As in the job; absent if it has none." }),
+  change: z.enum(["status", "details", "parked", "released"]).optional().meta({
+    description:
+      "Never for a running job. `status`, `details`: only that has changed, and not the job's state. " +
+      "`parked`, `released`: it begins or ends a wait for its upfront flows.",
+  }),
   stepRetries: z.int().optional().meta({
     description: "How many of its steps have failed with this change, and will be tried again.",
   }),
@@ -305,7 +316,12 @@ function remainder(record: JobRecord) {
     tags: spec.tags,
     uniqueKey: shownUniqueKey(spec),
     scheduleId: spec.scheduleId ?? null,
-    flowId: spec.flowId ?? null,
+    flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
+    upfront: job.upfront && {
+      flows: job.upfront.flows.map(({ id }) => id),
+      waiting: isParked(job),
+      early: job.upfront.isEarly === true,
+    },
     submittedBy: spec.submittedBy ?? null,
     submitted: job.submitted ?? [],
     submitter: spec.submitter ?? null,
@@ -362,6 +378,7 @@ export function eventView(event: StreamedEvent): JobEventView {
     attempt: event.attempt,
     progress: event.progress,
     ...statusView(event),
+    ...(event.change && { change: event.change }),
     ...(event.stepRetries && { stepRetries: event.stepRetries }),
     lag: event.lagMs,
     at: iso(event.atMs),

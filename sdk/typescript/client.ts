@@ -22,6 +22,7 @@ import { type BulkItemOutcome, isInDoubt, type ItemProblem, submitItems } from "
 import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
 import { MatchingJobs } from "./client/matching.ts";
+import type { WorkerList } from "./client/api_types.ts";
 import { follow } from "./client/event_source.ts";
 import type {
   AnyDefinition,
@@ -428,14 +429,24 @@ export class Client<Handlers extends object> {
   }
 
   /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */
-  async counts({ queue }: { readonly queue?: string | undefined } = {}): Promise<JobCounts> {
-    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue }));
+  async counts(
+    { queue, waitingFor }: {
+      readonly queue?: string | undefined;
+      readonly waitingFor?: "any" | undefined;
+    } = {},
+  ): Promise<JobCounts> {
+    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue, waitingFor }));
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */
   async history(query: HistoryQuery = {}): Promise<JobHistory> {
     const path = withQuery("/history", { ...query });
     return await this.#requester.call("GET", path);
+  }
+
+  /** The remote workers that are connected, and the due jobs that none handles. */
+  async workers(): Promise<WorkerList> {
+    return await this.#requester.call("GET", "/workers");
   }
 
   /**
