@@ -169,7 +169,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   async updateData(data: Data): Promise<void> {
     this.data = data;
     if (this.#run?.isOver === false) return await this.#run.setData(data);
-    const stored = await this.#stored();
+    const stored = await this.#stored("updateData");
     const [handle, payload] = [this.#handle(stored), asJson(data)];
     // What a processor has set would take precedence.
     if (dataIn(stored.checkpoint) !== undefined) {
@@ -251,19 +251,19 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async promote(): Promise<void> {
-    await this.#handle(await this.#stored("delayed")).update({ delay: 0 });
+    await this.#handle(await this.#stored("promote", "delayed")).update({ delay: 0 });
     this.delay = 0;
   }
 
   async changeDelay(delay: number): Promise<void> {
-    await this.#handle(await this.#stored("delayed")).update({ delay });
+    await this.#handle(await this.#stored("changeDelay", "delayed")).update({ delay });
     this.delay = delay;
   }
 
   async changePriority({ priority, lifo }: { priority?: number; lifo?: boolean }): Promise<void> {
     if (lifo) throw new NotSupportedError("lifo", "`lifo`");
     checkPriority(priority);
-    const stored = await this.#stored();
+    const stored = await this.#stored("changePriority");
     // A new time puts it behind the jobs that have this priority.
     const isInLine = stored.state === "pending" && !stored.waitingFor?.length;
     const changes = { ...priorityFieldsOf(priority, stored.tags), ...(isInLine && { delay: 0 }) };
@@ -277,7 +277,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     if (opts.resetAttemptsMade || opts.resetAttemptsStarted) {
       throw new NotSupportedError("reset-attempts", "resetting the attempts of a job");
     }
-    const stored = await this.#stored(state);
+    const stored = await this.#stored("reprocessJob", state);
     const data = dataIn(stored.checkpoint);
     if (stored.uniqueKey || priorityIn(stored.tags) > 0) warnOnce("retry");
     await this.#handle(stored).retry(
@@ -296,7 +296,9 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     const signal = ttl ? AbortSignal.timeout(ttl) : undefined;
     const stored = await link.outcome(id, signal).catch((error) => {
       if (!signal?.aborted) throw error;
-      throw new Error(`the wait for the job ${this.id} (${this.name}) timed out after ${ttl} ms`);
+      throw new Error(
+        `Job wait ${this.name} timed out before finishing, no finish notification arrived after ${ttl}ms (id=${this.id})`,
+      );
     });
     if (stored.state !== "completed") throw new Error(reasonOf(stored));
     return stored.result as Result;
@@ -373,7 +375,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async removeUnprocessedChildren(): Promise<void> {
-    await family.removeUnprocessed(this.#queue.link, await this.#stored());
+    await family.removeUnprocessed(
+      this.#queue.link,
+      await this.#stored("removeUnprocessedChildren"),
+    );
   }
 
   static {
@@ -402,7 +407,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   /** Calls that aren't awaited keep their order. */
   #amend(amendment: { status?: unknown; log?: string[] }): Promise<StoredJob> {
-    const amend = async () => await this.#handle(await this.#stored()).amend(amendment);
+    const amend = async () =>
+      await this.#handle(await this.#stored(amendment.log ? "addLog" : "updateProgress")).amend(
+        amendment,
+      );
     return this.#queue.link.order.run(reachOfJob(String(this.id)), amend);
   }
 
@@ -418,12 +426,13 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return this.#queue.link.client.job(id);
   }
 
-  async #stored(wanted?: JobState): Promise<StoredJob> {
+  /** Programs match on these messages, which end in the name that BullMQ has for the command. */
+  async #stored(command: string, wanted?: JobState): Promise<StoredJob> {
     const stored = await this.#queue.link.find(this.id);
-    if (stored === undefined) throw new Error(`the queue ${this.queueName} has no job ${this.id}`);
+    if (stored === undefined) throw new Error(`Missing key for job ${this.id}. ${command}`);
     const state = stateOf(stored);
     if (state === (wanted ?? state)) return stored;
-    throw new Error(`Job ${this.id} is not in the ${wanted} state, but ${state}`);
+    throw new Error(`Job ${this.id} is not in the ${wanted} state. ${command}`);
   }
 }
 

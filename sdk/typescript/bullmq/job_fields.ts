@@ -67,12 +67,14 @@ export function checkOptions(opts: JobsOptions): void {
     throw new Error(`The following options cannot be used together: ${rules.join(", ")}`);
   }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
-    throw new Error(`the jobId ${jobId} must be text that isn't an integer: give it a prefix`);
+    throw new Error(`Custom Id cannot be integers: give the jobId ${jobId} a prefix, as text`);
   }
   checkPriority(priority);
-  if (deduplication && !deduplication.id) throw new Error("`deduplication` needs an `id`");
+  if (deduplication && !deduplication.id) {
+    throw new Error(`${opts.deduplication ? "Deduplication" : "Debounce"} id must be provided`);
+  }
   const { jitter = 0 } = backoffOf(backoff) ?? {};
-  if (jitter < 0 || jitter > 1) throw new Error("the `jitter` of a backoff must be from 0 to 1");
+  if (jitter < 0 || jitter > 1) throw new Error("Jitter should be between 0 and 1");
   if (opts.attempts! > ATTEMPTS_MAX) warnOnce("attempts");
   if (keepOf(opts.removeOnComplete).count || keepOf(opts.removeOnFail).count) {
     warnOnce("keep-by-worker");
@@ -84,8 +86,9 @@ export function checkOptions(opts: JobsOptions): void {
 
 export function checkPriority(priority: number | undefined): void {
   if (!priority) return;
-  if (!Number.isInteger(priority) || priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
-    throw new Error(`\`priority\` must be a whole number from 0 to ${BULLMQ_PRIORITY_MAX}`);
+  if (!Number.isInteger(priority)) throw new Error("Priority should not be float");
+  if (priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
+    throw new Error(`Priority should be between 0 and ${BULLMQ_PRIORITY_MAX}`);
   }
   if (priority > PRIORITY_FIRST) warnOnce("priority");
 }

@@ -260,7 +260,9 @@ export class Queue<
       const isEmpty = await clearing.obliterate(this.link, !!opts?.force);
       this.emit("paused");
       if (!isEmpty) {
-        throw new Error(`the queue ${this.name} has active jobs: wait, or use \`force\``);
+        throw new Error(
+          `Cannot obliterate queue with active jobs: wait for those of ${this.name}, or use \`force\``,
+        );
       }
       await dropGlobalNote(this.link);
       await client.queues.put(queue, { paused: false, concurrency: null });

@@ -90,8 +90,8 @@ export class QueueBase<Listeners = unknown, Options extends QueueBaseOptions = Q
 
   constructor(readonly name: string, opts: Options) {
     super(opts);
-    if (!name) throw new Error("a queue needs a name");
-    if (name.includes(":")) throw new Error(`the name of the queue ${name} must not have a colon`);
+    if (!name) throw new Error("Queue name must be provided");
+    if (name.includes(":")) throw new Error(`Queue name cannot contain : (${name})`);
     const { repeatStrategy, repeatKeyHashAlgorithm } = (opts as QueueOptions).settings ?? {};
     if (repeatStrategy ?? repeatKeyHashAlgorithm) {
       throw new NotSupportedError("repeat", "`repeatStrategy` and `repeatKeyHashAlgorithm`");

@@ -85,7 +85,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
 
   /** Resolves when it is closed. Rejects if the node refuses the stream. */
   async run(): Promise<void> {
-    if (this.#life !== undefined) throw new Error("these QueueEvents are already running");
+    if (this.#life !== undefined) throw new Error("Queue Events is already running.");
     this.#life = lifeOf((opened) => this.#followJobs(opened));
     if (this.eventNames().some(isCustom)) this.#listenToCustom();
     // As from a stream, the event comes after its call has resolved.

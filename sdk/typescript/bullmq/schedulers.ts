@@ -63,7 +63,7 @@ export async function upsert(
   const id = before?.id ?? ownId;
   const { runsNow, ...timing } = timingOf(scheduler, { before, nowMs });
   const left = (repeat.limit ?? Infinity) - Number(runsNow);
-  const payload = payloadOf(data, opts);
+  const payload = payloadOf(scheduler);
   const endMs = msOf(repeat.endDate);
   const isOver = left <= 0 || endMs !== undefined && await nextMsOf(link, timing) > endMs;
   if (isOver && before !== undefined) await unless(404, client.schedules.delete(id));

@@ -17,7 +17,6 @@ import {
 } from "./job_fields.ts";
 import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
-import type { JobsOptions } from "./options.ts";
 
 interface NewJob extends Origin {
   readonly data: unknown;
@@ -135,11 +134,11 @@ function mayResend({ id, unique, delivery }: JobRequest, error: unknown): boolea
 }
 
 /** The data as BullMQ would store it. Throws if it exceeds the job's own limit. */
-export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
+export function payloadOf({ name, data, opts: { sizeLimit } }: NewJob): unknown {
   const text = JSON.stringify(data === undefined ? {} : data) ?? "{}";
   const bytes = sizeLimit ? Buffer.byteLength(text) : 0;
   if (bytes > sizeLimit!) {
-    throw new Error(`the job's data has ${bytes} bytes, but its sizeLimit is ${sizeLimit}`);
+    throw new Error(`The size of job ${name} exceeds the limit ${sizeLimit} bytes`);
   }
   return JSON.parse(text);
 }
@@ -153,7 +152,7 @@ export function requestOf(
     throw new Error("`repeat` works only in `queue.add`: use that, or `upsertJobScheduler`");
   }
   const fields = fieldsOf(link.queue, { name: String(name), opts, timestamp });
-  return Object.assign(fields, { payload: payloadOf(data, opts) });
+  return Object.assign(fields, { payload: payloadOf({ name, data, opts }) });
 }
 
 /** The id of the job that has the id or the key, if that is why the request was refused. */
