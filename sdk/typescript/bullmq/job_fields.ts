@@ -30,10 +30,10 @@ const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.at
 const TIMESTAMP = "bullmq.timestamp";
 /** Without a parent, one of them has no effect in BullMQ either, and two are an error. */
 const PARENT_RULES = [
-  "continueParentOnFailure",
-  "failParentOnFailure",
-  "ignoreDependencyOnFailure",
   "removeDependencyOnFailure",
+  "failParentOnFailure",
+  "continueParentOnFailure",
+  "ignoreDependencyOnFailure",
 ];
 
 type Metadata = Readonly<Record<string, string>>;
@@ -62,17 +62,19 @@ export function checkOptions(opts: JobsOptions): void {
   const { jobId, priority, backoff } = opts;
   const deduplication = deduplicationOf(opts);
   if (opts.lifo) throw new NotSupportedError("lifo", "`lifo`");
-  if (opts.parent) throw new NotSupportedError("flows", "`parent`");
-  if (PARENT_RULES.filter((rule) => Reflect.get(opts, rule)).length > 1) {
-    throw new NotSupportedError("flows", "rules for a job's parent");
+  const rules = PARENT_RULES.filter((rule) => Reflect.get(opts, rule));
+  if (rules.length > 1) {
+    throw new Error(`The following options cannot be used together: ${rules.join(", ")}`);
   }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
-    throw new Error(`the jobId ${jobId} must be text that isn't an integer: give it a prefix`);
+    throw new Error(`Custom Id cannot be integers: give the jobId ${jobId} a prefix, as text`);
   }
   checkPriority(priority);
-  if (deduplication && !deduplication.id) throw new Error("`deduplication` needs an `id`");
+  if (deduplication && !deduplication.id) {
+    throw new Error(`${opts.deduplication ? "Deduplication" : "Debounce"} id must be provided`);
+  }
   const { jitter = 0 } = backoffOf(backoff) ?? {};
-  if (jitter < 0 || jitter > 1) throw new Error("the `jitter` of a backoff must be from 0 to 1");
+  if (jitter < 0 || jitter > 1) throw new Error("Jitter should be between 0 and 1");
   if (opts.attempts! > ATTEMPTS_MAX) warnOnce("attempts");
   if (keepOf(opts.removeOnComplete).count || keepOf(opts.removeOnFail).count) {
     warnOnce("keep-by-worker");
@@ -84,8 +86,9 @@ export function checkOptions(opts: JobsOptions): void {
 
 export function checkPriority(priority: number | undefined): void {
   if (!priority) return;
-  if (!Number.isInteger(priority) || priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
-    throw new Error(`\`priority\` must be a whole number from 0 to ${BULLMQ_PRIORITY_MAX}`);
+  if (!Number.isInteger(priority)) throw new Error("Priority should not be float");
+  if (priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
+    throw new Error(`Priority should be between 0 and ${BULLMQ_PRIORITY_MAX}`);
   }
   if (priority > PRIORITY_FIRST) warnOnce("priority");
 }
@@ -138,7 +141,11 @@ export function originOf(name: string, metadata: Metadata | null | undefined): O
   if (own === undefined || handlerNameOf(own) !== name) return undefined;
   const attemptsMade = Number(metadata![ATTEMPTS_MADE] ?? 0);
   const timestamp = Number(metadata![TIMESTAMP]) || undefined;
-  return { name: own, timestamp, opts: JSON.parse(metadata![OPTIONS] ?? "{}"), attemptsMade };
+  return { name: own, timestamp, opts: optionsIn(metadata), attemptsMade };
+}
+
+export function optionsIn(metadata: Metadata | null | undefined): JobsOptions {
+  return JSON.parse(metadata?.[OPTIONS] ?? "{}");
 }
 
 /** In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. */

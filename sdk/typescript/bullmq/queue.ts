@@ -11,6 +11,7 @@ import {
   reachOfJob,
   reachOfScheduler,
 } from "./call_order.ts";
+import { removeTree } from "./children.ts";
 import * as clearing from "./clearing.ts";
 import { rateLimit, removeRateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
@@ -33,6 +34,7 @@ import type {
 import type { QueueBase } from "./queue_base.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
 import * as schedulers from "./schedulers.ts";
+import { bulkOf, traced } from "./telemetry.ts";
 
 /** The events of this object's own calls. */
 export interface QueueListener<Added extends Job = Job> {
@@ -71,8 +73,20 @@ export class Queue<
     return { ...this.jobsOpts };
   }
 
-  async add(name: Name, data: Data, given?: JobsOptions): Promise<Job<Data, Result, Name>> {
-    const { repeat, ...opts } = this.#withDefaults(given);
+  add(name: Name, data: Data, given?: JobsOptions): Promise<Job<Data, Result, Name>> {
+    const opts = this.#withDefaults(given);
+    return traced(
+      this,
+      () => ({ operation: "add", jobName: name }),
+      (carry) => this.#add(name, data, carry(opts)),
+    );
+  }
+
+  async #add(
+    name: Name,
+    data: Data,
+    { repeat, ...opts }: JobsOptions,
+  ): Promise<Job<Data, Result, Name>> {
     if (repeat) {
       const { cron, ...rest } = repeat as RepeatOptions & { cron?: string };
       const rule = { ...rest, pattern: repeat.pattern ?? cron, jobId: opts.jobId ?? repeat.jobId };
@@ -91,15 +105,17 @@ export class Queue<
   addBulk(
     jobs: readonly { name: Name; data: Data; opts?: BulkJobOptions | undefined }[],
   ): Promise<Job<Data, Result, Name>[]> {
-    const list = jobs.map(({ name, data, opts }) => ({
-      name,
-      data,
-      opts: this.#withDefaults(opts),
-    }));
-    return this.link.order.run(
-      reachOf(list),
-      () => Job.createBulk<Data, Result, Name>(this as QueueBase, list),
-    );
+    return traced(this, () => bulkOf(jobs), (carry) => {
+      const list = jobs.map(({ name, data, opts }) => ({
+        name,
+        data,
+        opts: carry(this.#withDefaults(opts)),
+      }));
+      return this.link.order.run(
+        reachOf(list),
+        () => Job.createBulk<Data, Result, Name>(this as QueueBase, list),
+      );
+    });
   }
 
   upsertJobScheduler(
@@ -109,7 +125,11 @@ export class Queue<
   ): Promise<Job<Data, Result, Name>> {
     const [name, data] = [template?.name ?? id, template?.data ?? {}];
     const opts = this.#withDefaults(template?.opts);
-    return this.#upsert({ key: id, name, data, opts, repeat, isAligned: false });
+    return traced(
+      this,
+      () => ({ operation: "add", jobName: name, attributes: { "bullmq.job.scheduler.id": id } }),
+      (carry) => this.#upsert({ key: id, name, data, opts: carry(opts), repeat, isAligned: false }),
+    );
   }
 
   async getJobScheduler(id: string): Promise<JobSchedulerJson<Data> | undefined> {
@@ -159,11 +179,13 @@ export class Queue<
   async pause(): Promise<void> {
     await this.#set({ paused: true });
     this.emit("paused");
+    this.link.announce("paused");
   }
 
   async resume(): Promise<void> {
     await this.#set({ paused: false });
     this.emit("resumed");
+    this.link.announce("resumed");
   }
 
   /** Asks first, so that a key without the scope `admin` can repeat what is configured. */
@@ -180,11 +202,12 @@ export class Queue<
   }
 
   async setGlobalRateLimit(max: number, duration: number): Promise<number> {
-    return await setRate(this.link, "global", rateFor({ max, duration })) ? 0 : 2;
+    const rate = rateFor({ max, duration });
+    return await this.link.order.runAlone(() => setRate(this.link, "global", rate)) ? 0 : 2;
   }
 
   async removeGlobalRateLimit(): Promise<number> {
-    return await setRate(this.link, "global", null) ? 2 : 0;
+    return await this.link.order.runAlone(() => setRate(this.link, "global", null)) ? 2 : 0;
   }
 
   /** No job of the queue starts for this time. */
@@ -193,11 +216,11 @@ export class Queue<
   }
 
   /** Resolves with 0 if the job runs, and so stays. */
-  async remove(jobId: string, _options?: { removeChildren?: boolean }): Promise<number> {
+  async remove(jobId: string, options?: { removeChildren?: boolean }): Promise<number> {
     const isGone = await this.link.order.run(reachOfJob(jobId), async () => {
       const stored = await this.link.find(jobId);
       await schedulers.checkRemovable(this.link, jobId, stored);
-      return stored === undefined || await this.link.remove(stored);
+      return stored === undefined || await removeTree(this.link, stored, options?.removeChildren);
     });
     if (!isGone) return 0;
     this.emit("removed", jobId);
@@ -225,6 +248,7 @@ export class Queue<
     const ids = type === "completed" || type === "failed"
       ? await this.link.order.run(REACH_OF_CLEANING, run)
       : await this.link.order.runAlone(run);
+    this.link.announce("cleaned", { count: String(ids.length) });
     this.emit("cleaned", ids, type === "waiting" ? "wait" : type);
     return ids;
   }
@@ -236,7 +260,9 @@ export class Queue<
       const isEmpty = await clearing.obliterate(this.link, !!opts?.force);
       this.emit("paused");
       if (!isEmpty) {
-        throw new Error(`the queue ${this.name} has active jobs: wait, or use \`force\``);
+        throw new Error(
+          `Cannot obliterate queue with active jobs: wait for those of ${this.name}, or use \`force\``,
+        );
       }
       await dropGlobalNote(this.link);
       await client.queues.put(queue, { paused: false, concurrency: null });
@@ -272,20 +298,21 @@ export class Queue<
     return Promise.reject(new NotSupportedError("redis", "`getVersion`"));
   }
 
+  /** A job here always has a state. */
   removeOrphanedJobs(_count?: number, _limit?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("redis", "`removeOrphanedJobs`"));
+    return Promise.resolve(0);
   }
 
   removeRateLimitKey(): Promise<number> {
     return removeRateLimit(this.link);
   }
 
-  updateJobProgress(_jobId: string, _progress: JobProgress): Promise<void> {
-    return Promise.reject(new NotSupportedError("outside", "`updateJobProgress`"));
+  updateJobProgress(jobId: string, progress: JobProgress): Promise<void> {
+    return new Job(this as QueueBase, "", {}, {}, jobId).updateProgress(progress);
   }
 
-  addJobLog(_jobId: string, _line: string, _keepLogs?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("outside", "`addJobLog`"));
+  addJobLog(jobId: string, line: string, _keepLogs?: number): Promise<number> {
+    return Job.addJobLog(this as QueueBase, jobId, line);
   }
 
   removeDeduplicationKey(_id: string): Promise<number> {

@@ -7,6 +7,7 @@ import { type ItemProblem, type Job as StoredJob, RefusedError } from "../client
 import { warnOnce } from "./differences.ts";
 import {
   checkOptions,
+  deduplicationOf,
   fieldsOf,
   type JobFields,
   keepOf,
@@ -16,7 +17,6 @@ import {
 } from "./job_fields.ts";
 import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
-import type { JobsOptions } from "./options.ts";
 
 interface NewJob extends Origin {
   readonly data: unknown;
@@ -39,7 +39,10 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
   const requests = jobs.map((job) => requestOf(link, job));
   const outcomes = await link.patientClient.submitMany(requests);
   const ids = await Promise.all(outcomes.map((outcome, at) => {
-    if (outcome.kind === "accepted") return outcome.job.id;
+    if (outcome.kind === "accepted") {
+      const { id, deduplicated } = outcome.job;
+      return deduplicated ? announced(link, requests[at]!, id) : id;
+    }
     const detail = `jobs[${at}] (${jobs[at]!.name}): ${outcome.problem.detail}`;
     const error = new RefusedError({ type: "about:blank", ...outcome.problem, detail });
     return recover(link, requests[at]!, { error, tries: 1 }).catch((error) => {
@@ -54,7 +57,8 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
 async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
   const { name, payload, ...options } = request;
   try {
-    return (await link.patientClient.submit(name, payload, options)).id;
+    const { id, deduplicated } = await link.patientClient.submit(name, payload, options);
+    return deduplicated ? announced(link, request, id) : id;
   } catch (error) {
     return await recover(link, request, { error, tries });
   }
@@ -70,7 +74,7 @@ async function recover(
     const holder = holderOf(error.problem, request);
     if (holder !== undefined) {
       const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
-      return isFreed ? await send(link, request, tries + 1) : holder;
+      return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
     }
     const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
       request.unique && olderUniqueOf(request.unique);
@@ -81,6 +85,19 @@ async function recover(
   if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
   warnOnce("lost-answer");
   return await send(link, request, tries + 1);
+}
+
+/** Announces that the job `holder` stands for the request, and returns it. */
+function announced(link: Link, { id, name, metadata }: JobRequest, holder: string): string {
+  const { opts = {} } = originOf(name, metadata) ?? {};
+  const jobId = shownIdOf(link.queue, holder);
+  const deduplicationId = deduplicationOf(opts)?.id;
+  if (holder === id) link.announce("duplicated", { jobId });
+  else if (deduplicationId !== undefined) {
+    link.announce("debounced", { jobId, debounceId: deduplicationId });
+    link.announce("deduplicated", { jobId, deduplicationId, deduplicatedJobId: opts.jobId });
+  }
+  return holder;
 }
 
 /**
@@ -117,16 +134,16 @@ function mayResend({ id, unique, delivery }: JobRequest, error: unknown): boolea
 }
 
 /** The data as BullMQ would store it. Throws if it exceeds the job's own limit. */
-export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
+export function payloadOf({ name, data, opts: { sizeLimit } }: NewJob): unknown {
   const text = JSON.stringify(data === undefined ? {} : data) ?? "{}";
   const bytes = sizeLimit ? Buffer.byteLength(text) : 0;
   if (bytes > sizeLimit!) {
-    throw new Error(`the job's data has ${bytes} bytes, but its sizeLimit is ${sizeLimit}`);
+    throw new Error(`The size of job ${name} exceeds the limit ${sizeLimit} bytes`);
   }
   return JSON.parse(text);
 }
 
-function requestOf(
+export function requestOf(
   link: Link,
   { name, data, opts, timestamp }: NewJob,
 ): JobRequest {
@@ -135,7 +152,7 @@ function requestOf(
     throw new Error("`repeat` works only in `queue.add`: use that, or `upsertJobScheduler`");
   }
   const fields = fieldsOf(link.queue, { name: String(name), opts, timestamp });
-  return Object.assign(fields, { payload: payloadOf(data, opts) });
+  return Object.assign(fields, { payload: payloadOf({ name, data, opts }) });
 }
 
 /** The id of the job that has the id or the key, if that is why the request was refused. */
