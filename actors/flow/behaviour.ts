@@ -96,6 +96,8 @@ function receive(flow: FlowState, message: FlowMessage, context: ReducerContext)
     }
     case "forget":
       return forget(flow, message.jobIds, context);
+    case "detach":
+      return refused(flow, "only the dependencies of an upfront flow can be removed");
     // For an earlier, upfront flow with this id.
     case "made":
     case "released":

@@ -38,6 +38,8 @@ export type FlowMessage =
   | { readonly kind: "resume"; readonly jobs: readonly JobToResume[]; readonly by?: string }
   /** All jobs of an upfront flow exist, except those whose ids others have taken. */
   | { readonly kind: "made"; readonly taken: readonly number[] }
+  /** A user frees the job `jobId` of an upfront flow from this parent. */
+  | { readonly kind: "detach"; readonly jobId: string; readonly parentId: string }
   | { readonly kind: "released"; readonly nodes: readonly number[] }
   | { readonly kind: "reported"; readonly reports: readonly NodeReport[] }
   /** These jobs of it are being purged. */

@@ -42,8 +42,8 @@ const VALUES = {
   state: oneOf(STATES),
   order: oneOf(["newest", "oldest"]),
   waiting: {
-    wanted: "any, nothing, signal, child, sleep, or a name as in signal:approval",
-    read: (text) => /^(any|nothing|(signal|child|sleep)(:.+)?)$/.test(text) && text,
+    wanted: "any, nothing, flow, signal, child, sleep, or a name as in signal:approval",
+    read: (text) => /^(any|nothing|flow|(signal|child|sleep)(:.+)?)$/.test(text) && text,
   },
   since: {
     wanted: "a duration such as 15m, 2h or 7d",

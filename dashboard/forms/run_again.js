@@ -34,7 +34,7 @@ export async function editAndRunAgain(id) {
       }),
       !completed &&
       checkField("From the start:", "fromStart", { hint: "completed steps run again, too." }),
-      !completed && job.flowId !== null &&
+      !completed && job.flowId !== null && !job.upfront &&
       checkField("Resume the flow.", "resumeFlow", { hint: RESUME_HINT, omitted: true }),
     ],
     value: { payload: job.payload, fromStart: completed },

@@ -238,7 +238,7 @@ function actions(flow, load) {
     if (agreed !== null) await act(() => call("DELETE", path), "Cancelled", load);
   };
   return [
-    ["failed", "cancelled"].includes(flow.state)
+    ["failed", "cancelled"].includes(flow.state) && !flow.upfront
       ? button("Retry", () => act(() => post(`${path}/retry`), "The flow will run again", load), {
         kind: "primary",
         needs: "write",

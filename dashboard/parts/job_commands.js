@@ -91,9 +91,9 @@ export function jobCommands(job, load) {
     ),
     on(
       ["failed", "cancelled"],
-      job.flowId ? "Retry…" : "Retry",
+      job.flowId && !job.upfront ? "Retry…" : "Retry",
       () =>
-        job.flowId
+        job.flowId && !job.upfront
           ? actOn("retry", { filters: [{ ids: [job.id] }] }).then(load)
           : act(() => post(`${path}/retry`), "The job will run again", load),
     ),

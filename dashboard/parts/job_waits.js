@@ -50,7 +50,7 @@ export function heldNote() {
  * @param {api.Job} job
  */
 export function dueAt(job) {
-  return isWaiting(job) && job.runAt === job.startedAt ? null : job.runAt;
+  return job.upfront?.waiting || isWaiting(job) && job.runAt === job.startedAt ? null : job.runAt;
 }
 
 /**
@@ -68,6 +68,7 @@ export function termLabel(term) {
  */
 export function waitSummary(job) {
   if (job.undos.some(({ state }) => state === "failed")) return "An undo has failed";
+  if (job.upfront?.waiting) return "Waits for other jobs of its flow";
   // Lists show the error of a step that waits for its next try, as they do a retrying job's.
   if (!isWaiting(job) || job.retryingGroup) return null;
   const words = job.waitingFor.map(({ kind, name, signal }) => {

@@ -24,7 +24,7 @@ import { flowWarnings } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
 import type { FlowParser } from "./flow_parser.ts";
 import { flowSummaryView, flowView } from "./flow_view.ts";
-import { parentsRoute } from "./parents_route.ts";
+import { detachRoute, parentsRoute } from "./parents_route.ts";
 import type { FlowCreation, FlowRecord } from "../../services/flows/service.ts";
 
 const flowParams = z.strictObject({ id: flowId });
@@ -42,6 +42,7 @@ export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
     listRoute(),
     getRoute(),
     parentsRoute(),
+    detachRoute(),
     cancelRoute(),
     retryRoute(),
   ];

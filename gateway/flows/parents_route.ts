@@ -1,5 +1,5 @@
 /**
- * ParentsRoute: `GET /flow/{id}/parents`, which takes the place of `ctx.parents` in an upfront flow.
+ * ParentsRoute: `GET /flow/{id}/parents`, which takes the place of `ctx.parents` in an upfront flow, and its `DELETE`.
  * @module
  */
 import { NODE_STATES } from "../../actors/flow/state.ts";
@@ -7,11 +7,13 @@ import { FLOW_NODES_MAX } from "../../actors/flow/spec.ts";
 import { z } from "../../deps.ts";
 import type { FlowParent } from "../../services/flows/service.ts";
 import { Problem } from "../http/problem.ts";
+import { unmetProblem } from "../http/refusals.ts";
 import { JsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobId, wholeText } from "../schemas/fields.ts";
 import { flowId } from "./flow_request.ts";
-import { nodeState } from "./flow_responses.ts";
+import { flowResponseSchema, nodeState } from "./flow_responses.ts";
+import { flowView } from "./flow_view.ts";
 
 const pageSchema = z.strictObject({
   parents: z.array(z.strictObject({
@@ -43,6 +45,27 @@ export function parentsRoute(): Route {
         return new Problem("not-found", `there is no upfront flow ${id} with the job ${job}`);
       }
       return new JsonText(`{"parents":[${page.parents.map(textOf)}],"next":${page.next}}`);
+    },
+  });
+}
+
+export function detachRoute(): Route {
+  return route({
+    method: "DELETE",
+    path: "/flow/{id}/parents",
+    access: { scope: "write", over: "queues" },
+    id: "detachFlowParent",
+    tag: "flows",
+    summary: "Remove a dependency from an upfront flow",
+    params: z.strictObject({ id: flowId }),
+    query: z.strictObject({ job: jobId, parent: jobId }),
+    responses: {
+      200: { description: "Done", schema: flowResponseSchema },
+      409: { description: "It is no upfront flow with that dependency" },
+    },
+    handle: async ({ params: { id }, query: { job, parent } }, { flows }) => {
+      const outcome = await flows.detach(id, { jobId: job, parentId: parent });
+      return "record" in outcome ? flowView(outcome.record) : unmetProblem(outcome, "flow", id);
     },
   });
 }

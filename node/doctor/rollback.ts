@@ -26,7 +26,8 @@ const IDS_SHOWN = 5;
 /** What to do about actors that are in the way, by kind. */
 const ADVICE: Readonly<Record<string, string>> = {
   [JOB_KIND]: "delete these jobs, or wait for their retention",
-  [FLOW_KIND]: "let these flows end, or cancel them",
+  [FLOW_KIND]:
+    "let these flows end, or cancel them; of an upfront flow, delete the jobs and wait 10 minutes",
   [SCHEDULE_KIND]: "replace or delete these schedules",
   [QUEUE_KIND]: "remove that setting from these queues, or end the pauses that orrery pauses lists",
   [TIMED_PAUSE_KIND]: "end the pauses that orrery pauses lists with an end, and wait a minute",
@@ -76,8 +77,8 @@ function testOf(snapshot: Snapshot): ((feature: Feature) => boolean) | null {
       return ({ job }) => job?.(spec) === true;
     }
     case FLOW_KIND: {
-      const { endedAtMs, spec: { nodes, callback } } = decodeFlow(snapshot);
-      if (endedAtMs !== null) return null;
+      const { endedAtMs, spec: { nodes, callback, jobIds } } = decodeFlow(snapshot);
+      if (endedAtMs !== null && jobIds === undefined) return null;
       const specs = [callback, ...nodes.map(({ job }) => job)]
         .flatMap((job) =>
           job === null ? [] : readFlowJob(job, { createdAtMs, nowMs: createdAtMs })

@@ -144,23 +144,30 @@ function limitedFlows(
   flows: FlowService,
   { assertHandler, limits }: KeyRestrictions,
 ): FlowService {
+  const demandOf = async (id: string) => {
+    const record = await flows.get(id);
+    if (record !== undefined) {
+      const { spec: { nodes, callback }, createdAtMs } = record.flow;
+      const at = { createdAtMs, nowMs: createdAtMs };
+      for (
+        const job of [...nodes.map((node) => node.job), ...callback === null ? [] : [callback]]
+      ) {
+        assertHandler(readFlowJob(job, at).name);
+      }
+    }
+  };
   return decorate(flows, {
+    detach: async (id, edge) => {
+      await demandOf(id);
+      return await flows.detach(id, edge);
+    },
     create: async (plan, naming) => {
       const jobs = jobsOfPlan(plan);
       for (const { job } of jobs) assertHandler(job.name);
       return await flows.create(withJobs(plan, (job) => ({ ...job, limits })), naming);
     },
     retry: async (id, asked) => {
-      const record = await flows.get(id);
-      if (record !== undefined) {
-        const { spec: { nodes, callback }, createdAtMs } = record.flow;
-        const at = { createdAtMs, nowMs: createdAtMs };
-        for (
-          const job of [...nodes.map((node) => node.job), ...callback === null ? [] : [callback]]
-        ) {
-          assertHandler(readFlowJob(job, at).name);
-        }
-      }
+      await demandOf(id);
       return await flows.retry(id, asked);
     },
   });

@@ -139,6 +139,10 @@ class Flows implements FlowService {
     return { records, cursor: next };
   }
 
+  detach(id: string, edge: Parameters<FlowService["detach"]>[1]): Promise<FlowOutcome> {
+    return this.#command(id, { kind: "detach", ...edge });
+  }
+
   cancel(id: string, asked: Pick<RequestedBy, "by"> = {}): Promise<FlowOutcome> {
     return this.#command(id, { kind: "cancel", ...asked });
   }

@@ -77,6 +77,11 @@ export interface FlowService {
       readonly cursor?: string;
     },
   ): Promise<FlowPage>;
+  /** Removes one dependency of an upfront flow. */
+  detach(
+    id: string,
+    edge: { readonly jobId: string; readonly parentId: string },
+  ): Promise<FlowOutcome>;
   /** Its jobs are told who asked, if anybody is known. */
   cancel(id: string, asked?: Pick<RequestedBy, "by">): Promise<FlowOutcome>;
   retry(id: string, asked?: Pick<RequestedBy, "by">): Promise<FlowOutcome>;

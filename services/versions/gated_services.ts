@@ -169,6 +169,10 @@ export function withVersionGate(
       },
     }),
     flows: decorate(flows, {
+      detach: async (id, edge) => {
+        await requireFeature(deps, "upfront-flows");
+        return await flows.detach(id, edge);
+      },
       create: async (plan, naming) => {
         await requireUsed(deps, (feature) => flowUses(feature, plan));
         return await flows.create(plan, naming);

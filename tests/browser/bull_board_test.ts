@@ -71,8 +71,7 @@ browserTest("Bull Board shows and repairs a flow", async (_, browser) => {
     (route) => route.fulfill({ body: "" }),
   );
   const sees = (text: string) => page.getByText(text).first().waitFor();
-  const press = (name: string | RegExp) =>
-    page.getByRole("button", { name, exact: true }).last().click();
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
   const open = async (path: string, text: string) => {
     await page.goto(`http://127.0.0.1:${port}/queue/mail${path}`);
     await sees(text);
@@ -84,6 +83,33 @@ browserTest("Bull Board shows and repairs a flow", async (_, browser) => {
   // The graph of its flow has its sibling.
   await sees("render");
   await picture(page, "bull-board-job");
-  console.log(await page.locator("body").ariaSnapshot(), press);
+  await page.getByRole("tab", { name: "Logs" }).click();
+  await sees("working on lookup");
+
+  // These buttons have no names.
+  const actions = page.getByRole("main").getByRole("list").first().getByRole("button");
+  const [retry, edit] = [actions.nth(0), actions.nth(2)];
+  await edit.click();
+  await page.getByRole("dialog").getByRole("textbox").fill('{"to": "bob"}');
+  await page.waitForFunction(`document.querySelector("[role=dialog] input").value.includes("bob")`);
+  await press("Update");
+  await until(async () => (await queue.getJob("lookup"))!.data.to);
+  await retry.click();
+  await press("Confirm");
+  assert.deepEqual(await (await queue.getJob("digest"))!.waitUntilFinished(), {
+    "bull:mail:render": "ann",
+    "bull:mail:lookup": "bob",
+  });
+
+  await open("?status=delayed", "reminder");
+  await press("Promote all");
+  await press("Confirm");
+  await until(async () => await queue.getCompletedCount() === 4);
+  await open("?status=completed", "digest");
+  await picture(page, "bull-board-completed");
+
+  await page.getByRole("banner").getByRole("list").getByRole("button").first().click();
+  await page.getByRole("dialog").getByText("Orrery").waitFor();
+  await picture(page, "bull-board-redis");
   assert.deepEqual(complaints, []);
 });

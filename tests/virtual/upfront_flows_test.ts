@@ -56,7 +56,11 @@ for (const [name, cure] of Object.entries(CURES)) {
 
 Deno.test("an upfront flow keeps results as long as the job that needs them", async () => {
   const node = setup();
-  const { client, pass } = node;
+  const { client, world: { store, clock } } = node;
+  const pass = async (span: string) => {
+    await node.pass(span);
+    while (await store.sweep({ nowMs: clock.wallMs(), limit: 500 }) > 0);
+  };
   const keys = Array.from({ length: 1_100 }, (_, at) => `j${at}`);
   const first = keys.map((key, at) =>
     job(key, [], { retention: { completed: 0 }, payload: at < 3 ? 600_000 : null })

@@ -19,6 +19,7 @@ import { ARM_AHEAD_MS } from "../../../runtime/limits.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
 import { NEVER_MS } from "../../job/waits/state.ts";
 import { encodeFlowBody } from "../codec.ts";
+import { Graph } from "../graph.ts";
 import type { FlowEffect, FlowMessage, NodeReport, Release } from "../messages.ts";
 import { type FlowState, hasEnded, isSettled, type NodeTrack, outcomeOf } from "../state.ts";
 import { Statuses } from "../statuses.ts";
@@ -57,6 +58,9 @@ export function receiveUpfront(
     }
     case "reported":
       return reported(flow, message.reports, nowMs);
+    case "detach":
+      return detached(flow, message, nowMs) ??
+        refused(`${message.jobId} doesn't depend on ${message.parentId} in this flow`);
     case "cancel": {
       if (new Statuses(flow.nodes, flow.graph).allSettled) {
         return refused(`the flow has already ended: it is ${flow.state}`);
@@ -91,6 +95,22 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
   if (texts.length === 0) return advance(next, { nowMs });
   const step = advance({ ...next, lastLine: first + texts.length - 1 }, { nowMs });
   return { ...step, carries: { lines: { stream: placeOfLine(first).stream, texts } } };
+}
+
+/** Undefined: there is no such edge. */
+function detached(
+  flow: FlowState,
+  { jobId, parentId }: Extract<FlowMessage, { kind: "detach" }>,
+  nowMs: number,
+): FlowStep | undefined {
+  const jobIds: readonly string[] = flow.spec.jobIds!;
+  const child = flow.spec.nodes[jobIds.indexOf(jobId)];
+  const edges = child?.edges.filter(({ parent }) => jobIds[parent] !== parentId);
+  if (edges === undefined || edges.length === child!.edges.length) return undefined;
+  const nodes = flow.spec.nodes.map((node) => node === child ? { ...node, edges } : node);
+  const spec = { ...flow.spec, nodes };
+  const step = advance({ ...flow, spec, graph: new Graph(nodes) }, { nowMs });
+  return { ...step, carries: { body: encodeFlowBody(spec) } };
 }
 
 /** Does what the statuses call for. `repeats`: also what it has asked for before. */

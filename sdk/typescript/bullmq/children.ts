@@ -169,6 +169,27 @@ export async function removeTree(
   return true;
 }
 
+/** Tells whether its parent was waiting for the job `id`, and no longer is. */
+export async function detach(link: Link, id: string, parent: ParentOptions): Promise<boolean> {
+  const [child, above] = await Promise.all([
+    link.find(id),
+    linkOf(link, parent.queue).find(parent.id),
+  ]);
+  if (child === undefined || above === undefined) {
+    const what = child ? `parent job ${keyOf(parent)}` : `job ${id}`;
+    throw new Error(`Missing key for ${what}. removeChildDependency`);
+  }
+  const open = only("unprocessed", await childrenOf(link, above));
+  if (!open.some(({ storedId }) => storedId === child.id)) return false;
+  const edge = { job: above.id, parent: child.id };
+  await mapSome(
+    child.upfront?.flows ?? [],
+    (flow) => unless([404, 409], link.client.flows.detach(flow, edge)),
+  );
+  await parentFollows(link, child);
+  return true;
+}
+
 /** Spares those that run or have ended. */
 export async function removeUnprocessed(link: Link, job: StoredJob): Promise<void> {
   const levels = await levelsBelow(

@@ -23,6 +23,10 @@ export const APPROXIMATED = {
     "`addBulk` with a job that the node refuses",
     "The call rejects, but the other jobs are added. Give them a `jobId` if you repeat the call",
   ],
+  "parents": [
+    "flows and `parent`",
+    "A parent moves on a moment after its child, and joins the end of its queue. It may complete although it has open children, and keeps its `delay` when one fails it. A job's `parent` shows the one that it was added with; a second one is no error, and waits too",
+  ],
   "lost-answer": [
     "calls while a node dies",
     "A job whose answer is lost is sent again, unless it is `at-most-once`. It may lose its place, and runs twice if it had ended meanwhile, and was removed or had only a deduplication id. `retry`, `promote` and other changes may reject",
@@ -129,8 +133,8 @@ export const REFUSED = {
     "Orrery's store is not open to programs. Use the queue's methods, or a Redis of your own",
   ],
   "flows": [
-    "a flow of more than 2,000 jobs, more than 1,000 calls that add children to one job, `deduplication` in a flow, `removeChildDependency`",
-    "Let the parent add many children with `addBulk` and `parent`. Use a `jobId`, or remove the child",
+    "a flow of more than 2,000 jobs, more than 1,000 calls that add children to one job, `deduplication` in a flow",
+    "Let the parent add many children with `addBulk` and `parent`, and deduplicate by `jobId`",
   ],
   "lifo": ["`lifo`", "Give the other jobs a `priority`, so that this one runs before them"],
   "sandbox": [

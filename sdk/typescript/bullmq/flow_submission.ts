@@ -9,7 +9,7 @@ import { randomUUID } from "node:crypto";
 import { type Client, RefusedError } from "../client.ts";
 import { KEY, keyOf, linkOf, settled } from "./children.ts";
 import { ErrorCode } from "./constants.ts";
-import { NotSupportedError } from "./differences.ts";
+import { NotSupportedError, warnOnce } from "./differences.ts";
 import type { ParentOptions } from "./flow_options.ts";
 import type { Job } from "./job.ts";
 import { isUnanswered, type Link } from "./link.ts";
@@ -117,6 +117,7 @@ function shared(plans: readonly Planned[][]): Planned[][] {
 }
 
 async function submit({ patientClient: client }: Link, plan: readonly Planned[]): Promise<void> {
+  warnOnce("parents");
   // Of jobs with the same id, the first counts.
   const nodes = new Map<
     string,

@@ -368,8 +368,12 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return this.getIgnoredChildrenFailures();
   }
 
-  removeChildDependency(): Promise<boolean> {
-    return Promise.reject(new NotSupportedError("flows", "`removeChildDependency`"));
+  async removeChildDependency(): Promise<boolean> {
+    const { parent } = this.opts;
+    if (!parent || !await family.detach(this.#queue.link, this.id!, parent)) return false;
+    delete this.parent;
+    delete this.parentKey;
+    return true;
   }
 
   async removeUnprocessedChildren(): Promise<void> {

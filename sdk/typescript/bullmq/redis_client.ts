@@ -25,6 +25,10 @@ const NO_INFO = [
   ...FIGURES.map((name) => `${name}:0`),
 ].join("\r\n");
 
+/** The usual ones say what is wrong. Others must be absent, because libraries tell clients apart by their methods. */
+const COMMANDS = "del eval exists get hget hgetall hset incr keys publish sadd scan set setex zadd"
+  .split(" ");
+
 interface Owner {
   emit(event: "error", error: unknown): unknown;
   waitUntilReady(): Promise<unknown>;
@@ -83,24 +87,21 @@ export class OwnRedis {
   }
 }
 
-/** It serves health checks and dashboards, which also pass it on as a `connection`. Other commands reject. */
+/** It serves health checks and dashboards, which also pass it on as a `connection`. */
 function withoutRedis(connection: RedisOptions | undefined, owner: Owner): RedisClient {
-  const known = Object.assign(new EventEmitter(), {
-    url: connection?.url,
-    key: connection?.key,
-    options: {},
-    status: "ready",
-    isCluster: false,
-    then: undefined,
-    toJSON: undefined,
-    ping: () => owner.waitUntilReady().then(() => "PONG"),
-    info: () => Promise.resolve(NO_INFO),
-  });
-  return new Proxy(known, {
-    get: (_, name) =>
-      typeof name === "symbol" || name in known ? Reflect.get(known, name) : () =>
-        Promise.reject(
-          new NotSupportedError("redis", `\`client.${name}\` without a Redis in \`connection\``),
-        ),
-  });
+  const refuse = (name: string) => () =>
+    Promise.reject(
+      new NotSupportedError("redis", `\`client.${name}\` without a Redis in \`connection\``),
+    );
+  return Object.assign(
+    new EventEmitter(),
+    Object.fromEntries(COMMANDS.map((name) => [name, refuse(name)])),
+    {
+      url: connection?.url,
+      key: connection?.key,
+      status: "ready",
+      ping: () => owner.waitUntilReady().then(() => "PONG"),
+      info: () => Promise.resolve(NO_INFO),
+    },
+  );
 }

@@ -124,6 +124,11 @@ export class Flows<Handlers = AnyHandlers> {
     return all;
   }
 
+  /** The `job` of an upfront flow no longer depends on `parent`. Both are ids of jobs. */
+  async detach(id: string, edge: QueryOf<"detachFlowParent">): Promise<api.Flow> {
+    return await this.#requester.call("DELETE", withQuery(`${flow(id)}/parents`, edge));
+  }
+
   /** Cancels all of it. */
   async cancel(id: string): Promise<api.Flow> {
     return await this.#requester.call("DELETE", flow(id));

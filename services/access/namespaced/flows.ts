@@ -61,6 +61,10 @@ export class NamespacedFlows implements FlowService {
     });
   }
 
+  detach(...asked: Parameters<FlowService["detach"]>): Promise<FlowOutcome> {
+    return this.#ifVisible(asked[0], () => this.flows.detach(...asked));
+  }
+
   cancel(...asked: Parameters<FlowService["cancel"]>): Promise<FlowOutcome> {
     return this.#ifVisible(asked[0], () => this.flows.cancel(...asked));
   }

@@ -36,6 +36,10 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await assert.rejects(queue.addBulk([refused, { name: "a", data: 2 }]), /jobs\[0\]/);
     assert.equal(await queue.count(), 1);
   },
+  "parents": async ({ queue }) => {
+    const { id } = await queue.add("a", {});
+    await queue.add("b", {}, { parent: { id: id!, queue: queue.qualifiedName } });
+  },
   "lost-answer": checkLostAnswers,
   "missed-events": ({ name, side: { connection } }) =>
     new layer.QueueEvents(name, { connection, lastEventId: "0", autorun: false }),

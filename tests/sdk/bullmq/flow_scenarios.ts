@@ -156,6 +156,20 @@ export const FLOW_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await three!.job.remove({ removeChildren: false });
     return [between, await statesOf(scene, "p", "q", "q1", "q2", "r", "r1")];
   },
+  async "a child leaves its parent"(scene, flows) {
+    const job = maker(scene);
+    const tree = await flows.add(job("top", {}, job("a"), job("b", {}, job("c"))));
+    const seen = [];
+    for (const { job: child } of tree.children!) {
+      seen.push(
+        await child.removeChildDependency(),
+        child.parent,
+        await statesOf(scene, "top", "a", "b"),
+        await familyOf(tree.job),
+      );
+    }
+    return seen;
+  },
   async "a tree with a running job is not removed"(scene, flows) {
     const [job, gate] = [maker(scene), scene.gate()];
     await flows.add(job("top", {}, job("a"), job("b")));
