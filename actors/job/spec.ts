@@ -154,6 +154,9 @@ export interface JobAmendment {
   readonly log?: readonly string[];
   /** Its next attempt waits for its upfront flows. */
   readonly parks?: boolean;
+  readonly retention?: Partial<JobSpec["retention"]>;
+  /** For the job service, which asks the key. */
+  readonly releasesKey?: boolean;
 }
 
 /** The default retry policy: three attempts within a few seconds. */

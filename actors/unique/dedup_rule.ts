@@ -30,6 +30,9 @@ export const THROTTLE_START_WAIT_MS = 500;
 /** A delay is counted from up to so long before the window of the same submission, ms. */
 const ACCEPTANCE_MS_MAX = 1_000;
 
+/** The `untilMs` of a holder that has given up its key. */
+export const RELEASED_UNTIL_MS = 0;
+
 /** The latest job of a key. */
 export interface KeyHolder {
   readonly jobId: string;

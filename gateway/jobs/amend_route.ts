@@ -27,6 +27,10 @@ const amendmentSchema = z.strictObject({
   status: jsonUpTo(STATUS_CHARS_MAX).meta({ description: "As with ctx.status." }),
   checkpoint: jsonUpTo(CHECKPOINT_CHARS_MAX).meta({ description: "As with ctx.checkpoint." }),
   log: z.array(z.string()).max(LINES_MAX).optional().meta({ description: "Lines to add." }),
+  retention: jobShape.retention,
+  releaseUniqueKey: z.boolean().optional().meta({
+    description: "Frees its unique key for another job. The job itself goes on.",
+  }),
   awaitParents: z.boolean().optional().meta({
     description: "Its next attempt starts when its parents in upfront flows let it.",
   }),
@@ -46,7 +50,10 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
     body: { schema: amendmentSchema, bytesMax: jobBodyBytesMax(valueBytesMax), hasPayload: true },
     responses: {
       200: { description: "Changed", schema: jobResponseSchema },
-      409: { description: "awaitParents was set, but the job is in no upfront flow" },
+      409: {
+        description:
+          "awaitParents was set, but the job is in no upfront flow; or it still waits for its key",
+      },
     },
     handle: async ({ params: { id }, body }, { jobs }) => {
       const payload = body.payload === undefined
@@ -60,6 +67,9 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
           status: JSON.stringify(body.status),
           checkpoint: JSON.stringify(body.checkpoint),
           log: body.log,
+          retention: body.retention &&
+            given({ completedMs: body.retention.completed, failedMs: body.retention.failed }),
+          releasesKey: body.releaseUniqueKey,
           parks: body.awaitParents,
         }),
       );

@@ -80,6 +80,7 @@ import { jobOfUniqueKey } from "./submit/shared_key.ts";
 import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
+import { releaseUniqueKey } from "./unique_release.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 
 /** What the service needs of the node. */
@@ -258,7 +259,9 @@ class Jobs implements JobService {
     asked: RequestedBy = {},
   ): Promise<CommandOutcome> {
     await this.#reserveChange(id, { ...amendment, ...asked });
-    return await this.#ask(id, { kind: "amend", amendment, ...askedBy(asked) });
+    const unreleased = amendment.releasesKey && isJobId(id) &&
+      await releaseUniqueKey(this.#deps, id, asked.onBehalfOf);
+    return unreleased || await this.#ask(id, { kind: "amend", amendment, ...askedBy(asked) });
   }
 
   /** Asks for the room that a job needs with another payload, or in another queue. */

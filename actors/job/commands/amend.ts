@@ -11,15 +11,16 @@ import { withBody } from "./respec.ts";
 
 export function amend(
   job: JobState,
-  { payload = job.spec.payload, log = [], parks, ...patch }: JobAmendment,
+  { payload = job.spec.payload, log = [], parks, retention, releasesKey: _asked, ...patch }:
+    JobAmendment,
   { nowMs }: CommandContext,
 ): JobStep {
   if (parks && job.upfront === undefined) return refused(job, "the job is in no upfront flow");
   const { isEarly: _, ...upfront } = job.upfront ?? { flows: [] };
   const parking = parks && { upfront: { ...upfront, isParked: true as const } };
-  const spec = { ...job.spec, payload };
+  const spec = { ...job.spec, payload, retention: { ...job.spec.retention, ...retention } };
   const changed = transitionTo({ ...job, spec }, { ...patch, ...parking }, { nowMs });
-  const step = payload === job.spec.payload ? changed : withBody(changed);
+  const step = payload === job.spec.payload && !retention ? changed : withBody(changed);
   if (log.length === 0) return step;
   const time = new Date(nowMs).toISOString();
   const texts = log.map((line) => `${time} ${line}`.slice(0, LOG_LINE_CHARS_MAX));

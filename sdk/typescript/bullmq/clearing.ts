@@ -20,7 +20,7 @@ export async function drain(link: Link, withDelayed: boolean): Promise<void> {
     !isSpared(job) && !job.upfront?.waiting && (withDelayed || !isDelayed(job, atMs));
   const done = new AbortController();
   // A key without the scope `admin`, and a node before 0.7.0, refuse this.
-  const holding = holdWorkers(link, done.signal).catch(() => warnOnce("removal"));
+  const holding = holdWorkers(link, done.signal).catch(() => warnOnce("force"));
   try {
     const jobs = await choose(link, { filter: QUEUED, isMeant });
     await removeEmptiedParents(link, jobs);

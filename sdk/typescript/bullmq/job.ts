@@ -6,6 +6,7 @@ import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import type { HandlerContext } from "../worker.ts";
 import { reachOfJob } from "./call_order.ts";
+import { reachOfJob } from "./call_order.ts";
 import * as family from "./children.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { UnrecoverableError } from "./errors.ts";
@@ -169,12 +170,14 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   async updateData(data: Data): Promise<void> {
     this.data = data;
     if (this.#run?.isOver === false) return await this.#run.setData(data);
-    const stored = await this.#stored("updateData");
-    const [handle, payload] = [this.#handle(stored), asJson(data)];
-    // What a processor has set would take precedence.
-    if (dataIn(stored.checkpoint) !== undefined) {
-      await handle.amend({ payload, checkpoint: { bullmq: {} } });
-    } else if (!await unless(409, handle.update({ payload }))) await handle.amend({ payload });
+    await this.#inOrder(async () => {
+      const stored = await this.#stored("updateData");
+      const [handle, payload] = [this.#handle(stored), asJson(data)];
+      // What a processor has set would take precedence.
+      if (dataIn(stored.checkpoint) !== undefined) {
+        await handle.amend({ payload, checkpoint: { bullmq: {} } });
+      } else if (!await unless(409, handle.update({ payload }))) await handle.amend({ payload });
+    });
   }
 
   async updateProgress(progress: JobProgress): Promise<void> {
@@ -239,25 +242,35 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async remove(options?: { removeChildren?: boolean }): Promise<void> {
-    const stored = await this.#queue.link.find(this.id);
-    await checkRemovable(this.#queue.link, String(this.id), stored);
-    if (
-      stored !== undefined &&
-      !await family.removeTree(this.#queue.link, stored, options?.removeChildren)
-    ) {
+    const { link } = this.#queue;
+    const isGone = await this.#inOrder(async () => {
+      const stored = await link.find(this.id);
+      await checkRemovable(link, String(this.id), stored);
+      return stored === undefined || await family.removeTree(link, stored, options?.removeChildren);
+    });
+    if (!isGone) {
       throw new Error(`Job ${this.id} could not be removed because it is locked by another worker`);
     }
     this.#queue.emit("removed", this);
   }
 
-  async promote(): Promise<void> {
-    await this.#handle(await this.#stored("promote", "delayed")).update({ delay: 0 });
-    this.delay = 0;
+  promote(): Promise<void> {
+    return this.#setDelay("promote", 0);
   }
 
-  async changeDelay(delay: number): Promise<void> {
-    await this.#handle(await this.#stored("changeDelay", "delayed")).update({ delay });
-    this.delay = delay;
+  changeDelay(delay: number): Promise<void> {
+    return this.#setDelay("changeDelay", delay);
+  }
+
+  #setDelay(call: string, delay: number): Promise<void> {
+    return this.#inOrder(async () => {
+      await this.#handle(await this.#stored(call, "delayed")).update({ delay });
+      this.delay = delay;
+    });
+  }
+
+  #inOrder<Answer>(call: () => Promise<Answer>): Promise<Answer> {
+    return this.#queue.link.order.run(reachOfJob(this.id), call);
   }
 
   async changePriority({ priority, lifo }: { priority?: number; lifo?: boolean }): Promise<void> {
@@ -277,12 +290,14 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     if (opts.resetAttemptsMade || opts.resetAttemptsStarted) {
       throw new NotSupportedError("reset-attempts", "resetting the attempts of a job");
     }
-    const stored = await this.#stored("reprocessJob", state);
-    const data = dataIn(stored.checkpoint);
-    if (stored.uniqueKey || priorityIn(stored.tags) > 0) warnOnce("retry");
-    await this.#handle(stored).retry(
-      state === "failed" ? {} : { fromStart: true, ...(data !== undefined && { payload: data }) },
-    );
+    await this.#inOrder(async () => {
+      const stored = await this.#stored("reprocessJob", state);
+      const data = dataIn(stored.checkpoint);
+      if (stored.uniqueKey || priorityIn(stored.tags) > 0) warnOnce("retry");
+      await this.#handle(stored).retry(
+        state === "failed" ? {} : { fromStart: true, ...(data !== undefined && { payload: data }) },
+      );
+    });
     const none = { failedReason: null, finishedOn: null, processedOn: null, returnvalue: null };
     Object.assign(this, none);
   }
@@ -314,8 +329,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.reject(new NotSupportedError("outside", "`clearLogs`"));
   }
 
-  removeDeduplicationKey(): Promise<boolean> {
-    return Promise.reject(new NotSupportedError("deduplication-key", "`removeDeduplicationKey`"));
+  async removeDeduplicationKey(): Promise<boolean> {
+    return !!this.deduplicationId && await this.#queue.link.release(this.deduplicationId, this.id);
   }
 
   /** It fetches no next job. */

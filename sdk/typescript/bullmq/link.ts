@@ -16,8 +16,9 @@ import {
   type Schedule,
   UnreachableError,
 } from "../client.ts";
-import { CallOrder } from "./call_order.ts";
+import { CallOrder, reachOfAdding } from "./call_order.ts";
 import { warnOnce } from "./differences.ts";
+import { uniqueKeyOf } from "./job_fields.ts";
 import {
   candidatesOf,
   isAmbiguous,
@@ -155,6 +156,23 @@ export class Link {
       limit = Math.max(limit, PAGE_JOBS);
       cursor = page.cursor ?? undefined;
     } while (cursor !== undefined);
+  }
+
+  /** Frees a deduplication id, if `jobId` or any job has it; tells whether one had. */
+  release(id: string, jobId?: string): Promise<boolean> {
+    const { client, order, queue } = this;
+    return order.run(reachOfAdding([{ jobId, deduplicationId: id }]), async () => {
+      const job = await client.findUnique(uniqueKeyOf(queue, id), { queue });
+      if (job === null || jobId && !candidatesOf(queue, jobId).includes(job.id)) return false;
+      // Nodes before 0.7.0 answer 404 too, for the route.
+      return await client.job(job.id).amend({ releaseUniqueKey: true }).then(
+        () => true,
+        (error) => {
+          if (error instanceof RefusedError && error.kind === "not-found") return false;
+          throw error;
+        },
+      );
+    });
   }
 
   async isPaused(): Promise<boolean> {

@@ -315,12 +315,12 @@ export class Queue<
     return Job.addJobLog(this as QueueBase, jobId, line);
   }
 
-  removeDeduplicationKey(_id: string): Promise<number> {
-    return Promise.reject(new NotSupportedError("deduplication-key", "`removeDeduplicationKey`"));
+  async removeDeduplicationKey(id: string): Promise<number> {
+    return Number(await this.link.release(id));
   }
 
-  removeDebounceKey(_id: string): Promise<number> {
-    return Promise.reject(new NotSupportedError("deduplication-key", "`removeDebounceKey`"));
+  removeDebounceKey(id: string): Promise<number> {
+    return this.removeDeduplicationKey(id);
   }
 
   /** A job's `orrery` options add to the queue's, so that a tenant doesn't take away a timeout. */

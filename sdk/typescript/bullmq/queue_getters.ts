@@ -355,7 +355,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const compare = (one: StoredJob, other: StoredJob) =>
       (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other));
     const isLong = count > Math.max(needed, SORTED_JOBS_MAX);
-    if (isLong && !isPlain(type)) warnOnce("long-list");
+    if (isLong) warnOnce("long-list");
     const limit = isLong ? Math.min(needed, PAGE_JOBS) : undefined;
     const jobs: StoredJob[] = [];
     for await (const page of this.#pagesOf(type, { order: asc ? "oldest" : "newest" }, limit)) {

@@ -6,8 +6,9 @@
  * workers, the jobs are listed.
  * @module
  */
+import { keepOf } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
-import type { FinishedStatus, KeepJobs } from "./options.ts";
+import type { FinishedStatus, JobsOptions, KeepJobs, WorkerOptions } from "./options.ts";
 import { choose, removeFinished } from "./removal.ts";
 
 const TRIM_AFTER_MS = 2_000;
@@ -16,9 +17,25 @@ const SLACK = 0.2;
 /** Of one listing. */
 const SURPLUS_MAX = 10_000;
 
+/**
+ * The retention for a job whose worker keeps none; undefined: trimming will do. A `jobId` must be free at the job's end,
+ * or the next job with it would be dropped.
+ */
+export function retentionBy(
+  worker: WorkerOptions,
+  job: JobsOptions,
+): { completed?: 0; failed?: 0 } | undefined {
+  if (!job.jobId) return undefined;
+  const [completed, failed] = (["removeOnComplete", "removeOnFail"] as const)
+    .map((option) => job[option] === undefined && keepOf(worker[option]).count === 0);
+  if (!completed && !failed) return undefined;
+  return { ...(completed && { completed: 0 }), ...(failed && { failed: 0 }) };
+}
+
 export class Trimmer {
   /** When the latest jobs began, in the order of their ends. */
   readonly #startsMs: number[] = [];
+  #lastEndMs = 0;
   #keep: KeepJobs | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #trimming: Promise<void> = Promise.resolve();
@@ -32,24 +49,31 @@ export class Trimmer {
   /** A job that began at `startMs` has ended in this state. */
   ended(startMs: number, keep: KeepJobs): void {
     if (keep.count) this.#startsMs.push(startMs);
-    this.#keep = keep;
-    this.#timer ??= setTimeout(() => void this.flush(), TRIM_AFTER_MS);
+    this.#lastEndMs = Date.now();
+    this.#trimSoon(keep);
   }
 
-  /** Trims now, if a job has ended since the last time. Never rejects. */
-  flush(): Promise<void> {
+  #trimSoon(keep: KeepJobs): void {
+    this.#keep = keep;
+    this.#timer ??= setTimeout(() => void this.flush(TRIM_AFTER_MS), TRIM_AFTER_MS);
+  }
+
+  /** Trims now, if a job has ended since the last time. With a count of 0, jobs stay for `graceMs`, so that their
+   * results can be read. Never rejects. */
+  flush(graceMs: number = 0): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#trimming = this.#trimming.then(() => this.#trim()).catch(this.onError);
+    return this.#trimming = this.#trimming.then(() => this.#trim(graceMs)).catch(this.onError);
   }
 
-  async #trim(): Promise<void> {
+  async #trim(graceMs: number): Promise<void> {
     if (this.#keep === undefined) return;
     const { count, age } = this.#keep;
     this.#keep = undefined;
+    if (count === 0 && this.#lastEndMs > Date.now() - graceMs) this.#trimSoon({ count, age });
     const starts = this.#startsMs;
     if (count) starts.splice(0, starts.length - count);
-    const byCountMs = count === 0 ? Date.now() : starts.length === count ? starts[0]! : 0;
+    const byCountMs = count === 0 ? Date.now() - graceMs : starts.length === count ? starts[0]! : 0;
     const untilMs = Math.max(byCountMs, age === undefined ? 0 : Date.now() - age * 1_000);
     const { link, link: { client, queue }, state } = this;
     if (untilMs > 0) {

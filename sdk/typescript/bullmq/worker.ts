@@ -21,7 +21,7 @@ import { QueueBase } from "./queue_base.ts";
 import { asJson, Run } from "./run.ts";
 import { isStall, whyNoStart } from "./stalls.ts";
 import { recordEnd, traced } from "./telemetry.ts";
-import { Trimmer } from "./trimmer.ts";
+import { retentionBy, Trimmer } from "./trimmer.ts";
 import { checkedConcurrency, checkedOptions, settingsOf, slotsOf } from "./worker_options.ts";
 
 /** BullMQ waits for running jobs without a limit; a timer can't be longer than this. */
@@ -339,6 +339,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         run.outcome ??= { thrown };
       }
     }
+    const retention = retentionBy(this.opts, job.opts);
+    // If the node refuses this, the trimmer deletes the job.
+    if (retention) await this.link.client.job(ctx.jobId).amend({ retention }).catch(() => {});
     return await this.#conclude(call);
   }
 

@@ -892,7 +892,8 @@ export interface paths {
         readonly get: operations["getFlowParents"];
         readonly put?: never;
         readonly post?: never;
-        readonly delete?: never;
+        /** Remove a dependency from an upfront flow */
+        readonly delete: operations["detachFlowParent"];
         readonly options?: never;
         readonly head?: never;
         readonly patch?: never;
@@ -3316,6 +3317,14 @@ export interface components {
             readonly checkpoint?: unknown;
             /** @description Lines to add. */
             readonly log?: readonly string[];
+            readonly retention?: {
+                /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly completed?: number | string;
+                /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly failed?: number | string;
+            };
+            /** @description Frees its unique key for another job. The job itself goes on. */
+            readonly releaseUniqueKey?: boolean;
             /** @description Its next attempt starts when its parents in upfront flows let it. */
             readonly awaitParents?: boolean;
         };
@@ -7117,7 +7126,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description awaitParents was set, but the job is in no upfront flow */
+            /** @description awaitParents was set, but the job is in no upfront flow; or it still waits for its key */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7951,6 +7960,49 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["FlowParents"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly detachFlowParent: {
+        readonly parameters: {
+            readonly query: {
+                readonly job: components["schemas"]["JobId"];
+                readonly parent: components["schemas"]["JobId"];
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["FlowId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description Done */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Flow"];
+                };
+            };
+            /** @description It is no upfront flow with that dependency */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */

@@ -15,7 +15,7 @@ import {
   type UniqueKeyMessage,
   type UniqueKeyReply,
 } from "../../../actors/unique/behaviour.ts";
-import { holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import { holds, type KeyHolder, RELEASED_UNTIL_MS } from "../../../actors/unique/dedup_rule.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -147,6 +147,6 @@ export async function jobOfUniqueKey(
 ): Promise<Snapshot | undefined> {
   const hash = sharedKeyHash({ mode: "unique", key });
   const { holder, job } = await storedKey(system, { hash, onBehalfOf: {} });
-  if (job === null) return undefined;
+  if (job === null || holder?.untilMs === RELEASED_UNTIL_MS) return undefined;
   return !isOver(job) || holds({ holder, job: decodeJob(job) }, clock.wallMs()) ? job : undefined;
 }

@@ -48,7 +48,7 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await scene.run(1, () => 1, { removeOnComplete: { count: 0 } });
     assert.deepEqual(await scene.queue.getCompleted(), []);
   },
-  "priority": add({ priority: 10 }),
+  "priority": add({ priority: 2 ** 21 }),
   "attempts": add({ attempts: 101 }),
   "deduplication": add({ deduplication: { id: "a", keepLastIfActive: true } }),
   "retry": ({ queue }) => queue.retryJobs(),
@@ -84,11 +84,6 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await inProcessor(scene, (job) => job.updateProgress({ page: 2 }).then(() => told));
     assert.deepEqual(await told, { page: 2 });
   },
-  "removed-result": async (scene) => {
-    const job = await scene.queue.add("a", {}, { jobId: "a" });
-    await job.remove();
-    await assert.rejects(job.waitUntilFinished());
-  },
   "logs": add({ keepLogs: 1 }),
   "counts": async (scene) => {
     await scene.queue.add("a", {}, { attempts: 2, backoff: HOUR_MS });
@@ -123,7 +118,6 @@ const REFUSALS: Record<keyof typeof REFUSED, Use> = {
   "active": ({ queue }) => queue.clean(0, 0, "active"),
   "reset-attempts": async (scene) =>
     (await add({})(scene)).retry("failed", { resetAttemptsMade: true }),
-  "deduplication-key": ({ queue }) => queue.removeDeduplicationKey("a"),
   "repeat": ({ queue }) => queue.upsertJobScheduler("a", { every: 999 }),
 };
 

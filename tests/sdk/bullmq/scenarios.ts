@@ -3,6 +3,7 @@
  * @module
  */
 import type { Job, JobsOptions } from "../../../sdk/typescript/bullmq.ts";
+import { pause } from "../../support/eventually.ts";
 import { fail, fieldsOf, HOUR_MS, outcomeOf, type Scene, until } from "./scene.ts";
 
 type Scenario = (scene: Scene) => Promise<unknown>;
@@ -37,6 +38,53 @@ async function everyState(scene: Scene) {
 }
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  async "a program publishes events of its own"(scene) {
+    const { name, side: { library, connection } } = scene;
+    const told: unknown[] = [];
+    (await scene.events()).on("abort", (fields) => told.push(fields));
+    const producer = new library.QueueEventsProducer(name, { connection });
+    await Promise.all([1, 2, 3].map((id) => producer.publishEvent({ eventName: "abort", id })));
+    await producer.close();
+    await until(() => told.length >= 3);
+    return [told, await scene.queue.count()];
+  },
+
+  async "getRanges has the ids of a list"({ queue }) {
+    for (const jobId of ["a", "b", "c"]) await queue.add("a", {}, { jobId });
+    return [await queue.getRanges(["waiting"]), await queue.getRanges(["wait"], 1, 5, true)];
+  },
+
+  async "a deduplication id is freed while its job stays"({ queue }) {
+    const add = (n: number) => queue.add("a", n, { deduplication: { id: "key" } });
+    const first = await add(1);
+    const answers: unknown[] = [await queue.removeDeduplicationKey("key")];
+    answers.push(
+      await queue.removeDeduplicationKey("key"),
+      await queue.getDeduplicationJobId("key"),
+    );
+    const [second] = [await add(2), await add(3)];
+    answers.push(await first.removeDeduplicationKey(), await second.removeDeduplicationKey());
+    await add(4);
+    return [answers, (await queue.getWaiting()).map(({ data }) => data)];
+  },
+
+  async "an id is free once its job is beyond the count to keep"(scene) {
+    const ran: string[] = [];
+    scene.worker(() => 1).on("completed", ({ id }) => ran.push(id!));
+    for (const [at, jobId] of ["a", "b", "a"].entries()) {
+      await scene.queue.add("a", {}, { jobId, removeOnComplete: 1 });
+      await until(() => ran.length > at);
+    }
+    return ran;
+  },
+
+  async "a job's removal that isn't awaited spares the next job with its id"({ queue }) {
+    const removed = (await queue.add("a", 1, { jobId: "a" })).remove();
+    await pause(0);
+    await Promise.all([removed, queue.add("a", 2, { jobId: "a" })]);
+    return (await queue.getJob("a"))?.data;
+  },
+
   async "each queue has its worker, although names repeat"(scene) {
     const other = scene.queueWith({}, `${scene.name} other`);
     const prefixed = scene.queueWith({ prefix: "staging" });

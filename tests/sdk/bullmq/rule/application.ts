@@ -6,7 +6,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import type { Job, Queue, Worker } from "../../../../sdk/typescript/bullmq.ts";
+import type { Job, Queue, Worker, WorkerOptions } from "../../../../sdk/typescript/bullmq.ts";
 import type { Random } from "../../../../sim/world/random.ts";
 import { pause } from "../../../support/eventually.ts";
 import { fail, HOUR_MS, until } from "../scene.ts";
@@ -26,6 +26,7 @@ export async function application(pair: Pair, random: Random): Promise<void> {
 
 class Application {
   readonly #newJob: () => NewJob;
+  readonly #keeping: WorkerOptions;
   readonly #others = new Map<Half, Queue>();
   /** What releases each job that is held. */
   readonly #held = new Map<Half, (() => void)[]>();
@@ -35,6 +36,7 @@ class Application {
 
   constructor(private readonly pair: Pair, private readonly random: Random) {
     this.#newJob = jobsOf(random);
+    this.#keeping = random.chance(0.2) ? { removeOnComplete: { count: 0 } } : {};
     for (const half of [pair.real, pair.ours]) {
       this.#others.set(half, half.queueWith({ connection: half.side.otherConnection }));
       this.#held.set(half, []);
@@ -153,7 +155,7 @@ class Application {
         const { passed, open } = half.gate();
         this.#held.get(half)!.push(open);
         return passed;
-      }, { concurrency: 100 })
+      }, { concurrency: 100, ...this.#keeping })
     );
   }
 

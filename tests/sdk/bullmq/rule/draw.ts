@@ -61,6 +61,7 @@ export function jobsOf(random: Random): () => NewJob {
         ...(random.chance(0.25) && { delay: HOUR_MS }),
         ...(random.chance(0.2) && { priority: random.pick([1, 2, 100]) }),
         ...(random.chance(0.6) && { attempts: 2, backoff: random.pick([0, HOUR_MS, HOUR_MS]) }),
+        ...(!mayGo && { removeOnComplete: false }),
         ...(mayGo && random.chance(0.3) && { removeOnComplete: true, removeOnFail: true }),
         ...(random.chance(oddShare) && random.pick(ODD_OPTIONS) as JobsOptions),
       },
