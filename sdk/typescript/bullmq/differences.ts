@@ -33,11 +33,11 @@ export const APPROXIMATED = {
   ],
   "missed-events": [
     "`QueueEvents` while a node dies or restarts, `lastEventId`",
-    "Events aren't stored. If some may be missing, `error` is emitted: read the jobs that you wait for, as `waitUntilFinished` does. An event id of Redis is an error",
+    "Events aren't stored. If some may be missing, `error` is emitted: read the jobs that you wait for, as `waitUntilFinished` does. An event id of Redis is an error. Nodes before 0.7.0 may lose the result of a job that is removed at its end",
   ],
   "keep-by-worker": [
     "a `count` in `removeOnComplete` or `removeOnFail`, and these options on a `Worker`",
-    "Each worker deletes the surplus a few seconds later, and counts only the jobs that it has ended itself. With a `count` and no `age`, the node's retention applies too",
+    "Workers delete the surplus a few seconds later, and may leave a fifth more. With a `count` and no `age`, the node's retention applies too",
   ],
   "priority": ["a `priority` above 9", "It runs like 9. Use 1 to 9 to keep the order"],
   "attempts": [
@@ -46,7 +46,7 @@ export const APPROXIMATED = {
   ],
   "deduplication": [
     "`deduplication`",
-    "Jobs that are added a moment later may run first. A job that fails or is removed frees its id before the `ttl`. With `extend`, the id is taken until the job ends, or without `replace` for the first `ttl`. `replace` and `keepLastIfActive` replace any job that hasn't started, which keeps its job id; `keepLastIfActive` adds the next job at once, and holds it back",
+    "Jobs that are added a moment later may run first. `keepLastIfActive` adds the next job at once, and holds it back. A job that is to be removed at its end stays for one `ttl`. Nodes before 0.7.0 replace any job that hasn't started, and can't extend or free an id",
   ],
   "retry": [
     "`retry` of a job with a `priority` or `deduplication`, `retryJobs`",
@@ -73,8 +73,8 @@ export const APPROXIMATED = {
     "`isRunning()` is false as soon as no job runs, and `run()` doesn't resolve",
   ],
   "force": [
-    "`worker.close(true)`, `obliterate({ force: true })`",
-    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock",
+    "`worker.close(true)`, `obliterate`, `drain`",
+    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock. Until a removal ends, its jobs keep their ids for other processes, and without the scope `admin` some may start",
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `telemetry`",
@@ -99,10 +99,6 @@ export const APPROXIMATED = {
   "progress": [
     "the event `progress` of `QueueEvents`",
     "Progress is stored shortly after `updateProgress` resolves, and values in quick succession are skipped",
-  ],
-  "older-node": [
-    "x",
-    "y",
   ],
   "logs": [
     "`getJobLogs`, `keepLogs`",
@@ -156,10 +152,6 @@ export const REFUSED = {
   "reset-attempts": [
     "`resetAttemptsMade`, `resetAttemptsStarted`",
     "Remove the job, and add it again",
-  ],
-  "deduplication-key": [
-    "`removeDeduplicationKey`, `removeDebounceKey`",
-    "Remove the job that `getDeduplicationJobId` names",
   ],
   "repeat": [
     "`every` below 1 s, a rate below one job a day, `repeatStrategy`, `repeatKeyHashAlgorithm`",
