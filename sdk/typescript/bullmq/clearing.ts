@@ -34,7 +34,8 @@ export async function drain(link: Link, withDelayed: boolean): Promise<void> {
 /** With short cooldowns, which end by themselves if this process dies. Another one is left as it is. */
 async function holdWorkers({ client: { queues }, queue }: Link, done: AbortSignal): Promise<void> {
   const untilOf = async () => (await queues.get(queue)).cooldownUntil;
-  for (let own: string | undefined;;) {
+  let own: string | undefined;
+  while (true) {
     const present = await untilOf();
     if (present !== undefined && present !== own) return;
     if (done.aborted) return void (present && await queues.cooldown(queue, { for: 0 }));

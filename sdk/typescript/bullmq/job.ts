@@ -6,7 +6,6 @@ import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import type { HandlerContext } from "../worker.ts";
 import { reachOfJob } from "./call_order.ts";
-import { reachOfJob } from "./call_order.ts";
 import * as family from "./children.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { UnrecoverableError } from "./errors.ts";
