@@ -23,7 +23,7 @@ export const KEY = "bullmq.key";
 export const KINDS: readonly DependencyKind[] = ["processed", "unprocessed", "ignored", "failed"];
 const PAGE_DEFAULT = 20;
 /** Redis returns a small collection whole, whatever the count, and programs rely on that. */
-const UNPAGED_MAX = 128;
+const UNPAGED = { keys: 128, chars: 64 };
 const REQUESTS_AT_ONCE = 16;
 const PAUSE_MS = { first: 4, max: 250 };
 const PARENT_FOLLOWS_MS = 2_000;
@@ -139,7 +139,8 @@ export function pageOf(
   all: readonly Child[],
   { cursor = 0, count = PAGE_DEFAULT }: DependencyOpts,
 ): Child[] {
-  return all.slice(cursor, all.length <= UNPAGED_MAX ? undefined : cursor + count);
+  const isSmall = all.length <= UNPAGED.keys && all.every(({ key }) => key.length <= UNPAGED.chars);
+  return all.slice(cursor, isSmall ? undefined : cursor + count);
 }
 
 /** Why a parent that has started must fail without a call of its processor; undefined: it must not. */
