@@ -78,15 +78,15 @@ export const APPROXIMATED = {
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `telemetry`",
-    "They have no effect. Orrery has its own metrics and traces",
+    "They have no effect, but `telemetry` covers adding jobs to a `Queue`, and processing them",
   ],
   "metrics": [
     "`getMetrics`, `exportPrometheusMetrics`",
     "Counts cover a week, and before the last hour they are averages. The export has no totals: scrape the nodes for those",
   ],
   "silent-events": [
-    "the events `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed`, `stalled`, and `waiting-children` for a new job",
-    "They are never emitted. Use alerts, or read the queue",
+    "the events `lockRenewalFailed`, `locksRenewed` and a new job's `waiting-children`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `duplicated`, `paused` and `resumed`",
+    "The first three are never emitted. The others tell only of calls in the same process, and not of a job that replaces or follows another",
   ],
   "drained": [
     "the event `drained` of a `Worker`",
@@ -129,7 +129,7 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "commands of `client` without a Redis in `connection`, `getVersion`, `getQueueEvents`, `removeOrphanedJobs`",
+    "commands of `client` without a Redis in `connection`, `getVersion`, `getQueueEvents`",
     "Orrery's store is not open to programs. Use the queue's methods, or a Redis of your own",
   ],
   "flows": [

@@ -3,10 +3,11 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type ItemProblem, RefusedError } from "../client.ts";
+import { type ItemProblem, type Job as StoredJob, RefusedError } from "../client.ts";
 import { warnOnce } from "./differences.ts";
 import {
   checkOptions,
+  deduplicationOf,
   fieldsOf,
   type JobFields,
   keepOf,
@@ -16,7 +17,6 @@ import {
 } from "./job_fields.ts";
 import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
-import type { JobsOptions } from "./options.ts";
 
 interface NewJob extends Origin {
   readonly data: unknown;
@@ -39,7 +39,10 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
   const requests = jobs.map((job) => requestOf(link, job));
   const outcomes = await link.patientClient.submitMany(requests);
   const ids = await Promise.all(outcomes.map((outcome, at) => {
-    if (outcome.kind === "accepted") return outcome.job.id;
+    if (outcome.kind === "accepted") {
+      const { id, deduplicated } = outcome.job;
+      return deduplicated ? announced(link, requests[at]!, id) : id;
+    }
     const detail = `jobs[${at}] (${jobs[at]!.name}): ${outcome.problem.detail}`;
     const error = new RefusedError({ type: "about:blank", ...outcome.problem, detail });
     return recover(link, requests[at]!, { error, tries: 1 }).catch((error) => {
@@ -54,7 +57,8 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
 async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
   const { name, payload, ...options } = request;
   try {
-    return (await link.patientClient.submit(name, payload, options)).id;
+    const { id, deduplicated } = await link.patientClient.submit(name, payload, options);
+    return deduplicated ? announced(link, request, id) : id;
   } catch (error) {
     return await recover(link, request, { error, tries });
   }
@@ -69,13 +73,12 @@ async function recover(
   if (error instanceof RefusedError) {
     const holder = holderOf(error.problem, request);
     if (holder !== undefined) {
-      const isFreed = tries < TRIES_MAX && request.unique && await removeLeftover(link, holder);
-      return isFreed ? await send(link, request, tries + 1) : holder;
+      const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
+      return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
     }
     const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
       request.unique && olderUniqueOf(request.unique);
     if (unique) {
-      warnOnce("older-node");
       return await send(link, { ...request, unique }, tries);
     }
   }
@@ -84,13 +87,40 @@ async function recover(
   return await send(link, request, tries + 1);
 }
 
-/** The node keeps a job for its deduplication's `ttl` that was to be removed at its end. It must not keep its id. */
-async function removeLeftover(link: Link, id: string): Promise<boolean> {
+/** Announces that the job `holder` stands for the request, and returns it. */
+function announced(link: Link, { id, name, metadata }: JobRequest, holder: string): string {
+  const { opts = {} } = originOf(name, metadata) ?? {};
+  const jobId = shownIdOf(link.queue, holder);
+  const deduplicationId = deduplicationOf(opts)?.id;
+  if (holder === id) link.announce("duplicated", { jobId });
+  else if (deduplicationId !== undefined) {
+    link.announce("debounced", { jobId, debounceId: deduplicationId });
+    link.announce("deduplicated", { jobId, deduplicationId, deduplicatedJobId: opts.jobId });
+  }
+  return holder;
+}
+
+/**
+ * Frees the id of a finished job that BullMQ would have removed by now. The node keeps one for its deduplication's `ttl`,
+ * and workers delete by count a little later.
+ */
+async function removeLeftover(link: Link, request: JobRequest, id: string): Promise<boolean> {
+  const countOf = ({ name, metadata }: JobRequest | StoredJob, state: string) => {
+    const { removeOnComplete, removeOnFail } = originOf(name, metadata)?.opts ?? {};
+    return keepOf(state === "completed" ? removeOnComplete : removeOnFail).count;
+  };
+  if (!(request.unique || countOf(request, "completed") || countOf(request, "failed"))) {
+    return false;
+  }
   const job = await unless(403, link.read(id));
-  if (!job?.finishedAt) return false;
-  const { removeOnComplete, removeOnFail } = originOf(job.name, job.metadata)?.opts ?? {};
-  const { count } = keepOf(job.state === "completed" ? removeOnComplete : removeOnFail);
-  return count === 0 && await link.remove(job);
+  const count = job && countOf(job, job.state);
+  if (!job?.finishedAt || count === undefined) return false;
+  const filter = { queue: link.queue, state: job.state };
+  const exceeds = async (more: object) =>
+    await link.client.matching({ ...filter, ...more }).count() > count;
+  const isSurplus = count === 0 ||
+    await exceeds({}) && await exceeds({ finishedFrom: job.finishedAt });
+  return isSurplus && await link.remove(job);
 }
 
 /**
@@ -104,11 +134,11 @@ function mayResend({ id, unique, delivery }: JobRequest, error: unknown): boolea
 }
 
 /** The data as BullMQ would store it. Throws if it exceeds the job's own limit. */
-export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
+export function payloadOf({ name, data, opts: { sizeLimit } }: NewJob): unknown {
   const text = JSON.stringify(data === undefined ? {} : data) ?? "{}";
   const bytes = sizeLimit ? Buffer.byteLength(text) : 0;
   if (bytes > sizeLimit!) {
-    throw new Error(`the job's data has ${bytes} bytes, but its sizeLimit is ${sizeLimit}`);
+    throw new Error(`The size of job ${name} exceeds the limit ${sizeLimit} bytes`);
   }
   return JSON.parse(text);
 }
@@ -122,7 +152,7 @@ export function requestOf(
     throw new Error("`repeat` works only in `queue.add`: use that, or `upsertJobScheduler`");
   }
   const fields = fieldsOf(link.queue, { name: String(name), opts, timestamp });
-  return Object.assign(fields, { payload: payloadOf(data, opts) });
+  return Object.assign(fields, { payload: payloadOf({ name, data, opts }) });
 }
 
 /** The id of the job that has the id or the key, if that is why the request was refused. */

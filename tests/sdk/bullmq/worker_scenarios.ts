@@ -3,6 +3,7 @@
  * returns what BullMQ and `orrery/bullmq` must agree on.
  * @module
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Job, RepeatOptions, WorkerOptions } from "../../../sdk/typescript/bullmq.ts";
 import { fail, fieldsOf, HOUR_MS, outcomeOf, type Scene, until } from "./scene.ts";
@@ -116,6 +117,8 @@ export const ON_ANY_NODE: Scenarios = {
   },
   async "a worker that is closed by force stalls its job"(scene) {
     const job = await scene.queue.add("a", {});
+    const stalled: string[] = [];
+    (await scene.events()).on("stalled", ({ jobId }) => stalled.push(jobId));
     const gate = scene.gate();
     const first = scene.worker(() => gate.passed, QUICK_STALLS);
     await new Promise((resolve) => first.on("active", resolve));
@@ -124,7 +127,7 @@ export const ON_ANY_NODE: Scenarios = {
     scene.worker(() => told.push("ran"), { ...QUICK_STALLS, maxStalledCount: 0 })
       .on("stalled", (id) => told.push(id === job.id))
       .on("failed", (_, { message }) => told.push(message));
-    await until(() => told.length === 2);
+    await until(() => told.length === 2 && stalled.includes(job.id!));
     return told;
   },
   async "maxStartedAttempts"(scene) {
@@ -139,6 +142,29 @@ export const ON_ANY_NODE: Scenarios = {
       .on("failed", (job, error) => told.push(error === thrown[job!.data]));
     await until(() => told.length === thrown.length);
     return told;
+  },
+  async "with `telemetry`, a processor goes on in its producer's trace"(scene) {
+    const path = new AsyncLocalStorage<string>();
+    const ignore = () => {};
+    const span = { setAttributes: ignore, setAttribute: ignore, addEvent: ignore, end: ignore };
+    const telemetry = {
+      tracer: {
+        startSpan: (name: string) => ({
+          ...span,
+          setSpanOnContext: (parent: string) => `${parent} > ${name.replace(scene.name, "q")}`,
+        }),
+      },
+      contextManager: {
+        active: () => path.getStore() ?? "",
+        with: (context: string, run: () => unknown) => path.run(context, run),
+        getMetadata: (context: string) => context,
+        fromMetadata: (_: string, metadata: string) => metadata,
+      },
+    };
+    const queue = scene.queueWith({ telemetry });
+    await path.run("one", () => queue.add("a", {}));
+    await path.run("two", () => queue.addBulk([{ name: "b", data: {} }]));
+    return await scene.run(2, () => path.getStore(), { telemetry });
   },
   async "jobs are fetched and ended by hand"(scene) {
     const worker = scene.worker(null as never);
@@ -202,6 +228,24 @@ export const ON_THIS_VERSION: Scenarios = {
     await Promise.all([1, 1, 1].map(upsert));
     const { id } = await upsert(2);
     return (await scene.queue.getWaiting()).map((job) => [job.id === id, job.data]);
+  },
+  async "QueueEvents tell of the process's calls, and of a drained queue"(scene) {
+    const { queue } = scene;
+    const events = await scene.events();
+    const told: unknown[] = [];
+    for (const event of ["paused", "duplicated", "deduplicated", "resumed", "cleaned"]) {
+      events.on(event, (fields) => told.push([event, fields]));
+    }
+    events.on("drained", () => told.push("drained"));
+    await queue.pause();
+    for (const jobId of ["a", "b"]) await queue.add("a", {}, { jobId, deduplication: { id: "d" } });
+    await queue.add("a", {}, { jobId: "a" });
+    await queue.resume();
+    await scene.run(1, () => 1);
+    await until(() => told.includes("drained"));
+    await queue.clean(0, 0);
+    await until(() => told.length === 6);
+    return told;
   },
   async "rateLimit holds back all workers, until its key is removed"(scene) {
     const { queue } = scene;
