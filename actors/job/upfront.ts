@@ -58,6 +58,8 @@ export function withParking(step: JobStep, before: JobState, context: ReducerCon
     job.runAtMs !== NEVER_MS;
   if (isOverridden) return withState(step, { ...job, upfront });
   if (mustWait(upfront)) return withState(step, parked(job));
+  // With nothing to wait for, a handler that keeps asking for it would run without a pause.
+  if (before.state === "running") return withState(step, { ...job, upfront });
   const { nowMs } = context;
   const runAtMs = delayMs === undefined ? Math.max(nowMs, job.spec.runAtMs) : nowMs + delayMs;
   const due: JobState = {
