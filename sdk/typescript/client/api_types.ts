@@ -892,7 +892,8 @@ export interface paths {
         readonly get: operations["getFlowParents"];
         readonly put?: never;
         readonly post?: never;
-        readonly delete?: never;
+        /** Remove a dependency from an upfront flow */
+        readonly delete: operations["detachFlowParent"];
         readonly options?: never;
         readonly head?: never;
         readonly patch?: never;
@@ -7951,6 +7952,49 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["FlowParents"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly detachFlowParent: {
+        readonly parameters: {
+            readonly query: {
+                readonly job: components["schemas"]["JobId"];
+                readonly parent: components["schemas"]["JobId"];
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["FlowId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description Done */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Flow"];
+                };
+            };
+            /** @description It is no upfront flow with that dependency */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
