@@ -17,7 +17,7 @@ import { type JobStep, refused, transitionTo, unchanged, withState } from "./ste
 import { NEVER_MS } from "./waits/state.ts";
 
 /** Flows of one job: they are in its head. */
-export const FLOWS_OF_JOB_MAX = 1_000;
+const FLOWS_OF_JOB_MAX = 1_000;
 
 /** `join-flow`: a flow has found its job's id in use. A job past its retention makes way. */
 export function joinFlow(

@@ -63,6 +63,8 @@ const byKey = (id: string, queue: string) => `?key=${id}&queue=${queue}`;
 /** The same for queries. */
 const QUERIES: Readonly<Record<string, (id: string, queue: string) => string>> = {
   listReplays: () => "?name=mail",
+  getFlowParents: () => "?job=a",
+  detachFlowParent: () => "?job=a&parent=b",
   getUniqueJob: byKey,
   cancelUniqueJob: byKey,
 };

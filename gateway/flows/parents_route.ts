@@ -7,7 +7,7 @@ import { FLOW_NODES_MAX } from "../../actors/flow/spec.ts";
 import { z } from "../../deps.ts";
 import type { FlowParent } from "../../services/flows/service.ts";
 import { Problem } from "../http/problem.ts";
-import { unmetProblem } from "../http/refusals.ts";
+import { missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobId, wholeText } from "../schemas/fields.ts";
@@ -38,11 +38,15 @@ export function parentsRoute(): Route {
     summary: "Get the outcomes of the jobs that a job of an upfront flow depends on",
     params: z.strictObject({ id: flowId }),
     query: z.strictObject({ job: jobId, offset: wholeText(0, FLOW_NODES_MAX).optional() }),
-    responses: { 200: { description: "A page", schema: pageSchema } },
+    responses: {
+      200: { description: "A page", schema: pageSchema },
+      409: { description: "It is no upfront flow with that job" },
+    },
     handle: async ({ params: { id }, query: { job, offset = 0 } }, { flows }) => {
       const page = await flows.parents(id, { jobId: job, offset });
       if (page === undefined) {
-        return new Problem("not-found", `there is no upfront flow ${id} with the job ${job}`);
+        if (await flows.get(id) === undefined) return missing("flow", id);
+        return new Problem("conflict", `${id} is no upfront flow with the job ${job}`);
       }
       return new JsonText(`{"parents":[${page.parents.map(textOf)}],"next":${page.next}}`);
     },

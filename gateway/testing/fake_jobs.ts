@@ -6,9 +6,10 @@
 import { covers } from "../../actors/queue/namespaces.ts";
 import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
-import type { JobChanges, JobSpec } from "../../actors/job/spec.ts";
+import type { JobAmendment, JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { contextOf } from "../../actors/job/testing/samples.ts";
+import { amend } from "../../actors/job/commands/amend.ts";
 import { update } from "../../actors/job/commands/update.ts";
 import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -191,12 +192,23 @@ export class FakeJobService implements JobService {
 
   /** As the job itself would. */
   update(id: string, changes: JobChanges): Promise<CommandOutcome> {
+    return this.#change(id, (job, context) => update(job, changes, context));
+  }
+
+  amend(id: string, amendment: JobAmendment): Promise<CommandOutcome> {
+    return this.#change(id, (job, context) => amend(job, amendment, context));
+  }
+
+  #change(
+    id: string,
+    change: (job: JobState, context: ReturnType<typeof contextOf>) => ReturnType<typeof update>,
+  ): Promise<CommandOutcome> {
     return this.#reach(() => {
       const record = this.records.get(id);
       if (this.outcome !== null) return this.outcome;
       if (record === undefined) return { kind: "missing" };
       const context = contextOf({ nowMs: this.clock.wallMs() });
-      const { state, reply } = update(record.job, changes, context);
+      const { state, reply } = change(record.job, context);
       return reply?.kind === "refused"
         ? reply
         : { kind: "done", record: state === record.job ? record : this.put(id, state) };

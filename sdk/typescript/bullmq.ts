@@ -13,9 +13,8 @@ export { QueueBase, type QueueBase as MinimalQueue } from "./bullmq/queue_base.t
 export * from "./bullmq/constants.ts";
 export * from "./bullmq/errors.ts";
 export * from "./bullmq/extras.ts";
-export { FlowProducer, type FlowProducerListener } from "./bullmq/flow_producer.ts";
+export { FlowProducer, type FlowProducerListener, type JobNode } from "./bullmq/flow_producer.ts";
 export type * from "./bullmq/flow_options.ts";
-export type { JobNode } from "./bullmq/flow_submission.ts";
 export { NotSupportedError } from "./bullmq/differences.ts";
 export { Job, type Job as MinimalJob, type Job as SandboxedJob } from "./bullmq/job.ts";
 export { Queue } from "./bullmq/queue.ts";

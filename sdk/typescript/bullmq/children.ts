@@ -9,13 +9,11 @@ import type {
   DependenciesOpts,
   DependencyKind,
   DependencyOpts,
-  ParentKeys,
-  ParentOptions,
 } from "./flow_options.ts";
 import { optionsIn } from "./job_fields.ts";
 import { Link, unless } from "./link.ts";
 import { shownIdOf } from "./names.ts";
-import type { JobsOptions } from "./options.ts";
+import type { JobsOptions, ParentKeys, ParentOptions } from "./options.ts";
 import type { Chosen } from "./removal.ts";
 
 /** The metadata with a job's prefix, queue and id as BullMQ writes them. Its flow keeps that after the job is gone. */

@@ -2,9 +2,8 @@
  * The one package that `orrery/bullmq` may need, and only for `queue.client`.
  * @module
  */
-import type { RedisClient } from "./options.ts";
 
-export async function loadRedis(): Promise<new (...args: unknown[]) => RedisClient> {
+export async function loadRedis<Client>(): Promise<new (...args: unknown[]) => Client> {
   try {
     return (await import("ioredis")).default as never;
   } catch (cause) {

@@ -6,12 +6,17 @@ import { createClient } from "../client.ts";
 import { reachOfAdding } from "./call_order.ts";
 import { childrenOf, KINDS, mapSome, only, pageOf, partsOf, placeOf } from "./children.ts";
 import type { FlowJob, FlowOpts, NodeOpts } from "./flow_options.ts";
-import { type JobNode, newId, submitTrees } from "./flow_submission.ts";
+import { newId, submitTrees } from "./flow_submission.ts";
 import { Job, jobOf } from "./job.ts";
 import { addressOf } from "./link.ts";
 import type { QueueBaseOptions, RedisClient } from "./options.ts";
 import { Connected, QueueBase } from "./queue_base.ts";
 import { submit } from "./submission.ts";
+
+export interface JobNode {
+  job: Job;
+  children?: JobNode[];
+}
 
 export interface FlowProducerListener {
   error: (error: Error) => void;

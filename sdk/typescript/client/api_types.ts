@@ -3317,6 +3317,14 @@ export interface components {
             readonly checkpoint?: unknown;
             /** @description Lines to add. */
             readonly log?: readonly string[];
+            readonly retention?: {
+                /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly completed?: number | string;
+                /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly failed?: number | string;
+            };
+            /** @description Frees its unique key for another job. The job itself goes on. */
+            readonly releaseUniqueKey?: boolean;
             /** @description Its next attempt starts when its parents in upfront flows let it. */
             readonly awaitParents?: boolean;
         };
@@ -3741,8 +3749,7 @@ export interface components {
                     readonly key: string;
                     /** @enum {string} */
                     readonly onFailure: "fail" | "ignore" | "compensate";
-                    /** @constant */
-                    readonly early?: true;
+                    readonly early?: boolean;
                 }[];
             }[];
             /** @description Warnings about settings that may not behave as you expect. */
@@ -7118,7 +7125,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description awaitParents was set, but the job is in no upfront flow */
+            /** @description awaitParents was set, but the job is in no upfront flow; or it still waits for its key */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7952,6 +7959,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["FlowParents"];
+                };
+            };
+            /** @description It is no upfront flow with that job */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
