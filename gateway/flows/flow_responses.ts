@@ -51,7 +51,7 @@ export const flowResponseSchema = z.strictObject({
     error: z.strictObject({ name: z.string(), message: z.string() }).optional()
       .meta({ description: "Why the job could not be created: another job has its id." }),
     dependsOn: z.array(
-      z.strictObject({ key: z.string(), onFailure, early: z.literal(true).optional() }),
+      z.strictObject({ key: z.string(), onFailure, early: z.boolean().optional() }),
     ),
   })),
   warnings,

@@ -93,7 +93,7 @@ Deno.test("delay, expiry and service level of an upfront job count from its rele
   assert.deepEqual(node.ran, ["a"]);
   await node.pass("2m");
   const { state, sla } = await node.client.job("b").get();
-  assert.deepEqual([state, sla.breached], ["completed", []]);
+  assert.deepEqual([state, sla?.breached], ["completed", []]);
 });
 
 Deno.test("an upfront flow neither uses nor reads a job of another queue", async () => {

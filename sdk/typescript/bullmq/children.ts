@@ -9,13 +9,11 @@ import type {
   DependenciesOpts,
   DependencyKind,
   DependencyOpts,
-  ParentKeys,
-  ParentOptions,
 } from "./flow_options.ts";
 import { optionsIn } from "./job_fields.ts";
 import { Link, unless } from "./link.ts";
 import { shownIdOf } from "./names.ts";
-import type { JobsOptions } from "./options.ts";
+import type { JobsOptions, ParentKeys, ParentOptions } from "./options.ts";
 import type { Chosen } from "./removal.ts";
 
 /** The metadata with a job's prefix, queue and id as BullMQ writes them. Its flow keeps that after the job is gone. */
@@ -23,7 +21,7 @@ export const KEY = "bullmq.key";
 export const KINDS: readonly DependencyKind[] = ["processed", "unprocessed", "ignored", "failed"];
 const PAGE_DEFAULT = 20;
 /** Redis returns a small collection whole, whatever the count, and programs rely on that. */
-const UNPAGED_MAX = 128;
+const UNPAGED = { keys: 128, chars: 64 };
 const REQUESTS_AT_ONCE = 16;
 const PAUSE_MS = { first: 4, max: 250 };
 const PARENT_FOLLOWS_MS = 2_000;
@@ -139,7 +137,8 @@ export function pageOf(
   all: readonly Child[],
   { cursor = 0, count = PAGE_DEFAULT }: DependencyOpts,
 ): Child[] {
-  return all.slice(cursor, all.length <= UNPAGED_MAX ? undefined : cursor + count);
+  const isSmall = all.length <= UNPAGED.keys && all.every(({ key }) => key.length <= UNPAGED.chars);
+  return all.slice(cursor, isSmall ? undefined : cursor + count);
 }
 
 /** Why a parent that has started must fail without a call of its processor; undefined: it must not. */

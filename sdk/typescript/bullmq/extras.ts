@@ -4,9 +4,13 @@
  */
 import type { Unchecked } from "../client/handler_types.ts";
 import { keyOf } from "./children.ts";
-import type { ParentOptions } from "./flow_options.ts";
 import { backoffOf, isCustom } from "./job_fields.ts";
-import type { BackoffOptions, BackoffStrategy, QueueSchedulerOptions } from "./options.ts";
+import type {
+  BackoffOptions,
+  BackoffStrategy,
+  ParentOptions,
+  QueueSchedulerOptions,
+} from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 
 /** BullMQ 1 needed one for delays and stalled jobs. The node does that work. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Unchecked } from "../client/handler_types.ts";
-import type { JobsOptions, QueueBaseOptions, QueueOptions } from "./options.ts";
+import type { JobsOptions, ParentOptions, QueueBaseOptions, QueueOptions } from "./options.ts";
 
 export interface FlowJobBase<Options> {
   name: string;
@@ -29,21 +29,6 @@ export interface NodeOpts {
   prefix?: string | undefined;
   depth?: number | undefined;
   maxChildren?: number | undefined;
-}
-
-export interface ParentOptions {
-  id: string;
-  /** With its prefix, as in `queueQualifiedName`. */
-  queue: string;
-}
-
-export interface ParentKeys {
-  id?: string;
-  queueKey: string;
-  fpof?: boolean;
-  rdof?: boolean;
-  idof?: boolean;
-  cpof?: boolean;
 }
 
 export interface MoveToWaitingChildrenOpts {

@@ -6,26 +6,33 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { type Client, RefusedError } from "../client.ts";
+import { RefusedError } from "../client.ts";
 import { KEY, keyOf, linkOf, settled } from "./children.ts";
 import { ErrorCode } from "./constants.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
-import type { ParentOptions } from "./flow_options.ts";
-import type { Job } from "./job.ts";
+import type { Origin } from "./job_fields.ts";
 import { isUnanswered, type Link } from "./link.ts";
 import { storedIdOf } from "./names.ts";
+import type { ParentKeys, ParentOptions } from "./options.ts";
+import type { QueueBase } from "./queue_base.ts";
 import { requestOf } from "./submission.ts";
 
 const TREE_JOBS_MAX = 2_000;
 /** Small trees of one call share a flow, up to these sizes. */
 const SHARED = { jobs: 200, chars: 1024 * 1024 };
 
-export interface JobNode {
-  job: Job;
-  children?: JobNode[];
+interface Tree {
+  readonly job: Origin & {
+    id?: string;
+    data: unknown;
+    queue: QueueBase;
+    parent?: ParentKeys;
+    parentKey?: string;
+  };
+  readonly children?: readonly Tree[];
 }
 
-type Request = Parameters<Client["flows"]["submit"]>[0]["jobs"][number];
+type Request = Parameters<Link["client"]["flows"]["submit"]>[0]["jobs"][number];
 
 /** A job of a tree, with the stored id of the job that waits for it. */
 interface Planned {
@@ -42,7 +49,7 @@ export function newId({ jobId }: { readonly jobId?: string | undefined } = {}): 
 }
 
 /** Every job has its id. Resolves when all can be read. */
-export async function submitTrees(trees: readonly JobNode[]): Promise<void> {
+export async function submitTrees(trees: readonly Tree[]): Promise<void> {
   const parents = new Map<string, Planned>();
   const plans: Planned[][] = [];
   // Before anything is awaited, because callers may change their data afterwards.
@@ -62,7 +69,7 @@ export async function submitTrees(trees: readonly JobNode[]): Promise<void> {
   for (const plan of shared(plans)) await submit(trees[0]!.job.queue.link, plan);
 }
 
-function planOf({ job, children = [] }: JobNode, above?: string): Planned[] {
+function planOf({ job, children = [] }: Tree, above?: string): Planned[] {
   const { link } = job.queue;
   const { id: _, unique, ...fields } = requestOf(link, job);
   if (unique) throw new NotSupportedError("flows", "`deduplication` of a parent or a child");
@@ -74,7 +81,7 @@ function planOf({ job, children = [] }: JobNode, above?: string): Planned[] {
   ];
 }
 
-function edgeOf({ parent }: Job, to: string): Pick<Planned, "edge"> {
+function edgeOf({ parent }: Tree["job"], to: string): Pick<Planned, "edge"> {
   const { fpof, cpof, idof, rdof } = parent!;
   // As in BullMQ, it takes a worker to fail the parent.
   return {
@@ -94,7 +101,7 @@ async function existing(beside: Link, parent: ParentOptions): Promise<Planned> {
 
 /** All its jobs are there, under these parents. A further flow would change nothing, but stay as long as they do. */
 async function isRepeated(
-  { job, children = [] }: JobNode,
+  { job, children = [] }: Tree,
   flows?: readonly string[],
 ): Promise<boolean> {
   const own = job.opts.jobId && (await job.queue.link.find(job.id))?.upfront?.flows;

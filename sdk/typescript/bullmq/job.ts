@@ -14,7 +14,6 @@ import type {
   DependenciesOpts,
   DependencyKind,
   MoveToWaitingChildrenOpts,
-  ParentKeys,
 } from "./flow_options.ts";
 import { newId, submitTrees } from "./flow_submission.ts";
 import {
@@ -33,6 +32,7 @@ import type {
   JobProgress,
   JobsOptions,
   JobState,
+  ParentKeys,
   RetryOptions,
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";

@@ -4,7 +4,6 @@
  */
 import type { SubmitOptions } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
-import type { ParentKeys, ParentOptions } from "./flow_options.ts";
 
 /** All fields may be left out, or be undefined. */
 type Optional<Fields> = { [Name in keyof Fields]?: Fields[Name] | undefined };
@@ -265,3 +264,18 @@ export interface IoredisListener {
 
 export type JobSchedulerJobOptions = JobsOptions;
 export type JobJsonSandbox = JobJson & { queueName: string; prefix: string };
+
+export interface ParentOptions {
+  id: string;
+  /** With its prefix, as in `queueQualifiedName`. */
+  queue: string;
+}
+
+export interface ParentKeys {
+  id?: string;
+  queueKey: string;
+  fpof?: boolean;
+  rdof?: boolean;
+  idof?: boolean;
+  cpof?: boolean;
+}

@@ -70,7 +70,7 @@ export class OwnRedis {
     if (!connection || /^https?:/i.test(connection.url ?? "")) {
       return withoutRedis(connection, owner);
     }
-    const Redis = await loadRedis();
+    const Redis = await loadRedis<RedisClient>();
     const { url, ...options } = connection;
     const make = () =>
       this.#opened = new Redis(...url ? [url] : [], { ...options, lazyConnect: true })

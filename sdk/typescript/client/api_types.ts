@@ -3749,8 +3749,7 @@ export interface components {
                     readonly key: string;
                     /** @enum {string} */
                     readonly onFailure: "fail" | "ignore" | "compensate";
-                    /** @constant */
-                    readonly early?: true;
+                    readonly early?: boolean;
                 }[];
             }[];
             /** @description Warnings about settings that may not behave as you expect. */
@@ -7960,6 +7959,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["FlowParents"];
+                };
+            };
+            /** @description It is no upfront flow with that job */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
