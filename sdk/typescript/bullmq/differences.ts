@@ -78,7 +78,7 @@ export const APPROXIMATED = {
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `telemetry`",
-    "They have no effect, but `telemetry` covers adding jobs to a `Queue`, and processing them",
+    "They have no effect, but `telemetry` covers adding and processing jobs",
   ],
   "metrics": [
     "`getMetrics`, `exportPrometheusMetrics`",

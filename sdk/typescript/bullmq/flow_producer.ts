@@ -12,6 +12,7 @@ import { addressOf } from "./link.ts";
 import type { QueueBaseOptions, RedisClient } from "./options.ts";
 import { Connected, QueueBase } from "./queue_base.ts";
 import { submit } from "./submission.ts";
+import { type Carry, traced } from "./telemetry.ts";
 
 export interface FlowProducerListener {
   error: (error: Error) => void;
@@ -27,11 +28,22 @@ export class FlowProducer extends Connected<FlowProducerListener> {
   }
 
   async add(flow: FlowJob, opts?: FlowOpts): Promise<JobNode> {
-    return (await this.#add([this.#treeOf(flow, opts)]))[0]!;
+    const [tree] = await traced(
+      { name: flow.queueName, opts: this.opts },
+      () => ({ operation: "addFlow", attributes: { "bullmq.flow.name": flow.name } }),
+      (carry) => this.#add([this.#treeOf(flow, { ...opts, carry })]),
+    );
+    return tree!;
   }
 
   async addBulk(flows: readonly FlowJob[]): Promise<JobNode[]> {
-    return await this.#add(flows.map((flow) => this.#treeOf(flow, undefined)));
+    return await traced({ name: "", opts: this.opts }, () => ({
+      operation: "addBulkFlows",
+      attributes: {
+        "bullmq.job.bulk.names": flows.map(({ name }) => name).join(),
+        "bullmq.job.bulk.count": flows.length,
+      },
+    }), (carry) => this.#add(flows.map((flow) => this.#treeOf(flow, { carry }))));
   }
 
   /** As in BullMQ, whose types hide it, a job that is gone is undefined. `maxChildren` applies to each kind of child. */
@@ -72,10 +84,10 @@ export class FlowProducer extends Connected<FlowProducerListener> {
     return trees;
   }
 
-  #treeOf(flow: FlowJob, more: FlowOpts | undefined): JobNode {
+  #treeOf(flow: FlowJob, more: Partial<FlowOpts> & { readonly carry: Carry }): JobNode {
     const queue = this.#queueOf(flow);
-    const opts = { ...more?.queuesOptions?.[flow.queueName]?.defaultJobOptions, ...flow.opts };
-    const job = new Job(queue, flow.name, flow.data, opts, newId(flow.opts ?? {}));
+    const opts = { ...more.queuesOptions?.[flow.queueName]?.defaultJobOptions, ...flow.opts };
+    const job = new Job(queue, flow.name, flow.data, more.carry(opts), newId(flow.opts ?? {}));
     const parent = { id: job.id!, queue: queue.qualifiedName };
     const children = flow.children?.map((child) =>
       this.#treeOf({ ...child, opts: { ...child.opts, parent } }, more)

@@ -67,7 +67,11 @@ export function checkOptions(opts: JobsOptions): void {
     throw new Error(`The following options cannot be used together: ${rules.join(", ")}`);
   }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
-    throw new Error(`Custom Id cannot be integers: give the jobId ${jobId} a prefix, as text`);
+    throw new Error(
+      typeof jobId === "string"
+        ? "Custom Id cannot be integers"
+        : `the jobId ${jobId} must be text`,
+    );
   }
   checkPriority(priority);
   if (deduplication && !deduplication.id) {

@@ -11,7 +11,7 @@ const [PRODUCER, CONSUMER] = [3, 4];
 
 type Attributes = Readonly<Record<string, unknown>>;
 
-/** A queue or a worker. */
+/** A queue, a worker, or what a flow is added to. */
 interface Owner {
   readonly name: string;
   readonly opts: QueueBaseOptions;
@@ -46,7 +46,7 @@ interface Provider {
 }
 
 interface Operation {
-  readonly operation: "add" | "addBulk" | "process";
+  readonly operation: "add" | "addBulk" | "addFlow" | "addBulkFlows" | "process";
   readonly jobName?: string;
   readonly attributes?: Attributes;
   /** The context in which the job was added. */
@@ -54,7 +54,7 @@ interface Operation {
 }
 
 /** Adds the span's context to a job's options. */
-type Carry = <Options extends JobsOptions | undefined>(opts: Options) => Options;
+export type Carry = <Options extends JobsOptions | undefined>(opts: Options) => Options;
 
 /** Calls `work` at once, in a span if there is a tracer. */
 export function traced<Result>(
@@ -80,7 +80,7 @@ async function inSpan<Result>(
   const parent = metadata ? contexts.fromMetadata(contexts.active(), metadata) : undefined;
   const kind = operation === "process" ? CONSUMER : PRODUCER;
   const target = operation === "add" ? `${owner.name}.${jobName}` : owner.name;
-  const span = tracer!.startSpan(`${operation} ${target}`, { kind }, parent);
+  const span = tracer!.startSpan(`${operation} ${target}`.trim(), { kind }, parent);
   try {
     span.setAttributes({
       "bullmq.queue.name": owner.name,
