@@ -34,6 +34,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "history": inQueue,
   "backlog": inQueue,
   "import": () => [FILE],
+  "cooldown": (_, queue) => [queue, "--for", "1m"],
   "queue": (_, queue) => [queue, "--pause"],
   "handler pause": inNamespace,
   "handler resume": inNamespace,

@@ -5,7 +5,7 @@
 import type { Behaviour } from "../../runtime/actor/behaviour.ts";
 import { passiveIndexing, type Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, withFields } from "../../runtime/unreadable.ts";
-import { changed, KEPT_MS, TIMED_KINDS, type TimedChange, type TimedPause } from "./state.ts";
+import { changed, keptUntilMs, TIMED_KINDS, type TimedChange, type TimedPause } from "./state.ts";
 
 export const TIMED_PAUSE_KIND = "pause";
 export const LABEL_TIMED_PAUSE = "settings=pause";
@@ -22,7 +22,7 @@ export const timedPauseBehaviour: Behaviour<TimedPause, TimedPauseMessage, true,
     head: JSON.stringify(pause),
     index: passiveIndexing(TIMED_PAUSE_KIND, {
       labels: [LABEL_TIMED_PAUSE],
-      expireAtMs: pause.untilMs + KEPT_MS,
+      expireAtMs: keptUntilMs(pause),
     }),
   }),
   receive: (pause, { change }, { nowMs }) => ({

@@ -30,7 +30,7 @@ export interface TimedTarget {
   readonly isCooldown: boolean;
 }
 
-/** A new end. One in the past ends the pause. */
+/** A new end. 0 ends the pause, whatever a node's clock says. */
 export interface TimedChange extends TimedTarget {
   readonly untilMs: number;
   /** The job that asks for it; absent: a request does. */
@@ -54,13 +54,19 @@ export function keyOf({ kind, name, place, isCooldown }: TimedTarget): string {
   return JSON.stringify([kind, name, place, isCooldown]);
 }
 
+/** When its record is no longer needed. */
+export function keptUntilMs({ sinceMs, untilMs }: TimedPause): number {
+  return Math.ceil(Math.max(sinceMs, untilMs)) + KEPT_MS;
+}
+
 /** The pause after a change at `nowMs` (pause.TP2). */
 export function changed(
   before: TimedPause | undefined,
   { change, nowMs }: { readonly change: TimedChange; readonly nowMs: number },
 ): TimedPause {
   const isByJob = change.jobId !== undefined;
-  if (before === undefined || before.untilMs + (isByJob ? KEPT_MS : 0) <= nowMs) {
+  const goesOn = before !== undefined && before.untilMs + (isByJob ? KEPT_MS : 0) > nowMs;
+  if (!goesOn || change.untilMs === 0) {
     return { ...change, sinceMs: nowMs, count: Number(isByJob) };
   }
   const latest = isByJob && before.untilMs > change.untilMs ? before : change;

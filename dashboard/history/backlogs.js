@@ -60,7 +60,9 @@ export function backlogsCard(page) {
   /** @param {readonly api.Queue[]} queues */
   const follow = (queues) => {
     const before = paused;
-    paused = queues.filter((one) => one.paused || one.pausedBy).map(({ name }) => name).join();
+    paused = queues.filter((one) => one.paused || one.pausedBy || one.cooldownUntil).map((
+      { name },
+    ) => name).join();
     if (paused !== before) void load();
   };
   return { node, follow };

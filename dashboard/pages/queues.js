@@ -4,7 +4,7 @@
  */
 import { call, get, part } from "../api.js";
 import { editLimits, editTenantLimits, paceText, rateText } from "../forms/queue_limits.js";
-import { ask } from "../parts/dialogs.js";
+import { formDialog } from "../forms/form.js";
 import {
   act,
   badge,
@@ -17,10 +17,11 @@ import {
   refresh,
   show,
   table,
+  toast,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
 import { pauseNotes } from "../parts/pause_notes.js";
-import { pauseAllButton } from "../parts/pauses.js";
+import { lengthField, pauseAllButton } from "../parts/pauses.js";
 import { Tenants } from "../parts/tenants.js";
 import { countOfState, filterOfState } from "../browse/state_tabs.js";
 import { backlogsCard } from "../history/backlogs.js";
@@ -79,7 +80,10 @@ export function queuesPage(page) {
     );
     refresh(
       list,
-      pauseNotes(pauses.filter(({ kind }) => kind !== "queue" && kind !== "worker"), load),
+      pauseNotes(
+        pauses.filter(({ kind, until }) => (kind !== "queue" || until) && kind !== "worker"),
+        load,
+      ),
       rows.length === 0
         ? empty("No queues yet", "A queue appears with its first job or limit.")
         : table("Queues", COLUMNS, rows),
@@ -126,7 +130,7 @@ function row(name, { states, waiting, settings, activity, tenants, load }) {
     key: name,
     cells: [
       link(`/jobs?queue=${part(name)}`, name, { class: "queue-name" }),
-      badge(settings.paused || settings.pausedBy ? "paused" : "active"),
+      badge(settings.paused || settings.pausedBy || settings.cooldownUntil ? "paused" : "active"),
       activity(name),
       ...counts,
       limits(settings),
@@ -174,16 +178,22 @@ function use(used, limit, more) {
  */
 function changes(settings, tenants, load) {
   const { name, paused } = settings;
-  /** @param {api.QueueUpdate} body @param {string} said */
-  const put = (body, said) => act(() => call("PUT", `/queue/${part(name)}`, { body }), said, load);
   const pause = async () => {
-    const agreed = await ask(`Pause ${name}?`, {
+    const answer = await formDialog(`Pause ${name}?`, {
       text: "The queue starts no jobs until it is resumed. Running jobs continue.",
+      fields: lengthField(),
       confirm: "Pause the queue",
+      submit: (body) => call("PUT", `/queue/${part(name)}`, { body: { ...body, paused: true } }),
     });
-    if (agreed !== null) await put({ paused: true }, `${name} is paused`);
+    if (answer) toast(`${name} is paused`);
+    load();
   };
-  const resume = () => put({ paused: false }, `${name} is resumed`);
+  const resume = () =>
+    act(
+      () => call("PUT", `/queue/${part(name)}`, { body: { paused: false } }),
+      `${name} is resumed`,
+      load,
+    );
   const needs = "admin";
   return [
     paused

@@ -5,7 +5,7 @@
 import { get } from "../api.js";
 import { paced } from "../history/pace.js";
 import { el, link, refresh } from "./dom.js";
-import { many } from "./format.js";
+import { many, moment } from "./format.js";
 import { isGone, resumeButton, subjectOf } from "./pauses.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -21,7 +21,8 @@ const SHOWN_MAX = 4;
 export function pauseNotes(pauses, load) {
   const notes = pauses.slice(0, SHOWN_MAX).map((pause) => {
     const text = `${subjectOf(pause)} ${pause.kind === "queues" ? "are" : "is"} paused.`;
-    return el("div", { class: "note row" }, el("bdi", {}, text), resumeButton(pause, load));
+    const end = pause.until === undefined ? [] : [" Ends: ", moment(pause.until)];
+    return el("div", { class: "note row" }, el("bdi", {}, text, ...end), resumeButton(pause, load));
   });
   const more = pauses.length - notes.length;
   if (more === 0) return notes;

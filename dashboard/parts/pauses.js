@@ -13,6 +13,11 @@ import { workerName } from "./format.js";
 
 const KIND_NAMES = { queue: "Queue", handler: "Handler", tenant: "Tenant", worker: "Worker" };
 
+/** The field of a dialog that gives its pause an end. */
+export function lengthField() {
+  return textField("Resume after (optional)", "for", { hint: "For example, 30m or 2h." });
+}
+
 /**
  * The button that pauses all queues. A key with namespaces chooses one of its own.
  * @param {() => unknown} load
@@ -22,11 +27,14 @@ export function pauseAllButton(load) {
     const own = (await settings())?.key.namespaces ?? null;
     await formDialog("Pause all queues?", {
       text: "No job starts until they are resumed, not even in new queues. Running jobs continue.",
-      fields: own === null
-        ? textField("Only this namespace (optional)", "namespace", {
-          hint: "For example, acme pauses the queues acme and acme.mail.",
-        })
-        : selectField("Namespace", "namespace", { choices: own.map((name) => [name, name]) }),
+      fields: [
+        own === null
+          ? textField("Only this namespace (optional)", "namespace", {
+            hint: "For example, acme pauses the queues acme and acme.mail.",
+          })
+          : selectField("Namespace", "namespace", { choices: own.map((name) => [name, name]) }),
+        lengthField(),
+      ],
       confirm: "Pause the queues",
       submit: (body) => post("/queues/pause", body),
     });
@@ -49,6 +57,7 @@ export function pauseButton({ kind, ...value }, load) {
         textField("Only this namespace (optional)", "namespace", {
           hint: "For example, shop means the queues shop and shop.mail. Empty: all queues.",
         }),
+        lengthField(),
       ],
       value,
       confirm: `Pause the ${kind}`,
@@ -69,11 +78,13 @@ export function pauseButton({ kind, ...value }, load) {
  */
 export function resumeButton(pause, load) {
   const { kind, name, namespace } = pause;
-  const needs = namespace === null && kind !== "queue" ? "admin cluster" : "admin";
+  const needs = namespace === null && kind !== "queue" && !pause.cooldown
+    ? "admin cluster"
+    : "admin";
   const label = name === null ? namespace ?? "all" : `${kind} ${nameOf(pause)}`;
   return button("Resume", () => act(() => resume(pause), "Resumed", load), {
     needs,
-    "aria-label": `Resume ${label}`,
+    "aria-label": `Resume ${label}${pause.cooldown ? " from its cooldown" : ""}`,
   });
 }
 
@@ -81,7 +92,11 @@ export function resumeButton(pause, load) {
  * @param {api.Pause} pause
  * @returns {Promise<unknown>}
  */
-function resume({ kind, name, namespace }) {
+function resume({ kind, name, namespace, cooldown }) {
+  if (cooldown !== undefined) {
+    const body = { for: 0, ...(kind === "tenant" && name !== null && { key: name }) };
+    return call("PUT", `/queue/${part(cooldown.queue)}/cooldown`, { body });
+  }
   const within = namespace === null ? {} : { namespace };
   if (name === null) return post("/queues/resume", within);
   if (kind === "queue") return call("PUT", `/queue/${part(name)}`, { body: { paused: false } });
@@ -112,5 +127,6 @@ function nameOf(pause) {
   const { name, namespace, worker } = pause;
   if (worker !== undefined) return workerName({ ...worker, id: name ?? "" });
   if (isGone(pause)) return `${name} (not connected)`;
+  if (pause.kind === "tenant" && pause.cooldown) return `${name} in ${pause.cooldown.queue}`;
   return namespace === null ? name : `${name} in ${namespace}`;
 }

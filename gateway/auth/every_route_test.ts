@@ -79,7 +79,7 @@ async function operations() {
       Object.entries(methods).map(([method, { operationId, security }]) => {
         const needsKey = security.length > 0;
         const request = (id: string, queue: string) => {
-          const name = operationId.endsWith("Queue") ? queue : id;
+          const name = path.startsWith("/queue/") ? queue : id;
           const line = `${method.toUpperCase()} ${
             path.replace(/\{\w+\}/, name).replace("{name}", "go")
           }`;

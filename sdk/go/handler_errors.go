@@ -77,6 +77,7 @@ func Named(name string, err error) error {
 
 type postponement struct {
 	delayMs, untilMs *int64
+	pause            string
 }
 
 func (*postponement) Error() string { return "orrery: the job is postponed" }
@@ -90,6 +91,17 @@ func Postpone(d time.Duration) error {
 // PostponeUntil is like [Postpone], for a point in time.
 func PostponeUntil(t time.Time) error {
 	return &postponement{untilMs: pointer(max(0, t.Add(time.Millisecond-1).UnixMilli()))}
+}
+
+// PostponeQueue is like [Postpone], and no other job of the job's queue starts for d either, or for
+// a day at most. It is for a provider's rate limit.
+func PostponeQueue(d time.Duration) error {
+	return &postponement{delayMs: pointer(max(0, millis(d))), pause: "queue"}
+}
+
+// PostponeKey is like [PostponeQueue], only for the queue's jobs with this job's concurrency key.
+func PostponeKey(d time.Duration) error {
+	return &postponement{delayMs: pointer(max(0, millis(d))), pause: "key"}
 }
 
 // panicked is a panic that was recovered.
@@ -159,7 +171,7 @@ func isMarkedPermanent(err error) bool {
 // endOf returns the report that ends an attempt with err.
 func endOf(err error) reportBody {
 	if postponed := asError[*postponement](err); postponed != nil {
-		return reportBody{Kind: "postponed", DelayMs: postponed.delayMs, UntilMs: postponed.untilMs}
+		return reportBody{Kind: "postponed", DelayMs: postponed.delayMs, UntilMs: postponed.untilMs, Pause: postponed.pause}
 	}
 	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax)), failure: err}
 	end.Error.addBases(err, pointer(errorChainMax))

@@ -265,6 +265,7 @@ type reportBody struct {
 	Steps        []begunStep   `json:"steps,omitempty"`
 	DelayMs      *int64        `json:"delayMs,omitempty"`
 	UntilMs      *int64        `json:"untilMs,omitempty"`
+	Pause        string        `json:"pause,omitempty"`
 	Begun        *bool         `json:"begun,omitempty"`
 	Position     *int          `json:"position,omitempty"`
 	Known        *int          `json:"known,omitempty"`

@@ -217,6 +217,10 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		return end
 	}
 	end := endOf(err)
+	if end.Pause != "" && !a.hasOrderRevision() {
+		a.worker.queueLogLine(a, "only this job is postponed: pausing its "+end.Pause+" needs version 0.7.0 on all nodes")
+		end.Pause = ""
+	}
 	if !a.isRevised() {
 		return end
 	}

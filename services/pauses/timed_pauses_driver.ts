@@ -18,7 +18,7 @@ import {
   changed,
   COOLDOWN_MS_MAX,
   cooldownOf,
-  KEPT_MS,
+  keptUntilMs,
   keyOf,
   TIMED_PAUSES_MAX,
   type TimedChange,
@@ -110,9 +110,7 @@ export class TimedPauses {
   async set(target: TimedTarget, forMs: number): Promise<void> {
     if (forMs === 0 && this.inForce.get(target) === undefined) return;
     await requireFeature(this.#options, "timed-pauses");
-    const nowMs = this.#options.clock.wallMs();
-    // An early end is also in the past for a node whose clock is a little behind.
-    const untilMs = Math.ceil(forMs === 0 ? nowMs - KEPT_MS / 2 : nowMs + forMs);
+    const untilMs = forMs === 0 ? 0 : Math.ceil(this.#options.clock.wallMs() + forMs);
     await (await this.#store({ ...target, untilMs })).everywhere();
   }
 
@@ -150,7 +148,7 @@ export class TimedPauses {
     for (const [key, { untilMs }] of this.#unstored) {
       if (untilMs <= nowMs) this.#unstored.delete(key);
     }
-    this.stored.forget(({ state }) => state.untilMs + KEPT_MS <= nowMs);
+    this.stored.forget(({ state }) => keptUntilMs(state) <= nowMs);
     if (all.length > 0) this.#lookIn(nextMs - nowMs);
     this.#notify();
   }

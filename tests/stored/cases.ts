@@ -119,6 +119,13 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       read: (id) => [`/queue/${id}`],
       same: ["paused", "concurrency"],
     },
+    "pause with an end": {
+      kinds: ["pause"],
+      body: fc.constant({ paused: true, for: "1d" }),
+      request: (id) => `PUT /queue/${id}`,
+      read: (id) => [`/queue/${id}`],
+      same: ["paused"],
+    },
     "rate limit in use": {
       kinds: ["limiter"],
       body: object({ perKey: object({ rate }) }),

@@ -82,7 +82,7 @@ testPage("retries.md", async (page) => {
     mail.default,
     charge.default,
     { name: "gone", run: await page.run("retryable: false") },
-    { name: "limited", run: await page.run("retryAfter", { fetch, url: "" }) },
+    { name: "limited", run: await page.run("429", { fetch, url: "" }) },
   ]);
   assertAbout(delaysOf(await ended("send-mail")), [10, 20, 40, 80]);
   assertAbout(delaysOf(await ended("limited")), [7_200]);

@@ -120,7 +120,7 @@ def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
         case "crash":
             os.kill(os.getpid(), signal.SIGKILL)
         case "postpone":
-            ctx.postpone(timedelta(milliseconds=action["ms"]))
+            ctx.postpone(timedelta(milliseconds=action["ms"]), pause=action.get("pause"))
         case "fail":
             after = action.get("retryAfterMs")
             raise orrery.JobError(

@@ -271,6 +271,24 @@ async function pausesEach(user: User): Promise<void> {
   await user.sees("No queue, handler, tenant or worker is paused");
 }
 
+async function pausesForATime(user: User): Promise<void> {
+  const json = { for: "1h", key: "acme" };
+  assert.equal(
+    (await user.client.send("/queue/mail/cooldown", { method: "PUT", json })).status,
+    200,
+  );
+  await user.follow("Queues");
+  await user.press("Pause mail");
+  await user.page.getByLabel("Resume after").fill("2h");
+  await user.press("Pause the queue");
+  await user.sees("Queue mail is paused. Ends:");
+  await user.follow("Pauses");
+  await user.sees("Cooldown on request");
+  await user.press("Resume tenant acme in mail from its cooldown");
+  await user.press("Resume queue mail");
+  await user.sees("No queue, handler, tenant or worker is paused");
+}
+
 async function choosesEvents(user: User): Promise<void> {
   const event = (day: string, summary: string) =>
     `BEGIN:VEVENT\nUID:${day}\nDTSTART;VALUE=DATE:${day}\nSUMMARY:${summary}\nEND:VEVENT\n`;
@@ -427,6 +445,7 @@ const TASKS = {
   "rates get a burst, and keep it through other changes": spacesStarts,
   "all queues are paused and resumed": pausesAll,
   "a tenant, a handler and a worker are paused and resumed": pausesEach,
+  "a pause with an end and a cooldown are ended early": pausesForATime,
   "Slack is told of a failure": tellsSlack,
   "a channel that can't be reached shows its error": seesBrokenChannel,
   ...(LONG && {

@@ -15,6 +15,9 @@ function target() {
     if (pathname === "/busy" && requests.filter(({ path }) => path === "/busy").length === 1) {
       return new Response("later", { status: 503, headers: { "retry-after": "0" } });
     }
+    if (pathname === "/limited") {
+      return new Response("slow down", { status: 429, headers: { "retry-after": "3600" } });
+    }
     if (pathname === "/missing") return new Response("no such thing", { status: 404 });
     return Response.json({ hello: "there" });
   });
@@ -35,6 +38,28 @@ nodeSuite("built-in handlers, allowed", { config: open }, {
     assert.deepEqual([requests.length, requests[0]?.method], [1, "POST"]);
     assert.deepEqual(JSON.parse(requests[0]?.body ?? ""), { n: 1 });
     assert.equal(requests[0]?.headers.get("orrery-job-id"), id);
+    await server.shutdown();
+  },
+
+  "http pauses its queue at a 429 only with pauseOn429": async ({ client }) => {
+    const { url, server } = target();
+    const submit = async (pauseOn429?: string) => {
+      const payload = { url: `${url}/limited`, pauseOn429 };
+      return (await client.submit({
+        name: "http",
+        queue: "limited",
+        payload,
+        retry: { attempts: 1 },
+      })).id;
+    };
+    await client.reach(await submit(), "failed");
+    const { error } = await client.reach(await submit("all"), "failed");
+    assert.match(error?.message ?? "", /`pauseOn429` must be/);
+    const beforeMs = Date.now();
+    const { runAt } = await client.reach(await submit("queue"), "scheduled");
+    assert.ok(Date.parse(runAt!) >= beforeMs + 3_600_000);
+    const { body } = await client.get<{ cooldownUntil: string }>("/queue/limited");
+    assert.equal(body.cooldownUntil, runAt);
     await server.shutdown();
   },
 

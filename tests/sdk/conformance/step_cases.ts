@@ -149,6 +149,33 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(worker.said(id).map(({ text }) => text), ["tax", "ship", "tax", "ship"]);
   },
 
+  async "attempt: a postponed job begins a cooldown of its key or its queue, also from a step"(
+    scene,
+  ) {
+    await scene.worker();
+    const postpone = (pause: string) => ({ op: "postpone", ms: 3_600_000, pause });
+    for (
+      const [action, kind] of [[postpone("key"), "tenant"], [
+        step("call", postpone("queue")),
+        "queue",
+      ]] as const
+    ) {
+      const id = await scene.script([action], { concurrencyKey: kind });
+      await scene.reach(id, ({ state, attempts }) => state === "scheduled" && attempts.length > 0);
+      const next = await scene.script([], { concurrencyKey: kind });
+      const { waiting } = await scene.api<{ waiting: { detail: string } }>("GET", `/job/${next}`);
+      assert.match(waiting.detail, RegExp(`^${kind} .* is paused until .* by job ${id}$`));
+    }
+  },
+
+  async "attempt: a node of 0.6.0 is asked for no cooldown, and the job's log says so"(scene) {
+    const balancer = await watchedWorker(scene, { revision: 4 });
+    const id = await scene.script([{ op: "postpone", ms: 3_600_000, pause: "queue" }]);
+    await scene.reach(id, ({ state, attempts }) => state === "scheduled" && attempts.length > 0);
+    assert.doesNotMatch(JSON.stringify(requestsOf(balancer, id)), /"pause":/);
+    assert.match((await scene.log(id)).join(), /pausing its queue needs version 0.7.0/);
+  },
+
   async "attempt: a node of 0.6.0 gets no order, and no status of a step"(scene) {
     const balancer = await watchedWorker(scene, { revision: 4 });
     const id = await scene.script([

@@ -20,6 +20,7 @@ type script struct {
 
 type action struct {
 	Op, Text, Name, Message, Queue, Key string
+	Pause                               string
 	Attempt, Attempts, Times            int
 	On                                  []string
 	Fresh                               bool
@@ -137,6 +138,12 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 	case "fail":
 		return nil, failure(a)
 	case "postpone":
+		switch a.Pause {
+		case "queue":
+			return nil, orrery.PostponeQueue(a.Ms.duration())
+		case "key":
+			return nil, orrery.PostponeKey(a.Ms.duration())
+		}
 		return nil, orrery.Postpone(a.Ms.duration())
 	case "submit":
 		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration()}

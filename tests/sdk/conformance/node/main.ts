@@ -46,6 +46,7 @@ interface Action extends Submission {
   readonly times: number;
   readonly percent: number;
   readonly ms: number;
+  readonly pause?: "queue" | "key";
   readonly message: string;
   readonly retryable?: boolean;
   readonly retryAfterMs?: number;
@@ -231,7 +232,7 @@ async function perform(
       throw Object.assign(new Error(action.message), { name, retryable, retryAfter });
     }
     case "postpone":
-      return ctx.postpone(action.ms);
+      return ctx.postpone(action.ms, { pause: action.pause });
     case "submit":
       return await ctx.submit(action.name, action.payload, optionsOf(action));
     case "step": {

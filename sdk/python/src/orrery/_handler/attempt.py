@@ -370,9 +370,16 @@ class Attempt:
         except ValueError as error:
             raise self._refuse_to_continue(str(error)) from None
 
-    def postpone(self, due: dict[str, int]) -> None:
+    def postpone(self, due: dict[str, int], pause: str | None = None) -> None:
         with self.lock:
             report = {"kind": "postponed", **due}
+            if pause is not None and self.revision >= 5:
+                report["pause"] = pause
+            elif pause is not None:
+                self.explain(
+                    "only this job is postponed: "
+                    f"pausing its {pause} needs version 0.7.0 on all nodes"
+                )
             self.warn_of_unreached(is_complete=False)
             self._warn_of_submission()
             if self.stop_report is None and self.leaving is None:

@@ -28,6 +28,8 @@ class Agenda(Generic[J]):
     def __init__(self, ahead_ms: int = 0, of: Agenda[J] | None = None) -> None:
         self.unfinished: set[J] = set()
         self.running: set[J] = set()
+        self.cooldowns: dict[tuple[str, str | None], int] = {}
+        """Their ends, by queue and key. `None` stands for the whole queue."""
         self._ahead_ms = ahead_ms
         self._of = of
         self._later: list[tuple[float, int, J]] = []

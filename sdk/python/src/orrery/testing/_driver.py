@@ -211,6 +211,8 @@ class Driver:
                 if job.started_ms is None and job.expires_ms <= agenda.now_ms:
                     job.error = {"name": "JobExpired", "message": "it did not start in time"}
                     self._jobs.finish(job, "cancelled")
+                elif job.cooldown_end_ms > agenda.now_ms:
+                    job.wake_at(job.cooldown_end_ms)
                 elif (handler := self._handler_of(job)) is not None:
                     return Host(self._jobs, job, handler, self._hooks, self._strict)
                 elif self._is_eager:

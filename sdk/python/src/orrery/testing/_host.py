@@ -202,7 +202,10 @@ class Host:
             jobs.wake(job)
         elif kind == "postponed":
             earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000
-            job.schedule(max(earliest_ms, end.get("untilMs", now_ms + end.get("delayMs", 0))))
+            until_ms = end.get("untilMs", now_ms + end.get("delayMs", 0))
+            if "pause" in end:
+                job.cool_down(end["pause"], until_ms)
+            job.schedule(max(earliest_ms, until_ms))
         else:
             job.schedule(now_ms)
 

@@ -15,6 +15,8 @@ from .._job import JobState
 from ._agenda import Agenda
 from ._history import History, OpenWait
 
+_COOLDOWN_MS_MAX = 86_400_000
+
 
 @dataclass(eq=False, repr=False)
 class StoredJob:
@@ -84,8 +86,24 @@ class StoredJob:
     def awaited(self) -> list[OpenWait[StoredJob]]:
         return [] if self.is_finished else self.history.awaited
 
+    @property
+    def cooldown_end_ms(self) -> float:
+        keys = (None, self.request.get("concurrencyKey"))
+        return max(self.agenda.cooldowns.get((self.queue, key), -math.inf) for key in keys)
+
+    def cool_down(self, scope: str, until_ms: int) -> None:
+        """Pauses its queue, or its key if it has one."""
+        key = self.request.get("concurrencyKey") if scope == "key" else None
+        if scope == "queue" or key is not None:
+            ends = self.agenda.cooldowns
+            until_ms = min(until_ms, self.agenda.now_ms + _COOLDOWN_MS_MAX)
+            ends[self.queue, key] = max(until_ms, ends.get((self.queue, key), until_ms))
+
     def schedule(self, due_ms: float, state: JobState = "scheduled") -> None:
         self.state, self.due_ms = state, due_ms
+        self.wake_at(due_ms)
+
+    def wake_at(self, due_ms: float) -> None:
         self.agenda.put(self, min(due_ms, self.expires_ms) if self.started_ms is None else due_ms)
 
     def text(self) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from functools import cached_property
-from typing import Any, NoReturn, TypeVar, cast
+from typing import Any, Literal, NoReturn, TypeVar, cast
 
 from ..._errors import Stopped
 from ..._protocol.checks import chars
@@ -183,13 +183,21 @@ class BaseContext:
         if attempt.has_revision_4 and not attempt.must_halt:
             attempt.note_status(text, is_repeated)
 
-    def postpone(self, when: Duration | datetime) -> NoReturn:
-        """Ends the attempt without using it up, and runs the job later."""
+    def postpone(
+        self, when: Duration | datetime, *, pause: Literal["queue", "key"] | None = None
+    ) -> NoReturn:
+        """Ends the attempt without using it up, and runs the job later.
+
+        With `pause`, no job of its queue, or of its concurrency key there, starts until then
+        either, for a day at most: for a provider's rate limit.
+        """
+        if pause not in (None, "queue", "key"):
+            raise ValueError(f'pause must be "queue" or "key", not {pause!r}')
         if isinstance(when, datetime):
             due = {"untilMs": round(with_time_zone(when, "the time").timestamp() * 1000)}
         else:
             due = {"delayMs": max(0, milliseconds(when, "the delay"))}
-        self._attempt.postpone(due)
+        self._attempt.postpone(due, pause)
         raise Stopped("postponed")
 
     def continue_as_new(self, payload: object = None) -> R:  # type: ignore[type-var]
