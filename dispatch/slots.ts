@@ -63,6 +63,7 @@ class QueueCounts {
   admission: Admission | null = null;
   onFreed: (lane: string) => void = () => {};
   isPausedWithOthers: (line: string) => boolean = () => false;
+  isKeyPaused: (lane: string) => boolean = () => false;
 }
 
 /** The slots of one node. */
@@ -122,6 +123,11 @@ export class Slots {
   /** Sets a queue's limits; attempts already running are not affected. */
   limit(line: string, limits: QueueSlotLimits): void {
     this.#queues.limits.set(line, limits);
+  }
+
+  /** Refuses the lanes of keys for which `isPaused` is true, as if they were at their limit. */
+  pauseKeysWhere(isPaused: (lane: string) => boolean): void {
+    this.#queues.isKeyPaused = isPaused;
   }
 
   /** Also treats those queues as paused for which `isPaused` is true, whatever their own limits say. */
@@ -184,6 +190,7 @@ export class Slots {
   /** Refuses the lane if it is paused or known to be at a limit, but reserves and claims nothing. */
   check(lane: string): LimitReached | undefined {
     if (this.#isPaused(laneWithoutKey(lane))) return "no-queue";
+    if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane) || this.refusalOf(lane) === null) return undefined;
     const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
     // Its next start has come in this very moment.
@@ -261,6 +268,7 @@ export class Slots {
     { wanted, ahead }: { readonly wanted: number; readonly ahead: JobsAhead },
   ): number | LimitReached | "claiming" {
     if (this.#isPaused(laneWithoutKey(lane))) return "no-queue";
+    if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane)) return wanted;
     let room = wanted;
     for (const name of this.#namesOf(lane)) {

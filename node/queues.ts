@@ -8,7 +8,7 @@
 import { namespacesOver, OWN_PREFIX } from "../actors/queue/namespaces.ts";
 import { type GroupsOf, Slots } from "../dispatch/slots.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
-import { JOB_KIND, laneOf, queueOfLane } from "../actors/job/codec.ts";
+import { JOB_KIND, keyOfLane, laneOf, queueOfLane } from "../actors/job/codec.ts";
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { isQueuePattern } from "../actors/queue/pauses.ts";
@@ -80,6 +80,12 @@ export function applyQueues(
   }
   const { host, versions, system } = parts;
   const { timed: inForce, workers } = queues.pauses;
+  parts.slots.pauseKeysWhere((lane) =>
+    // (pause.TP5)
+    inForce.hasAny("tenant") &&
+    inForce.over({ kind: "tenant", name: keyOfLane(lane) ?? "" }, queueOfLane(lane) ?? "") !==
+      undefined
+  );
   const onChange = () => {
     parts.slots.pauseWhere((line) => queues.isPaused(queueOfLane(line) ?? ""));
     const timedWorkers = inForce.all("worker").map(({ name }) => name);

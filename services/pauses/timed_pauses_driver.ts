@@ -3,7 +3,8 @@
  *
  * Invariants: pause.TP3. A job's cooldown holds before it is stored: here at once, and elsewhere one message later.
  * It is stored as soon as the store allows. pause.TP4. A pause ends without the store, and follows a jump of the clock
- * within `LOOK_MS_MAX`.
+ * within `LOOK_MS_MAX`. pause.TP5. The start of a tenant's pause costs O(1): slots refuse its jobs at once, and
+ * `onChange`, which goes through all waiting tenants, follows with the next look.
  * @module
  */
 import {
@@ -127,7 +128,7 @@ export class TimedPauses {
     const untilMs = Math.ceil(Math.min(askedMs, clock.wallMs() + COOLDOWN_MS_MAX));
     const change = { ...target, untilMs, jobId };
     for (const boot of nodes.all()) this.#announcements.tell(boot, change);
-    this.#notify();
+    if (scope === "queue") this.#notify();
     return Promise.race([this.#storeEventually(change), delay(STORE_MS, { clock })]);
   }
 
@@ -178,9 +179,9 @@ export class TimedPauses {
     const known = this.#known(pause);
     const leftMs = (known?.untilMs ?? 0) - clock.wallMs();
     this.#lookIn(leftMs > 0 ? leftMs : Infinity);
-    if (!this.inForce.set(known ?? pause, leftMs > 0) || this.#hasChanged) return;
+    if (!this.inForce.set(known ?? pause, leftMs > 0)) return;
     this.#hasChanged = true;
-    queueMicrotask(() => this.#notify());
+    if (pause.kind !== "tenant" || leftMs <= 0) queueMicrotask(() => this.#notify()); // (pause.TP5)
   }
 
   #notify(): void {

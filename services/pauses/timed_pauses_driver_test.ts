@@ -127,3 +127,11 @@ Deno.test("a team sees the timed pauses that apply to it, and changes only its o
     reason: "not-permitted",
   });
 });
+
+Deno.test("the cooldowns of many tenants share their notices (pause.TP5)", async () => {
+  const { clock, refuse, notices, inForce } = setup();
+  for (let at = 0; at < 1_000; at++) await refuse(5_000 + at, { scope: "key", key: `k${at}` });
+  await clock.pass(6_200);
+  assert.equal(inForce.countIn("mail"), 0);
+  assert.ok(notices.length < 10, `${notices.length} notices`);
+});

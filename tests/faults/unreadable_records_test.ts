@@ -47,6 +47,7 @@ async function fill(client: Client, receiver: Receiver): Promise<void> {
   await ask(client, "POST /jobs", 202, Array(130).fill({ ...ORDERED, delay: "1d" }));
   await client.queue("still", { paused: true });
   await client.queue("bad", { concurrency: 1 });
+  await ask(client, "PUT /queue/still/cooldown", 200, { for: "1h" });
   await ask(client, "PUT /queue/paced", 200, { rate: { limit: 100, per: "second" } });
   await ask(client, "PUT /alerts/rules/stored", 200, { on: ["node.lost"], channels: ["ops"] });
   for (const id of ["bad", "good"]) {
@@ -85,6 +86,7 @@ async function damage(path: string): Promise<Snapshot[]> {
     "history",
     "order",
     "order-page",
+    "pause",
   ];
   const victims: Snapshot[] = [];
   for (const kind of Object.keys(STORED_KINDS)) {

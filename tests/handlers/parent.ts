@@ -6,7 +6,7 @@ import type { HandlerContext, SubmitOptions } from "orrery";
 
 interface Payload {
   readonly jobs: readonly [name: string, payload?: unknown, options?: SubmitOptions][];
-  readonly first?: "fail" | "hang" | "postpone";
+  readonly first?: "fail" | "hang" | "postpone" | "pause";
   /** Each job is submitted in a step. */
   readonly inSteps?: boolean;
 }
@@ -24,6 +24,7 @@ export default {
     await ctx.progress(40);
     if (first === "hang") await new Promise(() => setInterval(() => {}, 1_000));
     if (first === "postpone") ctx.postpone("1h");
+    if (first === "pause") ctx.postpone("1h", { pause: "queue" });
     throw new Error("the first attempt fails");
   },
 };

@@ -99,6 +99,16 @@ nodeSuite("what handlers submit", { handlers: ["parent", "parent_inline"] }, {
     assert.equal((await client.list("name=fail")).length, 1);
   },
 
+  "is not made by a job that pauses its queue": async ({ client }) => {
+    for (const name of names) {
+      const [queue, payload] = [`cool-${name}`, { jobs: [["noop"]], first: "pause" }];
+      const { id } = await client.submit({ name, queue, payload });
+      const { runAt, submitted } = await end(client, id, "scheduled");
+      const { body } = await client.get<{ cooldownUntil: string }>(`/queue/${queue}`);
+      assert.deepEqual([body.cooldownUntil, submitted], [runAt, []]);
+    }
+  },
+
   "is kept by a postponed job, which is scheduled again and runs on, no attempt spent": async (
     { client },
   ) => {
