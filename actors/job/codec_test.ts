@@ -119,7 +119,7 @@ Deno.test("encodeJob() indexes a job by its state, name, queue, tags, schedule a
       "schedule=nightly",
       "flow=order-7",
     ],
-    tally: "mail/pending",
+    tally: `mail/pending/${"0".repeat(3 + 7)}10`,
   });
 });
 
