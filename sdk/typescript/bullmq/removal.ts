@@ -13,7 +13,7 @@ import { type Filter, isUnanswered, type Link, orOnOlderNode, TRIES_MAX, unless 
 import { isCut, shownIdOf } from "./names.ts";
 
 /** The most that the API takes. */
-const BATCH_JOBS = 500;
+export const BATCH_JOBS = 500;
 
 /** What is remembered of a job, whose data may be large. */
 export interface Chosen {

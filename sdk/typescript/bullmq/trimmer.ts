@@ -9,7 +9,7 @@
 import { keepOf } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
 import type { FinishedStatus, JobsOptions, KeepJobs, WorkerOptions } from "./options.ts";
-import { choose, removeFinished } from "./removal.ts";
+import { BATCH_JOBS, choose, removeFinished } from "./removal.ts";
 
 const TRIM_AFTER_MS = 2_000;
 /** So much of `count` may be surplus before the jobs are listed: then at most six are read for each that has ended. */
@@ -35,7 +35,7 @@ export function retentionBy(
 export class Trimmer {
   /** When the latest jobs began, in the order of their ends. */
   readonly #startsMs: number[] = [];
-  #lastEndMs = 0;
+  readonly #dropped: { readonly id: string; readonly atMs: number }[] = [];
   #keep: KeepJobs | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #trimming: Promise<void> = Promise.resolve();
@@ -49,31 +49,48 @@ export class Trimmer {
   /** A job that began at `startMs` has ended in this state. */
   ended(startMs: number, keep: KeepJobs): void {
     if (keep.count) this.#startsMs.push(startMs);
-    this.#lastEndMs = Date.now();
-    this.#trimSoon(keep);
-  }
-
-  #trimSoon(keep: KeepJobs): void {
     this.#keep = keep;
-    this.#timer ??= setTimeout(() => void this.flush(TRIM_AFTER_MS), TRIM_AFTER_MS);
+    this.#flushSoon();
   }
 
-  /** Trims now, if a job has ended since the last time. With a count of 0, jobs stay for `graceMs`, so that their
-   * results can be read. Never rejects. */
+  /** The same for a count of 0, which means only the job itself. It stays for a moment, so that its result can be read. */
+  drop(id: string): void {
+    this.#dropped.push({ id, atMs: Date.now() });
+    this.#flushSoon();
+  }
+
+  /** Trims now, if a job has ended since the last time. Never rejects. */
   flush(graceMs: number = 0): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#trimming = this.#trimming.then(() => this.#trim(graceMs)).catch(this.onError);
+    const untilMs = Date.now() - graceMs;
+    const due = this.#dropped.splice(
+      0,
+      this.#dropped.findLastIndex(({ atMs }) => atMs <= untilMs) + 1,
+    );
+    if (this.#dropped.length > 0) this.#flushSoon();
+    return this.#trimming = this.#trimming.then(() => this.#purge(due.map(({ id }) => id)))
+      .then(() => this.#trim()).catch(this.onError);
   }
 
-  async #trim(graceMs: number): Promise<void> {
+  #flushSoon(): void {
+    this.#timer ??= setTimeout(() => void this.flush(TRIM_AFTER_MS), TRIM_AFTER_MS);
+  }
+
+  async #purge(ids: string[]): Promise<void> {
+    const { link: { client, queue }, state } = this;
+    while (ids.length > 0) {
+      await client.matching({ queue, state, ids: ids.splice(0, BATCH_JOBS) }).apply("purge");
+    }
+  }
+
+  async #trim(): Promise<void> {
     if (this.#keep === undefined) return;
     const { count, age } = this.#keep;
     this.#keep = undefined;
-    if (count === 0 && this.#lastEndMs > Date.now() - graceMs) this.#trimSoon({ count, age });
     const starts = this.#startsMs;
     if (count) starts.splice(0, starts.length - count);
-    const byCountMs = count === 0 ? Date.now() - graceMs : starts.length === count ? starts[0]! : 0;
+    const byCountMs = starts.length === count ? starts[0]! : 0;
     const untilMs = Math.max(byCountMs, age === undefined ? 0 : Date.now() - age * 1_000);
     const { link, link: { client, queue }, state } = this;
     if (untilMs > 0) {

@@ -66,6 +66,7 @@ export interface WorkerListener<
 interface Call {
   readonly job: Job;
   readonly run: Run;
+  isDroppedByNode?: true;
   readonly cancellation: AbortController | undefined;
   result?: unknown;
   failure?: { readonly error: Error; readonly thrown: unknown };
@@ -341,7 +342,10 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     }
     const retention = retentionBy(this.opts, job.opts);
     // If the node refuses this, the trimmer deletes the job.
-    if (retention) await this.link.client.job(ctx.jobId).amend({ retention }).catch(() => {});
+    if (retention) {
+      await this.link.client.job(ctx.jobId).amend({ retention })
+        .then(() => call.isDroppedByNode = true, () => {});
+    }
     return await this.#conclude(call);
   }
 
@@ -447,7 +451,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       const keep = own === undefined
         ? keepOf(this.opts[option])
         : { count: keepOf(own).count || undefined };
-      if ((keep.count ?? keep.age) !== undefined) {
+      if (keep.count === 0) {
+        if (!call.isDroppedByNode) this.#trimmers[state].drop(ctx.jobId);
+      } else if ((keep.count ?? keep.age) !== undefined) {
         this.#trimmers[state].ended(job.processedOn!, keep);
       }
     }

@@ -139,8 +139,11 @@ class Application {
 
   async #promote(): Promise<void> {
     this.pair.log("promote");
+    // Only Orrery lists the job that `keepLastIfActive` holds back.
+    const meant = (await this.pair.real.queue.getDelayed())
+      .filter((job) => !job.repeatJobKey && !isSoon(job)).map(({ data }) => data.n);
     await this.pair.both(async ({ queue }) => {
-      const jobs = (await queue.getDelayed()).filter((job) => !job.repeatJobKey && !isSoon(job));
+      const jobs = (await queue.getDelayed()).filter(({ data }) => meant.includes(data.n));
       for (const job of jobs) await job.promote();
     });
   }
