@@ -3,7 +3,8 @@
  *
  * Invariants: pause.TP3. A job's cooldown holds before it is stored: here at once, and elsewhere one message later.
  * It is stored as soon as the store allows. pause.TP4. A pause ends without the store, and follows a jump of the clock
- * within `LOOK_MS_MAX`.
+ * within `LOOK_MS_MAX`. pause.TP5. The start of a tenant's pause costs O(1): slots refuse its jobs at once, and
+ * `onChange`, which goes through all waiting tenants, follows with the next look.
  * @module
  */
 import {
@@ -18,7 +19,7 @@ import {
   changed,
   COOLDOWN_MS_MAX,
   cooldownOf,
-  KEPT_MS,
+  keptUntilMs,
   keyOf,
   TIMED_PAUSES_MAX,
   type TimedChange,
@@ -110,9 +111,7 @@ export class TimedPauses {
   async set(target: TimedTarget, forMs: number): Promise<void> {
     if (forMs === 0 && this.inForce.get(target) === undefined) return;
     await requireFeature(this.#options, "timed-pauses");
-    const nowMs = this.#options.clock.wallMs();
-    // An early end is also in the past for a node whose clock is a little behind.
-    const untilMs = Math.ceil(forMs === 0 ? nowMs - KEPT_MS / 2 : nowMs + forMs);
+    const untilMs = forMs === 0 ? 0 : Math.ceil(this.#options.clock.wallMs() + forMs);
     await (await this.#store({ ...target, untilMs })).everywhere();
   }
 
@@ -129,7 +128,7 @@ export class TimedPauses {
     const untilMs = Math.ceil(Math.min(askedMs, clock.wallMs() + COOLDOWN_MS_MAX));
     const change = { ...target, untilMs, jobId };
     for (const boot of nodes.all()) this.#announcements.tell(boot, change);
-    this.#notify();
+    if (scope === "queue") this.#notify();
     return Promise.race([this.#storeEventually(change), delay(STORE_MS, { clock })]);
   }
 
@@ -150,7 +149,7 @@ export class TimedPauses {
     for (const [key, { untilMs }] of this.#unstored) {
       if (untilMs <= nowMs) this.#unstored.delete(key);
     }
-    this.stored.forget(({ state }) => state.untilMs + KEPT_MS <= nowMs);
+    this.stored.forget(({ state }) => keptUntilMs(state) <= nowMs);
     if (all.length > 0) this.#lookIn(nextMs - nowMs);
     this.#notify();
   }
@@ -180,9 +179,9 @@ export class TimedPauses {
     const known = this.#known(pause);
     const leftMs = (known?.untilMs ?? 0) - clock.wallMs();
     this.#lookIn(leftMs > 0 ? leftMs : Infinity);
-    if (!this.inForce.set(known ?? pause, leftMs > 0) || this.#hasChanged) return;
+    if (!this.inForce.set(known ?? pause, leftMs > 0)) return;
     this.#hasChanged = true;
-    queueMicrotask(() => this.#notify());
+    if (pause.kind !== "tenant" || leftMs <= 0) queueMicrotask(() => this.#notify()); // (pause.TP5)
   }
 
   #notify(): void {
