@@ -39,7 +39,10 @@ export const APPROXIMATED = {
     "a `count` in `removeOnComplete` or `removeOnFail`, and these options on a `Worker`",
     "Workers delete the surplus a few seconds later, and may leave a fifth more. With a `count` and no `age`, the node's retention applies too",
   ],
-  "priority": ["a `priority` above 9", "It runs like 9. Use 1 to 9 to keep the order"],
+  "priority": [
+    "a `priority` above 9",
+    "It runs like 9, up to 2,097,152. Use 1 to 9 to keep the order",
+  ],
   "attempts": [
     "more than 100 `attempts`, a custom backoff of more than 7 days",
     "They are cut to these limits",
@@ -58,19 +61,15 @@ export const APPROXIMATED = {
   ],
   "limiter": [
     "`limiter`, `setGlobalRateLimit`, `rateLimit`",
-    "They apply to all workers, and a `limiter` stays in the queue's settings. Its window slides, is scaled to between 1 s and a day, and is all that `getRateLimitTtl` knows of it; `removeRateLimitKey` doesn't reset it. `rateLimit` lasts a day at most; without the scope `admin` it needs a `RateLimitError`",
+    "They apply to all workers, and a `limiter` stays in the queue's settings. Its window slides, is scaled to between 1 s and a day, and is all that `getRateLimitTtl` knows of it; `removeRateLimitKey` doesn't reset it. `rateLimit` lasts a day at most; without the scope `admin` it needs a `RateLimitError`, and on nodes before 0.7.0 holds only that worker",
   ],
   "short-delay": [
     "`moveToDelayed` by less than 1 s, `moveToWait`, `RateLimitError`",
     "The job is delayed for at least 1 s, from the end of its processor, and loses its place",
   ],
   "stalls": [
-    "`maxStalledCount` above 2, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`",
-    "A job stalls when its worker is silent for `lockDuration` (1 s to 1 h). One that has killed four workers fails without a worker's event, as does a scheduler's run. The other options are neither checked nor used",
-  ],
-  "pause": [
-    "`worker.pause(true)`",
-    "`isRunning()` is false as soon as no job runs, and `run()` doesn't resolve",
+    "`maxStalledCount` above 2, `maxStartedAttempts` above 20, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`",
+    "A job stalls when its worker is silent for `lockDuration` (1 s to 1 h). One that has killed four workers fails without a worker's event, as does a scheduler's run. The other options are neither checked nor used. `maxStartedAttempts` sees only the last 20 delays and stalls",
   ],
   "force": [
     "`worker.close(true)`, `obliterate`, `drain`",

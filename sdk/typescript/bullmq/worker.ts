@@ -92,6 +92,8 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   /** Its jobs go to `getNextJob`. */
   #isFetching = false;
   #isPaused = false;
+  /** It was paused without waiting for its jobs. */
+  #endsWhenIdle = false;
   /** It was closed by force, so what becomes of its jobs is no error. */
   #isAbandoned = false;
   #wasReady = false;
@@ -180,7 +182,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   isRunning(): boolean {
-    return this.#life !== undefined && (!this.#isPaused || this.#running.size > 0);
+    return this.#life !== undefined;
   }
 
   isPaused(): boolean {
@@ -191,9 +193,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     if (this.#isPaused) return;
     this.#isPaused = true;
     this.#worker.pause();
-    // Only `stop` tells when the ends of the running jobs are stored.
-    if (doNotWaitActive) warnOnce("pause");
+    if (doNotWaitActive) this.#endLifeWhenIdle();
     else if (!this.#isFetching) {
+      // Only `stop` tells when the ends of the running jobs are stored.
       await this.#worker.stop(UNLIMITED);
       if (this.#isPaused) this.#endLife();
     }
@@ -202,7 +204,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   resume(): void {
     if (!this.#isPaused && this.#life !== undefined || this.closing !== undefined) return;
-    this.#isPaused = false;
+    this.#isPaused = this.#endsWhenIdle = false;
     if (this.#isFetching) return void this.emit("resumed");
     if (this.#limitTimer === undefined) this.#worker.resume();
     const started =
@@ -298,6 +300,14 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     await Promise.all(Object.values(this.#trimmers).map((trimmer) => trimmer.flush()));
     this.#endLife();
     this.emit("closed");
+  }
+
+  /** As in BullMQ, an idle worker notices its pause only after a moment. */
+  #endLifeWhenIdle(): void {
+    this.#endsWhenIdle = true;
+    if (this.#running.size > 0) return;
+    clearTimeout(this.#drainTimer);
+    this.#drainTimer = setTimeout(() => this.#endsWhenIdle && this.#endLife(), DRAINED_AFTER_MS);
   }
 
   #endLife(): void {
@@ -422,7 +432,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   #left(ctx: Context): void {
     const call = ctx[CALL];
     if (call !== undefined) call.run.isOver = true;
-    if (this.#running.delete(ctx)) this.#watchDrain();
+    if (!this.#running.delete(ctx)) return;
+    if (this.#endsWhenIdle && this.#running.size === 0) this.#endLife();
+    this.#watchDrain();
   }
 
   #watchDrain(): void {

@@ -12,6 +12,8 @@ const SLOTS_MAX = 10_000;
 const NAME_CHARS_MAX = 200;
 /** After one more stall, the node fails the job by itself. */
 const STALLS_MAX = 2;
+/** A job's history has no more attempts. */
+const STARTS_MAX = 20;
 
 /** With their defaults, and numbers as numbers. */
 export function checkedOptions(given: WorkerOptions | null): WorkerOptions {
@@ -24,6 +26,7 @@ export function checkedOptions(given: WorkerOptions | null): WorkerOptions {
   if (lockDuration < LOCK_MS.min || lockDuration > LOCK_MS.max || maxStalledCount > STALLS_MAX) {
     warnOnce("stalls");
   }
+  if (opts.maxStartedAttempts! > STARTS_MAX) warnOnce("stalls");
   warnOfOptions(opts, "stalls", [
     "stalledInterval",
     "skipStalledCheck",

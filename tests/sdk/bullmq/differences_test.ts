@@ -60,7 +60,6 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   },
   "short-delay": (scene) => inProcessor(scene, (job) => job.moveToWait()),
   "stalls": (scene) => scene.worker(() => 1, { maxStalledCount: 3, autorun: false }),
-  "pause": (scene) => scene.worker(() => 1, { autorun: false }).pause(true),
   "force": async (scene) => {
     const job = await scene.queue.add("a", {});
     const began = Promise.withResolvers<void>();

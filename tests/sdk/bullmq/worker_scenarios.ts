@@ -130,6 +130,22 @@ export const ON_ANY_NODE: Scenarios = {
     await until(() => told.length === 2 && stalled.includes(job.id!));
     return told;
   },
+  async "a pause that doesn't wait ends `run` after the running job"(scene) {
+    const gate = scene.gate();
+    const worker = scene.worker(() => gate.passed, { autorun: false });
+    await addJobs(scene, 2);
+    let hasEnded = false;
+    void worker.run().then(() => hasEnded = true);
+    await new Promise((resolve) => worker.on("active", resolve));
+    await worker.pause(true);
+    const running = [worker.isRunning()];
+    gate.open();
+    await until(() => hasEnded);
+    running.push(worker.isRunning());
+    worker.resume();
+    await until(async () => await scene.queue.getCompletedCount() === 2);
+    return running;
+  },
   async "maxStartedAttempts"(scene) {
     await scene.queue.add("a", {}, { attempts: 5 });
     return await scene.run(2, () => fail("no"), { maxStartedAttempts: 1 });
