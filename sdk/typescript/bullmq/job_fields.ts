@@ -74,8 +74,12 @@ export function checkOptions(opts: JobsOptions): void {
     );
   }
   checkPriority(priority);
+  const option = opts.deduplication ? "Deduplication" : "Debounce";
+  if (deduplication && opts.parent) {
+    throw new Error(`${option} and parent options cannot be used together`);
+  }
   if (deduplication && !deduplication.id) {
-    throw new Error(`${opts.deduplication ? "Deduplication" : "Debounce"} id must be provided`);
+    throw new Error(`${option} id must be provided`);
   }
   const { jitter = 0 } = backoffOf(backoff) ?? {};
   if (jitter < 0 || jitter > 1) throw new Error("Jitter should be between 0 and 1");

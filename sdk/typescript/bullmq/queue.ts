@@ -31,7 +31,7 @@ import type {
   RepeatableJob,
   RepeatOptions,
 } from "./options.ts";
-import type { QueueBase } from "./queue_base.ts";
+import { QueueBase } from "./queue_base.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
 import * as schedulers from "./schedulers.ts";
 import { bulkOf, traced } from "./telemetry.ts";
@@ -307,8 +307,10 @@ export class Queue<
     return removeRateLimit(this.link);
   }
 
-  updateJobProgress(jobId: string, progress: JobProgress): Promise<void> {
-    return new Job(this as QueueBase, "", {}, {}, jobId).updateProgress(progress);
+  async updateJobProgress(jobId: string, progress: JobProgress): Promise<void> {
+    // The job's own event has the job, and this one must have its id.
+    await new Job(new QueueBase(this.name, this.opts), "", {}, {}, jobId).updateProgress(progress);
+    this.emit("progress", jobId, progress);
   }
 
   addJobLog(jobId: string, line: string, _keepLogs?: number): Promise<number> {
