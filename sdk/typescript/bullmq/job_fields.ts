@@ -67,11 +67,19 @@ export function checkOptions(opts: JobsOptions): void {
     throw new Error(`The following options cannot be used together: ${rules.join(", ")}`);
   }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
-    throw new Error(`Custom Id cannot be integers: give the jobId ${jobId} a prefix, as text`);
+    throw new Error(
+      typeof jobId === "string"
+        ? "Custom Id cannot be integers"
+        : `the jobId ${jobId} must be text`,
+    );
   }
   checkPriority(priority);
+  const option = opts.deduplication ? "Deduplication" : "Debounce";
+  if (deduplication && opts.parent) {
+    throw new Error(`${option} and parent options cannot be used together`);
+  }
   if (deduplication && !deduplication.id) {
-    throw new Error(`${opts.deduplication ? "Deduplication" : "Debounce"} id must be provided`);
+    throw new Error(`${option} id must be provided`);
   }
   const { jitter = 0 } = backoffOf(backoff) ?? {};
   if (jitter < 0 || jitter > 1) throw new Error("Jitter should be between 0 and 1");
