@@ -429,7 +429,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
       await this.#handle(await this.#stored(amendment.log ? "addLog" : "updateProgress")).amend(
         amendment,
       );
-    return this.#queue.link.order.run(reachOfJob(String(this.id)), amend);
+    return this.#inOrder(amend);
   }
 
   /** As in BullMQ, the token "0" fits any lock. */

@@ -51,6 +51,18 @@ Deno.test({
       await queue.close();
       await until(() => client.status === "end");
     });
+    await test.step("client resolves although the Redis has been shut down", async () => {
+      Deno.env.set("ORRERY_URL", url);
+      using _ = { [Symbol.dispose]: () => Deno.env.delete("ORRERY_URL") };
+      await redis.kill();
+      const errors: Error[] = [];
+      const queue = new layer.Queue("own", { connection }).on(
+        "error",
+        (error) => errors.push(error),
+      );
+      assert.deepEqual([(await queue.client).status, errors.length], ["wait", 1]);
+      await queue.close();
+    });
     await test.step("without a Redis, client answers health checks", async () => {
       const client = await new layer.Queue("own", { connection: { url } }).client;
       assert.equal(await client.ping(), "PONG");
