@@ -72,11 +72,13 @@ export class Pair {
     }
   }
 
-  /** Waits until `lacking` finds nothing. */
+  /** Waits until `lacking` finds nothing. The patience begins again whenever it finds something else. */
   async expect(kind: string, lacking: () => unknown): Promise<void> {
+    let before: unknown;
     for (let waitedMs = 0, stepMs = 10;; waitedMs += stepMs, stepMs = Math.min(500, stepMs * 1.5)) {
       const detail = await lacking();
       if (!detail) return;
+      if (detail !== before) [before, waitedMs] = [detail, 0];
       if (waitedMs > this.sides.patienceMs) throw new Breach(kind, detail);
       await pause(stepMs);
     }

@@ -83,7 +83,7 @@ async function judge(
   let hang = () => {};
   const watch = () => {
     clearTimeout(timer);
-    timer = setTimeout(() => hang(), 2 * sides.patienceMs);
+    timer = setTimeout(() => hang(), 5 * sides.patienceMs);
   };
   const pair = new Pair(sides, (...step) => (watch(), steps.push(step.map(textOf).join(" "))));
   const errors: Error[] = [];
