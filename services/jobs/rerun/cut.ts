@@ -72,14 +72,25 @@ export function cutOf(entries: readonly Entry[], start: Start): Cut {
   };
 }
 
-/** A name without a key means all its keys. It means children only if no step has it. */
-function targetsOf(entries: readonly Entry[], { step, turn }: Start): Entry[] {
-  const starts = entries.filter(({ kind }) => kind !== "sleep" && kind !== "signal");
-  const named = starts.filter(({ name }) => name === step || withoutKey(name) === step);
+type Use = Pick<Entry, "kind" | "name" | "turn">;
+
+function canStart({ kind }: Use): boolean {
+  return kind !== "sleep" && kind !== "signal";
+}
+
+/** Where a rerun begins. A name without a key means all its keys. It means children only if no step has it. */
+export function namedAmong<One extends Use>(uses: readonly One[], { step, turn }: Start): One[] {
+  const named = uses.filter(canStart).filter(({ name }) =>
+    name === step || withoutKey(name) === step
+  );
   const isStep = named.some(({ kind }) => kind === "step");
-  const targets = named.filter((one) => (one.kind === "step") === isStep && one.turn >= turn);
+  return named.filter((one) => (one.kind === "step") === isStep && one.turn >= turn);
+}
+
+function targetsOf(entries: readonly Entry[], { step, turn }: Start): Entry[] {
+  const targets = namedAmong(entries, { step, turn });
   if (targets.length > 0) return targets;
-  const names = [...new Set(starts.map(({ name }) => `"${withoutKey(name)}"`))];
+  const names = [...new Set(entries.filter(canStart).map(({ name }) => `"${withoutKey(name)}"`))];
   const known = names.length === 0
     ? "It has stored no steps: retry it without a step, or from the start if it has completed"
     : `Its steps are ${names.slice(0, NAMES_MAX).join(", ")}${
