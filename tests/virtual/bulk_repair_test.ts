@@ -156,3 +156,38 @@ Deno.test("GraphQL selects jobs by the step's time", async () => {
   assert.deepEqual(retryJobs, { done: 1, outsidePeriod: 2 });
   assert.equal((await client.job("wrong").get()).run, 2);
 });
+
+for (const kind of ["child", "fan-out"]) {
+  Deno.test(`a ${kind} counts from its call to its end, and a signal of its name doesn't`, async () => {
+    const taxed = new Set<string>();
+    const { client, pass, world } = rerunNode({}, () => ({
+      async order(ctx) {
+        await ctx.waitFor("tax");
+        await (kind === "child" ? ctx.call("tax", ctx.jobId) : ctx.callEach("tax", [ctx.jobId]));
+      },
+      async tax(ctx, id: string) {
+        await ctx.sleep("1m");
+        taxed.add(id);
+      },
+    }));
+    const ids = ["before-fault", "called-before-fault", "wrong", "right"];
+    const times: string[] = [];
+    for (const id of ids) await client.submit("order", null, { id });
+    for (const id of ids) {
+      await client.job(id).signal("tax");
+      await pass(id === "called-before-fault" ? "1s" : "2m");
+      times.push(new Date(world.clock.wallMs()).toISOString());
+    }
+    const repair = async (more: object) => {
+      taxed.clear();
+      await client.matching({ name: "order", fromStep: "tax", stepBefore: times[2], ...more })
+        .apply("retry");
+      await pass("2m");
+      return [...taxed].sort();
+    };
+    assert.deepEqual(
+      [await repair({ stepAfter: times[1] }), await repair({}), await repair({ rerunId: "new" })],
+      [["called-before-fault", "wrong"], ["before-fault"], []],
+    );
+  });
+}

@@ -5,11 +5,12 @@
  * which the rerun is planned, so the job takes the rerun only if the decision still holds (job.R1).
  * @module
  */
-import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import type { HistoryLine } from "../../../actors/job/attempt/step_journal.ts";
 import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
+import { waitId } from "../../../actors/job/attempt/waits.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import type { RerunWish } from "../requests.ts";
+import { namedAmong } from "../rerun/cut.ts";
 import { idOfLine, stepId } from "../rerun/entries.ts";
 import { Obstacle } from "../rerun/obstacle.ts";
 
@@ -43,19 +44,15 @@ export function checkPeriod(job: JobState, lines: readonly HistoryLine[], wish: 
   }
 }
 
-/** Of each use that the wish names. A wait, such as the call of a child, counts at its beginning. */
+/** Of each use that the wish names. A child or fan-out counts from its call to its end. */
 function lastTriesOf(job: JobState, lines: readonly HistoryLine[], wish: RerunWish): Try[] {
-  const isNamed = ({ name, turn }: StepUse) =>
-    turn >= wish.turn && (name === wish.step || withoutKey(name) === wish.step);
-  const steps = triesOf(job, lines).filter(isNamed).sort((one, other) =>
-    one.startMs - other.startMs
-  );
-  if (steps.length > 0) {
-    return [...new Map(steps.map((one) => [`${one.turn} ${one.name}`, one])).values()];
-  }
-  return [...lines.flatMap((line) => "wait" in line ? line.wait : []), ...job.waits?.open ?? []]
-    .filter(isNamed)
-    .map(({ name, turn, sinceMs }) => ({ name, turn, startMs: sinceMs, endMs: sinceMs }));
+  const steps = triesOf(job, lines).map((one) => ({ ...one, kind: "step" as const }));
+  const open = job.waits?.open.map((one) => ({ ...one, endedAtMs: job.finishedAtMs ?? Infinity }));
+  const waits = [...lines.flatMap((line) => "wait" in line ? line.wait : []), ...open ?? []]
+    .map((one) => ({ ...one, startMs: one.sinceMs, endMs: one.endedAtMs }));
+  const named = namedAmong([...steps, ...waits], wish)
+    .sort((one, other) => one.startMs - other.startMs);
+  return [...new Map(named.map((one) => [waitId(one), one])).values()];
 }
 
 function triesOf(job: JobState, lines: readonly HistoryLine[]): Try[] {
